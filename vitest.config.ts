@@ -8,21 +8,13 @@ import { estimateSeconds } from './scripts/suite/durations.ts'
 import { replaceExportGettersPlugin } from './scripts/suite/plain-exports.ts'
 import { ShortReporter } from './scripts/suite/reporter.ts'
 import { readGivenSeed } from './scripts/suite/seed.ts'
-import {
-  findMissingTools,
-  INSTALL_COMMAND,
-  mustRunEveryTest,
-  testGlobForTool,
-  tools,
-} from './scripts/suite/tools.ts'
+import { findMissingTools, INSTALL_COMMAND, mustRunEveryTest, testGlobForTool, tools } from './scripts/suite/tools.ts'
 import { listUnportableTests } from './scripts/suite/unportable-tests.ts'
 
 const missingTools = await findMissingTools()
 if (missingTools.size > 0 && mustRunEveryTest) {
   const reasons = [...missingTools].map(([tool, why]) => `${tools[tool].name} (${why})`)
-  throw new Error(
-    `CI must run every test, but lacks ${reasons.join(', ')}. To install the tools: ${INSTALL_COMMAND}`,
-  )
+  throw new Error(`CI must run every test, but lacks ${reasons.join(', ')}. To install the tools: ${INSTALL_COMMAND}`)
 }
 const unusedTools = [...missingTools.keys()]
 
@@ -44,7 +36,9 @@ const server = { deps: { external: [/\/dist\//] } }
 // All workers inherit this, so that the runs of a seed are the same on every day.
 process.env.SCHISM_START_DATE = '2030-01-01'
 
-/** For tests that download nothing: Node reads these certificates at every start, which triples the time that it takes. */
+/**
+ * For tests that download nothing: Node reads these certificates at every start, which triples the time that it takes.
+ */
 const env = {
   NODE_EXTRA_CA_CERTS: '',
   // These tests need no container, so virtual time must not move into one.
@@ -57,12 +51,12 @@ const expect = { poll: { timeout: 30_000 } }
 const setupFiles = ['./scripts/suite/set-up.ts']
 
 /** `npm test` has just built schism. A direct call of vitest tests the sources, because the build may be old. */
-const plugins = [
-  replaceExportGettersPlugin,
-  ...(process.env.SCHISM_IS_BUILT ? [useBuiltModulesPlugin] : []),
-]
+const plugins = [replaceExportGettersPlugin, ...(process.env.SCHISM_IS_BUILT ? [useBuiltModulesPlugin] : [])]
 
-/** A process that runs hundreds of files should compile cheaply, keep its code, and collect its garbage seldom and on one core. */
+/**
+ * A process that runs hundreds of files should compile cheaply, keep its code, and collect its garbage seldom and on
+ * one core.
+ */
 const execArgv = [
   '--always-sparkplug',
   '--max-inlined-bytecode-size-cumulative=250',

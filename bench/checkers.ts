@@ -1,8 +1,8 @@
 /**
  * Times the checkers: `npm run bench -- checkers [MAX_OPERATIONS] [CHECKER…]`.
  *
- * `cpu ms` is the median CPU time of five rounds in a warm process, excluding loading. The baseline, measured in the same
- * run, is the minimum work of any checker: one scan of each event's type, process and value.
+ * `cpu ms` is the median CPU time of five rounds in a warm process, excluding loading. The baseline, measured in the
+ * same run, is the minimum work of any checker: one scan of each event's type, process and value.
  */
 
 import { unlimited } from '../checkers/core/checker.ts'
@@ -34,14 +34,7 @@ const subjects: readonly Subject[] = [
     name: 'registers, unique values',
     service: createRegisterService({ keys: 100 }),
     load: { clients: 20, unknownPerMille: 10 },
-    checkers: [
-      'linearizable',
-      'sequential',
-      'bounded-staleness',
-      'availability',
-      'latency',
-      'stats',
-    ],
+    checkers: ['linearizable', 'sequential', 'bounded-staleness', 'availability', 'latency', 'stats'],
   },
   {
     name: 'registers, 5 values',
@@ -92,9 +85,7 @@ const { checkers, models } = await loadCatalog()
 const [maxOperations = '1000000', ...requested] = process.argv.slice(3)
 for (const operations of sizes.filter((size) => size <= Number(maxOperations))) {
   const rows = subjects.flatMap((subject) => {
-    const names = subject.checkers.filter(
-      (name) => requested.length === 0 || requested.includes(name),
-    )
+    const names = subject.checkers.filter((name) => requested.length === 0 || requested.includes(name))
     if (names.length === 0) return []
     const history = generateHistory(subject, operations)
     const base = median(measureCpuRounds(ROUNDS, () => scan(history)))
@@ -104,18 +95,9 @@ for (const operations of sizes.filter((size) => size <= Number(maxOperations))) 
       const chosen = typeof judge === 'function' ? judge : check
       const verdict = String(chosen(history, unlimited).valid)
       const seconds = median(measureCpuRounds(ROUNDS, () => chosen(history, unlimited)))
-      return [
-        subject.name,
-        name,
-        verdict,
-        seconds * 1e3,
-        (seconds / operations) * 1e9,
-        seconds / base,
-      ]
+      return [subject.name, name, verdict, seconds * 1e3, (seconds / operations) * 1e9, seconds / base]
     })
   })
   console.log(`${operations} operations`)
-  console.log(
-    `${formatTable(['history', 'checker', 'valid', 'cpu ms', 'ns/op', '÷ scan'], rows)}\n`,
-  )
+  console.log(`${formatTable(['history', 'checker', 'valid', 'cpu ms', 'ns/op', '÷ scan'], rows)}\n`)
 }

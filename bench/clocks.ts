@@ -1,7 +1,7 @@
 /**
- * `npm run bench -- clocks`: measures the overhead of shifting a clock. redis-benchmark loads one Redis server from another
- * node, alternately with and without a shift; the ratio is the median over all rounds. Also measures the CPU time that the
- * controller spends watching for new processes.
+ * `npm run bench -- clocks`: measures the overhead of shifting a clock. redis-benchmark loads one Redis server from
+ * another node, alternately with and without a shift; the ratio is the median over all rounds. Also measures the CPU
+ * time that the controller spends watching for new processes.
  */
 import { setTimeout } from 'node:timers/promises'
 import type { RunningCluster } from '../harness/backends/cluster.ts'

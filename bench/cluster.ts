@@ -6,7 +6,9 @@ import type { System } from '../harness/plugin/system.ts'
 
 export const neverAbortedSignal: AbortSignal = new AbortController().signal
 
-/** Starts a cluster, runs `work` once it is ready, and removes it. `needs` lists the abilities that each fault requires. */
+/**
+ * Starts a cluster, runs `work` once it is ready, and removes it. `needs` lists the abilities that each fault requires.
+ */
 export const withCluster = async (
   systemName: string,
   system: System,
@@ -21,9 +23,7 @@ export const withCluster = async (
     nodes,
     needs,
     signal: neverAbortedSignal,
-    options: Object.fromEntries(
-      Object.entries(system.options).map(([name, option]) => [name, option.default]),
-    ),
+    options: Object.fromEntries(Object.entries(system.options).map(([name, option]) => [name, option.default])),
     progress: (line) => console.error(line),
   })
   try {

@@ -1,11 +1,11 @@
 /**
- * Times the complete (search-based) isolation checker on register transactions. The histories are valid, have lagging reads,
- * or contain a violation whose proof needs a four-way case split. Each row runs in its own process. Times are CPU seconds,
- * excluding loading, for the first check and for the best of four.
+ * Times the complete (search-based) isolation checker on register transactions. The histories are valid, have lagging
+ * reads, or contain a violation whose proof needs a four-way case split. Each row runs in its own process. Times are
+ * CPU seconds, excluding loading, for the first check and for the best of four.
  *
- * `npm run bench -- complete-isolation [MAX] [PEER]`. MAX is the maximum number of transactions (default 1,000,000). PEER is
- * another checker to compare with, on up to 100,000 transactions: a module that exports `transactionsOf(events)` and
- * `decide(transactions, level)`, which returns `{ holds }`.
+ * `npm run bench -- complete-isolation [MAX] [PEER]`. MAX is the maximum number of transactions (default 1,000,000).
+ * PEER is another checker to compare with, on up to 100,000 transactions: a module that exports
+ * `transactionsOf(events)` and `decide(transactions, level)`, which returns `{ holds }`.
  */
 import { resolve } from 'node:path'
 import { unlimited } from '../checkers/core/checker.ts'
@@ -50,20 +50,15 @@ const kinds: readonly (readonly [name: string, level: string, Partial<DatabaseOp
 ]
 
 const rows: readonly Row[] = kinds.flatMap(([name, level, more]) =>
-  [10_000, 100_000, ...(/^(strict|strong-snap)/.test(level) ? [1_000_000] : [])].map(
-    (transactions) => ({
-      name,
-      level,
-      database: { seed: 1, transactions, keys: Math.min(transactions / 100, 1000), ...more },
-    }),
-  ),
+  [10_000, 100_000, ...(/^(strict|strong-snap)/.test(level) ? [1_000_000] : [])].map((transactions) => ({
+    name,
+    level,
+    database: { seed: 1, transactions, keys: Math.min(transactions / 100, 1000), ...more },
+  })),
 )
 
 const measure = async ({ level, database }: Row, peerPath?: string): Promise<Measurement> => {
-  const check =
-    peerPath === undefined
-      ? prepareOwn(level, database)
-      : await preparePeer(level, database, peerPath)
+  const check = peerPath === undefined ? prepareOwn(level, database) : await preparePeer(level, database, peerPath)
   const [first, valid] = measureCpu(check)
   const megabytes = process.resourceUsage().maxRSS / 1e3
   return { valid, first, best: Math.min(first, ...measureCpuRounds(3, check)), megabytes }
@@ -76,11 +71,7 @@ const prepareOwn = (level: string, database: DatabaseOptions): (() => unknown) =
   return () => createRwRegisterChecker(level)(history, unlimited).valid
 }
 
-const preparePeer = async (
-  level: string,
-  database: DatabaseOptions,
-  path: string,
-): Promise<() => unknown> => {
+const preparePeer = async (level: string, database: DatabaseOptions, path: string): Promise<() => unknown> => {
   const peer: Peer = await import(resolve(path))
   const transactions = peer.transactionsOf(generateDatabaseEvents(database))
   return () => peer.decide(transactions, level).holds
@@ -94,18 +85,9 @@ const main = (maxTransactions: number, peer: string | undefined): void => {
     .map((row) => {
       const { transactions } = row.database
       const { valid, first, best, megabytes } = measureInChild(row)
-      const other =
-        peer === undefined || transactions > PEER_MAX_TRANSACTIONS
-          ? undefined
-          : measureInChild(row, peer)
+      const other = peer === undefined || transactions > PEER_MAX_TRANSACTIONS ? undefined : measureInChild(row, peer)
       if (other?.valid === !valid) throw new Error(`the peer disagrees on ${JSON.stringify(row)}`)
-      const ownCells = [
-        String(valid),
-        first,
-        best,
-        (best / transactions) * 1e6,
-        Math.round(megabytes),
-      ]
+      const ownCells = [String(valid), first, best, (best / transactions) * 1e6, Math.round(megabytes)]
       const compared = other === undefined ? ['', ''] : [other.first / first, other.best / best]
       return [row.name, row.level, transactions, ...ownCells, ...compared]
     })

@@ -1,7 +1,7 @@
 /**
  * Measures how long each fault takes to inject on a five-member etcd: the median and the maximum of twenty injections.
- * Faults are planned from seeds, as in a run, and healed after each injection. The time includes asking the system for its
- * leader.
+ * Faults are planned from seeds, as in a run, and healed after each injection. The time includes asking the system for
+ * its leader.
  *
  *   npm run bench -- faults [--write] [FAULT...]
  *
@@ -35,13 +35,10 @@ const main = async (): Promise<void> => {
   const names = requested.length > 0 ? requested : [...faults.keys()].filter(inContainers)
   const system = systems.get('etcd')!
   const topology = buildTopology(system, NODES)
-  const needs = Object.fromEntries(
-    names.map((name) => [name, listNeeds(faults.get(name)!, topology)]),
-  )
+  const needs = Object.fromEntries(names.map((name) => [name, listNeeds(faults.get(name)!, topology)]))
   await withCluster('etcd', system, NODES, needs, async (cluster) => {
     const rows: (number | string)[][] = []
-    for (const name of names)
-      rows.push([name, ...(await timeFault(cluster, faults.get(name)!, topology))])
+    for (const name of names) rows.push([name, ...(await timeFault(cluster, faults.get(name)!, topology))])
     console.log(formatTable(['fault', 'median ms', 'slowest ms', 'healed ms', 'rounds'], rows))
     if (process.argv.includes('--write')) saveMedians(rows)
   })
@@ -51,9 +48,7 @@ const main = async (): Promise<void> => {
 const saveMedians = (rows: readonly (readonly (number | string)[])[]): void => {
   const file = join(process.cwd(), 'docs', 'fault-latency.json')
   const before = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : {}
-  const measured = rows.flatMap(([name, ms]) =>
-    typeof ms === 'number' ? [[name, Math.round(ms)] as const] : [],
-  )
+  const measured = rows.flatMap(([name, ms]) => (typeof ms === 'number' ? [[name, Math.round(ms)] as const] : []))
   const all = Object.entries({ ...before, ...Object.fromEntries(measured) })
   const sorted = Object.fromEntries(all.toSorted(([a], [b]) => a.localeCompare(b)))
   writeFileSync(file, `${JSON.stringify(sorted, null, 2)}\n`)
@@ -68,11 +63,7 @@ const listNeeds = (fault: Fault, topology: Topology): Fault['needs'] => [
   ...generatePlans(fault, topology).flatMap((plan) => fault.needsFor?.(plan) ?? []),
 ]
 
-const timeFault = async (
-  cluster: RunningCluster,
-  fault: Fault,
-  topology: Topology,
-): Promise<(number | string)[]> => {
+const timeFault = async (cluster: RunningCluster, fault: Fault, topology: Topology): Promise<(number | string)[]> => {
   const installs: number[] = []
   const heals: number[] = []
   try {

@@ -1,6 +1,6 @@
 /**
- * Measures the overhead of `--stop-on-violation` in a real-time run: CPU time, and the event loop delay of the thread that
- * appends events. `npm run bench -- follow [EVENTS AT THE START] [SECONDS]`
+ * Measures the overhead of `--stop-on-violation` in a real-time run: CPU time, and the event loop delay of the thread
+ * that appends events. `npm run bench -- follow [EVENTS AT THE START] [SECONDS]`
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -20,8 +20,7 @@ const measure = async (path: string, isChecked: boolean) => {
   const appendWriteAndRead = (): void => {
     const call = { process: 0, key: Math.floor(index / 400), value: index }
     for (const f of ['write', 'read'])
-      for (const type of ['invoke', 'ok'] as const)
-        log.append({ ...call, f, type, time: index * 1000, index: index++ })
+      for (const type of ['invoke', 'ok'] as const) log.append({ ...call, f, type, time: index * 1000, index: index++ })
   }
   while (index < events) appendWriteAndRead()
   log.flush()
@@ -56,9 +55,7 @@ try {
     ['alone', ...(await measure(join(folder, 'alone.jsonl'), false))],
     ['checked', ...(await measure(join(folder, 'checked.jsonl'), true))],
   ]
-  console.log(
-    formatTable(['', 'checks', '% of a core', 'events/s', 'p50 delay ms', 'p99 delay ms'], rows),
-  )
+  console.log(formatTable(['', 'checks', '% of a core', 'events/s', 'p50 delay ms', 'p99 delay ms'], rows))
 } finally {
   rmSync(folder, { recursive: true, force: true })
 }

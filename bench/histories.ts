@@ -28,8 +28,8 @@ export interface LoadOptions {
 }
 
 /**
- * Simulates concurrent clients of a service, and passes each history event to `emit`. An operation takes effect at a random
- * moment between its invocation and its completion.
+ * Simulates concurrent clients of a service, and passes each history event to `emit`. An operation takes effect at a
+ * random moment between its invocation and its completion.
  */
 export const simulateClients = (
   { operations, clients, unknownPerMille = 0, seed = 7 }: LoadOptions,
@@ -118,8 +118,7 @@ export const createQueueService = (random: Random): SimulatedService => {
   let enqueued = 0
   let head = 0
   return {
-    nextCall: () =>
-      random(2) === 0 ? { f: 'enqueue', value: ++enqueued } : { f: 'dequeue', value: null },
+    nextCall: () => (random(2) === 0 ? { f: 'enqueue', value: ++enqueued } : { f: 'dequeue', value: null }),
     perform: ({ f, value }) => {
       if (f === 'enqueue') elements.push(value as number)
       else if (head < elements.length) return { type: 'ok', value: elements[head++] }

@@ -15,8 +15,7 @@ const npm = (...args: readonly string[]): string =>
     encoding: 'utf8',
   })
 
-const findPackage = (file: string): string =>
-  /^(schism\/dist\/packed|@[^/]+\/[^/]+|[^/]+)/.exec(file)![0]
+const findPackage = (file: string): string => /^(schism\/dist\/packed|@[^/]+\/[^/]+|[^/]+)/.exec(file)![0]
 
 try {
   writeFileSync(join(folder, 'package.json'), '{}')

@@ -1,6 +1,6 @@
 /**
- * Measures the controller's overhead: operations per second with a no-op client, while the history is written to disk as in
- * a real run. The baseline calls the same client in a bare loop.
+ * Measures the controller's overhead: operations per second with a no-op client, while the history is written to disk
+ * as in a real run. The baseline calls the same client in a bare loop.
  *
  *   npm run bench -- interpreter
  */
@@ -43,10 +43,7 @@ const measureController = async (threads: number): Promise<number> => {
       timeoutMs: 5000,
       record: (event) => recorder.record(event),
     })
-    const calls = mix<Call>(stream(1), [
-      repeat({ f: 'read', value: null }),
-      repeat({ f: 'write', value: 42 }),
-    ])
+    const calls = mix<Call>(stream(1), [repeat({ f: 'read', value: null }), repeat({ f: 'write', value: 42 })])
     const generator = timeLimit(seconds(600), limit(OPERATIONS, calls))
     const begun = monotonicMs()
     await interpreter.run(generator, new AbortController().signal)

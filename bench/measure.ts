@@ -5,7 +5,10 @@ import { closeSync, openSync, readFileSync, writeSync } from 'node:fs'
 export const median = (values: readonly number[]): number =>
   values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)]!
 
-/** Returns a function that reports the CPU seconds used since this call. Other load affects CPU time less than wall-clock time. */
+/**
+ * Returns a function that reports the CPU seconds used since this call. Other load affects CPU time less than
+ * wall-clock time.
+ */
 export const startCpuClock = (): (() => number) => {
   const before = process.cpuUsage()
   return () => {
@@ -24,11 +27,12 @@ export const measureCpu = <T>(work: () => T): readonly [cpuSeconds: number, resu
 export const measureCpuRounds = (rounds: number, work: () => unknown): readonly number[] =>
   Array.from({ length: rounds }, () => measureCpu(work)[0])
 
-/** Runs a benchmark file in a new process, so that peak memory reflects one measurement. Returns the JSON that it prints. */
+/**
+ * Runs a benchmark file in a new process, so that peak memory reflects one measurement. Returns the JSON that it
+ * prints.
+ */
 export const runInChildProcess = <T>(file: string, ...args: readonly string[]): T =>
-  JSON.parse(
-    execFileSync(process.execPath, [...process.execArgv, file, ...args], { encoding: 'utf8' }),
-  ) as T
+  JSON.parse(execFileSync(process.execPath, [...process.execArgv, file, ...args], { encoding: 'utf8' })) as T
 
 /** Writes a file of any length, line by line. */
 export const writeLines = (path: string, fill: (write: (line: string) => void) => void): void => {
@@ -44,16 +48,14 @@ export const writeLines = (path: string, fill: (write: (line: string) => void) =
   closeSync(file)
 }
 
-/** Formats a right-aligned table. Fractions below 100 get three significant digits; other numbers are printed as integers. */
-export const formatTable = (
-  headings: readonly string[],
-  rows: readonly (readonly (number | string)[])[],
-): string => {
+/**
+ * Formats a right-aligned table. Fractions below 100 get three significant digits; other numbers are printed as
+ * integers.
+ */
+export const formatTable = (headings: readonly string[], rows: readonly (readonly (number | string)[])[]): string => {
   const cells = [headings, ...rows.map((row) => row.map(formatCell))]
   const widths = headings.map((_, column) => Math.max(...cells.map((row) => row[column]!.length)))
-  return cells
-    .map((row) => row.map((text, column) => text.padStart(widths[column]!)).join('   '))
-    .join('\n')
+  return cells.map((row) => row.map((text, column) => text.padStart(widths[column]!)).join('   ')).join('\n')
 }
 
 const formatCell = (value: number | string): string =>

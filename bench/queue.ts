@@ -1,7 +1,7 @@
 /**
- * `npm run bench -- queue`: tests and times the job queue. First, three workers share 300 runs; halfway through, one worker
- * is killed and Redis restarts. Then the throughput of four workers is compared with `--jobs 2` without a queue. Needs
- * redis-server, and is meant for two cores.
+ * `npm run bench -- queue`: tests and times the job queue. First, three workers share 300 runs; halfway through, one
+ * worker is killed and Redis restarts. Then the throughput of four workers is compared with `--jobs 2` without a queue.
+ * Needs redis-server, and is meant for two cores.
  */
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
@@ -45,17 +45,12 @@ try {
   await queue.restart()
   await hunted
   await queue.stopWorkers()
-  assert.deepEqual(
-    [await queue.ask('keys', 'schism:*-sim:*'), readdirSync(spawnOptions.env.TMPDIR)],
-    ['', []],
-  )
+  assert.deepEqual([await queue.ask('keys', 'schism:*-sim:*'), readdirSync(spawnOptions.env.TMPDIR)], ['', []])
   console.log('300 runs, one worker killed, Redis restarted: 300 results, each once, nothing left')
 
   await startWorkers(4)
   // Report the first hunt separately, because it includes the warm-up of the workers.
-  console.log(
-    `first command of the workers: ${(await hunt(RUNS, '--queue', queue.address)).toFixed(1)} runs/s`,
-  )
+  console.log(`first command of the workers: ${(await hunt(RUNS, '--queue', queue.address)).toFixed(1)} runs/s`)
   const rounds: [alone: number, queued: number, ratio: number][] = []
   for (let nth = 0; nth < ROUNDS; nth++) {
     const alone = await hunt(RUNS, '--jobs', '2')

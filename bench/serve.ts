@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- serve [RUNS]`: times `schism serve` and `schism show` on thousands of runs. Measures how long listing
- * the runs takes without an index, with an index on disk, and in a running server. The baseline reads every run's files.
+ * `npm run bench -- serve [RUNS]`: times `schism serve` and `schism show` on thousands of runs. Measures how long
+ * listing the runs takes without an index, with an index on disk, and in a running server. The baseline reads every
+ * run's files.
  *
  * All runs are copies of one recorded run. Results are medians of several rounds.
  */
@@ -30,15 +31,8 @@ const main = async (): Promise<void> => {
     const again = await measure(() => open.rows())
     const every = await measure(() => listRuns(store).map(({ folder }) => readRunRow(folder)))
     const first = await measure(() => fetchFirstTable(store))
-    const row = (subject: string, { ms, cpuMs }: Timing) => [
-      subject,
-      ms,
-      cpuMs,
-      `${(every.cpuMs / cpuMs).toFixed(1)}×`,
-    ]
-    console.log(
-      `${count} runs, medians of ${ROUNDS}; how many times less work than reading all files`,
-    )
+    const row = (subject: string, { ms, cpuMs }: Timing) => [subject, ms, cpuMs, `${(every.cpuMs / cpuMs).toFixed(1)}×`]
+    console.log(`${count} runs, medians of ${ROUNDS}; how many times less work than reading all files`)
     console.log(
       formatTable(
         ['', 'ms', 'cpu ms', 'ratio'],

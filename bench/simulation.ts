@@ -1,11 +1,12 @@
 /**
- * Measures the speed of the simulation: simulated seconds per CPU second for Raft with five nodes and ten clients at several
- * rates, and runs per minute for a default hunt. The baseline is a bare event loop with the same number of empty steps.
+ * Measures the speed of the simulation: simulated seconds per CPU second for Raft with five nodes and ten clients at
+ * several rates, and runs per minute for a default hunt. The baseline is a bare event loop with the same number of
+ * empty steps.
  *
  *   npm run bench -- simulation
  *
- * Uses CPU time, so that other load on the machine does not count. The time covers planning, cluster start-up, the run, its
- * final reads and checking. Results are medians of several rounds, after one warm-up round.
+ * Uses CPU time, so that other load on the machine does not count. The time covers planning, cluster start-up, the run,
+ * its final reads and checking. Results are medians of several rounds, after one warm-up round.
  */
 
 import { Scheduler } from '../harness/backends/shared/simulated/scheduler.ts'
@@ -39,14 +40,9 @@ const main = async (): Promise<void> => {
     runs.push([rate, ...(await summarizeRounds(rounds, (round) => round.simulatedS / round.cpuS))])
   }
   console.log(formatTable([`${RUN_S} s, operations/s`, 'times real time', ...SHARED_COLUMNS], runs))
-  const hunts = await measureRounds(
-    (seed) => runInMemory(drawRun(target, seed, catalog), catalog),
-    TRIALS,
-  )
+  const hunts = await measureRounds((seed) => runInMemory(drawRun(target, seed, catalog), catalog), TRIALS)
   const row = await summarizeRounds(hunts, (round) => (TRIALS * 60) / round.cpuS)
-  console.log(
-    `\n${formatTable(['hunt', 'runs a minute a core', ...SHARED_COLUMNS], [[SYSTEM, ...row]])}`,
-  )
+  console.log(`\n${formatTable(['hunt', 'runs a minute a core', ...SHARED_COLUMNS], [[SYSTEM, ...row]])}`)
 }
 
 /** The columns that both tables share. */

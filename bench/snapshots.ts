@@ -1,8 +1,8 @@
 /**
- * Benchmarks snapshots. It compares the processor time of a branch of DBOS with that of a run from the start. Then it saves and
- * restores ten systems at ten random instants each, in the middle of faults, and compares their histories with those of plain
- * runs. Another instant replaces each one that is refused, or at which nothing has happened since the last snapshot.
- * Arguments choose parts: `branch`, or names of systems. Needs Docker.
+ * Benchmarks snapshots. It compares the processor time of a branch of DBOS with that of a run from the start. Then it
+ * saves and restores ten systems at ten random instants each, in the middle of faults, and compares their histories
+ * with those of plain runs. Another instant replaces each one that is refused, or at which nothing has happened since
+ * the last snapshot. Arguments choose parts: `branch`, or names of systems. Needs Docker.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -84,9 +84,7 @@ const makeBranch = (nth: number): RunSpec =>
     options: { 'grace-ms': '5000' },
     timeLimitS: 1,
     schedule: {
-      calls: [
-        { at: 0.1 + nth / 1000, thread: 0, f: 'start', key: 0, value: { stages: ['queued'] } },
-      ],
+      calls: [{ at: 0.1 + nth / 1000, thread: 0, f: 'start', key: 0, value: { stages: ['queued'] } }],
       episodes: [],
     },
   })
@@ -104,8 +102,7 @@ const measureBranches = () =>
       return (readCpuS() - before) / count
     }
     // The first run builds the image and is remembered, and the second one takes the snapshot.
-    for (const nth of [BRANCHES + 1, BRANCHES + 2])
-      await run({ spec: makeBranch(nth), keep: 'never', isSearch: true })
+    for (const nth of [BRANCHES + 1, BRANCHES + 2]) await run({ spec: makeBranch(nth), keep: 'never', isSearch: true })
     const [branchS, plainS] = [await measure(BRANCHES, true), await measure(PLAIN_RUNS, false)]
     const rows = [
       ['a run from the start', plainS],

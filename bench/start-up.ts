@@ -1,7 +1,7 @@
 /**
- * `npm run bench -- start-up [FOLDER]`: times whole commands, and compares them with a bare start of Node. FOLDER contains
- * Porcupine's etcd logs (default: those in the corpus). The commands take turns, so that a busy machine slows all of them
- * equally.
+ * `npm run bench -- start-up [FOLDER]`: times whole commands, and compares them with a bare start of Node. FOLDER
+ * contains Porcupine's etcd logs (default: those in the corpus). The commands take turns, so that a busy machine slows
+ * all of them equally.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
@@ -44,8 +44,7 @@ const listEtcdCases = (from: string): readonly Case[] => {
 }
 
 const simulation = ['raft', '--backend', 'sim', '--seed', '1', '--time-limit', '1']
-const etcd =
-  process.argv[3] ?? join(import.meta.dirname, '../../corpus/histories/porcupine/jepsen-etcd')
+const etcd = process.argv[3] ?? join(import.meta.dirname, '../../corpus/histories/porcupine/jepsen-etcd')
 const cases: readonly Case[] = [
   { name: 'node -e 0', argv: ['-e', '0'] },
   { name: '--help', argv: [bin, '--help'], goal: 4 },

@@ -8,8 +8,8 @@
  * - `snapshot`: snapshot isolation;
  * - `none`: no concurrency control;
  * - `lagging`: reads go to lagging replicas;
- * - `stale`: serializable in session order, but read-only transactions may see an old snapshot. Nearly all transactions then
- *   form one strongly connected component, as in Elle's `huge-scc.edn`.
+ * - `stale`: serializable in session order, but read-only transactions may see an old snapshot. Nearly all transactions
+ *   then form one strongly connected component, as in Elle's `huge-scc.edn`.
  */
 import type { EventInput } from '../checkers/core/history/history.ts'
 import { createRandom } from './histories.ts'
@@ -58,10 +58,7 @@ class Simulation {
   private readonly activeKeys = Array.from({ length: KEYS }, (_, key) => ({ key, written: 0 }))
   private nextKey = KEYS
   /** The elements of each key, with their logical commit times. */
-  private readonly elements = new Map<
-    number,
-    { readonly values: number[]; readonly at: number[] }
-  >()
+  private readonly elements = new Map<number, { readonly values: number[]; readonly at: number[] }>()
   private moment = 0
   /** The latest logical time that each client has seen. */
   private readonly seen = new Int32Array(CLIENTS)
@@ -137,8 +134,7 @@ class Simulation {
     const isWrite = ([f]: Step): boolean => f !== 'r'
     const written = running.steps.filter(isWrite).map(([, key]) => key)
     const read = this.readMoment(client, running, written.length > 0)
-    if (this.database === 'snapshot' && written.some((key) => this.lastWrite(key) > read))
-      return false
+    if (this.database === 'snapshot' && written.some((key) => this.lastWrite(key) > read)) return false
     this.moment++
     this.seen[client] = written.length > 0 ? this.moment : read
     for (const [f, key, value] of running.steps) {
@@ -176,8 +172,7 @@ class Simulation {
     const { values, at } = known
     let length = values.length
     while (length > 0 && at[length - 1]! > moment && at[length - 1] !== this.moment) length--
-    if (this.database === 'lagging' && at[length - 1] !== this.moment)
-      length = Math.max(0, length - this.random(LAG))
+    if (this.database === 'lagging' && at[length - 1] !== this.moment) length = Math.max(0, length - this.random(LAG))
     if (this.model === 'list-append') return values.slice(0, length)
     return length === 0 ? null : values[length - 1]
   }

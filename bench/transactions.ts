@@ -1,13 +1,13 @@
 /**
- * Times the isolation checkers on histories from `transaction-histories.ts`, to show that time grows linearly with length,
- * and how much anomalous histories cost. `npm run bench -- transactions [MAX]`, where MAX is the maximum number of
- * transactions (default 3,000,000).
+ * Times the isolation checkers on histories from `transaction-histories.ts`, to show that time grows linearly with
+ * length, and how much anomalous histories cost. `npm run bench -- transactions [MAX]`, where MAX is the maximum number
+ * of transactions (default 3,000,000).
  *
- * Each row runs in its own process, so that peak memory reflects one history. Times are CPU seconds, for the first check and
- * for the best of ten (of three for long histories). Rows with `file` first read the history from JSON lines.
+ * Each row runs in its own process, so that peak memory reflects one history. Times are CPU seconds, for the first
+ * check and for the best of ten (of three for long histories). Rows with `file` first read the history from JSON lines.
  *
- * `Elle s` is Elle's time, recorded on a similar machine, in a warm JVM for up to 100,000 transactions. Where Elle gave up,
- * it is the time until then. Each row also times a baseline, which only converts the history into columns.
+ * `Elle s` is Elle's time, recorded on a similar machine, in a warm JVM for up to 100,000 transactions. Where Elle gave
+ * up, it is the time until then. Each row also times a baseline, which only converts the history into columns.
  */
 import { mkdtempSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -18,22 +18,12 @@ import { buildTransactionColumns } from '../checkers/transactions/isolation/colu
 import listAppend from '../checkers/transactions/list-append.ts'
 import rwRegister from '../checkers/transactions/rw-register.ts'
 import { readHistory } from '../results/formats/read.ts'
-import {
-  formatTable,
-  measureCpu,
-  measureCpuRounds,
-  runInChildProcess,
-  writeLines,
-} from './measure.ts'
-import {
-  type DatabaseKind,
-  simulateTransactions,
-  type TransactionModel,
-} from './transaction-histories.ts'
+import { formatTable, measureCpu, measureCpuRounds, runInChildProcess, writeLines } from './measure.ts'
+import { type DatabaseKind, simulateTransactions, type TransactionModel } from './transaction-histories.ts'
 
 /**
- * Histories of at least this length are checked three times. Shorter ones are checked ten times to warm up the JIT, because
- * Elle's times are also from a warm JVM.
+ * Histories of at least this length are checked three times. Shorter ones are checked ten times to warm up the JIT,
+ * because Elle's times are also from a warm JVM.
  */
 const LONG_HISTORY = 1_000_000
 
@@ -173,9 +163,7 @@ const measureInChild = (row: Row, folder: string): Measurement => {
 }
 
 const measure = (row: Row, path: string): Measurement => {
-  const [read, history] = measureCpu(() =>
-    row.file === true ? readHistory(path).history : simulated(row),
-  )
+  const [read, history] = measureCpu(() => (row.file === true ? readHistory(path).history : simulated(row)))
   const { isolation } = row.model === 'list-append' ? listAppend : rwRegister
   const check = isolation.at(row.level ?? 'strict-serializable', row.sources ?? [])!
   const rounds = row.transactions < LONG_HISTORY ? 10 : 3

@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- tunnel`: measures the overhead of the tunnel. Clients write to one Redis, alternately directly and
- * through the tunnel. Redis responds faster than other systems, so this is the worst case. Needs Docker running natively on
- * this Linux host.
+ * through the tunnel. Redis responds faster than other systems, so this is the worst case. Needs Docker running
+ * natively on this Linux host.
  */
 import { Redis } from 'ioredis'
 import { monotonicMs } from '../harness/base/clock.ts'
@@ -59,7 +59,5 @@ process.env.SCHISM_TUNNEL = 'always'
 await withCluster('redis-sentinel', oneRedis, 1, {}, async ({ nodes }) => {
   const rows = []
   for (const count of [1, 10, 100]) rows.push(await compare(nodes[0]!.address, count))
-  console.log(
-    formatTable(['clients', 'direct ms', 'added ms', 'direct/s', 'tunnel/s', 'ratio'], rows),
-  )
+  console.log(formatTable(['clients', 'direct ms', 'added ms', 'direct/s', 'tunnel/s', 'ratio'], rows))
 })

@@ -1,6 +1,6 @@
 /**
- * Benchmarks the HTML report of a large run: generation time, file size and, in headless Chromium, the time to first paint
- * and the frame times of the timeline. `npm run bench -- viewer [OPERATIONS]`; needs /usr/bin/chromium.
+ * Benchmarks the HTML report of a large run: generation time, file size and, in headless Chromium, the time to first
+ * paint and the frame times of the timeline. `npm run bench -- viewer [OPERATIONS]`; needs /usr/bin/chromium.
  */
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,12 +9,7 @@ import { type Browser, chromium, type Page } from 'playwright-core'
 import { type History, HistoryBuilder } from '../checkers/core/history/history.ts'
 import { htmlReport } from '../results/report/render/html.ts'
 import type { VerdictRecord } from '../results/run.ts'
-import {
-  createRegisterService,
-  type Random,
-  type SimulatedService,
-  simulateClients,
-} from './histories.ts'
+import { createRegisterService, type Random, type SimulatedService, simulateClients } from './histories.ts'
 import { formatTable, median, runInChildProcess, startCpuClock } from './measure.ts'
 
 const kinds = ['registers', 'transactions'] as const
@@ -40,9 +35,7 @@ const main = async (): Promise<void> => {
       const seen = Object.keys(opened[0]!).map((name) => median(opened.map((one) => one[name]!)))
       const headings = [kind, ...Object.keys(made), 'report MB', ...Object.keys(opened[0]!)]
       const size = statSync(path).size / 1e6
-      console.log(
-        `${formatTable(headings, [[operations, ...Object.values(made), size, ...seen]])}\n`,
-      )
+      console.log(`${formatTable(headings, [[operations, ...Object.values(made), size, ...seen]])}\n`)
     }
   } finally {
     await browser.close()
@@ -88,10 +81,7 @@ const cpuSeconds = async (browser: Browser): Promise<number> => {
 }
 
 /** Sends a wheel event in every frame, and returns the frame times in ms. */
-const measureFrames = (
-  page: Page,
-  wheel: Readonly<Record<string, number>>,
-): Promise<readonly number[]> =>
+const measureFrames = (page: Page, wheel: Readonly<Record<string, number>>): Promise<readonly number[]> =>
   page.evaluate<readonly number[]>(`new Promise((done) => {
     const canvas = document.querySelector('.timeline-frame canvas')
     const wheel = { ...${JSON.stringify(wheel)}, ctrlKey: true, bubbles: true, cancelable: true }

@@ -1,13 +1,13 @@
 /**
- * Times the weak isolation checkers on generated, causally consistent histories: `npm run bench -- weak-isolation [MAX]`,
- * where MAX is the maximum number of transactions (default 3,000,000).
+ * Times the weak isolation checkers on generated, causally consistent histories:
+ * `npm run bench -- weak-isolation [MAX]`, where MAX is the maximum number of transactions (default 3,000,000).
  *
  * The comparison is with AWDIT (Rust), which needed 7 GB to check causal consistency of a million transactions of 8
  * operations in 50 sessions. AWDIT's read committed corresponds to our monotonic atomic view with session order. The
  * baseline in the same run only converts the history into columns.
  *
- * `cpu s` is the lowest CPU time of up to three rounds in a warm process, excluding loading. `MB` is the peak memory of the
- * whole process, including the history, sampled whenever the checker polls its limits.
+ * `cpu s` is the lowest CPU time of up to three rounds in a warm process, excluding loading. `MB` is the peak memory of
+ * the whole process, including the history, sampled whenever the checker polls its limits.
  */
 import { type Limits, unlimited } from '../checkers/core/checker.ts'
 import { type History, HistoryBuilder } from '../checkers/core/history/history.ts'
@@ -61,9 +61,7 @@ const headings = [
 
 const main = (): void => {
   const maxTransactions = Number(process.argv[3] ?? 3_000_000)
-  for (const size of [10_000, 100_000, 1_000_000, 3_000_000].filter(
-    (one) => one <= maxTransactions,
-  ))
+  for (const size of [10_000, 100_000, 1_000_000, 3_000_000].filter((one) => one <= maxTransactions))
     for (const kind of Object.keys(kinds) as Kind[])
       console.log(`${formatTable(headings, measureLevels(size, kind))}\n`)
 }
@@ -124,16 +122,17 @@ const measure = (work: (limits: Limits) => string): Measurement => {
 }
 
 /**
- * Simulates one replica per session. Each replica applies a shared log of transactions with a lag below `lag`, and applies
- * its own session's transactions immediately. The write that is latest in the log wins. Half of the operations are writes.
+ * Simulates one replica per session. Each replica applies a shared log of transactions with a lag below `lag`, and
+ * applies its own session's transactions immediately. The write that is latest in the log wins. Half of the operations
+ * are writes.
  */
 const generateHistory = (size: number, kind: Kind): History => {
   const { lag } = kinds[kind]
   const toValue = createValueMapper(size, kind)
   const randomBelow = createRandom(7)
   /**
-   * The keys that each transaction wrote. Writes are numbered: write n (from 1) of transaction t has position `t * OPERATIONS
-   * + n`.
+   * The keys that each transaction wrote. Writes are numbered: write n (from 1) of transaction t has position
+   * `t * OPERATIONS + n`.
    */
   const log: number[][] = []
   const applied = new Int32Array(SESSIONS)
@@ -178,10 +177,7 @@ const generateHistory = (size: number, kind: Kind): History => {
 }
 
 /** Returns a function that maps a write's position in the log to the value that appears in the history. */
-const createValueMapper = (
-  size: number,
-  kind: Kind,
-): ((position: number, key: number) => number) => {
+const createValueMapper = (size: number, kind: Kind): ((position: number, key: number) => number) => {
   const { values } = kinds[kind]
   if (values === 'counted') return (position) => position
   // Scramble the position with a multiplicative hash. Positions are small enough that the top 30 bits stay unique.

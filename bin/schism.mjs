@@ -10,16 +10,14 @@ process.on('uncaughtException', (error) => {
   const isHandled = uncaught?.abortRunsWithError(error)
   if (process.argv.includes('--verbose') && error instanceof Error) console.error(error.stack)
   if (isHandled) return
-  console.error(
-    `schism: a bug in schism: ${error instanceof Error ? error.message : String(error)}`,
-  )
+  console.error(`schism: a bug in schism: ${error instanceof Error ? error.message : String(error)}`)
   process.exit(255)
 })
 process.on('unhandledRejection', (error) => {
   throw error
 })
-// Ignore write errors after a reader such as `head` has closed the pipe, so that the command still finishes with its normal
-// exit code.
+// Ignore write errors after a reader such as `head` has closed the pipe, so that the command still finishes with its
+// normal exit code.
 for (const output of [process.stdout, process.stderr])
   output.on('error', (error) => {
     if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error

@@ -102,20 +102,15 @@ test('the exit code of each command matches the snapshot', async () => {
     const { exitCode } = await inEmpty(...(line === '' ? [] : given))
     codes.push([line, exitCode])
   }
-  await expect(`${JSON.stringify(Object.fromEntries(codes), null, 2)}\n`).toMatchFileSnapshot(
-    record('exit-codes'),
-  )
+  await expect(`${JSON.stringify(Object.fromEntries(codes), null, 2)}\n`).toMatchFileSnapshot(record('exit-codes'))
 })
 
 test('the names in "schism list" match the snapshot', async () => {
   const { stdout } = await schism('list', '--json')
   const paths = (value: unknown, path: string): readonly string[] => {
-    if (typeof value !== 'object' || value === null)
-      return typeof value === 'string' ? [`${path}: ${value}`] : []
+    if (typeof value !== 'object' || value === null) return typeof value === 'string' ? [`${path}: ${value}`] : []
     return Object.entries(value)
-      .filter(
-        ([key]) => !['summary', 'description', 'default', 'unavailable', 'version'].includes(key),
-      )
+      .filter(([key]) => !['summary', 'description', 'default', 'unavailable', 'version'].includes(key))
       .flatMap(([key, inner]) => paths(inner, Array.isArray(value) ? path : `${path}.${key}`))
   }
   const names = paths(JSON.parse(stdout), 'list').toSorted()

@@ -1,7 +1,7 @@
 /**
- * The API of plug-ins: everything that a system, workload or fault imports. The interfaces are in `plugin/`, one file per kind
- * of plug-in. Inside `harness/`, only `library/index.ts` imports this file, to publish it. The build leaves exports that are
- * marked as internal out of the package's types: they are for built-in plug-ins only.
+ * The API of plug-ins: everything that a system, workload or fault imports. The interfaces are in `plugin/`, one file
+ * per kind of plug-in. Inside `harness/`, only `library/index.ts` imports this file, to publish it. The build leaves
+ * exports that are marked as internal out of the package's types: they are for built-in plug-ins only.
  */
 export type { Anomaly, Checker, CheckerPlugin, Verdict } from '../checkers/core/checker.ts'
 export type { Call, Key } from '../checkers/core/history/history.ts'

@@ -124,12 +124,11 @@ const toys: Readonly<Record<string, string>> = {
     } satisfies Fault<z.infer<typeof schema>, z.infer<typeof schema>>`,
 }
 
-const schism = (...args: string[]) =>
-  execa('node', ['bin/schism.mjs', ...args], { cwd: house, reject: false })
+const schism = (...args: string[]) => execa('node', ['bin/schism.mjs', ...args], { cwd: house, reject: false })
 
 /**
- * Prefers hard links: a symbolic link changes the packages' paths and forces a full rebuild. Hard links fail across file
- * systems.
+ * Prefers hard links: a symbolic link changes the packages' paths and forces a full rebuild. Hard links fail across
+ * file systems.
  */
 const sharePackages = async (): Promise<void> => {
   const [from, to] = [join(root, 'node_modules'), join(house, 'node_modules')]
@@ -145,8 +144,7 @@ beforeAll(async () => {
       filter: (path) => !path.includes(join('results', 'runs')),
     })
   await sharePackages()
-  for (const [path, text] of Object.entries(toys))
-    writeFileSync(join(house, path), `/** A toy. */\n${text}`)
+  for (const [path, text] of Object.entries(toys)) writeFileSync(join(house, path), `/** A toy. */\n${text}`)
   await execa('npm', ['run', 'build'], { cwd: house })
 })
 afterAll(() => rmSync(house, { recursive: true, force: true }))

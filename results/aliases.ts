@@ -1,6 +1,6 @@
 /**
- * Other spellings, mostly those of earlier versions. Scripts, stored runs and findings may use them. The help and the docs do not, and
- * only the code that reads input knows them.
+ * Other spellings, mostly those of earlier versions. Scripts, stored runs and findings may use them. The help and the
+ * docs do not, and only the code that reads input knows them.
  */
 
 export const aliases = {
@@ -53,9 +53,7 @@ export const findAlias = <T>(table: Readonly<Record<string, T>>, name: unknown):
  * @param faults the faults of the run, whose names win over an alias
  */
 export const resolveFaultAlias = (text: string, faults: ReadonlyMap<string, unknown>): string =>
-  text.replace(/^[^:]*/, (name) =>
-    faults.has(name) ? name : (findAlias(aliases.faults, name) ?? name),
-  )
+  text.replace(/^[^:]*/, (name) => (faults.has(name) ? name : (findAlias(aliases.faults, name) ?? name)))
 
 /** Updates the backend of settings, whose field was once called `cluster`. Returns any other value unchanged. */
 export const resolveBackendAlias = (value: unknown): unknown => {
@@ -66,7 +64,9 @@ export const resolveBackendAlias = (value: unknown): unknown => {
   return { ...rest, backend: Array.isArray(backend) ? backend.map(resolve) : resolve(backend) }
 }
 
-/** Updates a stored run or finding. Runs of the former virtual machine move to `docker`, which runs the same containers. */
+/**
+ * Updates a stored run or finding. Runs of the former virtual machine move to `docker`, which runs the same containers.
+ */
 export const upgradeStoredRun = (value: unknown): unknown => {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
   // If somebody has added `backend` to an old file, it wins over `cluster`.

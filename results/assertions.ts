@@ -1,4 +1,7 @@
-/** `logs/assertions.json`: the assertions that a run was expected to reach. Failed assertions are in the history instead. */
+/**
+ * `logs/assertions.json`: the assertions that a run was expected to reach. Failed assertions are in the history
+ * instead.
+ */
 import { join } from 'node:path'
 import { z } from 'zod'
 import { readRegularFile } from './regular-file.ts'

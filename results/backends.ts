@@ -1,6 +1,6 @@
 /**
- * The backends by name, with the traits that a reader of a stored run needs. What a backend does is in `harness/backends/`.
- * Code asks for a trait and never compares a name, so that a new backend needs no edits elsewhere.
+ * The backends by name, with the traits that a reader of a stored run needs. What a backend does is in
+ * `harness/backends/`. Code asks for a trait and never compares a name, so that a new backend needs no edits elsewhere.
  */
 
 export const backendNames = ['docker', 'sim', 'virtual-time', 'programs', 'hosts'] as const

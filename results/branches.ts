@@ -2,7 +2,10 @@
 import { z } from 'zod'
 import { countRunsNeeded, ERROR_RATE } from './sequential-test.ts'
 
-/** The file with the results of `schism replay --branch`: how many reruns that diverged at each moment showed the anomaly. */
+/**
+ * The file with the results of `schism replay --branch`: how many reruns that diverged at each moment showed the
+ * anomaly.
+ */
 export const BRANCHES_FILE = 'branches.json'
 
 export const branchesRecord = z.object({
@@ -18,15 +21,15 @@ export type BranchMoment = BranchesRecord['moments'][number]
 const TESTS_PER_SEARCH = 10
 
 /**
- * Finds the time interval in which the anomaly became inevitable, from the results of branches (reruns that diverge from the
- * failing run at a given moment).
+ * Finds the time interval in which the anomaly became inevitable, from the results of branches (reruns that diverge
+ * from the failing run at a given moment).
  *
- * `avoidable` is the last moment from which a branch escaped the anomaly. All later branches show it, but a few could do so
- * by chance. So `inevitable` is the first moment by which there are enough of them to pass the test in `sequential-test.ts`.
- * Either is undefined if the branches are inconclusive.
+ * `avoidable` is the last moment from which a branch escaped the anomaly. All later branches show it, but a few could
+ * do so by chance. So `inevitable` is the first moment by which there are enough of them to pass the test in
+ * `sequential-test.ts`. Either is undefined if the branches are inconclusive.
  *
- * Example: 6 of 8 branches from 1 s escape, so 12 branches in a row must show the anomaly. If all 8 from 2 s and all 8 from
- * 3 s do, it became inevitable between 1 s and 3 s.
+ * Example: 6 of 8 branches from 1 s escape, so 12 branches in a row must show the anomaly. If all 8 from 2 s and all 8
+ * from 3 s do, it became inevitable between 1 s and 3 s.
  */
 export const findDecisiveInterval = (moments: readonly BranchMoment[]) => {
   // Skip the last moment. It is the original run, which was chosen because it fails and so would bias the test.

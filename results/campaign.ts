@@ -1,6 +1,6 @@
 /**
- * The record of a campaign, `results/runs/campaigns/NAME/campaign.json`. The campaign rewrites it every second, `schism serve` shows
- * it, and the next `schism hunt --all` of that name continues from it.
+ * The record of a campaign, `results/runs/campaigns/NAME/campaign.json`. The campaign rewrites it every second,
+ * `schism serve` shows it, and the next `schism hunt --all` of that name continues from it.
  */
 
 import { existsSync } from 'node:fs'
@@ -16,10 +16,7 @@ const count = z.int().nonnegative()
 
 const share = z
   .object({ violations: count, runs: count })
-  .refine(
-    ({ violations, runs }) => violations <= runs,
-    'expected at most as many violations as runs',
-  )
+  .refine(({ violations, runs }) => violations <= runs, 'expected at most as many violations as runs')
 
 export const workerState = z.object({
   id: z.string(),
@@ -33,9 +30,7 @@ export type WorkerState = z.infer<typeof workerState>
 
 const finding = z.object({
   id: z.string(),
-  state: z
-    .enum(['open', 'fixed', 'gone'])
-    .describe('gone: no longer seen, but too rare for a test'),
+  state: z.enum(['open', 'fixed', 'gone']).describe('gone: no longer seen, but too rare for a test'),
   anomalies: z.array(z.string()).describe('anomalies of the minimized run'),
   faults: z.array(z.string()).describe('faults of the minimized run'),
   count: count.describe('runs with new seeds that showed it'),
@@ -70,10 +65,7 @@ const guideMemory = z.object({
     .describe('these decide which kind of run and which scenario come next'),
   surveyed: z.array(z.string()).describe('the faults that the first runs have tried'),
   workloads: z.array(z.string()).max(GUIDE_MEMORY_LENGTH).describe('workloads of the last runs'),
-  failoversS: z
-    .array(z.number().max(MAX_FAILOVER_S))
-    .max(GUIDE_MEMORY_LENGTH)
-    .describe('the last failover times'),
+  failoversS: z.array(z.number().max(MAX_FAILOVER_S)).max(GUIDE_MEMORY_LENGTH).describe('the last failover times'),
 })
 export type GuideMemory = z.infer<typeof guideMemory>
 
@@ -87,9 +79,7 @@ export const campaignRecord = z.object({
   isRunning: z.boolean(),
   tookMs: count.describe('of all sessions together'),
   nextSeed: count,
-  guide: guideMemory
-    .exactOptional()
-    .describe('where the choice of runs continues; absent in the simulation'),
+  guide: guideMemory.exactOptional().describe('where the choice of runs continues; absent in the simulation'),
   outcomes: z.object({ valid: count, violation: count, unknown: count, error: count }),
   repeats: count.describe('further runs that repeated a finding or its seeds'),
   runsAnHour: z.number().describe('during the last minutes'),
@@ -112,9 +102,7 @@ export const readCampaign = (folder: string): CampaignRecord | undefined => {
   const path = join(folder, CAMPAIGN_FILE)
   if (!existsSync(path)) return undefined
   const result = campaignRecord.safeParse(
-    withFileError(path, 'cannot be read', () =>
-      refuseDeepNesting(JSON.parse(readRegularFile(path).toString())),
-    ),
+    withFileError(path, 'cannot be read', () => refuseDeepNesting(JSON.parse(readRegularFile(path).toString()))),
   )
   if (result.success) return result.data
   const { path: place, message } = result.error.issues[0]!

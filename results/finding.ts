@@ -15,7 +15,9 @@ import { FINDING_PLAN_FILE, files } from './store.ts'
 
 const count = z.number().int().nonnegative()
 
-/** The part of a run's specification that a finding stores. Fault parameters are omitted: the schedule has the faults. */
+/**
+ * The part of a run's specification that a finding stores. Fault parameters are omitted: the schedule has the faults.
+ */
 export const findingSpec = runSpec
   .omit({
     variables: true,
@@ -31,7 +33,10 @@ const currentPlan = z.strictObject({
   version: z.literal(1),
   /** The version of schism that produced the finding. A seed gives the same run only in the same version. */
   schism: z.string(),
-  /** On virtual time: the machine on which the seed gives the recorded history. Elsewhere, a replay also tries other seeds. */
+  /**
+   * On virtual time: the machine on which the seed gives the recorded history. Elsewhere, a replay also tries other
+   * seeds.
+   */
   exactOn: machine.exactOptional(),
   ...findingSpec.shape,
   /** The model that was promised, and the anomaly that breaks it. */

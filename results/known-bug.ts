@@ -17,10 +17,7 @@ import { schedule } from './schedule.ts'
 export const versionResult = z.strictObject({
   runs: z.int().nonnegative(),
   violations: z.int().nonnegative().describe('runs that showed the anomaly'),
-  foundS: z
-    .number()
-    .exactOptional()
-    .describe('from the first call to the end of the proof, median, s'),
+  foundS: z.number().exactOptional().describe('from the first call to the end of the proof, median, s'),
   summary: z.string().exactOptional().describe('the anomaly in one sentence'),
   problem: z.string().exactOptional().describe('what kept a run from a verdict'),
 })
@@ -34,7 +31,10 @@ const recording = z.strictObject({
 
 const options = z.record(z.string(), z.string())
 
-/** The run parameters of a known bug. Defaults are not filled in, so that the command that reproduces the bug stays short. */
+/**
+ * The run parameters of a known bug. Defaults are not filled in, so that the command that reproduces the bug stays
+ * short.
+ */
 const parameters = z
   .preprocess(resolveBackendAlias, z.record(z.string(), z.json()))
   .refine(
@@ -53,7 +53,10 @@ export const knownBug = z.strictObject({
   fixedIn: z.string(),
   /** Set if the vendor describes this behaviour, so that it breaks no promise. */
   isDocumented: z.literal(true).exactOptional(),
-  /** The `affected` version has the bug; the `control` version does not. There is no control if no version or option avoids it. */
+  /**
+   * The `affected` version has the bug; the `control` version does not. There is no control if no version or option
+   * avoids it.
+   */
   affected: z.string(),
   control: z.string().exactOptional(),
   /** The run parameters (except the version) and the system and workload options that reproduce the bug. */
@@ -62,10 +65,11 @@ export const knownBug = z.strictObject({
   /** Further options that avoid the bug. The control run uses them if no fixed version is packaged. */
   workaround: options.exactOptional(),
   anomaly: z.string(),
-  /** Tells this bug from others with the same anomaly. A hunt's run counts only if it has this fault, and its summary matches. */
-  signature: z
-    .strictObject({ fault: z.string().exactOptional(), summary: z.string().exactOptional() })
-    .exactOptional(),
+  /**
+   * Tells this bug from others with the same anomaly. A hunt's run counts only if it has this fault, and its summary
+   * matches.
+   */
+  signature: z.strictObject({ fault: z.string().exactOptional(), summary: z.string().exactOptional() }).exactOptional(),
   recorded: recording.exactOptional(),
   /** The results of `schism hunt SYSTEM --version AFFECTED --all --jobs 1`, each with a backend and a seed. */
   hunted: z
@@ -81,7 +85,10 @@ export const knownBug = z.strictObject({
       }),
     )
     .exactOptional(),
-  /** The same bug with `--backend virtual-time`. The supervisor has other faults than containers, so it may need its own plan. */
+  /**
+   * The same bug with `--backend virtual-time`. The supervisor has other faults than containers, so it may need its own
+   * plan.
+   */
   virtualTime: z
     .strictObject({
       recorded: recording.exactOptional(),
@@ -94,7 +101,9 @@ export const knownBug = z.strictObject({
 })
 export type KnownBug = z.infer<typeof knownBug>
 
-/** Specifies the run that reproduces the bug. With `isControl`, specifies the same run on the version without the bug. */
+/**
+ * Specifies the run that reproduces the bug. With `isControl`, specifies the same run on the version without the bug.
+ */
 export const buildKnownBugSpec = (bug: KnownBug, isControl: boolean, backend?: BackendName) => {
   const variant = backend && backendTraits[backend].isDeterministic ? bug.virtualTime : undefined
   return {

@@ -1,4 +1,7 @@
-/** The machine on which a run on virtual time repeats exactly. Programs choose their code by the processor and the kernel. */
+/**
+ * The machine on which a run on virtual time repeats exactly. Programs choose their code by the processor and the
+ * kernel.
+ */
 import { z } from 'zod'
 
 /** A subset of a run's `environment`. Older runs lack some fields. */
@@ -35,6 +38,4 @@ export const compareMachines = (recorded: Machine, current: Machine): string | u
 
 /** Like `compareMachines`, but a record without a machine never counts as the same one. */
 export const describeOtherMachine = (recorded: Machine, current: Machine): string | undefined =>
-  describeMachine(recorded) === ''
-    ? 'recorded on an unknown machine'
-    : compareMachines(recorded, current)
+  describeMachine(recorded) === '' ? 'recorded on an unknown machine' : compareMachines(recorded, current)

@@ -1,18 +1,9 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import {
-  conclusionFromReason,
-  deriveConclusion,
-  exitCodeOf,
-  reasonCodes,
-  VALID,
-  VIOLATION,
-} from './outcome.ts'
+import { conclusionFromReason, deriveConclusion, exitCodeOf, reasonCodes, VALID, VIOLATION } from './outcome.ts'
 
 const reasons = fc.array(fc.record({ code: fc.constantFrom(...reasonCodes), message: fc.string() }))
-const conclusions = fc.array(
-  fc.tuple(reasons, fc.boolean()).map((args) => deriveConclusion(...args)),
-)
+const conclusions = fc.array(fc.tuple(reasons, fc.boolean()).map((args) => deriveConclusion(...args)))
 
 test('the exit code is that of the worst conclusion, in the documented order', () => {
   const worstFirst = [
@@ -37,8 +28,7 @@ test('the exit code is that of the worst conclusion, in the documented order', (
 
 test('the exit code is not 0 if nothing was checked, or if any conclusion has a reason', () => {
   expect(exitCodeOf([])).toBe(2)
-  for (const code of reasonCodes)
-    expect(exitCodeOf([VALID, conclusionFromReason(code, '')])).not.toBe(0)
+  for (const code of reasonCodes) expect(exitCodeOf([VALID, conclusionFromReason(code, '')])).not.toBe(0)
 })
 
 test('the exit code is 1 exactly if there is a violation', () => {
@@ -52,10 +42,7 @@ test('the exit code is 1 exactly if there is a violation', () => {
 test('the wording of a reason changes neither the outcome nor the exit code', () => {
   fc.assert(
     fc.property(reasons, fc.string(), (some, message) => {
-      const [before, after] = [
-        deriveConclusion(some),
-        deriveConclusion(some.map((one) => ({ ...one, message }))),
-      ]
+      const [before, after] = [deriveConclusion(some), deriveConclusion(some.map((one) => ({ ...one, message })))]
       expect([after.outcome, exitCodeOf([after])]).toEqual([before.outcome, exitCodeOf([before])])
     }),
   )

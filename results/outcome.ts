@@ -1,6 +1,6 @@
 /**
- * The outcome of a run, a check or a whole command, and its exit code. Every command ends with a list of conclusions, and
- * only `exitCodeOf` turns them into a number. Reason codes are for programs; messages are for people.
+ * The outcome of a run, a check or a whole command, and its exit code. Every command ends with a list of conclusions,
+ * and only `exitCodeOf` turns them into a number. Reason codes are for programs; messages are for people.
  */
 import { suspiciousCodes, unknownCodes } from '../checkers/core/checker.ts'
 
@@ -54,13 +54,7 @@ const infrastructureCodes = [
 
 const usageCodes = ['usage', 'malformed-input'] as const
 
-export const reasonCodes = [
-  ...noVerdictCodes,
-  ...infrastructureCodes,
-  ...usageCodes,
-  'bug',
-  'interrupted',
-] as const
+export const reasonCodes = [...noVerdictCodes, ...infrastructureCodes, ...usageCodes, 'bug', 'interrupted'] as const
 export type ReasonCode = (typeof reasonCodes)[number]
 export type InfrastructureCode = (typeof infrastructureCodes)[number]
 
@@ -90,19 +84,16 @@ export const INTERRUPTION: Reason = { code: 'interrupted', message: 'interrupted
 const isOneOf = (codes: readonly ReasonCode[], { code }: Reason): boolean => codes.includes(code)
 
 /** Whether the same run might succeed on a second attempt. Only such runs are retried. */
-export const isInfrastructureFailure = (reason: Reason): boolean =>
-  isOneOf(infrastructureCodes, reason)
+export const isInfrastructureFailure = (reason: Reason): boolean => isOneOf(infrastructureCodes, reason)
 
 /** An abandoned run may have met a rare bug of the system, so valid runs do not make up for it. */
 export const isAbandonment = ({ code }: Reason): boolean => code === 'abandoned'
 
 /** Whether a run without a verdict shows that something is wrong, so that valid runs do not make up for it. */
-export const isSuspicious = (reason: Reason): boolean =>
-  isAbandonment(reason) || isOneOf(suspiciousCodes, reason)
+export const isSuspicious = (reason: Reason): boolean => isAbandonment(reason) || isOneOf(suspiciousCodes, reason)
 
 /** Whether the backend has ended the run. Such a reason names another backend, and all other reasons follow from it. */
-export const isLimitOfBackend = (reason: Reason): boolean =>
-  reason.code === 'unsupported' || isAbandonment(reason)
+export const isLimitOfBackend = (reason: Reason): boolean => reason.code === 'unsupported' || isAbandonment(reason)
 
 export const outcomeOfReason = (reason: Reason): Outcome => {
   if (reason.code === 'interrupted') return 'interrupted'

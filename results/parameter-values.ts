@@ -1,10 +1,9 @@
-/** The schema of a run's parameters in files. Separate from the parameter table, so that the CLI starts without loading zod. */
+/**
+ * The schema of a run's parameters in files. Separate from the parameter table, so that the CLI starts without loading
+ * zod.
+ */
 import { z } from 'zod'
-import {
-  describeValidValues,
-  type OptionDeclaration,
-  type OptionValue,
-} from '../checkers/core/options.ts'
+import { describeValidValues, type OptionDeclaration, type OptionValue } from '../checkers/core/options.ts'
 import { backendNames } from './backends.ts'
 import {
   isStartDate,

@@ -1,6 +1,7 @@
 /**
- * Hides the differences in paths and files between Linux, macOS and Windows. `harness/base/platform.ts` does the same for
- * processes; this half is here because the store needs it. Paths that schism records or sends always have forward slashes.
+ * Hides the differences in paths and files between Linux, macOS and Windows. `harness/base/platform.ts` does the same
+ * for processes; this half is here because the store needs it. Paths that schism records or sends always have forward
+ * slashes.
  */
 import { closeSync, fsyncSync, openSync, renameSync, symlinkSync, unlinkSync } from 'node:fs'
 import { dirname, isAbsolute, relative, resolve, sep } from 'node:path'
@@ -10,8 +11,7 @@ export const isWindows = process.platform === 'win32'
 export const withForwardSlashes = (path: string): string => path.replaceAll(sep, '/')
 
 /** Like `relative`, with forward slashes. A path on another drive stays absolute. */
-export const relativePath = (from: string, to: string): string =>
-  withForwardSlashes(relative(from, to))
+export const relativePath = (from: string, to: string): string => withForwardSlashes(relative(from, to))
 
 /** Whether a path is inside a folder, and is not the folder itself. Does not follow links. */
 export const isInside = (folder: string, path: string): boolean => {
@@ -27,9 +27,10 @@ const BUSY = ['EPERM', 'EACCES', 'EBUSY', 'ENOTEMPTY']
 const BUSY_ATTEMPTS = 40
 const BUSY_PAUSE_MS = 25
 
-/** Whether Windows refused to replace or remove a file because another process, such as a virus scanner, has it open. */
-export const isFileBusyError = (error: unknown): boolean =>
-  isWindows && BUSY.includes(Object(error).code)
+/**
+ * Whether Windows refused to replace or remove a file because another process, such as a virus scanner, has it open.
+ */
+export const isFileBusyError = (error: unknown): boolean => isWindows && BUSY.includes(Object(error).code)
 
 /** Renames a file over another. On Windows it retries for up to a second while the old file is open. */
 export const replaceFile = (from: string, to: string): void => {
@@ -44,7 +45,9 @@ export const replaceFile = (from: string, to: string): void => {
   }
 }
 
-/** Syncs a folder, so that new files in it survive a power failure. Does nothing on Windows, which cannot sync folders. */
+/**
+ * Syncs a folder, so that new files in it survive a power failure. Does nothing on Windows, which cannot sync folders.
+ */
 export const syncFolder = (folder: string): void => {
   if (isWindows) return
   const file = openSync(folder, 'r')
@@ -57,9 +60,7 @@ export const syncFolder = (folder: string): void => {
  * @param target relative to the link's folder
  */
 export const linkFolder = (target: string, link: string): void =>
-  isWindows
-    ? symlinkSync(resolve(dirname(link), target), link, 'junction')
-    : symlinkSync(target, link)
+  isWindows ? symlinkSync(resolve(dirname(link), target), link, 'junction') : symlinkSync(target, link)
 
 /** Renames a link to a folder over another. Windows cannot do that in one step. */
 export const replaceLink = (from: string, to: string): void => {

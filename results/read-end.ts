@@ -3,10 +3,7 @@ import { closeSync, fstatSync, readSync } from 'node:fs'
 import { openRegularFile } from './regular-file.ts'
 
 /** Returns the last `maxBytes` bytes as text, and the number of bytes before them. */
-export const readTail = (
-  path: string,
-  maxBytes: number,
-): { readonly text: string; readonly unreadBytes: number } => {
+export const readTail = (path: string, maxBytes: number): { readonly text: string; readonly unreadBytes: number } => {
   const descriptor = openRegularFile(path)
   try {
     const { size } = fstatSync(descriptor)

@@ -13,9 +13,7 @@ import { files } from './store.ts'
 
 /** Reads the results of `schism replay --branch`; undefined if it has not run. @throws StoreError */
 export const readBranches = (folder: string): BranchesRecord | undefined =>
-  existsSync(join(folder, BRANCHES_FILE))
-    ? readJson(join(folder, BRANCHES_FILE), branchesRecord)
-    : undefined
+  existsSync(join(folder, BRANCHES_FILE)) ? readJson(join(folder, BRANCHES_FILE), branchesRecord) : undefined
 
 /** Matches a command with a built-in system and arguments that need no shell quoting. */
 const PLAIN_COMMAND = /^npx schism test [a-z][\w-]*( [\w,=+:.%-]+)*$/
@@ -27,13 +25,11 @@ const SAFE_OPTIONS: ReadonlySet<string> = new Set([
 
 const namesNoCode = (command: string): boolean =>
   PLAIN_COMMAND.test(command) &&
-  command
-    .split(' ')
-    .every((word) => (word.startsWith('-') ? SAFE_OPTIONS.has(word) : !/\.[cm]?[jt]s\b/.test(word)))
+  command.split(' ').every((word) => (word.startsWith('-') ? SAFE_OPTIONS.has(word) : !/\.[cm]?[jt]s\b/.test(word)))
 
 /**
- * Reads `run.json`. People paste its `command` into a shell, and the folder may be untrusted. So a command that could load
- * code is replaced with `schism replay`, which asks before it runs any.
+ * Reads `run.json`. People paste its `command` into a shell, and the folder may be untrusted. So a command that could
+ * load code is replaced with `schism replay`, which asks before it runs any.
  * @throws StoreError naming the file and the first invalid field
  */
 export const readRun = (folder: string): RunRecord => {

@@ -1,6 +1,6 @@
 /**
- * Opens untrusted files. A run's folder can come from a bug report: a symbolic link in it could copy a private file into a
- * report, and a named pipe or a device would block its reader for ever.
+ * Opens untrusted files. A run's folder can come from a bug report: a symbolic link in it could copy a private file
+ * into a report, and a named pipe or a device would block its reader for ever.
  */
 import {
   closeSync,
@@ -37,7 +37,10 @@ const requireRegular = (stats: Stats): void => {
   if (!stats.isFile()) throw new Error(`expected a regular file, found ${describeKind(stats)}`)
 }
 
-/** Opens a regular file for reading, and returns its descriptor. @throws for any other kind of file, without naming the path */
+/**
+ * Opens a regular file for reading, and returns its descriptor.
+ * @throws for any other kind of file, without naming the path
+ */
 export const openRegularFile = (path: string, rules: FileRules = {}): number => {
   const { followsLinks = false, root = path } = rules
   for (let folder = dirname(path); folder.length > root.length; folder = dirname(folder))

@@ -17,9 +17,6 @@ export const judgedRule = z.object({
     .describe('how often that happened, at least; absent if the history does not show it'),
   status: z.enum(ruleStatuses),
   headline: z.string().exactOptional().describe('for a broken rule: what the system did'),
-  isOfModel: z
-    .literal(true)
-    .exactOptional()
-    .describe('for a broken rule: it follows from the promised model'),
+  isOfModel: z.literal(true).exactOptional().describe('for a broken rule: it follows from the promised model'),
 })
 export type JudgedRule = Readonly<z.infer<typeof judgedRule>>

@@ -1,7 +1,7 @@
 /**
  * The parameters of a run, each declared once. This table generates the options of `schism test` and `hunt`, the
- * entries of `schism.config.ts`, the fields of `run.json` and of findings, the command that repeats a run, and the table in
- * docs/guides/ci.md. Files have the same limits as the command line.
+ * entries of `schism.config.ts`, the fields of `run.json` and of findings, the command that repeats a run, and the
+ * table in docs/guides/ci.md. Files have the same limits as the command line.
  *
  * To add a parameter, add an entry here and read `run.NAME` where it takes effect.
  */
@@ -27,7 +27,9 @@ export const chooseClientNode = (
 
 const latencyLimit = { type: 'duration', summary: '', unit: 'ms', min: 0, max: 86_400_000 } as const
 
-/** Parses `p50=400ms,max=1s` into ms by quantile; a bare duration is the maximum. Undefined if the text is malformed. */
+/**
+ * Parses `p50=400ms,max=1s` into ms by quantile; a bare duration is the maximum. Undefined if the text is malformed.
+ */
 export const parseLatencyGoals = (text: string): Readonly<Record<string, number>> | undefined => {
   const goals = text.split(',').map((part) => {
     const [, quantile = 'max', limit = ''] =
@@ -58,8 +60,7 @@ export const runParameters = {
   },
   template: {
     type: 'text',
-    summary:
-      'predefined fault schedule: NAME or NAME:key=value,… (see "schism list"), or your file',
+    summary: 'predefined fault schedule: NAME or NAME:key=value,… (see "schism list"), or your file',
     alias: 't',
   },
   lenientFaults: {
@@ -154,8 +155,7 @@ export const runParameters = {
   },
   systemVersion: {
     type: 'text',
-    summary:
-      'version of the system (see "schism list"), for all nodes or by node: n1=3.4.23,n2=3.5.30',
+    summary: 'version of the system (see "schism list"), for all nodes or by node: n1=3.4.23,n2=3.5.30',
     usually: "the system's usual one",
   },
   image: {
@@ -171,15 +171,13 @@ export const runParameters = {
   diskRules: {
     type: 'choice',
     choices: ['ext4', 'posix'],
-    summary:
-      'on virtual time, what survives a power failure: what ext4 promises, or only what POSIX does',
+    summary: 'on virtual time, what survives a power failure: what ext4 promises, or only what POSIX does',
     usually: 'ext4',
   },
   startDate: {
     type: 'text',
     summary: 'on virtual time, the day on which the clocks start, as YYYY-MM-DD',
-    usually:
-      'tomorrow for your own containers, so that their certificates are valid; otherwise 2030-01-01',
+    usually: 'tomorrow for your own containers, so that their certificates are valid; otherwise 2030-01-01',
   },
   assertions: {
     type: 'choice',
@@ -193,8 +191,7 @@ export const runParameters = {
   },
   expectLatency: {
     type: 'text',
-    summary:
-      'limits for the latency, such as p50=400ms,max=1s; for broadcast and g-set: the stable latency',
+    summary: 'limits for the latency, such as p50=400ms,max=1s; for broadcast and g-set: the stable latency',
   },
   expectMessagesPerOp: {
     type: 'number',
@@ -264,8 +261,8 @@ export const parseParameter = (name: ParameterName, text: string): Parsed => {
 }
 
 /**
- * A parameter's name in `schism.config.ts`. It has no unit suffix, because the value includes its unit. `version` is called
- * `systemVersion` in records, where `version` is the version of the file format.
+ * A parameter's name in `schism.config.ts`. It has no unit suffix, because the value includes its unit. `version` is
+ * called `systemVersion` in records, where `version` is the version of the file format.
  */
 export type EntryName<Name extends string = ParameterName> = Name extends 'systemVersion'
   ? 'version'

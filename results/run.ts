@@ -1,7 +1,7 @@
 /**
- * The records in a run's folder: `run.json` (everything needed to repeat the run), `history.jsonl` (every event, appended as
- * it happens), `verdict.json` (the checkers' results), `executed.json` (the faults as they were injected), `report.html`,
- * and `logs/<node>.log`. The verdict can be recomputed from the first two alone.
+ * The records in a run's folder: `run.json` (everything needed to repeat the run), `history.jsonl` (every event,
+ * appended as it happens), `verdict.json` (the checkers' results), `executed.json` (the faults as they were injected),
+ * `report.html`, and `logs/<node>.log`. The verdict can be recomputed from the first two alone.
  */
 import { z } from 'zod'
 import type { Witness } from '../checkers/strong-consistency/linearizable/witness.ts'
@@ -28,9 +28,7 @@ export const runSpec = z.object({
   plugIns: z.array(z.string()).exactOptional().describe('further files with your own plug-ins'),
   checkers: z.array(z.string()).exactOptional().describe('your own checkers that judge the run'),
   nodes: parameterValues.shape.nodes.unwrap(),
-  options: z
-    .record(z.string(), z.string())
-    .describe('options of the system and the workload, defaults included'),
+  options: z.record(z.string(), z.string()).describe('options of the system and the workload, defaults included'),
   schedule,
   title: z
     .object({ text: z.string(), anomaly: z.string().exactOptional() })
@@ -40,10 +38,7 @@ export const runSpec = z.object({
 export type RunSpec = z.infer<typeof runSpec>
 
 /** The fields of a `RunSpec` that determine which system, workload and plug-in code to load. */
-export type SystemSpec = Pick<
-  RunSpec,
-  'system' | 'userSystem' | 'variables' | 'workloadFile' | 'plugIns'
->
+export type SystemSpec = Pick<RunSpec, 'system' | 'userSystem' | 'variables' | 'workloadFile' | 'plugIns'>
 
 /** `run.json`: a specification, the values derived from it, and when and where it was executed. */
 export const runRecord = z.object({
@@ -91,7 +86,9 @@ export type VerdictRecord = DeepReadonly<Omit<z.infer<typeof verdictRecord>, 'wi
 /** An anomaly with the checker that found it. */
 export type FoundAnomaly = VerdictRecord['anomalies'][number]
 
-/** The strongest consistency levels that a history satisfies and the weakest that it violates, each as text for display. */
+/**
+ * The strongest consistency levels that a history satisfies and the weakest that it violates, each as text for display.
+ */
 export type Placement = NonNullable<VerdictRecord['placement']>
 
 type DeepReadonly<T> = { readonly [K in keyof T]: DeepReadonly<T[K]> }

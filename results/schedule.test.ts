@@ -9,9 +9,7 @@ test('a replay keeps the bursts, and an aimed episode waits for an earlier one t
     { ...timed, at: 1.5, planned: timed, evidence },
     { ...timed, at: 4, planned: aimed, evidence },
   ]
-  expect(
-    toReplaySchedule({ timeLimitS: 9, load: 'bursts', executed } as unknown as ExecutedSchedule),
-  ).toEqual({
+  expect(toReplaySchedule({ timeLimitS: 9, load: 'bursts', executed } as unknown as ExecutedSchedule)).toEqual({
     load: 'bursts',
     episodes: [
       { ...timed, at: 1.5 },

@@ -1,7 +1,7 @@
 /**
  * Fault schedules as data: the planned schedule (`run.json`, `--plan FILE`) and the executed one (`executed.json`). A
- * planned episode begins at a time or on a trigger, and may target a role. The executed schedule has the actual times and
- * nodes instead, plus the evidence, so replaying it depends on no random choice or trigger.
+ * planned episode begins at a time or on a trigger, and may target a role. The executed schedule has the actual times
+ * and nodes instead, plus the evidence, so replaying it depends on no random choice or trigger.
  */
 import { z } from 'zod'
 import type { Evidence, Json } from '../checkers/shared/fault-events.ts'
@@ -37,7 +37,10 @@ export const trigger = z.union([
         role: z.string().exactOptional(),
         ...triggerTiming,
       }),
-      /** A node sends a message, or has handled one, for the nth time (default 1). The other fields select the messages that count. */
+      /**
+       * A node sends a message, or has handled one, for the nth time (default 1). The other fields select the messages
+       * that count.
+       */
       z.strictObject({
         on: z.enum(['send', 'receive']),
         type: z.string().min(1).exactOptional(),
@@ -91,8 +94,8 @@ export const plannedEpisode = z
     /** A trigger that ends the episode early. It counts only events after the fault was injected. */
     until: trigger.exactOptional(),
     /**
-     * Aims the fault at an event. It then begins at the first such event after `at`, and still ends at `at` + `for`. The plan may
-     * target `$node`, where the event happened, and `$peer`, the other end of its message.
+     * Aims the fault at an event. It then begins at the first such event after `at`, and still ends at `at` + `for`.
+     * The plan may target `$node`, where the event happened, and `$peer`, the other end of its message.
      */
     aim: trigger.exactOptional(),
     /** The maximum duration of an aimed fault, in seconds from its injection. */
@@ -117,17 +120,23 @@ export type PlannedEpisode = z.infer<typeof plannedEpisode>
 const quietWindow = z.strictObject({ at: z.number().nonnegative(), for: z.number().positive() })
 export type QuietWindow = z.infer<typeof quietWindow>
 
-/** A call that a client thread makes at `at` (seconds from the start of the main phase), or as soon as it is free after that. */
+/**
+ * A call that a client thread makes at `at` (seconds from the start of the main phase), or as soon as it is free after
+ * that.
+ */
 const plannedCall = z.strictObject({
   at: z.number().nonnegative(),
   thread: z.number().int().nonnegative(),
   f: z.string(),
   key: z.union([z.string(), z.number()]).exactOptional(),
-  // Reject a field named `toString`. It would hide the method, so clients and checkers could not convert the value to text.
+  // Reject a field named `toString`. It would hide the method, so clients and checkers could not convert the value to
+  // text.
   value: json.refine((value) => !JSON.stringify(value).includes('"toString":'), {
     error: 'found a field "toString": expected another name',
   }),
-  /** Present for an action of a test. The run computes the input from these, and `value` only shows what it once was. */
+  /**
+   * Present for an action of a test. The run computes the input from these, and `value` only shows what it once was.
+   */
   choices: z
     .strictObject({
       id: count,
@@ -139,10 +148,7 @@ const plannedCall = z.strictObject({
 export type PlannedCall = z.infer<typeof plannedCall>
 
 /** Copies a call for a plan, without the fields that only a record of it has. */
-export const toPlannedCall = (
-  { thread, f, key, value, choices }: PlannedCall,
-  at: number,
-): PlannedCall => ({
+export const toPlannedCall = ({ thread, f, key, value, choices }: PlannedCall, at: number): PlannedCall => ({
   at,
   thread,
   f,
@@ -157,7 +163,10 @@ export const schedule = z.strictObject({
   /** What goes wrong if the plan finds its bug. It becomes the headline of the violation. */
   title: z.string().exactOptional(),
   quiet: z.array(quietWindow).exactOptional(),
-  /** In a simulation, latencies and timeouts depend on the seed and the time, not on earlier events. The minimizer sets this. */
+  /**
+   * In a simulation, latencies and timeouts depend on the seed and the time, not on earlier events. The minimizer sets
+   * this.
+   */
   randomness: z.literal('by-time').exactOptional(),
   /** Clients call at the full rate only around faults and after a change of leader, and are nearly idle in between. */
   load: z.literal('bursts').exactOptional(),
@@ -227,15 +236,16 @@ export const executedSchedule = z.object({
 })
 export type ExecutedSchedule = z.infer<typeof executedSchedule>
 
-/** An aimed episode keeps its planned times, but the one before it may have ended late. Episodes of one fault cannot overlap. */
+/**
+ * An aimed episode keeps its planned times, but the one before it may have ended late. Episodes of one fault cannot
+ * overlap.
+ */
 export const fitAimedEpisodes = (episodes: readonly PlannedEpisode[]): PlannedEpisode[] =>
   episodes.flatMap((episode) => {
     const { at = 0, for: length, aim, fault } = episode
     if (aim === undefined) return episode
     const ends = episodes.flatMap((other) =>
-      other.fault === fault && other.aim === undefined && other.at! < at + length
-        ? other.at! + other.for
-        : [],
+      other.fault === fault && other.aim === undefined && other.at! < at + length ? other.at! + other.for : [],
     )
     const start = Math.max(at, ...ends)
     if (start === at) return episode
@@ -246,12 +256,7 @@ export const fitAimedEpisodes = (episodes: readonly PlannedEpisode[]): PlannedEp
  * A schedule that replays the executed one with its actual times and nodes. Episodes that had no effect are omitted.
  * Aimed episodes stay as they were planned, because a rounded time would miss the event.
  */
-export const toReplaySchedule = ({
-  system,
-  timeLimitS,
-  load,
-  executed,
-}: ExecutedSchedule): Schedule => ({
+export const toReplaySchedule = ({ system, timeLimitS, load, executed }: ExecutedSchedule): Schedule => ({
   system,
   ...(load && { load }),
   episodes: fitAimedEpisodes(

@@ -21,8 +21,6 @@ test('the number of clean runs needed is the smallest that is statistically sign
 test('a failure rate that was measured over more runs needs fewer clean runs', () => {
   const needed = [1, 10, 1000].map((n) => countRunsNeeded({ violations: n, runs: 9 * n }))
   expect(needed).toEqual([891, 50, 40])
-  expect(describeNotReproduced(50, { violations: 10, runs: 90 })).toBe(
-    'not seen in 50 runs where 1 in 9 used to fail',
-  )
+  expect(describeNotReproduced(50, { violations: 10, runs: 90 })).toBe('not seen in 50 runs where 1 in 9 used to fail')
   expect(countRunsNeeded({ violations: 0, runs: 100 })).toBe(Number.POSITIVE_INFINITY)
 })

@@ -1,28 +1,12 @@
 import { execFileSync } from 'node:child_process'
-import {
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  readlinkSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { HistoryEvent } from '../checkers/core/history/history.ts'
 import { readRun } from './read-run.ts'
 import { sampleRun } from './report/sample.test-helper.ts'
-import {
-  createRunFolder,
-  HistoryLog,
-  listRuns,
-  runFolder,
-  StoreError,
-  writeRun,
-  writeVerdict,
-} from './store.ts'
+import { createRunFolder, HistoryLog, listRuns, runFolder, StoreError, writeRun, writeVerdict } from './store.ts'
 
 let root = ''
 beforeAll(() => {
@@ -47,10 +31,7 @@ describe('a store', () => {
       writeVerdict(folder, verdict)
     }
     createRunFolder(store, '20260104T000000Z-no-plan-yet')
-    expect(listRuns(store).map(({ id }) => id)).toEqual([
-      '20260103T000000Z-b',
-      '20260102T000000Z-a',
-    ])
+    expect(listRuns(store).map(({ id }) => id)).toEqual(['20260103T000000Z-b', '20260102T000000Z-a'])
     expect(readlinkSync(join(store, 'latest'))).toBe('20260104T000000Z-no-plan-yet')
     const folder = runFolder(store, '20260102T000000Z-a')
     expect(readRun(folder)).toEqual({ ...run, id: '20260102T000000Z-a' })
@@ -126,13 +107,9 @@ describe('a history log', () => {
     for (const event of events) log.append(event)
     log.close()
     log.close()
-    expect(readLines(folder)).toEqual(
-      events.map((event) => ({ ...event, value: event.value ?? null })),
-    )
+    expect(readLines(folder)).toEqual(events.map((event) => ({ ...event, value: event.value ?? null })))
     const last = readFileSync(join(folder, 'history.jsonl'), 'utf8').trimEnd().split('\n').at(-1)!
-    expect(Object.keys(JSON.parse(last))).toEqual(
-      'index time type process f value node error'.split(' '),
-    )
+    expect(Object.keys(JSON.parse(last))).toEqual('index time type process f value node error'.split(' '))
   })
 
   test('captures a value when it is appended, and writes it on flush', () => {
@@ -167,8 +144,7 @@ describe('a history log', () => {
     const log = new HistoryLog(join(folder, 'history.jsonl'))
     const event = { time: 0, type: 'ok', process: 0, f: 'read' } as const
     log.append({ ...event, index: 0, value: 7 })
-    for (const value of [7n, { deep: 7n }])
-      expect(() => log.append({ ...event, index: 1, value })).toThrow(TypeError)
+    for (const value of [7n, { deep: 7n }]) expect(() => log.append({ ...event, index: 1, value })).toThrow(TypeError)
     log.append({ ...event, index: 2, value: [7] })
     log.close()
     expect(readLines(folder).map(({ index }) => index)).toEqual([0, 2])
@@ -200,12 +176,7 @@ describe('a history log', () => {
       try { log.close() } catch (error) { console.log(error.name) }`
     const printed = execFileSync(
       'bash',
-      [
-        '-c',
-        'ulimit -f 4 && exec "$0" --import tsx --input-type=module -e "$1"',
-        process.execPath,
-        script,
-      ],
+      ['-c', 'ulimit -f 4 && exec "$0" --import tsx --input-type=module -e "$1"', process.execPath, script],
       { encoding: 'utf8', cwd: join(import.meta.dirname, '..') },
     )
     expect(printed).toMatch(/^StoreError: .*history\.jsonl cannot be written: .*\nStoreError\n$/)

@@ -1,10 +1,10 @@
 /**
- * The store keeps each run in its own folder. `run.json` and `verdict.json` are written atomically (to a temporary file,
- * then renamed). Only `history.jsonl` can be incomplete: events are appended as they happen, so that a killed controller
- * leaves a history that can still be checked. Files are validated when they are read back.
+ * The store keeps each run in its own folder. `run.json` and `verdict.json` are written atomically (to a temporary
+ * file, then renamed). Only `history.jsonl` can be incomplete: events are appended as they happen, so that a killed
+ * controller leaves a history that can still be checked. Files are validated when they are read back.
  *
- * All I/O is synchronous on purpose. The folder and the verdict are written once per run, and the history is flushed every
- * few milliseconds, so asynchronous writes would only queue up.
+ * All I/O is synchronous on purpose. The folder and the verdict are written once per run, and the history is flushed
+ * every few milliseconds, so asynchronous writes would only queue up.
  */
 import {
   accessSync,
@@ -117,8 +117,8 @@ export const listRuns = (store: string): readonly StoredRun[] => {
 }
 
 /**
- * Whether a path is something that schism wrote: a run's folder, the output of a CI run, or the link to the latest run. Images
- * of tested systems are built without it.
+ * Whether a path is something that schism wrote: a run's folder, the output of a CI run, or the link to the latest run.
+ * Images of tested systems are built without it.
  */
 export const isSchismOutput = (path: string): boolean => {
   const has = (name: string): boolean => existsSync(join(path, name))
@@ -128,8 +128,7 @@ export const isSchismOutput = (path: string): boolean => {
 
 export const writeRun = (folder: string, run: RunRecord): void => writeJson(folder, files.run, run)
 
-export const writeVerdict = (folder: string, verdict: VerdictRecord): void =>
-  writeJson(folder, files.verdict, verdict)
+export const writeVerdict = (folder: string, verdict: VerdictRecord): void => writeJson(folder, files.verdict, verdict)
 
 /** Writes a file atomically. */
 export const writeAtomically = (folder: string, name: string, text: string): void => {
@@ -137,7 +136,8 @@ export const writeAtomically = (folder: string, name: string, text: string): voi
   const temporary = join(folder, `.${name}.${process.pid}.tmp`)
   withFileError(path, 'cannot be written', () => {
     try {
-      // Remove the temporary path first. An untrusted folder may have a symbolic link there, and writing would follow it.
+      // Remove the temporary path first. An untrusted folder may have a symbolic link there, and writing would follow
+      // it.
       rmSync(temporary, { force: true })
       writeFileSync(temporary, text, { flag: 'wx', flush: true })
       replaceFile(temporary, path)
@@ -148,8 +148,8 @@ export const writeAtomically = (folder: string, name: string, text: string): voi
 }
 
 /**
- * Appends events to a run's `history.jsonl`. A partly written line is rolled back, so the file has only complete lines after
- * a failed write. The unwritten lines stay buffered until a flush succeeds.
+ * Appends events to a run's `history.jsonl`. A partly written line is rolled back, so the file has only complete lines
+ * after a failed write. The unwritten lines stay buffered until a flush succeeds.
  */
 export class HistoryLog {
   readonly #path: string
@@ -211,7 +211,9 @@ const FLUSH_CHARACTERS = 8 * 1024 * 1024
 const writeJson = (folder: string, name: string, value: unknown): void =>
   writeAtomically(folder, name, `${JSON.stringify(value, null, 2)}\n`)
 
-/** Removes the torn line that a failed write left. The file is in append mode, so the next write starts at the new end. */
+/**
+ * Removes the torn line that a failed write left. The file is in append mode, so the next write starts at the new end.
+ */
 const removeTornLine = (file: number, length: number): void => {
   try {
     ftruncateSync(file, length)
@@ -221,8 +223,8 @@ const removeTornLine = (file: number, length: number): void => {
 }
 
 /**
- * Points `latest` at a run, best effort: a file system without links must not fail the run, and a user's file of that name
- * is kept.
+ * Points `latest` at a run, best effort: a file system without links must not fail the run, and a user's file of that
+ * name is kept.
  */
 export const updateLatestLink = (store: string, id: string): void => {
   const temporary = join(store, `.${LATEST}.${process.pid}.tmp`)
@@ -264,5 +266,4 @@ const failure = (path: string, what: string, error: unknown): StoreError => {
 }
 
 /** The path of a node's log in a folder of logs. No name can lead out of that folder. */
-export const locateLog = (folder: string, node: string): string =>
-  join(folder, `${encodeURIComponent(node)}.log`)
+export const locateLog = (folder: string, node: string): string => join(folder, `${encodeURIComponent(node)}.log`)

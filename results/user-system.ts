@@ -17,12 +17,8 @@ export const composeSystem = z.strictObject({
   ...client,
   helpers: texts.exactOptional().describe('globs of further services to start'),
   port: z.int().min(1).max(65_535).exactOptional().describe('port for clients'),
-  allowCapabilities: texts
-    .exactOptional()
-    .describe('capabilities and routes that the file may ask for'),
-  allowMounts: texts
-    .exactOptional()
-    .describe('folders outside the project that containers may mount'),
+  allowCapabilities: texts.exactOptional().describe('capabilities and routes that the file may ask for'),
+  allowMounts: texts.exactOptional().describe('folders outside the project that containers may mount'),
   name,
 })
 export type ComposeSystem = z.infer<typeof composeSystem>
@@ -49,7 +45,9 @@ export type HostsSystem = z.infer<typeof hostsSystem>
 export const userSystem = z.union([z.string(), composeSystem, programSystem, hostsSystem])
 export type UserSystem = z.infer<typeof userSystem>
 
-/** Maps each field to its command-line option, in command order. The workload is missing because it is a run parameter. */
+/**
+ * Maps each field to its command-line option, in command order. The workload is missing because it is a run parameter.
+ */
 export const systemOptionNames = {
   program: 'program',
   nodeNames: 'node-names',
@@ -83,8 +81,7 @@ export const formatSystem = (system: UserSystem): readonly string[] =>
 /** Applies `move` to a system's paths. For a program, it is applied to every word of the command. */
 export const mapPaths = (system: UserSystem, move: (path: string) => string): UserSystem => {
   if (typeof system === 'string') return move(system)
-  if ('program' in system)
-    return { ...system, program: system.program.split(' ').map(move).join(' ') }
+  if ('program' in system) return { ...system, program: system.program.split(' ').map(move).join(' ') }
   if ('hosts' in system) return system
   const { compose, envFiles = [], allowMounts } = system
   return {

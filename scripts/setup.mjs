@@ -1,6 +1,6 @@
 /**
- * The set-up for `npm start` and `npm test`: installs dependencies, builds, and installs Docker if that is allowed. Imports
- * only Node modules, because it runs before anything is installed.
+ * The set-up for `npm start` and `npm test`: installs dependencies, builds, and installs Docker if that is allowed.
+ * Imports only Node modules, because it runs before anything is installed.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, statSync } from 'node:fs'
@@ -28,11 +28,10 @@ export const run = (command, args, options) => {
 }
 
 /**
- * Runs an npm command. It uses a shell, because npm is a batch file on Windows. The output goes to stderr, to keep stdout
- * free for the main command.
+ * Runs an npm command. It uses a shell, because npm is a batch file on Windows. The output goes to stderr, to keep
+ * stdout free for the main command.
  */
-const npm = (command, env) =>
-  run(`npm ${command}`, [], { shell: true, stdio: ['ignore', 2, 2], env })
+const npm = (command, env) => run(`npm ${command}`, [], { shell: true, stdio: ['ignore', 2, 2], env })
 
 /** TypeScript's compiler is written in Go, and by default spends a fifth of its time on collecting garbage. */
 export const COMPILER_ENV = { GOGC: '400' }
@@ -41,8 +40,7 @@ const modified = (path) => (existsSync(join(root, path)) ? statSync(join(root, p
 
 /** Whether Docker may be installed on this machine without asking. */
 const mayInstall = () =>
-  process.platform === 'linux' &&
-  (process.env.CI === 'true' || process.env.SCHISM_INSTALL_DOCKER === '1')
+  process.platform === 'linux' && (process.env.CI === 'true' || process.env.SCHISM_INSTALL_DOCKER === '1')
 
 /** Installs the dependencies if they are missing or outdated, then builds. */
 export const build = () => {
@@ -61,7 +59,10 @@ export const installDocsTools = () => {
   npm('ci --prefix docs --include=dev --ignore-scripts --no-audit --no-fund')
 }
 
-/** Builds schism and, if allowed, installs Docker. Returns the reason why Docker is unavailable, or undefined if it responds. */
+/**
+ * Builds schism and, if allowed, installs Docker. Returns the reason why Docker is unavailable, or undefined if it
+ * responds.
+ */
 export const setUp = async () => {
   build()
   const { whyNoEngine } = await import('../dist/harness/backends/shared/engine/engine.js')

@@ -25,8 +25,8 @@ const READY_MS = 60_000
 const { systems } = await loadCatalog()
 
 /**
- * The reference systems to test, with their options. One is enough, because all of them use the same container runtime. The
- * long election timeout prevents spurious elections on a busy machine.
+ * The reference systems to test, with their options. One is enough, because all of them use the same container runtime.
+ * The long election timeout prevents spurious elections on a busy machine.
  */
 const referenceSystemOptions: Readonly<Record<string, OptionValues>> = {
   raft: { 'election-ms': 1000 },
@@ -37,7 +37,10 @@ const longTimeouts: Readonly<Record<string, OptionValues>> = {
 }
 /** Options that make acknowledged writes readable on every node, for systems whose defaults do not. */
 const everyNodeReads: Readonly<Record<string, OptionValues>> = { galera: { 'sync-wait': 15 } }
-/** Systems where a transaction on another node may take its snapshot before the last commit, as snapshot isolation allows. */
+/**
+ * Systems where a transaction on another node may take its snapshot before the last commit, as snapshot isolation
+ * allows.
+ */
 const withStaleSnapshots: ReadonlySet<string> = new Set(['mongodb-sharded'])
 /** Systems that do not elect a new primary when the primary is killed. */
 const withoutFailover: ReadonlySet<string> = new Set(['tarantool'])
@@ -63,8 +66,7 @@ describe.each(tested)('%s', (systemName, system) => {
   /** In a leaderless system, the first node stands in for the primary. */
   const isLeaderless = system.primaries === undefined
   const serving = (): readonly ClusterNode[] => cluster.nodes.filter(({ serves }) => serves)
-  const transactionReader = (): ClusterNode =>
-    serving().at(withStaleSnapshots.has(systemName) ? 0 : -1)!
+  const transactionReader = (): ClusterNode => serving().at(withStaleSnapshots.has(systemName) ? 0 : -1)!
   const nodeCalled = (name: string): ClusterNode => cluster.nodes.find((n) => n.name === name)!
 
   /** Runs `work` with a new client. */
@@ -143,9 +145,7 @@ describe.each(tested)('%s', (systemName, system) => {
         expect(await invoke({ f: 'read', value: null })).toEqual([])
         for (const value of [3, 14, 100]) expect(await invoke({ f: 'add', value })).toBe(value)
       })
-      const all = await withClient('set', serving().at(-1)!, (invoke) =>
-        invoke({ f: 'read', value: null }),
-      )
+      const all = await withClient('set', serving().at(-1)!, (invoke) => invoke({ f: 'read', value: null }))
       expect((all as number[]).toSorted((a, b) => a - b)).toEqual([3, 14, 100])
     })
 
@@ -158,9 +158,7 @@ describe.each(tested)('%s', (systemName, system) => {
           ['append', 1, 1],
           ['r', 2, []],
         ]
-        expect(
-          await invoke(txn(['append', 1, 3], ['r', 1, null], ['append', 1, 1], ['r', 2, null])),
-        ).toEqual(seen)
+        expect(await invoke(txn(['append', 1, 3], ['r', 1, null], ['append', 1, 1], ['r', 2, null]))).toEqual(seen)
       })
       await withClient('list-append', transactionReader(), async (invoke) => {
         expect(await invoke(txn(['r', 1, null]))).toEqual([['r', 1, [3, 1]]])
@@ -180,9 +178,7 @@ describe.each(tested)('%s', (systemName, system) => {
           ['r', 1, 4],
           ['r', 2, null],
         ]
-        expect(await invoke(txn(['w', 1, 3], ['w', 1, 4], ['r', 1, null], ['r', 2, null]))).toEqual(
-          seen,
-        )
+        expect(await invoke(txn(['w', 1, 3], ['w', 1, 4], ['r', 1, null], ['r', 2, null]))).toEqual(seen)
       })
       await withClient('rw-register', transactionReader(), async (invoke) => {
         expect(await invoke(txn(['r', 1, null]))).toEqual([['r', 1, 4]])
@@ -228,7 +224,8 @@ describe.each(tested)('%s', (systemName, system) => {
       const acquire: Call = { f: 'acquire', key: 'a', value: { ttlMs: 60_000 } }
       const release: Call = { f: 'release', key: 'a', value: null }
       await withClient('lock', serving()[0]!, async (one) => {
-        // Retry the acquire. Redlock gives its servers very little time to answer, so an attempt may fail on a busy machine.
+        // Retry the acquire. Redlock gives its servers very little time to answer, so an attempt may fail on a busy
+        // machine.
         await expect.poll(() => one(acquire).catch(() => null)).toMatchObject({ ttlMs: 60_000 })
         await withClient('lock', serving().at(-1)!, async (other) => {
           expect(await failureOf(other(acquire))).toBeInstanceOf(DefiniteError)
@@ -279,10 +276,9 @@ describe.each(tested)('%s', (systemName, system) => {
       await invoke({ f: 'write', key: 'frozen', value: 1 })
       await cluster.processes!.pause([primary])
       // The timeout is usually shorter than an election, so the primary keeps its role.
-      const outcome = await invoke(
-        { f: 'write', key: 'frozen', value: 2 },
-        AbortSignal.timeout(300),
-      ).catch((error: unknown) => error)
+      const outcome = await invoke({ f: 'write', key: 'frozen', value: 2 }, AbortSignal.timeout(300)).catch(
+        (error: unknown) => error,
+      )
       await cluster.processes!.resume([primary])
       expect(outcome).not.toBeInstanceOf(DefiniteError)
     })
@@ -315,7 +311,8 @@ describe.each(tested)('%s', (systemName, system) => {
             })
         })
       }
-      // Retry until more than 20 writes in a row succeed. On a busy machine, a write may time out or the primary may change.
+      // Retry until more than 20 writes in a row succeed. On a busy machine, a write may time out or the primary may
+      // change.
       const writing = (async () => {
         do await write().catch(() => cluster.sleep(100, never))
         while (acknowledged <= 20 && !signal.aborted)
@@ -327,8 +324,7 @@ describe.each(tested)('%s', (systemName, system) => {
 
       const others = async (): Promise<readonly string[]> =>
         (await cluster.primaries()).filter((name) => name !== primary)
-      if (!keepsPrimary)
-        await expect.poll(others, { timeout: 30_000, interval: 100 }).toHaveLength(1)
+      if (!keepsPrimary) await expect.poll(others, { timeout: 30_000, interval: 100 }).toHaveLength(1)
       await cluster.processes!.start([primary])
       await cluster.awaitReady(system.readyMs ?? READY_MS, never)
       if (!keepsPrimary) expect(await cluster.primaries()).not.toContain(primary)
@@ -342,9 +338,7 @@ describe.each(tested)('%s', (systemName, system) => {
 
   it('keeps its data when all nodes are killed and restarted', async () => {
     const names = cluster.nodes.map(({ name }) => name)
-    await withClient('register', serving()[0]!, (invoke) =>
-      invoke({ f: 'write', key: 'kept', value: 5 }),
-    )
+    await withClient('register', serving()[0]!, (invoke) => invoke({ f: 'write', key: 'kept', value: 5 }))
     await cluster.processes!.kill(names)
     await cluster.processes!.start(names)
     await cluster.awaitReady(system.readyMs ?? READY_MS, never)

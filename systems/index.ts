@@ -1,6 +1,6 @@
 /**
- * The entry point `schism/systems`. It exports the built-in systems and clients, so that users can combine them with their
- * own system. Each function imports its driver on demand, so a bundle contains only the drivers that it uses.
+ * The entry point `schism/systems`. It exports the built-in systems and clients, so that users can combine them with
+ * their own system. Each function imports its driver on demand, so a bundle contains only the drivers that it uses.
  */
 import type { Part, PartSettings } from '../harness/index.ts'
 
@@ -97,7 +97,8 @@ export const mariadb = async (settings: PartSettings = {}): Promise<Part> => ({
 })
 
 /**
- * A MongoDB replica set named `rs`, to run next to your own system (see `withParts`). Its servers are named `m1` and so on.
+ * A MongoDB replica set named `rs`, to run next to your own system (see `withParts`). Its servers are named `m1` and so
+ * on.
  * @example
  * ```ts
  * import assert from 'node:assert'

@@ -16,16 +16,11 @@ interface Behaviour {
   readonly stopsFaults?: true
 }
 
-const play = async (
-  template: Readonly<Record<string, Behaviour>>,
-  request: Partial<RunRequest> = {},
-) => {
+const play = async (template: Readonly<Record<string, Behaviour>>, request: Partial<RunRequest> = {}) => {
   const started: string[] = []
   const pairs = new Set<string>()
   const running: string[] = []
-  const commands = Object.keys(template).flatMap((name) =>
-    ['n1', 'n2'].map((node) => ({ name, node })),
-  )
+  const commands = Object.keys(template).flatMap((name) => ['n1', 'n2'].map((node) => ({ name, node })))
   const verdict = await runStore({
     catalog,
     workload,
@@ -72,10 +67,7 @@ test('parallel drivers overlap, a serial one runs alone, and the final checks ru
 test('a run has either the singleton driver, once, or the other drivers', async () => {
   const kinds = new Set<string>()
   for (let seed = 1; seed <= 8; seed++) {
-    const { started } = await play(
-      { singleton_driver_s: {}, parallel_driver_p: {}, ...CHECKS },
-      { seed },
-    )
+    const { started } = await play({ singleton_driver_s: {}, parallel_driver_p: {}, ...CHECKS }, { seed })
     const drivers = started.filter((name) => name.includes('driver'))
     kinds.add(`${[...new Set(drivers)]} ${drivers.length > 1 ? 'often' : 'once'}`)
   }
@@ -89,18 +81,15 @@ test('after a driver was killed, only the eventually checks run', async () => {
   expect(started).not.toContain('finally_f')
 })
 
-test.each(['parallel_driver_p', ...Object.keys(CHECKS)])(
-  'an exit code of %s is a violation',
-  async (name) => {
-    const { verdict } = await play({ parallel_driver_p: {}, ...CHECKS, [name]: { exitCode: 1 } })
-    expect(verdict.anomalies).toMatchObject([
-      {
-        type: 'command-failed',
-        summary: expect.stringMatching(`^${name} on n. exited with 1 at .*: one; two$`),
-      },
-    ])
-  },
-)
+test.each(['parallel_driver_p', ...Object.keys(CHECKS)])('an exit code of %s is a violation', async (name) => {
+  const { verdict } = await play({ parallel_driver_p: {}, ...CHECKS, [name]: { exitCode: 1 } })
+  expect(verdict.anomalies).toMatchObject([
+    {
+      type: 'command-failed',
+      summary: expect.stringMatching(`^${name} on n. exited with 1 at .*: one; two$`),
+    },
+  ])
+})
 
 test.each<[string, Record<string, Behaviour>, string]>([
   [
@@ -108,11 +97,7 @@ test.each<[string, Record<string, Behaviour>, string]>([
     { parallel_driver_p: { exitCode: 127 }, eventually_e: { exitCode: 1 } },
     'could not be executed',
   ],
-  [
-    'a final check does not end',
-    { parallel_driver_p: {}, eventually_e: { ms: 60_000 } },
-    'eventually_e did not end',
-  ],
+  ['a final check does not end', { parallel_driver_p: {}, eventually_e: { ms: 60_000 } }, 'eventually_e did not end'],
   ['the only check is skipped', { singleton_driver_s: { ms: 60_000 }, finally_f: {} }, 'only 0 of'],
 ])('the result is unknown if %s', async (_, template, reason) => {
   const { verdict } = await play(template)
@@ -148,9 +133,6 @@ test('a plan cannot make a serial driver overlap another driver', async () => {
     f,
     value: { node: 'n1', seed: 1 },
   }))
-  const { started } = await play(
-    { parallel_driver_p: {}, serial_driver_s: {} },
-    { schedule: { episodes: [], calls } },
-  )
+  const { started } = await play({ parallel_driver_p: {}, serial_driver_s: {} }, { schedule: { episodes: [], calls } })
   expect(started).toEqual(['parallel_driver_p'])
 })

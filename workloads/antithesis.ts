@@ -1,6 +1,7 @@
 /**
- * Plays an Antithesis test template: the prefix of a command's name says when it runs, and what may run beside it. Antithesis
- * ends each branch of a run with one final check. A run of schism has no branches, so it ends with all of them, one by one.
+ * Plays an Antithesis test template: the prefix of a command's name says when it runs, and what may run beside it.
+ * Antithesis ends each branch of a run with one final check. A run of schism has no branches, so it ends with all of
+ * them, one by one.
  */
 import type { HistoryEvent } from '../checkers/core/history/history.ts'
 import { templateChecker } from '../checkers/data-types/antithesis.ts'
@@ -45,8 +46,7 @@ class Progress {
   }
 
   countRunning(...prefixes: readonly string[]): number {
-    return [...this.running.values()].filter((name) => prefixes.some((one) => name.startsWith(one)))
-      .length
+    return [...this.running.values()].filter((name) => prefixes.some((one) => name.startsWith(one))).length
   }
 }
 
@@ -56,11 +56,11 @@ const listRivals = (name: string): readonly string[] => {
   return name.includes('_driver_') ? ['parallel_', 'serial_', 'singleton_'] : []
 }
 
-/** Fails a command while one that excludes it is running. Minimizing can make the two overlap, which would cause a false violation. */
-const guardClient = (
-  client: Client<AntithesisCall>,
-  progress: Progress,
-): Client<AntithesisCall> => ({
+/**
+ * Fails a command while one that excludes it is running. Minimizing can make the two overlap, which would cause a false
+ * violation.
+ */
+const guardClient = (client: Client<AntithesisCall>, progress: Progress): Client<AntithesisCall> => ({
   ...client,
   async invoke(call, signal) {
     const rivals = listRivals(call.f)
@@ -76,11 +76,7 @@ const toCall = ({ name, node }: TemplateCommand, random: Random): AntithesisCall
 })
 
 /** Chooses the next command; undefined if it must wait. A run has either one singleton driver, or the other drivers. */
-const chooseCommand = (
-  progress: Progress,
-  run: Random,
-  turn: Random,
-): TemplateCommand | undefined => {
+const chooseCommand = (progress: Progress, run: Random, turn: Random): TemplateCommand | undefined => {
   const all = progress.list('singleton_', 'parallel_', 'serial_')
   const lead = all.length > 0 ? run.fork('lead').pick(all) : undefined
   const isSingleton = lead?.name.startsWith('singleton_') === true
@@ -93,11 +89,7 @@ const chooseCommand = (
 }
 
 /** The choice depends only on the turn, so a serial driver keeps its turn until the parallel ones have ended. */
-const generateCommands = (
-  progress: Progress,
-  run: Random,
-  turn = 0,
-): Generator<AntithesisCall> => ({
+const generateCommands = (progress: Progress, run: Random, turn = 0): Generator<AntithesisCall> => ({
   step({ free: [thread], time }) {
     const random = run.fork(String(turn))
     const command = chooseCommand(progress, run, random)
@@ -125,13 +117,8 @@ const afterAll = (create: () => Generator<AntithesisCall>): Generator<Antithesis
 const generateChecks = (progress: Progress, random: Random): Generator<AntithesisCall> => {
   const hasDrivers = progress.list('singleton_', 'parallel_', 'serial_').length > 0
   if (hasDrivers && !progress.hasDriven) return done
-  const all = [
-    ...(progress.hasKilled ? [] : progress.list('finally_')),
-    ...progress.list('eventually_'),
-  ]
-  return phases(
-    ...all.map((command) => once(toCall(command, random.fork(`${command.node} ${command.name}`)))),
-  )
+  const all = [...(progress.hasKilled ? [] : progress.list('finally_')), ...progress.list('eventually_')]
+  return phases(...all.map((command) => once(toCall(command, random.fork(`${command.node} ${command.name}`)))))
 }
 
 export default defineWorkload({

@@ -1,7 +1,7 @@
 /**
- * Jepsen's `bank` workload: clients transfer money between accounts and read all balances. Transfers preserve the total, so
- * every read must show the same sum. Read skew and lost updates show up as a wrong total, and a lost or repeated
- * transfer as a wrong balance.
+ * Jepsen's `bank` workload: clients transfer money between accounts and read all balances. Transfers preserve the
+ * total, so every read must show the same sum. Read skew and lost updates show up as a wrong total, and a lost or
+ * repeated transfer as a wrong balance.
  */
 
 import { createBankChecker } from '../checkers/data-types/bank/index.ts'
@@ -66,10 +66,7 @@ export default defineWorkload({
     const wrongTotals = level === 'read-uncommitted'
     const settleMs = staleReads && !wrongTotals ? options['settle-ms'] : undefined
     return {
-      generator: phases(
-        untilOk(repeat(open)),
-        generateCalls(stream(random.fork('bank').seed), accounts, maxTransfer),
-      ),
+      generator: phases(untilOk(repeat(open)), generateCalls(stream(random.fork('bank').seed), accounts, maxTransfer)),
       ...(settleMs === undefined ? { final: readByAll([read]) } : readUntilUpToDate(settleMs)),
       checkers: {
         bank: createBankChecker({}, { staleReads, wrongTotals }),

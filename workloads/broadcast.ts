@@ -1,9 +1,9 @@
 /**
- * Clients broadcast uniquely numbered messages at every node, and read the sequence that a node has delivered. Each key is a
- * channel with one guarantee, from best-effort to total order, and is checked against that guarantee only. After healing and
- * a settling period, every thread reads every channel twice, with a pause in between: a message that any node shows in the
- * first round must be on all nodes in the second. Maelstrom's workload of the same name checks sets; this one checks
- * sequences.
+ * Clients broadcast uniquely numbered messages at every node, and read the sequence that a node has delivered. Each key
+ * is a channel with one guarantee, from best-effort to total order, and is checked against that guarantee only. After
+ * healing and a settling period, every thread reads every channel twice, with a pause in between: a message that any
+ * node shows in the first round must be on all nodes in the second. Maelstrom's workload of the same name checks sets;
+ * this one checks sequences.
  */
 
 import {
@@ -57,9 +57,7 @@ export default defineWorkload({
     },
   },
   plan({ random, options }) {
-    const channels = broadcastPromises.filter(
-      (one) => options.promise === 'all' || options.promise === one,
-    )
+    const channels = broadcastPromises.filter((one) => options.promise === 'all' || options.promise === one)
     const graceMs = options['grace-ms']
     const settleNs = milliseconds(options['settle-ms'])
     const read = (channel: BroadcastPromise): BroadcastCall => ({

@@ -13,8 +13,7 @@ import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 import { selectAnomalyCheckers } from './shared/transactions.ts'
 
 export default defineWorkload({
-  summary:
-    'keys written one after another: does any read miss an earlier write but see a later one?',
+  summary: 'keys written one after another: does any read miss an earlier write but see a later one?',
   client: 'rw-register',
   safe: [],
   promises: promiseLevelsByWorkload['causal-reverse'],
@@ -34,17 +33,13 @@ export default defineWorkload({
     const randomStream = stream(random.fork('causal-reverse').seed)
     return withFinalReads(context, {
       generator: iterateRandomly<number, RwRegisterCall>(randomStream, 0, (rng, next) => {
-        if (rng.int(0, 1) === 0 || next === 0)
-          return [{ f: 'txn', value: [['w', next, 1]] }, next + 1]
+        if (rng.int(0, 1) === 0 || next === 0) return [{ f: 'txn', value: [['w', next, 1]] }, next + 1]
         const from = Math.max(0, next - window)
         const keys = Array.from({ length: next - from }, (_, index) => from + index)
         return [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, next]
       }),
       checkers: {
-        ...selectAnomalyCheckers(
-          { name: 'causal-reverse', check: causalReverseChecker, type: 'rw-register' },
-          context,
-        ),
+        ...selectAnomalyCheckers({ name: 'causal-reverse', check: causalReverseChecker, type: 'rw-register' }, context),
         stats: createStatsChecker({ needs: ['txn'] }),
       },
     })

@@ -1,17 +1,14 @@
-/** Clients commit or roll back changes, and compare the committed changes with the messages that a consumer has received. */
+/**
+ * Clients commit or roll back changes, and compare the committed changes with the messages that a consumer has
+ * received.
+ */
 import { createDeliveryChecker, type Deliveries } from '../checkers/data-types/delivery.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { type DeliveryCall, defineWorkload } from '../harness/index.ts'
-import {
-  generateCallsPerKey,
-  gracePeriodOption,
-  readUntilSettled,
-  threadsPerKeyOption,
-} from './shared/keys.ts'
+import { generateCallsPerKey, gracePeriodOption, readUntilSettled, threadsPerKeyOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
-const isSettled = ({ committed, delivered }: Deliveries): boolean =>
-  committed.every((id) => delivered.includes(id))
+const isSettled = ({ committed, delivered }: Deliveries): boolean => committed.every((id) => delivered.includes(id))
 
 export default defineWorkload({
   summary: 'changes and their messages: is every committed change announced, and nothing else?',

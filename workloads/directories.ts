@@ -1,4 +1,7 @@
-/** Clients create files and rename them between two directories. Each operation changes several blocks, and must be atomic. */
+/**
+ * Clients create files and rename them between two directories. Each operation changes several blocks, and must be
+ * atomic.
+ */
 import directory from '../checkers/models/directory.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { linearizable } from '../checkers/strong-consistency/linearizable/index.ts'

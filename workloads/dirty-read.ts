@@ -14,8 +14,7 @@ import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 import { selectAnomalyCheckers } from './shared/transactions.ts'
 
 export default defineWorkload({
-  summary:
-    'rows that are always written together: does any read see half a transaction, or an aborted one?',
+  summary: 'rows that are always written together: does any read see half a transaction, or an aborted one?',
   client: 'rw-register',
   safe: [],
   promises: promiseLevelsByWorkload['dirty-read'],
@@ -43,10 +42,7 @@ export default defineWorkload({
           : [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, nextValue]
       }),
       checkers: {
-        ...selectAnomalyCheckers(
-          { name: 'dirty-read', check: dirtyReadChecker, type: 'rw-register' },
-          context,
-        ),
+        ...selectAnomalyCheckers({ name: 'dirty-read', check: dirtyReadChecker, type: 'rw-register' }, context),
         stats: createStatsChecker({ needs: ['txn'] }),
       },
     })

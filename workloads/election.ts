@@ -1,8 +1,8 @@
 /**
- * Clients repeatedly ask their node for the current leader and term. A term has at most one leader, so no two replies may
- * name different leaders for the same term, however stale they are. Nodes may be in different terms, but after the last
- * fault they must agree on a term and its leader. Ballots, views and epochs count as terms. The system must be able to
- * report its leader.
+ * Clients repeatedly ask their node for the current leader and term. A term has at most one leader, so no two replies
+ * may name different leaders for the same term, however stale they are. Nodes may be in different terms, but after the
+ * last fault they must agree on a term and its leader. Ballots, views and epochs count as terms. The system must be
+ * able to report its leader.
  */
 
 import { withRules } from '../checkers/core/rule.ts'
@@ -59,11 +59,7 @@ const createAgreementChecker = (settleMs: number): Checker<ElectionCall> =>
   withRules(
     [electionRules['no-agreed-leader']],
     defineChecker('leader-agreement', (history) => {
-      const all = listFinalReads(
-        history as Parameters<Checker<ElectionCall>>[0],
-        () => true,
-        settleMs,
-      )
+      const all = listFinalReads(history as Parameters<Checker<ElectionCall>>[0], () => true, settleMs)
       const last = [...new Map(all.map((one) => [one.invoke.process, one])).values()]
       const proof = findDisagreement(last.filter(({ isSettled }) => isSettled))
       const reason = 'the nodes agree on no leader, but not all answered after the settling time'
@@ -77,9 +73,7 @@ const createAgreementChecker = (settleMs: number): Checker<ElectionCall> =>
   )
 
 const describe = (proof: readonly Answer[], settleMs: number): Anomaly => {
-  const answers = proof.map(
-    ({ invoke, value }) => `${invoke.node} names ${nameLeader(value) ?? 'no leader'}`,
-  )
+  const answers = proof.map(({ invoke, value }) => `${invoke.node} names ${nameLeader(value) ?? 'no leader'}`)
   return {
     type: 'no-agreed-leader',
     summary: `${settleMs} ms after the recovery, ${answers.join(', and ')}`,

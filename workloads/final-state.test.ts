@@ -1,18 +1,13 @@
-/** Runs workloads against stores whose mistakes show only in the final state, or only against the acknowledged updates. */
+/**
+ * Runs workloads against stores whose mistakes show only in the final state, or only against the acknowledged updates.
+ */
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../checkers/core/checker.ts'
 import { listAnomalyTypes } from '../checkers/testing/verdicts.ts'
 import { collectDefaults } from '../harness/base/define.ts'
 import { type Call, type Generator, random, type Workload } from '../harness/index.ts'
 import { findLevel } from '../harness/judge/promise.ts'
-import {
-  done,
-  milliseconds,
-  phases,
-  stagger,
-  stream,
-  timeLimit,
-} from '../harness/run/generators/index.ts'
+import { done, milliseconds, phases, stagger, stream, timeLimit } from '../harness/run/generators/index.ts'
 import { simulate } from '../harness/run/simulate-calls.ts'
 import bank from './bank.ts'
 import election from './election.ts'
@@ -47,9 +42,7 @@ const run = async (workload: Workload, claimed: string, invoke: InMemoryStore) =
     invoke,
     onEvent: (event) => plan.observe?.(event),
   })
-  return new Map(
-    Object.entries(plan.checkers).map(([name, check]) => [name, check(history, unlimited)]),
-  )
+  return new Map(Object.entries(plan.checkers).map(([name, check]) => [name, check(history, unlimited)]))
 }
 
 /** Returns the types of all anomalies, and `unknown` for each checker without a verdict. */
@@ -91,9 +84,7 @@ describe.each([
   test('has no verdict if the lagging replica stops answering before the settling time ends', async () => {
     const lagging = withStaleReplica(create, Infinity)
     const store: InMemoryStore = (...request) =>
-      request[3].nowMs > MAIN_MS + SETTLE_MS / 2
-        ? { afterMs: 1, throws: new Error('down') }
-        : lagging(...request)
+      request[3].nowMs > MAIN_MS + SETTLE_MS / 2 ? { afterMs: 1, throws: new Error('down') } : lagging(...request)
     expect(await judge(workload, 'serializable', store)).toEqual(['unknown'])
   })
 })
@@ -104,9 +95,7 @@ describe('durability', () => {
     const store = rowStores['strict-serializable']!(random(1))
     const verdicts = await run(longFork, 'serializable', (...request) => {
       const keys = (request[0].value as [string, number][]).map(([, key]) => key)
-      return isDown(keys, request[3].nowMs >= MAIN_MS)
-        ? { afterMs: 1, throws: new Error('down') }
-        : store(...request)
+      return isDown(keys, request[3].nowMs >= MAIN_MS) ? { afterMs: 1, throws: new Error('down') } : store(...request)
     })
     return verdicts.get('durability')
   }
@@ -128,23 +117,17 @@ describe('durability', () => {
 
   test('is valid if a final read succeeds at its third attempt', async () => {
     let attempts = 0
-    const verdict = await judgeWhile(
-      (keys, isFinal) => isFinal && keys.includes(1) && ++attempts < 3,
-    )
+    const verdict = await judgeWhile((keys, isFinal) => isFinal && keys.includes(1) && ++attempts < 3)
     expect([verdict?.valid, attempts]).toEqual([true, 3])
   })
 })
 
 describe('bank', () => {
-  const withEveryTenth = (
-    change: (perform: () => ReturnType<InMemoryStore>) => ReturnType<InMemoryStore>,
-  ) => {
+  const withEveryTenth = (change: (perform: () => ReturnType<InMemoryStore>) => ReturnType<InMemoryStore>) => {
     const store = bankStores['strict-serializable']!(random(1))
     let transfers = 0
     const changed: InMemoryStore = (...request) =>
-      request[0].f === 'transfer' && ++transfers % 10 === 0
-        ? change(() => store(...request))
-        : store(...request)
+      request[0].f === 'transfer' && ++transfers % 10 === 0 ? change(() => store(...request)) : store(...request)
     return judge(bank, 'strict-serializable', changed)
   }
 
@@ -165,9 +148,7 @@ describe.each([
   ['names the leader of an old term', { term: 1, leader: 'n3' }],
 ])('election, with a node that %s', (_, stale) => {
   const staleUntil = (untilMs: number) =>
-    toStore((_, thread, nowMs) =>
-      thread === 2 && nowMs < untilMs ? stale : { term: 2, leader: 'n1' },
-    )
+    toStore((_, thread, nowMs) => (thread === 2 && nowMs < untilMs ? stale : { term: 2, leader: 'n1' }))
 
   test('is a violation only if that outlasts the settling time', async () => {
     expect(await judge(election, 'eventual', staleUntil(Infinity))).toEqual(['no-agreed-leader'])

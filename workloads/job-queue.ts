@@ -1,17 +1,12 @@
 /**
- * Clients add jobs in small groups, and cancel or promote some of them. Workers run the jobs, and record each run. The system
- * chooses the library's feature for each group: a unique key, a concurrency limit, an order, or none.
+ * Clients add jobs in small groups, and cancel or promote some of them. Workers run the jobs, and record each run. The
+ * system chooses the library's feature for each group: a unique key, a concurrency limit, an order, or none.
  */
 import { createJobQueueChecker, JOB_GRACE_MS } from '../checkers/data-types/job-queue/index.ts'
 import { isGroupSettled } from '../checkers/data-types/job-queue/jobs.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { defineWorkload, type JobQueueCall } from '../harness/index.ts'
-import {
-  generateCallsPerKey,
-  gracePeriodOption,
-  readUntilSettled,
-  threadsPerKeyOption,
-} from './shared/keys.ts'
+import { generateCallsPerKey, gracePeriodOption, readUntilSettled, threadsPerKeyOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 const percentage = (summary: string, usual: number) =>

@@ -38,8 +38,7 @@ export default defineWorkload({
         { threads: 1, calls: 1 + options['reads-per-job'] },
         (rng, nth) => {
           if (nth > 1) return { f: 'read', value: null }
-          const drawSplit = () =>
-            Array.from({ length: 4 }, () => WORDS[rng.int(0, WORDS.length - 1)]).join(' ')
+          const drawSplit = () => Array.from({ length: 4 }, () => WORDS[rng.int(0, WORDS.length - 1)]).join(' ')
           return { f: 'submit', value: Array.from({ length: options.splits }, drawSplit) }
         },
       ),

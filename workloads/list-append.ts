@@ -1,18 +1,13 @@
 /**
- * Elle's list-append workload (Kingsbury & Alvaro, "Elle", VLDB 2020): transactions append unique elements to lists and read
- * whole lists. A read reveals the order of the appends, so the checker can recover the version order and detect almost every
- * isolation anomaly.
+ * Elle's list-append workload (Kingsbury & Alvaro, "Elle", VLDB 2020): transactions append unique elements to lists and
+ * read whole lists. A read reveals the order of the appends, so the checker can recover the version order and detect
+ * almost every isolation anomaly.
  */
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { createListAppendChecker } from '../checkers/transactions/list-append.ts'
 import { defineWorkload, type ListAppendOperation } from '../harness/index.ts'
-import {
-  stream,
-  transactionOptions,
-  transactionSettings,
-  transactions,
-} from '../harness/run/generators/index.ts'
+import { stream, transactionOptions, transactionSettings, transactions } from '../harness/run/generators/index.ts'
 import { withFinalReads } from './shared/durability.ts'
 import { settleTimeOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'

@@ -7,11 +7,12 @@ import { timeLimit } from '../harness/run/generators/index.ts'
 import { simulate } from '../harness/run/simulate-calls.ts'
 import lock from './lock.ts'
 
-const defaults = Object.fromEntries(
-  Object.entries(lock.options).map(([name, option]) => [name, option.default]),
-)
+const defaults = Object.fromEntries(Object.entries(lock.options).map(([name, option]) => [name, option.default]))
 
-/** Runs the workload against a simulated lock server. A `forgetful` server expires leases after a tenth of their duration. */
+/**
+ * Runs the workload against a simulated lock server. A `forgetful` server expires leases after a tenth of their
+ * duration.
+ */
 const run = async (options: OptionValues, server: 'sound' | 'forgetful' = 'sound') => {
   const plan = lock.plan({
     random: random(1),

@@ -1,8 +1,8 @@
 /**
- * Locks with a lease: each thread acquires a lock, works for a while and releases it, and retries shortly if the lock is
- * taken. Some holders stall beyond the end of their lease (`stall-ms`), as in a long garbage collection or a suspended
- * virtual machine, and continue without noticing (Kleppmann, "How to do distributed locking", 2016). `lease=ignored` models
- * such applications; `lease=obeyed` models applications that check the lease before every step.
+ * Locks with a lease: each thread acquires a lock, works for a while and releases it, and retries shortly if the lock
+ * is taken. Some holders stall beyond the end of their lease (`stall-ms`), as in a long garbage collection or a
+ * suspended virtual machine, and continue without noticing (Kleppmann, "How to do distributed locking", 2016).
+ * `lease=ignored` models such applications; `lease=obeyed` models applications that check the lease before every step.
  *
  * At the end, the holder of each lock dies without a release, and another client must get the lock.
  */
@@ -20,19 +20,12 @@ import {
   type Key,
   type LockCall,
 } from '../harness/index.ts'
-import {
-  done,
-  eachThread,
-  milliseconds,
-  once,
-  phases,
-  sequence,
-} from '../harness/run/generators/index.ts'
+import { done, eachThread, milliseconds, once, phases, sequence } from '../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 /**
- * The fraction of a lease that a careful client relies on. Clocks drift, and the client must stop before the system grants
- * the lock to another client.
+ * The fraction of a lease that a careful client relies on. Clocks drift, and the client must stop before the system
+ * grants the lock to another client.
  */
 const SAFE_LEASE_FRACTION = 0.95
 
@@ -114,8 +107,7 @@ export default defineWorkload({
       guard: holdAtMostOneLock,
       checkers: {
         'lock-safety': createLockSafetyChecker({
-          leaseMs:
-            options.lease === 'obeyed' ? ttlMs * SAFE_LEASE_FRACTION : Number.POSITIVE_INFINITY,
+          leaseMs: options.lease === 'obeyed' ? ttlMs * SAFE_LEASE_FRACTION : Number.POSITIVE_INFINITY,
         }),
         stats: statsWithNotifications,
       },
@@ -124,8 +116,8 @@ export default defineWorkload({
 })
 
 /**
- * Wraps a client so that it holds at most one lock and releases only that lock. Other calls fail without being sent, so the
- * client of each system need not handle them. It also lets a holder die.
+ * Wraps a client so that it holds at most one lock and releases only that lock. Other calls fail without being sent, so
+ * the client of each system need not handle them. It also lets a holder die.
  */
 const holdAtMostOneLock = (client: Client<LockCall>): Client<LockCall> => {
   let held: Pick<LockCall, 'key'> | undefined
@@ -135,12 +127,10 @@ const holdAtMostOneLock = (client: Client<LockCall>): Client<LockCall> => {
       isSent = false
       if (held !== undefined && (call.f === 'acquire' || call.key !== held.key))
         throw new DefiniteError(`not sent: this client holds lock ${held.key}`)
-      if (held === undefined && call.f === 'release')
-        throw new DefiniteError('not sent: this client holds no lock')
+      if (held === undefined && call.f === 'release') throw new DefiniteError('not sent: this client holds no lock')
       held = undefined
       // After an error, the run closes the client, which ends its session and its renewals.
-      if (call.f === 'release' && call.value !== null)
-        throw new Error('the holder dies on purpose, without a release')
+      if (call.f === 'release' && call.value !== null) throw new Error('the holder dies on purpose, without a release')
       isSent = true
       const answer = await client.invoke(call, signal)
       if (call.f === 'acquire') held = call
@@ -151,7 +141,10 @@ const holdAtMostOneLock = (client: Client<LockCall>): Client<LockCall> => {
   }
 }
 
-/** Adds the number of waiters woken per release to the stats, if the clients report it. More than one indicates a herd effect. */
+/**
+ * Adds the number of waiters woken per release to the stats, if the clients report it. More than one indicates a herd
+ * effect.
+ */
 const statsWithNotifications: Checker<LockCall> = (history, limits) => {
   const verdict = createStatsChecker({ needs: ['acquire', 'release'] })(history, limits)
   let [notifications, releases] = [0, 0]
@@ -201,8 +194,7 @@ const acquireAndRelease = (holderOptions: HolderOptions, state: State): Generato
         from: context.time + milliseconds(RETRY_MS),
         held,
       })
-    const stalls =
-      holderOptions.stallMs > 0 && held % holderOptions.stallEvery === holderOptions.stallEvery - 1
+    const stalls = holderOptions.stallMs > 0 && held % holderOptions.stallEvery === holderOptions.stallEvery - 1
     const workMs = holderOptions.holdMs + (stalls ? holderOptions.stallMs : 0)
     return acquireAndRelease(holderOptions, {
       at: 'holding',
@@ -218,16 +210,14 @@ const MAX_AWAITED_LEASE_MS = 15_000
 const TAKEOVER_RETRY_MS = 250
 
 /**
- * Lets the holders of the main phase release their locks. Then one thread for each lock acquires it, dies, and acquires it again.
+ * Lets the holders of the main phase release their locks. Then one thread for each lock acquires it, dies, and acquires
+ * it again.
  * @param holders the lock that each process holds; it changes while the run goes on
  */
 const planTakeovers = (holders: ReadonlyMap<number, Key>, locks: number, ttlMs: number) => {
-  const forThisThread = (
-    make: (key: number, thread: number, context: Context) => Generator<LockCall>,
-  ) =>
+  const forThisThread = (make: (key: number, thread: number, context: Context) => Generator<LockCall>) =>
     eachThread<LockCall>({
-      step: (context) =>
-        make(context.threads[0]! % locks, context.threads[0]!, context).step(context),
+      step: (context) => make(context.threads[0]! % locks, context.threads[0]!, context).step(context),
       update() {
         return this
       },
@@ -239,16 +229,16 @@ const planTakeovers = (holders: ReadonlyMap<number, Key>, locks: number, ttlMs: 
   )
   const takeOver = forThisThread((key, thread) => {
     if (thread >= Math.min(locks, MAX_TAKEOVERS) || ttlMs > MAX_AWAITED_LEASE_MS) return done
-    const acquireAnd = (next: Generator<LockCall>) =>
-      acquireWithin({ f: 'acquire', key, value: { ttlMs } }, next)
-    const end = (value: { readonly dies: true } | null) =>
-      once<LockCall>({ f: 'release', key, value })
+    const acquireAnd = (next: Generator<LockCall>) => acquireWithin({ f: 'acquire', key, value: { ttlMs } }, next)
+    const end = (value: { readonly dies: true } | null) => once<LockCall>({ f: 'release', key, value })
     return acquireAnd(sequence(end({ dies: true }), acquireAnd(end(null))))
   })
   return phases(release, takeOver)
 }
 
-/** Repeats an acquire until it succeeds, and goes on with `next`. Gives up after twice the time that the checker allows. */
+/**
+ * Repeats an acquire until it succeeds, and goes on with `next`. Gives up after twice the time that the checker allows.
+ */
 const acquireWithin = (
   call: LockCall & { readonly f: 'acquire' },
   next: Generator<LockCall>,
@@ -269,8 +259,6 @@ const acquireWithin = (
   },
   update({ time }, { type, f }) {
     if (type === 'invoke' || f !== 'acquire') return this
-    return type === 'ok'
-      ? next
-      : acquireWithin(call, next, time + milliseconds(TAKEOVER_RETRY_MS), until)
+    return type === 'ok' ? next : acquireWithin(call, next, time + milliseconds(TAKEOVER_RETRY_MS), until)
   },
 })

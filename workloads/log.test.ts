@@ -7,7 +7,10 @@ import workload from './log.ts'
 
 type Fault = 'none' | 'loses' | 'skips' | 'hangs' | 'forgets'
 
-/** An in-memory log with an optional bug. The bug `forgets` ignores every offset commit; the other bugs affect one call in fifty. */
+/**
+ * An in-memory log with an optional bug. The bug `forgets` ignores every offset commit; the other bugs affect one call
+ * in fifty.
+ */
 class Log {
   private readonly partitions: number[][] = [[], []]
   private readonly positions = new Map<number, Map<number, number>>()
@@ -24,8 +27,7 @@ class Log {
       for (const [partition, next] of call.value) this.committed.set(partition, next)
     if (call.f === 'send') {
       const [[, partition, message]] = call.value
-      if (this.fault !== 'loses' || !isFaultyCall)
-        this.partitions[partition]!.push(message as number)
+      if (this.fault !== 'loses' || !isFaultyCall) this.partitions[partition]!.push(message as number)
     }
     if (call.f !== 'poll') return { afterMs: 5 }
     return { afterMs: 5, value: [['poll', this.poll(client, isFaultyCall)]] as const }
@@ -53,10 +55,7 @@ const runAndCheck = async (fault: Fault) => {
   })
   const log = new Log(fault)
   const history = await simulate<LogCall>({
-    generator: phases(
-      timeLimit(seconds(5), plan.generator as Generator<LogCall>),
-      plan.final as Generator<LogCall>,
-    ),
+    generator: phases(timeLimit(seconds(5), plan.generator as Generator<LogCall>), plan.final as Generator<LogCall>),
     safe: workload.safe,
     invoke: (call, client, nth) => log.invoke(call, client, nth),
   })

@@ -1,7 +1,7 @@
 /**
- * A partitioned log, such as a Kafka topic. Each thread sends unique messages, polls from its own offset, and occasionally
- * seeks back to an earlier one. After healing, an end marker is sent to each partition, and every thread reads every
- * partition from the beginning up to that marker.
+ * A partitioned log, such as a Kafka topic. Each thread sends unique messages, polls from its own offset, and
+ * occasionally seeks back to an earlier one. After healing, an end marker is sent to each partition, and every thread
+ * reads every partition from the beginning up to that marker.
  */
 
 import { logChecker } from '../checkers/data-types/log/index.ts'
@@ -61,23 +61,17 @@ export default defineWorkload({
   safe: ['assign', 'subscribe', 'poll'],
   promises: promiseLevelsByWorkload.once,
   options: logOptions,
-  drawOptions: ({ hasConsumerGroups }, random) =>
-    hasConsumerGroups ? { commits: random.pick(['yes', 'no']) } : {},
+  drawOptions: ({ hasConsumerGroups }, random) => (hasConsumerGroups ? { commits: random.pick(['yes', 'no']) } : {}),
   plan({ random, options }) {
     const partitions = Array.from({ length: options.partitions }, (_, number) => number)
     const randomStream = stream(random.fork('log').seed)
     const others = sendAndPoll({ randomStream, partitions, nextMessage: 0, positions: new Map() })
     const commits = options.commits
     return {
-      generator: commits
-        ? reserve([[1, consumeInGroup({ f: 'subscribe', value: partitions })]], others)
-        : others,
+      generator: commits ? reserve([[1, consumeInGroup({ f: 'subscribe', value: partitions })]], others) : others,
       final: phases(
         reserve([[1, sequence(...partitions.map(sendEndMarker))]], done),
-        timeLimit(
-          milliseconds(options['read-ms']),
-          eachThread(readAll(partitions, newReader(partitions))),
-        ),
+        timeLimit(milliseconds(options['read-ms']), eachThread(readAll(partitions, newReader(partitions)))),
       ),
       checkers: {
         log: logChecker,
@@ -87,7 +81,10 @@ export default defineWorkload({
   },
 })
 
-/** Models a consumer that keeps restarting: subscribes, polls until it gets messages, commits their offsets, and repeats. */
+/**
+ * Models a consumer that keeps restarting: subscribes, polls until it gets messages, commits their offsets, and
+ * repeats.
+ */
 const consumeInGroup = (subscribe: LogCall, call = subscribe): Generator<LogCall> => ({
   step({ free: [thread], time }) {
     if (thread === undefined) return { kind: 'pending', next: this }
@@ -134,16 +131,12 @@ const sendAndPoll = (state: State): Generator<LogCall> => ({
   },
 })
 
-const nextCall = (
-  state: State,
-  threadPositions: Positions | undefined,
-): readonly [LogCall, State] => {
+const nextCall = (state: State, threadPositions: Positions | undefined): readonly [LogCall, State] => {
   const { partitions, nextMessage } = state
   const [kind, afterKind] = state.randomStream.int(0, CALLS_PER_ASSIGNMENT - 1)
   const [perMille, randomStream] = afterKind.int(0, 999)
   if (threadPositions === undefined || kind === 0) {
-    const from = (partition: number): number =>
-      Math.floor(((threadPositions?.get(partition) ?? 0) * perMille) / 1000)
+    const from = (partition: number): number => Math.floor(((threadPositions?.get(partition) ?? 0) * perMille) / 1000)
     const value = partitions.map((partition) => [partition, from(partition)] as const)
     return [
       { f: 'assign', value },
@@ -171,10 +164,7 @@ const sendEndMarker = (partition: number): Generator<LogCall> =>
   untilOk(
     limit(
       MAX_END_MARKER_ATTEMPTS,
-      iterate<number, LogCall>(1, (turn) => [
-        { f: 'send', value: [['send', partition, -turn]] },
-        turn + 1,
-      ]),
+      iterate<number, LogCall>(1, (turn) => [{ f: 'send', value: [['send', partition, -turn]] }, turn + 1]),
     ),
   )
 
@@ -192,7 +182,10 @@ const newReader = (partitions: readonly number[]): Reader => ({
   isIdle: false,
 })
 
-/** Reads all partitions from offset 0 until it has seen every end marker and a poll is empty. Starts over after an error. */
+/**
+ * Reads all partitions from offset 0 until it has seen every end marker and a poll is empty. Starts over after an
+ * error.
+ */
 const readAll = (partitions: readonly number[], reader: Reader): Generator<LogCall> => ({
   step(context) {
     if (reader.unfinished.length === 0 && reader.isIdle) return { kind: 'done' }

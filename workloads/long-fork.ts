@@ -1,6 +1,6 @@
 /**
- * Jepsen's `long-fork` workload: each key is written once, the keys of a group at about the same time, and readers read a
- * whole group in one transaction. In a long fork, one read sees x but not y, and another sees y but not x. Snapshot
+ * Jepsen's `long-fork` workload: each key is written once, the keys of a group at about the same time, and readers read
+ * a whole group in one transaction. In a long fork, one read sees x but not y, and another sees y but not x. Snapshot
  * isolation forbids this; parallel snapshot isolation allows it.
  */
 
@@ -42,10 +42,7 @@ export default defineWorkload({
         return [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, next]
       }),
       checkers: {
-        ...selectAnomalyCheckers(
-          { name: 'long-fork', check: longForkChecker, type: 'rw-register' },
-          context,
-        ),
+        ...selectAnomalyCheckers({ name: 'long-fork', check: longForkChecker, type: 'rw-register' }, context),
         stats: createStatsChecker({ needs: ['txn'] }),
       },
     })

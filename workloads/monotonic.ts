@@ -1,7 +1,7 @@
 /**
- * Based on Jepsen's `monotonic` workloads: clients append to lists one element at a time, and read a group of lists in one
- * transaction. A process must never see a list shrink, and there must be one order of all reads in which every list only
- * grows.
+ * Based on Jepsen's `monotonic` workloads: clients append to lists one element at a time, and read a group of lists in
+ * one transaction. A process must never see a list shrink, and there must be one order of all reads in which every list
+ * only grows.
  */
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
@@ -51,18 +51,12 @@ export default defineWorkload({
         const index = rng.int(0, lists - 1)
         const first = Math.floor(appended / appendsPerGroup) * lists
         if (kind === 0)
-          return [
-            { f: 'txn', value: [['append', first + index, (appended % appendsPerGroup) + 1]] },
-            appended + 1,
-          ]
+          return [{ f: 'txn', value: [['append', first + index, (appended % appendsPerGroup) + 1]] }, appended + 1]
         const keys = Array.from({ length: lists }, (_, at) => first + ((index + at) % lists))
         return [{ f: 'txn', value: keys.map((key) => ['r', key, null] as const) }, appended]
       }),
       checkers: {
-        ...selectAnomalyCheckers(
-          { name: 'monotonic', check: monotonicChecker, type: 'list-append' },
-          context,
-        ),
+        ...selectAnomalyCheckers({ name: 'monotonic', check: monotonicChecker, type: 'list-append' }, context),
         stats: createStatsChecker({ needs: ['txn'] }),
       },
     })

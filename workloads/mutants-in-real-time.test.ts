@@ -1,4 +1,7 @@
-/** The stores of `mutants.test.ts` with the timing of a real host, where a call takes a hundred times as long and calls overlap. */
+/**
+ * The stores of `mutants.test.ts` with the timing of a real host, where a call takes a hundred times as long and calls
+ * overlap.
+ */
 import { expect, test } from 'vitest'
 import { rows, testRow } from './testing/mutants/table.ts'
 
@@ -13,10 +16,7 @@ test.each(REAL_ROWS)(
   '%s: on the real clock, the correct store passes, and each mutant breaks its rule',
   async (name) => {
     const row = rows.find((one) => one.name === name)!
-    const { caught, problems } = await testRow(
-      { ...row, request: { ...row.request, rate: 2000 } },
-      'real',
-    )
+    const { caught, problems } = await testRow({ ...row, request: { ...row.request, rate: 2000 } }, 'real')
     expect(problems).toEqual([])
     expect(caught).not.toEqual([])
   },

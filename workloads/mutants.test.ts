@@ -1,4 +1,7 @@
-/** Every rule has a mutant: a store that breaks it. Whole runs on virtual time must catch each one, and pass the correct stores. */
+/**
+ * Every rule has a mutant: a store that breaks it. Whole runs on virtual time must catch each one, and pass the correct
+ * stores.
+ */
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../checkers/core/checker.ts'
 import { type EventInput, History } from '../checkers/core/history/history.ts'
@@ -31,13 +34,7 @@ test.each(rows)(
   },
 )
 
-type Step = readonly [
-  process: number,
-  f: string,
-  key: string | undefined,
-  value: unknown,
-  result?: unknown,
-]
+type Step = readonly [process: number, f: string, key: string | undefined, value: unknown, result?: unknown]
 
 const toHistory = (steps: readonly Step[]): History =>
   History.from(
@@ -58,11 +55,7 @@ const writesOutOfOrder: readonly Step[] = [
 ]
 
 /** No workload reaches these rules, so their mutants are histories for `schism check`. */
-const historyMutants: readonly (readonly [
-  checker: string,
-  rule: string,
-  steps: readonly Step[],
-])[] = [
+const historyMutants: readonly (readonly [checker: string, rule: string, steps: readonly Step[]])[] = [
   ['pram', 'pram', writesOutOfOrder],
   [
     'log',
@@ -90,9 +83,7 @@ describe('the rules', () => {
     const { check } = catalog.checkers.get(checker)!
     const history = toHistory(steps)
     const verdict = check(history, unlimited)
-    return verdict.valid === false
-      ? findBrokenRule(check.rules!, verdict.anomalies[0], history)
-      : undefined
+    return verdict.valid === false ? findBrokenRule(check.rules!, verdict.anomalies[0], history) : undefined
   }
 
   test.each(historyMutants)('a history breaks the rule of %s named %s', (checker, rule, steps) => {
@@ -105,15 +96,11 @@ describe('the rules', () => {
       ...programMutants.map(([rule]) => runRules[rule].says),
     ])
     for (const row of rows) for (const { says } of (await findResult(row)).caught) caught.add(says)
-    expect(
-      listBuiltInRules(catalog).flatMap(({ rule }) => (caught.has(rule.says) ? [] : [rule.says])),
-    ).toEqual([])
+    expect(listBuiltInRules(catalog).flatMap(({ rule }) => (caught.has(rule.says) ? [] : [rule.says]))).toEqual([])
   })
 
   test('each checker that can find a violation declares them', () => {
-    const without = [...catalog.checkers].flatMap(([name, { check }]) =>
-      check.rules?.length ? [] : [name],
-    )
+    const without = [...catalog.checkers].flatMap(([name, { check }]) => (check.rules?.length ? [] : [name]))
     expect(without).toEqual(['availability', 'latency', 'stats'])
   })
 })

@@ -1,7 +1,7 @@
 /**
- * Reads, writes and deletes of independent objects. Written values are unique, so each read identifies its write. If the
- * system promises linearizability, some writes are conditional: they expect the value that was last seen for the key, or that
- * the object does not exist. Others expect what was seen before that, which a correct store must refuse.
+ * Reads, writes and deletes of independent objects. Written values are unique, so each read identifies its write. If
+ * the system promises linearizability, some writes are conditional: they expect the value that was last seen for the
+ * key, or that the object does not exist. Others expect what was seen before that, which a correct store must refuse.
  * Read-after-write consistency says nothing about conditions, so that level sends none.
  */
 

@@ -1,7 +1,7 @@
 /**
- * Tests for phantoms. For each key, two transactions query two tables for a matching row, and insert one if there is none
- * (Jepsen's `adya.g2`). Under serializability, at most one of them can succeed. A third transaction runs the query twice and
- * must get the same rows (Hermitage's predicate anomalies; P3 in Berenson et al., SIGMOD 1995).
+ * Tests for phantoms. For each key, two transactions query two tables for a matching row, and insert one if there is
+ * none (Jepsen's `adya.g2`). Under serializability, at most one of them can succeed. A third transaction runs the query
+ * twice and must get the same rows (Hermitage's predicate anomalies; P3 in Berenson et al., SIGMOD 1995).
  */
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
@@ -13,7 +13,8 @@ import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 /** The calls for one key: insert, scan, insert. They are issued back to back, so that they overlap. */
 const listCalls = (key: number, order: string, search: string): readonly PredicateCall[] => {
   const insertsFirst = order === 'insert-first' || (order === 'either' && key % 2 === 1)
-  // A search of its own table takes a lock that hides whether the insert alone would have waited for the other's search.
+  // A search of its own table takes a lock that hides whether the insert alone would have waited for the other's
+  // search.
   const otherTableOnly = search === 'other-table' || (search === 'either' && key % 4 >= 2)
   const insert = (table: 'a' | 'b', row: number): PredicateCall => {
     const value = {

@@ -12,7 +12,9 @@ afterAll(() => rmSync(cwd, { recursive: true }))
 const schism = commandIn({ cwd })
 const node = join(import.meta.dirname, '../harness/testing/lin-kv-node.mjs')
 
-/** In real time, a busy host may explain a missed goal. The verdict is then unknown, so goals run only on virtual time. */
+/**
+ * In real time, a busy host may explain a missed goal. The verdict is then unknown, so goals run only on virtual time.
+ */
 const cases = programMutants.flatMap(([rule, mode, goal]) =>
   (goal === undefined ? ['virtual-time', 'programs'] : ['virtual-time']).map((backend) => ({
     rule,
@@ -22,19 +24,9 @@ const cases = programMutants.flatMap(([rule, mode, goal]) =>
   })),
 )
 
-test.each(cases)(
-  'a program breaks the rule $rule with --backend $backend',
-  async ({ rule, mode, goal, backend }) => {
-    const options = `-w lin-kv --nodes 1 --seed 1 --time-limit 2 --json --backend ${backend} ${goal ?? ''}`
-    const { stdout } = await schism(
-      'test',
-      '--program',
-      `node ${node} ${mode}`,
-      ...options.trim().split(' '),
-    )
-    const [{ rules }] = (JSON.parse(stdout) as { results: [VerdictRecord] }).results
-    expect(rules!.flatMap(({ name, status }) => (status === 'broken' ? [name] : []))).toEqual([
-      rule,
-    ])
-  },
-)
+test.each(cases)('a program breaks the rule $rule with --backend $backend', async ({ rule, mode, goal, backend }) => {
+  const options = `-w lin-kv --nodes 1 --seed 1 --time-limit 2 --json --backend ${backend} ${goal ?? ''}`
+  const { stdout } = await schism('test', '--program', `node ${node} ${mode}`, ...options.trim().split(' '))
+  const [{ rules }] = (JSON.parse(stdout) as { results: [VerdictRecord] }).results
+  expect(rules!.flatMap(({ name, status }) => (status === 'broken' ? [name] : []))).toEqual([rule])
+})

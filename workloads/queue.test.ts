@@ -6,10 +6,7 @@ import { simulate } from '../harness/run/simulate-calls.ts'
 import queue from './queue.ts'
 
 /** Runs the workload against a queue that loses a message, repeats a message or hangs on one call in fifty. */
-const runAndCheck = async (
-  fault: 'none' | 'loses' | 'repeats' | 'hangs',
-  level = 'at-least-once',
-) => {
+const runAndCheck = async (fault: 'none' | 'loses' | 'repeats' | 'hangs', level = 'at-least-once') => {
   const plan = queue.plan({
     random: random(1),
     threads: 3,

@@ -1,8 +1,8 @@
 /**
- * Clients enqueue unique elements and dequeue at about the same rate, so that the queue stays short. From time to time they
- * keep it nearly empty, so that a dequeue races with the enqueue of its element. A linearizable queue must also keep their order.
- * After healing, all threads drain the queue, and wait for late messages if the promise allows them. Every acknowledged
- * element must have been dequeued by then.
+ * Clients enqueue unique elements and dequeue at about the same rate, so that the queue stays short. From time to time
+ * they keep it nearly empty, so that a dequeue races with the enqueue of its element. A linearizable queue must also
+ * keep their order. After healing, all threads drain the queue, and wait for late messages if the promise allows them.
+ * Every acknowledged element must have been dequeued by then.
  */
 
 import type { Model } from '../checkers/core/model.ts'
@@ -11,13 +11,7 @@ import queue from '../checkers/models/queue.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { linearizable } from '../checkers/strong-consistency/linearizable/index.ts'
 import { defineWorkload, type Generator, type QueueCall } from '../harness/index.ts'
-import {
-  done,
-  milliseconds,
-  type Stream,
-  stream,
-  timeLimit,
-} from '../harness/run/generators/index.ts'
+import { done, milliseconds, type Stream, stream, timeLimit } from '../harness/run/generators/index.ts'
 import { settleTimeOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
@@ -47,8 +41,7 @@ export default defineWorkload({
     },
     'settle-ms': {
       ...settleTimeOption,
-      summary:
-        'below linearizable: time for late messages to arrive after the queue was found empty',
+      summary: 'below linearizable: time for late messages to arrive after the queue was found empty',
     },
   },
   plan({ random, options, level }) {
@@ -69,10 +62,7 @@ export default defineWorkload({
         if (type === 'ok' && f === 'enqueue') acknowledged.add(value)
         if (type === 'ok' && f === 'dequeue') dequeued.add(value)
       },
-      final: timeLimit(
-        milliseconds(options['drain-ms']) + drainOptions.settleNs,
-        drain(drainOptions, 0),
-      ),
+      final: timeLimit(milliseconds(options['drain-ms']) + drainOptions.settleNs, drain(drainOptions, 0)),
       checkers: {
         'total-queue': createTotalQueueChecker({
           delivery: level === 'at-least-once' ? level : 'exactly-once',
@@ -94,7 +84,10 @@ interface State {
   readonly calls: number
 }
 
-/** After three periods with a backlog, the queue is nearly empty for one. A period has this many calls per element of the backlog. */
+/**
+ * After three periods with a backlog, the queue is nearly empty for one. A period has this many calls per element of
+ * the backlog.
+ */
 const CALLS_PER_PERIOD = 4
 const PERIODS = 4
 
@@ -125,7 +118,10 @@ const enqueueAndDequeue = (state: State): Generator<QueueCall> => ({
   },
 })
 
-/** While draining, a thread pauses this long after an empty dequeue or an error, so that other clients can release their messages. */
+/**
+ * While draining, a thread pauses this long after an empty dequeue or an error, so that other clients can release their
+ * messages.
+ */
 const PAUSE_NS = milliseconds(50)
 
 /** How long the final dequeues wait for messages that are late. */
@@ -149,8 +145,6 @@ const drain = (drainOptions: DrainOptions, from: number, end?: number): Generato
     if (type === 'fail' || type === 'info') return drain(drainOptions, time + PAUSE_NS, end)
     if (type !== 'ok' || f !== 'dequeue' || value !== null) return this
     const until = end ?? time + drainOptions.settleNs
-    return time < until && drainOptions.isAnyMissing()
-      ? drain(drainOptions, time + PAUSE_NS, until)
-      : done
+    return time < until && drainOptions.isAnyMissing() ? drain(drainOptions, time + PAUSE_NS, until) : done
   },
 })

@@ -14,9 +14,7 @@ const extremes = [...catalog.workloads].flatMap(([workload, { client, options }]
   const system = candidates.includes('raft') ? 'raft' : candidates[0]
   if (system === undefined) return []
   return Object.entries(options).flatMap(([name, option]) =>
-    'min' in option
-      ? [option.min, option.max].map((value) => ({ workload, name, value, system }))
-      : [],
+    'min' in option ? [option.min, option.max].map((value) => ({ workload, name, value, system })) : [],
   )
 })
 
@@ -27,13 +25,10 @@ test.each(extremes)(
     // The options of a workload do not depend on the size of the cluster.
     const nodes = catalog.systems.get(system)!.sizes.allowed.find((size) => size > 1) ?? 1
     const request = { system, workload, options, nodes, seed: 1, timeLimitS: 1, rate: 50 }
-    const { simulated, proofs } = await simulateRun(
-      planRun({ ...request, backend: 'sim' }, catalog),
-    )
+    const { simulated, proofs } = await simulateRun(planRun({ ...request, backend: 'sim' }, catalog))
     expect(listErrorReasons(simulated.verdict)).toEqual([])
     // Without time for replicas to catch up, these two workloads demand more than their systems promise.
-    const isTooStrict =
-      ['files stale-ms', 'sessions grace-ms'].includes(`${workload} ${name}`) && value === 0
+    const isTooStrict = ['files stale-ms', 'sessions grace-ms'].includes(`${workload} ${name}`) && value === 0
     if (!isTooStrict) expect(proofs).toEqual([])
   },
 )

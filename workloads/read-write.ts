@@ -1,7 +1,8 @@
 /**
  * Reads and writes on independent registers, checked at the promised level. There is no compare-and-set, so this suits
- * stores without consensus: a register does not need consensus (Attiya, Bar-Noy and Dolev 1995), but compare-and-set does
- * (Herlihy, "Wait-Free Synchronization", 1991). Written values are unique, so each read identifies the write that it saw.
+ * stores without consensus: a register does not need consensus (Attiya, Bar-Noy and Dolev 1995), but compare-and-set
+ * does (Herlihy, "Wait-Free Synchronization", 1991). Written values are unique, so each read identifies the write that
+ * it saw.
  */
 
 import type { Model } from '../checkers/core/model.ts'
@@ -38,13 +39,10 @@ export default defineWorkload({
   },
   plan({ random, options, level }) {
     const operations = (key: number) =>
-      iterateRandomly<number, ReadWriteCall>(
-        stream(random.fork(`key ${key}`).seed),
-        1,
-        (rng, nextValue) =>
-          rng.int(0, 2) === 0
-            ? [{ f: 'write', value: nextValue }, nextValue + 1]
-            : [{ f: 'read', value: null }, nextValue],
+      iterateRandomly<number, ReadWriteCall>(stream(random.fork(`key ${key}`).seed), 1, (rng, nextValue) =>
+        rng.int(0, 2) === 0
+          ? [{ f: 'write', value: nextValue }, nextValue + 1]
+          : [{ f: 'read', value: null }, nextValue],
       )
     return {
       generator: perKey<ReadWriteCall>(options['threads-per-key'], (key) =>

@@ -1,9 +1,9 @@
 /**
- * Reads, writes and compare-and-sets on independent registers, checked at the promised level. Written values are unique by
- * default, so each read identifies its write and checking takes nearly linear time. Most compare-and-sets expect the last value
- * seen for their key, so that they succeed. The others expect the value before it, which a correct system must refuse.
- * A failed compare-and-set that reports the actual value counts as a
- * read. At the end, every key is read at every node.
+ * Reads, writes and compare-and-sets on independent registers, checked at the promised level. Written values are unique
+ * by default, so each read identifies its write and checking takes nearly linear time. Most compare-and-sets expect the
+ * last value seen for their key, so that they succeed. The others expect the value before it, which a correct system
+ * must refuse. A failed compare-and-set that reports the actual value counts as a read. At the end, every key is read
+ * at every node.
  */
 
 import type { Model } from '../checkers/core/model.ts'
@@ -11,13 +11,7 @@ import casRegister from '../checkers/models/cas-register.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { implies } from '../checkers/shared/promises.ts'
 import { boundedStaleness } from '../checkers/weak-consistency/bounded-staleness/index.ts'
-import {
-  defineWorkload,
-  type Generator,
-  type Plan,
-  type PlanContext,
-  type RegisterCall,
-} from '../harness/index.ts'
+import { defineWorkload, type Generator, type Plan, type PlanContext, type RegisterCall } from '../harness/index.ts'
 import { limit, perKey, type Stream, stream } from '../harness/run/generators/index.ts'
 import { settleTimeOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
@@ -72,7 +66,10 @@ export const registerOptions = {
   },
 } as const
 
-/** A run starts with one call of each kind. A short run would often miss one, especially at Maelstrom's 5 operations a second. */
+/**
+ * A run starts with one call of each kind. A short run would often miss one, especially at Maelstrom's 5 operations a
+ * second.
+ */
 const FIRST_CALLS = ['write', 'cas', 'read', 'old-cas'] as const
 
 const planRegisters = ({ random, options, level }: Context): Plan<RegisterCall> => {
@@ -109,8 +106,8 @@ export default defineWorkload({
   safe: ['read'],
   promises: promiseLevelsByWorkload.registers,
   options: registerOptions,
-  // Repeated values show a write that is skipped because it seems to change nothing. Only linearizability can be checked
-  // without knowing the write that each read saw, and few threads keep that search short.
+  // Repeated values show a write that is skipped because it seems to change nothing. Only linearizability can be
+  // checked without knowing the write that each read saw, and few threads keep that search short.
   drawOptions: ({ model }, random) =>
     implies(model, 'linearizable') && random.int(1, RUNS_PER_FEW_VALUES) === 1
       ? { values: 'few', 'threads-per-key': '2' }
@@ -166,9 +163,7 @@ const register = (state: State): Generator<RegisterCall> => ({
 })
 
 /** The register's value according to a completion, if it reveals one. */
-const findObservedValue = (
-  event: RegisterCall & { readonly type: string },
-): number | null | undefined => {
+const findObservedValue = (event: RegisterCall & { readonly type: string }): number | null | undefined => {
   if (event.type === 'ok') return event.f === 'cas' ? event.value[1] : event.value
   return event.type === 'fail' && event.f === 'cas' ? event.value[2] : undefined
 }

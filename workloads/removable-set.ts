@@ -1,20 +1,13 @@
 /**
- * A set with removes. An element whose add was acknowledged may later be removed, and after that added again, which shows a
- * tombstone that wins for ever. After healing and a settling period, every thread reads the whole set. No removed element may
- * reappear, and no other acknowledged element may be missing.
+ * A set with removes. An element whose add was acknowledged may later be removed, and after that added again, which
+ * shows a tombstone that wins for ever. After healing and a settling period, every thread reads the whole set. No
+ * removed element may reappear, and no other acknowledged element may be missing.
  */
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { eventualChecker } from '../checkers/weak-consistency/eventual/index.ts'
 import { defineWorkload, type Generator, type RemovableSetCall } from '../harness/index.ts'
-import {
-  later,
-  milliseconds,
-  type Stream,
-  stream,
-  unorderedKey,
-  untilAgreed,
-} from '../harness/run/generators/index.ts'
+import { later, milliseconds, type Stream, stream, unorderedKey, untilAgreed } from '../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 import { countMissing } from './shared/sets.ts'
 
@@ -60,9 +53,7 @@ export default defineWorkload({
           seen: (elements) => unorderedKey(elements as readonly number[]),
           countMissing: (value) => {
             const elements = value as readonly number[]
-            return (
-              countMissing(present, elements) + elements.filter((one) => removed.has(one)).length
-            )
+            return countMissing(present, elements) + elements.filter((one) => removed.has(one)).length
           },
           withinNs: settleNs,
         }),
@@ -84,7 +75,10 @@ interface State {
   readonly removed: readonly number[]
 }
 
-/** Generates adds and removes in about equal numbers, with an occasional read. A remove picks a random element of `present`. */
+/**
+ * Generates adds and removes in about equal numbers, with an occasional read. A remove picks a random element of
+ * `present`.
+ */
 const addAndRemove = (state: State): Generator<RemovableSetCall> => ({
   step(context) {
     const thread = context.free[0]

@@ -1,12 +1,8 @@
 /**
- * Each client starts a saga, polls its state a few times, and starts the next one. In half of the sagas, a service rejects a
- * step.
+ * Each client starts a saga, polls its state a few times, and starts the next one. In half of the sagas, a service
+ * rejects a step.
  */
-import {
-  createSagaOutcomeChecker,
-  hasUncompensatedStep,
-  type SagaStatus,
-} from '../checkers/data-types/saga-outcome.ts'
+import { createSagaOutcomeChecker, hasUncompensatedStep, type SagaStatus } from '../checkers/data-types/saga-outcome.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { defineWorkload, type SagaCall } from '../harness/index.ts'
 import { generateCallsPerKey, gracePeriodOption, readUntilSettled } from './shared/keys.ts'

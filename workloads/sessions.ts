@@ -1,6 +1,6 @@
 /**
- * Sessions on a few registers, for systems that serve reads from replicas. Checks the session guarantees (Terry et al. 1994)
- * that the system's promise implies, and always checks that the replicas converge.
+ * Sessions on a few registers, for systems that serve reads from replicas. Checks the session guarantees (Terry et al.
+ * 1994) that the system's promise implies, and always checks that the replicas converge.
  */
 
 import type { Model } from '../checkers/core/model.ts'
@@ -16,8 +16,8 @@ import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 import { planFinalReads, selectRegisterCheckers } from './shared/registers.ts'
 
 /**
- * Returns the checkers for the session guarantees that a level implies. They are listed before the general checkers, because
- * their proofs are easier to read.
+ * Returns the checkers for the session guarantees that a level implies. They are listed before the general checkers,
+ * because their proofs are easier to read.
  */
 const sessionCheckers = (level: string) => ({
   ...(implies(level, 'causal') && { 'read-your-writes': readYourWrites.check }),
@@ -27,8 +27,7 @@ const sessionCheckers = (level: string) => ({
 })
 
 export default defineWorkload({
-  summary:
-    'sessions on replicas: read your writes, monotonic reads, consistent prefix, convergence',
+  summary: 'sessions on replicas: read your writes, monotonic reads, consistent prefix, convergence',
   client: 'session',
   safe: ['read'],
   promises: promiseLevelsByWorkload.registers,
@@ -53,10 +52,7 @@ export default defineWorkload({
   plan: ({ random, options, level }) => ({
     generator: iterateRandomly<number, ReadWriteCall>(stream(random.seed), 1, (rng, nth) => {
       const key = Math.floor(nth / options['ops-per-key']) + rng.int(1, options.keys)
-      return [
-        rng.int(0, 2) === 0 ? { f: 'write', key, value: nth } : { f: 'read', key, value: null },
-        nth + 1,
-      ]
+      return [rng.int(0, 2) === 0 ? { f: 'write', key, value: nth } : { f: 'read', key, value: null }, nth + 1]
     }),
     ...planFinalReads<ReadWriteCall>(level, options['grace-ms']),
     checkers: {

@@ -1,7 +1,7 @@
 /**
- * A grow-only set, which tests for lost writes: is every acknowledged element present on every node? Each add uses a new
- * element, and occasional reads measure how long elements take to become visible. Once the cluster has recovered, every
- * thread reads the whole set until all of them see every acknowledged element or the settling time is over.
+ * A grow-only set, which tests for lost writes: is every acknowledged element present on every node? Each add uses a
+ * new element, and occasional reads measure how long elements take to become visible. Once the cluster has recovered,
+ * every thread reads the whole set until all of them see every acknowledged element or the settling time is over.
  */
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
@@ -31,12 +31,8 @@ export default defineWorkload({
   },
   plan({ options, level, claimed }) {
     const period = options['adds-per-read'] + 1
-    const generator = iterate<readonly [turn: number, element: number], SetCall>(
-      [1, 0],
-      ([turn, element]) =>
-        turn % period === 0
-          ? [read, [turn + 1, element]]
-          : [{ f: 'add', value: element }, [turn + 1, element + 1]],
+    const generator = iterate<readonly [turn: number, element: number], SetCall>([1, 0], ([turn, element]) =>
+      turn % period === 0 ? [read, [turn + 1, element]] : [{ f: 'add', value: element }, [turn + 1, element + 1]],
     )
     return {
       generator,

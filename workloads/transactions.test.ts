@@ -35,18 +35,17 @@ const store = (sees: Visibility, type: 'lists' | 'registers' = 'registers') => {
       const seen = log.filter((_, commit) => sees(commit, log.length, key, nth))
       const writes = [...seen, done].flat().filter(([f, other]) => f !== 'r' && other === key)
       const values = writes.map((write) => write[2])
-      done.push(
-        kind === 'r'
-          ? [kind, key, type === 'lists' ? values : (values.at(-1) ?? null)]
-          : [kind, key, value],
-      )
+      done.push(kind === 'r' ? [kind, key, type === 'lists' ? values : (values.at(-1) ?? null)] : [kind, key, value])
     }
     log.push(done)
     return done
   }
 }
 
-/** An in-memory bank. With `usesStaleBalances`, a transfer reads the balances from before the previous write, which loses updates. */
+/**
+ * An in-memory bank. With `usesStaleBalances`, a transfer reads the balances from before the previous write, which
+ * loses updates.
+ */
 const bankStore = (usesStaleBalances: boolean) => {
   let now: Record<string, number> = {}
   let before = now
@@ -64,7 +63,9 @@ const bankStore = (usesStaleBalances: boolean) => {
   }
 }
 
-/** A store for the predicate workload. If `missesRows`, inserts and the first scan of a transaction miss existing rows. */
+/**
+ * A store for the predicate workload. If `missesRows`, inserts and the first scan of a transaction miss existing rows.
+ */
 const predicateStore = (missesRows: boolean) => {
   const found = new Map<unknown, number[]>()
   return ({ f, key, value }: Call): unknown => {
@@ -82,7 +83,10 @@ interface Scenario {
   readonly claimed?: string
 }
 
-/** Runs a workload for one second against a store that handles one call at a time, and returns the verdict of checker `name`. */
+/**
+ * Runs a workload for one second against a store that handles one call at a time, and returns the verdict of checker
+ * `name`.
+ */
 const runAndCheck = async (name: string, scenario: Scenario): Promise<Verdict> => {
   const { workload, serve, claimed = 'strict-serializable' } = scenario
   const defaults = Object.entries(workload.options).map(([key, option]) => [key, option.default])
@@ -115,40 +119,15 @@ const runAndCheck = async (name: string, scenario: Scenario): Promise<Verdict> =
 const forkedByKey: Visibility = (commit, now, key, nth) => commit < now - 8 || key % 2 === nth % 2
 const staleOnOddCalls: Visibility = (commit, now, _, nth) => nth % 2 === 0 || commit < now - 5
 
-const workloads: readonly (readonly [
-  string,
-  Workload,
-  (isBuggy: boolean) => Scenario['serve'],
-  string,
-])[] = [
-  [
-    'list-append',
-    listAppend,
-    (isBuggy) => store(isBuggy ? missesLastTwo : seesAll, 'lists'),
-    'G-single-item',
-  ],
+const workloads: readonly (readonly [string, Workload, (isBuggy: boolean) => Scenario['serve'], string])[] = [
+  ['list-append', listAppend, (isBuggy) => store(isBuggy ? missesLastTwo : seesAll, 'lists'), 'G-single-item'],
   ['rw-register', rwRegister, (isBuggy) => store(isBuggy ? forkedByKey : seesAll), 'G-single-item'],
   ['bank', bank, bankStore, 'wrong-total'],
   ['long-fork', longFork, (isBuggy) => store(isBuggy ? forkedByKey : seesAll), 'long-fork'],
   ['write-skew', writeSkew, (isBuggy) => store(isBuggy ? missesLastTwo : seesAll), 'write-skew'],
-  [
-    'dirty-read',
-    dirtyRead,
-    (isBuggy) => store(isBuggy ? forkedByKey : seesAll),
-    'inconsistent-read',
-  ],
-  [
-    'causal-reverse',
-    causalReverse,
-    (isBuggy) => store(isBuggy ? forkedByKey : seesAll),
-    'causal-reverse',
-  ],
-  [
-    'monotonic',
-    monotonic,
-    (isBuggy) => store(isBuggy ? staleOnOddCalls : seesAll, 'lists'),
-    'non-monotonic-read',
-  ],
+  ['dirty-read', dirtyRead, (isBuggy) => store(isBuggy ? forkedByKey : seesAll), 'inconsistent-read'],
+  ['causal-reverse', causalReverse, (isBuggy) => store(isBuggy ? forkedByKey : seesAll), 'causal-reverse'],
+  ['monotonic', monotonic, (isBuggy) => store(isBuggy ? staleOnOddCalls : seesAll, 'lists'), 'non-monotonic-read'],
   ['predicate', predicate, predicateStore, 'G2'],
 ]
 

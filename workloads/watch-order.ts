@@ -1,4 +1,7 @@
-/** Registers that clients cache: every read sets a one-time watch, which must fire before the client can read a newer value. */
+/**
+ * Registers that clients cache: every read sets a one-time watch, which must fire before the client can read a newer
+ * value.
+ */
 import { watchOrderChecker } from '../checkers/data-types/watch-order.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { defineWorkload, type WatchedRegisterCall } from '../harness/index.ts'

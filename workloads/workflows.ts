@@ -1,6 +1,6 @@
 /**
- * Durable workflows. Two clients share a workflow ID. Both start it, which must give one workflow, and then ask for its state.
- * Each workflow is a random sequence of steps, timers and child workflows.
+ * Durable workflows. Two clients share a workflow ID. Both start it, which must give one workflow, and then ask for its
+ * state. Each workflow is a random sequence of steps, timers and child workflows.
  */
 import {
   countProgress,
@@ -43,27 +43,16 @@ export default defineWorkload({
   },
   plan({ random, options }) {
     const graceMs = options['grace-ms']
-    const kinds = stageKinds.filter(
-      (kind) => options.children === 'on' || (kind !== 'child' && kind !== 'queued'),
-    )
+    const kinds = stageKinds.filter((kind) => options.children === 'on' || (kind !== 'child' && kind !== 'queued'))
     const drawStages = (key: number): readonly StageKind[] => {
       const own = random.fork(`stages ${key}`)
       return Array.from({ length: own.int(1, options.stages) }, () => own.pick(kinds))
     }
     return {
-      generator: generateCallsPerKey<WorkflowCall>(
-        random,
-        { threads: STARTS, calls: STARTS + READS },
-        (_, nth, key) =>
-          nth > STARTS
-            ? { f: 'read', value: null }
-            : { f: 'start', value: { stages: drawStages(key) } },
+      generator: generateCallsPerKey<WorkflowCall>(random, { threads: STARTS, calls: STARTS + READS }, (_, nth, key) =>
+        nth > STARTS ? { f: 'read', value: null } : { f: 'start', value: { stages: drawStages(key) } },
       ),
-      final: readUntilStuck<WorkflowCall>(
-        graceMs,
-        ({ state }: WorkflowStatus) => state !== 'running',
-        countProgress,
-      ),
+      final: readUntilStuck<WorkflowCall>(graceMs, ({ state }: WorkflowStatus) => state !== 'running', countProgress),
       checkers: {
         'workflow-steps': createWorkflowStepsChecker(graceMs),
         stats: createStatsChecker({ needs: ['start', 'read'] }),

@@ -1,7 +1,7 @@
 /**
- * Write skew (Berenson et al., SIGMOD 1995): two transactions each read the same pair of keys, and each writes a different
- * one. If both commit and neither saw the other's write, they are like two doctors who each go off call because the other is
- * on call. Each pair of keys is used once.
+ * Write skew (Berenson et al., SIGMOD 1995): two transactions each read the same pair of keys, and each writes a
+ * different one. If both commit and neither saw the other's write, they are like two doctors who each go off call
+ * because the other is on call. Each pair of keys is used once.
  */
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
@@ -31,10 +31,7 @@ export default defineWorkload({
         return [{ f: 'txn', value }, key + 1]
       }),
       checkers: {
-        ...selectAnomalyCheckers(
-          { name: 'write-skew', check: writeSkewChecker, type: 'rw-register' },
-          context,
-        ),
+        ...selectAnomalyCheckers({ name: 'write-skew', check: writeSkewChecker, type: 'rw-register' }, context),
         stats: createStatsChecker({ needs: ['txn'] }),
       },
     }),

@@ -1,7 +1,7 @@
 /**
- * A checker is a pure function from a history to a verdict. The types require evidence for an invalid verdict and a reason
- * for an unknown one. Checkers never read the clock: the caller passes the limits as a function, so the same history and the
- * same limits give the same verdict.
+ * A checker is a pure function from a history to a verdict. The types require evidence for an invalid verdict and a
+ * reason for an unknown one. Checkers never read the clock: the caller passes the limits as a function, so the same
+ * history and the same limits give the same verdict.
  */
 
 import type { Call, History } from './history/history.ts'
@@ -18,13 +18,20 @@ export interface Anomaly {
   readonly ops: readonly number[]
   /** The affected elements, up to the first thousand. */
   readonly elements?: readonly (string | number)[]
-  /** The dependency edges, if the proof is a cycle. The edges of the cycle come first, then the edges that justify them. */
+  /**
+   * The dependency edges, if the proof is a cycle. The edges of the cycle come first, then the edges that justify them.
+   */
   readonly edges?: readonly Edge[]
-  /** The steps of the proof, one per line, if it is too long for the summary. Steps inside a case distinction are indented. */
+  /**
+   * The steps of the proof, one per line, if it is too long for the summary. Steps inside a case distinction are
+   * indented.
+   */
   readonly reasoning?: readonly string[]
   /** The node that misbehaved, if the anomaly is about one. */
   readonly node?: string
-  /** The time of the anomaly, in ns since the run began. Set for anomalies that involve no operation, such as a crash. */
+  /**
+   * The time of the anomaly, in ns since the run began. Set for anomalies that involve no operation, such as a crash.
+   */
   readonly time?: number
 }
 
@@ -41,7 +48,10 @@ export interface Edge {
 /** Named counters and measurements that a checker reports along with its verdict. */
 export type Stats = Readonly<Record<string, number | string>>
 
-/** The reasons for an `unknown` verdict that say that something is wrong, in the system or in its test. The others say "not tested". */
+/**
+ * The reasons for an `unknown` verdict that say that something is wrong, in the system or in its test. The others say
+ * "not tested".
+ */
 export const suspiciousCodes = [
   /** An invariant could not read an answer, or its check threw a `TypeError`. */
   'unexpected-answer',
@@ -110,11 +120,14 @@ export type Verdict = {
 export interface Situation {
   /** A noun phrase: "a compare-and-set whose condition was false". */
   readonly text: string
-  /** Set if it takes two clients. A run with one client does not require it, unless that is the workload's whole purpose. */
+  /**
+   * Set if it takes two clients. A run with one client does not require it, unless that is the workload's whole
+   * purpose.
+   */
   readonly needsTwoClients?: true
   /**
-   * Counts how often it occurred. Undefined if the rule does not apply to such a history, as a rule about removes does not
-   * apply to registers.
+   * Counts how often it occurred. Undefined if the rule does not apply to such a history, as a rule about removes does
+   * not apply to registers.
    * @param stats the numbers in the checker's verdict
    */
   count(history: History, stats: Stats): number | undefined
@@ -131,7 +144,9 @@ export interface Rule {
   /** The paper, specification or analysis that states the rule. */
   readonly source: string
   readonly situation: Situation
-  /** The types of the anomalies that break it, or a test. The first rule that fits gets an anomaly. Default: its name. */
+  /**
+   * The types of the anomalies that break it, or a test. The first rule that fits gets an anomaly. Default: its name.
+   */
   readonly anomalies?: readonly string[] | ((anomaly: Anomaly, history: History) => boolean)
   /** A run that never tested a main rule is unknown. */
   readonly isMain?: true
@@ -139,7 +154,9 @@ export interface Rule {
   readonly isOfModel?: true
 }
 
-/** The time and memory budget of a check. A checker polls it between steps and returns `unknown` once it is exceeded. */
+/**
+ * The time and memory budget of a check. A checker polls it between steps and returns `unknown` once it is exceeded.
+ */
 export interface Limits {
   /**
    * Returns the reason why the checker must stop, or undefined if it may continue.
@@ -165,7 +182,8 @@ export const unlimited: Limits = { exceeded: () => undefined }
  *   if (reads.length === 0) return { valid: 'unknown', reason: 'no read succeeded' }
  *   const wrong = reads.find(({ completion }) => !(Number(completion?.value) >= 0))
  *   if (wrong === undefined) return { valid: true }
- *   return { valid: false, anomalies: [{ type: 'negative', summary: 'a read was negative', ops: [wrong.invoke.index] }] }
+ *   const anomaly = { type: 'negative', summary: 'a read was negative', ops: [wrong.invoke.index] }
+ *   return { valid: false, anomalies: [anomaly] }
  * }
  * const history = History.from([
  *   { process: 0, type: 'invoke', f: 'read', value: null },
@@ -182,7 +200,9 @@ export interface Checker<C extends Call = Call> {
   readonly rules?: readonly Rule[]
 }
 
-/** The state before the first operation: `initial` applies to every key, and `initials` overrides it for single keys. */
+/**
+ * The state before the first operation: `initial` applies to every key, and `initials` overrides it for single keys.
+ */
 export interface InitialValues {
   readonly initial?: unknown
   readonly initials?: Readonly<Record<string, unknown>>
@@ -234,11 +254,7 @@ export interface CheckerPlugin {
      * unknown level.
      * @throws UnsupportedOperationError for an invalid initial state
      */
-    at(
-      level: string,
-      sources: readonly string[],
-      choice?: IsolationOptions,
-    ): Checker<Call> | undefined
+    at(level: string, sources: readonly string[], choice?: IsolationOptions): Checker<Call> | undefined
   }
 }
 

@@ -1,10 +1,11 @@
 /**
- * Support for JavaScript values that JSON cannot represent: `Date`, `Map`, `Set`, `bigint`, typed arrays, errors and class
- * instances. Each value has a canonical text, and two values are equal if their texts are. That is the equality of
- * `assert.deepStrictEqual`, except that -0 equals 0, a `Buffer` equals a `Uint8Array`, and a property that is undefined
- * equals a missing one.
+ * Support for JavaScript values that JSON cannot represent: `Date`, `Map`, `Set`, `bigint`, typed arrays, errors and
+ * class instances. Each value has a canonical text, and two values are equal if their texts are. That is the equality
+ * of `assert.deepStrictEqual`, except that -0 equals 0, a `Buffer` equals a `Uint8Array`, and a property that is
+ * undefined equals a missing one.
  *
- * Types are detected by their tags and not by `instanceof`, because Jest and iframes give a test its own `Map` and `Date`.
+ * Types are detected by their tags and not by `instanceof`, because Jest and iframes give a test its own `Map` and
+ * `Date`.
  */
 
 /** Thrown for a value that cannot be inspected and compared, such as a function or an object with private fields. */
@@ -18,8 +19,7 @@ export interface JsValue {
 }
 
 export const isJsValue = (value: unknown): value is JsValue =>
-  typeof (value as Partial<JsValue> | null | undefined)?.$js === 'string' &&
-  Object.keys(value as object).length === 1
+  typeof (value as Partial<JsValue> | null | undefined)?.$js === 'string' && Object.keys(value as object).length === 1
 
 /**
  * Formats a value much like source code: `Map { "a" => 1n }`. O(size · log size)
@@ -33,17 +33,13 @@ export const formatValue = (value: unknown, order: 'ignored' | 'kept' = 'ignored
   const fields = (object: object): string[] =>
     Object.entries(object)
       .filter(([, inner]) => inner !== undefined || order === 'kept')
-      .map(
-        ([name, inner]) => `${/^\w+$/.test(name) ? name : JSON.stringify(name)}: ${format(inner)}`,
-      )
+      .map(([name, inner]) => `${/^\w+$/.test(name) ? name : JSON.stringify(name)}: ${format(inner)}`)
   const formatObject = (object: object): string => {
     const kind = getTypeTag(object)
     if (isPlainObject(object)) return isJsValue(object) ? object.$js : braces(fields(object))
     if (isBinary(object)) return `${kind} [${elementsOf(object).join(', ')}]`
     const content =
-      kind !== 'DOMException' && hasPrivateFields(object.constructor)
-        ? undefined
-        : formatContent(kind, object)
+      kind !== 'DOMException' && hasPrivateFields(object.constructor) ? undefined : formatContent(kind, object)
     if (content !== undefined) {
       const own = fields(pickExtraFields(kind, object))
       return own.length === 0 ? content : `${content} ${braces(own)}`
@@ -69,8 +65,7 @@ export const formatValue = (value: unknown, order: 'ignored' | 'kept' = 'ignored
   }
   const format = (inner: unknown): string => {
     if (typeof inner !== 'object' || inner === null) return formatPrimitive(inner)
-    if (parents.has(inner))
-      throw new UncomparableValue('a value that contains itself cannot be compared')
+    if (parents.has(inner)) throw new UncomparableValue('a value that contains itself cannot be compared')
     parents.add(inner)
     const text = formatObject(inner)
     parents.delete(inner)
@@ -87,10 +82,7 @@ const pickExtraFields = (kind: string, value: object): object => {
   if (kind === 'Array') return Object.fromEntries(entries.filter(([name]) => !/^\d+$/.test(name)))
   if (!isError(kind)) return value
   const { cause, errors } = value as Partial<AggregateError>
-  const extra = [
-    ...entries,
-    ...Object.entries({ cause, errors }).filter(([, one]) => one !== undefined),
-  ]
+  const extra = [...entries, ...Object.entries({ cause, errors }).filter(([, one]) => one !== undefined)]
   return Object.fromEntries(extra.filter(([name]) => !['name', 'message', 'stack'].includes(name)))
 }
 
@@ -119,8 +111,7 @@ export const copyValue = <T>(value: T, { isShared, onHidden }: CopyOptions = {})
     if (kind === 'Map')
       for (const [key, one] of inner as Map<unknown, unknown>)
         Map.prototype.set.call(copy, copyInner(key), copyInner(one))
-    if (kind === 'Set')
-      for (const one of inner as Set<unknown>) Set.prototype.add.call(copy, copyInner(one))
+    if (kind === 'Set') for (const one of inner as Set<unknown>) Set.prototype.add.call(copy, copyInner(one))
     for (const [name, one] of Object.entries(inner))
       Object.defineProperty(copy, name, { ...ordinaryProperty, value: copyInner(one) })
     return copy
@@ -149,7 +140,8 @@ const makeEmpty = (kind: string, value: object): object | undefined => {
 const originals = new WeakMap<JsValue, unknown>()
 
 /**
- * Copies a value for recording in a history. JSON data stays as it is, and everything else becomes a `JsValue` placeholder.
+ * Copies a value for recording in a history. JSON data stays as it is, and everything else becomes a `JsValue`
+ * placeholder.
  * @throws UncomparableValue
  */
 export const toRecordable = (value: unknown): unknown => {
@@ -179,8 +171,7 @@ export const fromRecordable = (value: unknown): unknown =>
 const mapPlainData = (value: unknown, change: (leaf: unknown) => unknown): unknown => {
   if (Array.isArray(value) && Object.keys(value).length <= value.length)
     return Array.from(value, (inner) => mapPlainData(inner, change))
-  if (typeof value !== 'object' || value === null || !isPlainObject(value) || isJsValue(value))
-    return change(value)
+  if (typeof value !== 'object' || value === null || !isPlainObject(value) || isJsValue(value)) return change(value)
   const entries = Object.entries(value)
   return Object.fromEntries(entries.map(([name, inner]) => [name, mapPlainData(inner, change)]))
 }
@@ -189,16 +180,16 @@ const mapPlainData = (value: unknown, change: (leaf: unknown) => unknown): unkno
  * Returns an object's built-in type tag, such as `Array`, `Map` or `Uint8Array`. Plain objects and most classes give
  * `Object`.
  */
-export const getTypeTag = (value: object): string =>
-  Object.prototype.toString.call(value).slice(8, -1)
+export const getTypeTag = (value: object): string => Object.prototype.toString.call(value).slice(8, -1)
 
 const classOf = (value: object): string => value.constructor?.name || getTypeTag(value)
 
-/** Returns the error's class name, followed by its `name` if that says more. Many subclasses of `Error` do not set `name`. */
+/**
+ * Returns the error's class name, followed by its `name` if that says more. Many subclasses of `Error` do not set
+ * `name`.
+ */
 const errorName = (error: Error): string =>
-  ['Error', classOf(error)].includes(error.name)
-    ? classOf(error)
-    : `${classOf(error)} ${error.name}`
+  ['Error', classOf(error)].includes(error.name) ? classOf(error) : `${classOf(error)} ${error.name}`
 
 export const isPlainObject = (value: object): boolean => {
   const prototype = Object.getPrototypeOf(value)
@@ -207,9 +198,7 @@ export const isPlainObject = (value: object): boolean => {
 }
 
 const hasSymbolKeys = (value: object): boolean =>
-  Object.getOwnPropertySymbols(value).some((key) =>
-    Object.prototype.propertyIsEnumerable.call(value, key),
-  )
+  Object.getOwnPropertySymbols(value).some((key) => Object.prototype.propertyIsEnumerable.call(value, key))
 
 const hasJson = (value: object): value is { toJSON(): unknown } =>
   typeof (value as { toJSON?: unknown }).toJSON === 'function'
@@ -227,9 +216,7 @@ const privateClasses = new WeakMap<object, boolean>()
 const hasPrivateFields = (type: unknown): boolean => {
   if (typeof type !== 'function') return false
   if (!privateClasses.has(type)) {
-    const isOwn = /\.#[\p{ID_Start}$_]|(__private|_?classPrivateField)(Get|Set|Add)/u.test(
-      String(type),
-    )
+    const isOwn = /\.#[\p{ID_Start}$_]|(__private|_?classPrivateField)(Get|Set|Add)/u.test(String(type))
     privateClasses.set(type, isOwn || hasPrivateFields(Object.getPrototypeOf(type)))
   }
   return privateClasses.get(type)!
@@ -237,8 +224,7 @@ const hasPrivateFields = (type: unknown): boolean => {
 
 type Binary = ArrayBuffer | ArrayBufferView
 
-const isBinary = (value: object): value is Binary =>
-  ArrayBuffer.isView(value) || getTypeTag(value) === 'ArrayBuffer'
+const isBinary = (value: object): value is Binary => ArrayBuffer.isView(value) || getTypeTag(value) === 'ArrayBuffer'
 
 const elementsOf = (binary: Binary): Uint8Array => {
   if (!ArrayBuffer.isView(binary)) return new Uint8Array(binary)

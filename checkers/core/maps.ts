@@ -1,6 +1,9 @@
 /** Helpers for maps, and union-find. */
 
-/** Returns `table[name]`, ignoring inherited properties such as `constructor`. Use it for names that come from user input. */
+/**
+ * Returns `table[name]`, ignoring inherited properties such as `constructor`. Use it for names that come from user
+ * input.
+ */
 export const getOwnValue = <V>(table: Readonly<Record<string, V>>, name: string): V | undefined =>
   Object.hasOwn(table, name) ? table[name] : undefined
 

@@ -1,6 +1,7 @@
 /**
- * Sequential models, as in Knossos and Porcupine. A model specifies how an object behaves if one client uses it at a time,
- * with pure functions over immutable states. Each model is one file in `checkers/models/`, named as on the command line.
+ * Sequential models, as in Knossos and Porcupine. A model specifies how an object behaves if one client uses it at a
+ * time, with pure functions over immutable states. Each model is one file in `checkers/models/`, named as on the
+ * command line.
  */
 import type { Key } from './history/history.ts'
 import type { Primitive } from './primitive.ts'
@@ -63,22 +64,25 @@ export interface Model<S = unknown, O = unknown> {
   /** The model for one key, if keys have different initial states. Set by `configureModel`. */
   ofKey?(key: Key | undefined): Model<S, O>
   /**
-   * Parses a recorded operation. Returns undefined to drop an operation that did not take effect or observed nothing. An
-   * `info` operation that is kept may take effect at any time after its invocation, or never. Every other operation takes
-   * effect once, between its invocation and its completion.
+   * Parses a recorded operation. Returns undefined to drop an operation that did not take effect or observed nothing.
+   * An `info` operation that is kept may take effect at any time after its invocation, or never. Every other operation
+   * takes effect once, between its invocation and its completion.
    * @throws UnsupportedOperationError
    */
   operation(recorded: RecordedOperation): O | undefined
   /** The state after the operation, or undefined when the operation is not possible in this state. */
   step(state: S, op: O): S | undefined
   /**
-   * Whether the operation is read-only in every state. A write of the current value is not pure, because it would change a
-   * different state.
+   * Whether the operation is read-only in every state. A write of the current value is not pure, because it would
+   * change a different state.
    */
   pure(op: O): boolean
   /** Returns a primitive that identifies the state: two states are equal exactly when their keys are. */
   stateKey(state: S): Primitive
-  /** Returns a primitive that identifies the operation. Operations with equal keys must behave identically in every state. */
+  /**
+   * Returns a primitive that identifies the operation. Operations with equal keys must behave identically in every
+   * state.
+   */
   opKey(op: O): Primitive
   /**
    * Returns the key of the independent object that the operation applies to. A history is linearizable exactly when the
@@ -86,26 +90,26 @@ export interface Model<S = unknown, O = unknown> {
    */
   partition?(op: O, key: Key | undefined): Key | undefined
   /**
-   * Whether `effect` may depend on `cause`: `cause` may enable it or change what it does. Removing an operation from a legal
-   * order must leave a legal order if no remaining operation depends on it.
+   * Whether `effect` may depend on `cause`: `cause` may enable it or change what it does. Removing an operation from a
+   * legal order must leave a legal order if no remaining operation depends on it.
    *
-   * In a model with `installed` and `observed`, an operation that installs a value may explain only operations that observed
-   * that value, and pure operations that observed no value. By default, any operation may depend on any other.
+   * In a model with `installed` and `observed`, an operation that installs a value may explain only operations that
+   * observed that value, and pure operations that observed no value. By default, any operation may depend on any other.
    */
   explains?(cause: O, effect: O): boolean
   /**
-   * Assigns the operation to a group, such as all operations on one queue element. Minimization drops a group at once, so a
-   * legal order must stay legal when a whole group is removed, possibly along with some indeterminate operations.
+   * Assigns the operation to a group, such as all operations on one queue element. Minimization drops a group at once,
+   * so a legal order must stay legal when a whole group is removed, possibly along with some indeterminate operations.
    */
   group?(op: O): Primitive | undefined
   /**
-   * Lists the items that the operation accesses, such as registers or set elements; undefined means all items. Items that no
-   * operation connects are checked separately, each starting from `init`.
+   * Lists the items that the operation accesses, such as registers or set elements; undefined means all items. Items
+   * that no operation connects are checked separately, each starting from `init`.
    */
   touches?(op: O): readonly Primitive[] | undefined
   /**
-   * Present if the state grows by appends until it is overwritten. The search uses it to prune states that cannot lead to
-   * the next read.
+   * Present if the state grows by appends until it is overwritten. The search uses it to prune states that cannot lead
+   * to the next read.
    */
   readonly growing?: {
     /** Whether the operation overwrites the state, so that the new state does not depend on the old one. */
@@ -116,13 +120,13 @@ export interface Model<S = unknown, O = unknown> {
   /** Returns an equivalent problem with a smaller search space, if there is one. */
   reduced?(part: Part<O>): ReducedProblem | undefined
   /**
-   * Present if and only if every part is a register with read, write and compare-and-set. The history can then be read in
-   * columns (`shared/registers/registers.ts`) instead of operation by operation.
+   * Present if and only if every part is a register with read, write and compare-and-set. The history can then be read
+   * in columns (`shared/registers/registers.ts`) instead of operation by operation.
    */
   readonly registers?: RegisterSettings
   /**
-   * Present if the operations are `SetOp` (`models/set.ts`) or `CollectionOp`. A history that inserts each element only once
-   * may then be decided without a search (`strong-consistency/linearizable/collections/decide-part.ts`).
+   * Present if the operations are `SetOp` (`models/set.ts`) or `CollectionOp`. A history that inserts each element only
+   * once may then be decided without a search (`strong-consistency/linearizable/collections/decide-part.ts`).
    */
   readonly collection?: 'set' | 'queue' | 'stack' | 'priority-queue'
   /** What the operation did, in the past tense: "read 7". */
@@ -153,8 +157,8 @@ export interface ReducedProblem<S = unknown, R = unknown> {
   readonly model: Model<S, R>
   /**
    * Present if the reduction is incomplete: a linearization of the reduced problem is valid, but finding none proves
-   * nothing. Lists the operations for which the reduction is complete. If they alone are not linearizable, the original is
-   * not either.
+   * nothing. Lists the operations for which the reduction is complete. If they alone are not linearizable, the original
+   * is not either.
    */
   readonly certain?: readonly number[]
   /** Converts a legal order of the reduced model into a legal order of the original model. */
@@ -168,18 +172,14 @@ export interface ReducedProblem<S = unknown, R = unknown> {
  */
 export const configureModel = <S, O>(
   model: Model<S, O>,
-  {
-    initials,
-    ...settings
-  }: ModelSettings & { readonly initials?: Readonly<Record<string, unknown>> },
+  { initials, ...settings }: ModelSettings & { readonly initials?: Readonly<Record<string, unknown>> },
 ): Model<S, O> => {
   if (model.configure === undefined)
     throw new UnsupportedOperationError(`the model ${model.name} has nothing to choose`)
   const others = model.configure(settings)
   if (initials === undefined) return others
   const own = new Map<string, Model<S, O>>()
-  for (const [key, initial] of Object.entries(initials))
-    own.set(key, model.configure({ ...settings, initial }))
+  for (const [key, initial] of Object.entries(initials)) own.set(key, model.configure({ ...settings, initial }))
   const ofKey = (key: Key | undefined): Model<S, O> => own.get(String(key)) ?? others
   const { registers } = others
   const initialOf = (key: Key | undefined): Primitive => ofKey(key).registers!.initial

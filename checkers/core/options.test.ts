@@ -43,11 +43,7 @@ describe('parseOption', () => {
     ['choice', ['Any', 'constructor'], 'leader or any'],
     ['integer', ['-6', '1001', '1.5', '0x10', '5ms'], 'an integer from -5 to 1000 (ms)'],
     ['number', ['1.01', 'NaN', 'Infinity', '.', '0.1.2'], 'a number from 0 to 1'],
-    [
-      'milliseconds',
-      ['9ms', '3d', '-1s', 's', '1m30s'],
-      'a duration from 10ms to 2d, such as 30s or 5m',
-    ],
+    ['milliseconds', ['9ms', '3d', '-1s', 's', '1m30s'], 'a duration from 10ms to 2d, such as 30s or 5m'],
     ['seconds', ['0', '3601', '5 weeks'], 'a duration from 100ms to 1h, such as 30s or 5m'],
     ['size', ['0', '2TB', 'GB', '5 apples'], 'a size from 1B to 1TB, such as 512MB or 2GB'],
     ['flag', ['maybe'], 'yes or no'],

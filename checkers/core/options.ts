@@ -53,13 +53,7 @@ export interface FlagOption extends Described<boolean> {
   readonly type: 'flag'
 }
 
-export type OptionDeclaration =
-  | ChoiceOption
-  | NumberOption
-  | DurationOption
-  | SizeOption
-  | TextOption
-  | FlagOption
+export type OptionDeclaration = ChoiceOption | NumberOption | DurationOption | SizeOption | TextOption | FlagOption
 
 /** Declarations by the name of the option, which is in kebab-case. */
 export type OptionDeclarations = Readonly<Record<string, OptionDeclaration>>
@@ -141,9 +135,7 @@ export const formatOption = (declaration: OptionDeclaration, value: OptionValue)
 
 /** Formats an option's default for help texts. Returns undefined if the option has neither `default` nor `usually`. */
 export const describeDefault = (declaration: OptionDeclaration): string | undefined =>
-  declaration.default === undefined
-    ? declaration.usually
-    : formatOption(declaration, declaration.default)
+  declaration.default === undefined ? declaration.usually : formatOption(declaration, declaration.default)
 
 interface Unit {
   readonly symbol: string
@@ -199,8 +191,7 @@ const parseQuantity = (text: string, units: readonly Unit[]): number => {
 
 /** Formats an amount in the largest unit that divides it evenly: 120,000 ms becomes `2m`. */
 const formatQuantity = (amount: number, units: readonly Unit[]): string => {
-  const unit =
-    units.find(({ factor }) => amount >= factor && amount % factor === 0) ?? units.at(-1)!
+  const unit = units.find(({ factor }) => amount >= factor && amount % factor === 0) ?? units.at(-1)!
   return `${amount / unit.factor}${unit.symbol}`
 }
 

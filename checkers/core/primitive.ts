@@ -5,11 +5,11 @@ import { formatValue, getTypeTag, isJsValue } from './js-values.ts'
 export type Primitive = string | number | boolean | null
 
 /**
- * Converts a JSON value to a primitive, so that `===` compares by content. All checkers use this equality: the order of an
- * object's keys does not matter, lists are compared element by element, and a string never equals a number.
+ * Converts a JSON value to a primitive, so that `===` compares by content. All checkers use this equality: the order of
+ * an object's keys does not matter, lists are compared element by element, and a string never equals a number.
  *
- * A list or an object becomes `MARK` followed by its canonical text. A string that starts with `MARK` is encoded in the same
- * way, so that it cannot collide with them.
+ * A list or an object becomes `MARK` followed by its canonical text. A string that starts with `MARK` is encoded in the
+ * same way, so that it cannot collide with them.
  */
 export const primitive = (value: unknown): Primitive => {
   if (value === undefined || value === null) return null
@@ -18,8 +18,7 @@ export const primitive = (value: unknown): Primitive => {
 }
 
 /** Whether a primitive stands for a list or an object. */
-export const isComposite = (value: Primitive): value is string =>
-  typeof value === 'string' && value[0] === MARK
+export const isComposite = (value: Primitive): value is string => typeof value === 'string' && value[0] === MARK
 
 const MARK = '\u0000'
 
@@ -50,5 +49,4 @@ const showComposite = (text: string): string => {
 }
 
 /** Formats a primitive for use in a `Model.opKey`. Strings are quoted, so that 1 and "1" give different texts. */
-export const tag = (value: Primitive): string =>
-  typeof value === 'string' ? JSON.stringify(value) : String(value)
+export const tag = (value: Primitive): string => (typeof value === 'string' ? JSON.stringify(value) : String(value))

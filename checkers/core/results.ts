@@ -1,7 +1,7 @@
 /**
  * Validates the completion values of updates. Tools record different things there: the new value, the previous value, a
- * version. Guessing would cause false violations, and ignoring the value would hide real ones. So any value other than a
- * plain acknowledgement is rejected.
+ * version. Guessing would cause false violations, and ignoring the value would hide real ones. So any value other than
+ * a plain acknowledgement is rejected.
  */
 import { type History, NEMESIS, OK } from './history/history.ts'
 import { primitive, type RecordedOperation, show, UnsupportedOperationError } from './model.ts'
@@ -14,7 +14,9 @@ export const isAcknowledgement = (value: unknown, result: unknown): boolean =>
   (result === true && value !== false) ||
   (typeof result === 'string' && result.toLowerCase() === 'ok')
 
-/** Like `isAcknowledgement`, but a compare-and-set may also report that it saw the expected value: `[from, to, from]`. */
+/**
+ * Like `isAcknowledgement`, but a compare-and-set may also report that it saw the expected value: `[from, to, from]`.
+ */
 export const isCasAcknowledgement = (pair: readonly unknown[], result: unknown): boolean =>
   isAcknowledgement(pair, result) || primitive(result) === primitive([pair[0], pair[1], pair[0]])
 
@@ -47,17 +49,21 @@ export const requireAcknowledgements = (
     if (isUnderstood?.(name, result)) continue
     const isCas = name === 'cas' && Array.isArray(given)
     if (isCas ? isCasAcknowledgement(given, result) : isAcknowledgement(given, result)) continue
-    throw new UnsupportedOperationError(
-      `operation ${index[start]}: ${describeUnexpectedResult(name, given, result)}`,
-    )
+    throw new UnsupportedOperationError(`operation ${index[start]}: ${describeUnexpectedResult(name, given, result)}`)
   }
 }
 
-/** Returns the error message for a delete that has an argument. Models reject it, because it may be a key or a condition. */
+/**
+ * Returns the error message for a delete that has an argument. Models reject it, because it may be a key or a
+ * condition.
+ */
 export const describeDeleteArgument = (value: unknown): string =>
   `delete of ${show(primitive(value))}: expected no value`
 
-/** Returns the error message for a compare-and-set whose value is no pair. A further item is often a key, and must not be dropped. */
+/**
+ * Returns the error message for a compare-and-set whose value is no pair. A further item is often a key, and must not
+ * be dropped.
+ */
 export const describeMalformedCas = (value: unknown): string => {
   const hint = Array.isArray(value) && value.length === 3 ? ', or [key [from to]] with a key' : ''
   return `cas of ${JSON.stringify(value) ?? 'nothing'}: expected [from, to]${hint}`

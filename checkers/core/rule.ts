@@ -1,6 +1,6 @@
 /**
- * A promise consists of named rules. A checker declares them, so that a verdict can say which rules held, which one broke, and
- * which ones the history never put to the test.
+ * A promise consists of named rules. A checker declares them, so that a verdict can say which rules held, which one
+ * broke, and which ones the history never put to the test.
  */
 import type { Anomaly, Checker, Rule, Situation } from './checker.ts'
 import type { Call, History } from './history/history.ts'
@@ -36,15 +36,9 @@ export const asMainRule = (rule: Rule): Rule => ({ ...rule, isMain: true })
 export const MATCH_ANY_ANOMALY = (): boolean => true
 
 /** Finds the rule that an anomaly breaks. */
-export const findBrokenRule = (
-  rules: readonly Rule[],
-  anomaly: Anomaly,
-  history: History,
-): Rule | undefined =>
+export const findBrokenRule = (rules: readonly Rule[], anomaly: Anomaly, history: History): Rule | undefined =>
   rules.find(({ name, anomalies = [name] }) =>
-    typeof anomalies === 'function'
-      ? anomalies(anomaly, history)
-      : anomalies.includes(anomaly.type),
+    typeof anomalies === 'function' ? anomalies(anomaly, history) : anomalies.includes(anomaly.type),
   )
 
 /** A situation that the checker counts itself, under this name in its statistics. */

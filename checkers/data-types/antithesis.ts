@@ -1,6 +1,6 @@
 /**
- * Checks the commands of an Antithesis test template by their exit codes. `checkers/run/assertions.ts` judges the assertions
- * that they make. O(n).
+ * Checks the commands of an Antithesis test template by their exit codes. `checkers/run/assertions.ts` judges the
+ * assertions that they make. O(n).
  * - `command-failed`: a command exited with another code than 0, and schism had not killed it.
  */
 import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
@@ -41,7 +41,9 @@ export type AntithesisCall =
       readonly value: { readonly node: string; readonly seed: number } | CommandResult
     }
 
-/** The shell's exit codes for a file that it cannot execute, and for an interpreter or a program that it cannot find. */
+/**
+ * The shell's exit codes for a file that it cannot execute, and for an interpreter or a program that it cannot find.
+ */
 const NOT_EXECUTED = [126, 127]
 /** The exit codes after SIGKILL and SIGTERM. */
 const KILLED = [137, 143]
@@ -59,9 +61,7 @@ const listEnded = (history: History, operations: readonly Operation[]): readonly
     const { node } = Object(invoke.value)
     const result = Object(completion!.value) as CommandResult
     if (typeof result.exitCode !== 'number')
-      throw new UnsupportedOperationError(
-        `operation ${invoke.index}: expected a result with an exitCode`,
-      )
+      throw new UnsupportedOperationError(`operation ${invoke.index}: expected a result with an exitCode`)
     const wasHit = episodes.some(
       ({ targets, requestedAt, endedAt = Infinity }) =>
         targets.includes(node) && requestedAt <= completion!.time && invoke.time <= endedAt,
@@ -86,23 +86,13 @@ const toAnomaly = (failure: Ended): Anomaly => ({
   ops: [failure.operation.invoke.index],
 })
 
-const listNotes = (
-  listing: TemplateListing,
-  operations: readonly Operation[],
-  all: readonly Ended[],
-) => {
+const listNotes = (listing: TemplateListing, operations: readonly Operation[], all: readonly Ended[]) => {
   const called = new Set(operations.map(({ invoke }) => invoke.f))
   const names = [...new Set(listing.commands.map(({ name }) => name))]
   const lists = {
-    'this run did not use the templates': listing.templates.filter(
-      (one) => one !== listing.template,
-    ),
-    'this run did not start': names.filter(
-      (name) => !called.has(name) && name !== listing.first?.name,
-    ),
-    'not judged, because they asked to stop the faults': all.flatMap((one) =>
-      one.stopsFaults ? [one.name] : [],
-    ),
+    'this run did not use the templates': listing.templates.filter((one) => one !== listing.template),
+    'this run did not start': names.filter((name) => !called.has(name) && name !== listing.first?.name),
+    'not judged, because they asked to stop the faults': all.flatMap((one) => (one.stopsFaults ? [one.name] : [])),
   }
   return Object.entries(lists).flatMap(([text, list]) =>
     list.length === 0 ? [] : [`${text}: ${abbreviateList([...new Set(list)])}`],
@@ -113,30 +103,18 @@ export const templateChecker: Checker = withRules(
   Object.values(templateRules),
   defineChecker('antithesis', (history) => {
     const operations = [...history.operations()]
-    const listed = operations.find(
-      ({ invoke, outcome }) => outcome === 'ok' && !invoke.f.includes('_'),
-    )
+    const listed = operations.find(({ invoke, outcome }) => outcome === 'ok' && !invoke.f.includes('_'))
     const listing = listed?.completion?.value as TemplateListing | undefined
-    if (
-      listed === undefined ||
-      !Array.isArray(listing?.commands) ||
-      !Array.isArray(listing.templates)
-    )
-      throw new UnsupportedOperationError(
-        'expected a list or a finish that returned the commands of a template',
-      )
+    if (listed === undefined || !Array.isArray(listing?.commands) || !Array.isArray(listing.templates))
+      throw new UnsupportedOperationError('expected a list or a finish that returned the commands of a template')
     const first = listing.first ? [{ ...listing.first, operation: listed }] : []
     const all = [...first, ...listEnded(history, operations)]
     const judged = all.filter(({ stopsFaults }) => !stopsFaults)
     const failures = judged.filter(({ exitCode }) => exitCode !== 0)
     const unexecuted = failures.find(({ exitCode }) => NOT_EXECUTED.includes(exitCode))
-    const unfinished = operations.find(
-      ({ invoke, outcome }) => isFinal(invoke.f) && outcome !== 'ok',
-    )
+    const unfinished = operations.find(({ invoke, outcome }) => isFinal(invoke.f) && outcome !== 'ok')
     const byName = new Map(failures.toReversed().map((failure) => [failure.name, failure]))
-    const hasFinished = operations.some(
-      ({ invoke, outcome }) => invoke.f === 'finish' && outcome === 'ok',
-    )
+    const hasFinished = operations.some(({ invoke, outcome }) => invoke.f === 'finish' && outcome === 'ok')
     const checks = listing.commands.filter(({ name }) => isFinal(name)).length
     const checked = judged.filter(({ name }) => isFinal(name)).length
     const drivers = judged.filter(({ name }) => name.includes('_driver_')).length

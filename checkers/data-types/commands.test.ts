@@ -32,8 +32,7 @@ test('expected answers are valid, and an indeterminate command makes the verdict
   expect(commandsChecker(buildHistory(['ok', [[1]]], ['info']), unlimited).valid).toBe('unknown')
 })
 
-const isAsExpected = (answer: unknown, expected: unknown): boolean =>
-  findDifference(answer, expected) === undefined
+const isAsExpected = (answer: unknown, expected: unknown): boolean => findDifference(answer, expected) === undefined
 
 describe('findDifference', () => {
   test('matches any value with itself, and scalars only if they are equal', () => {
@@ -41,8 +40,7 @@ describe('findDifference', () => {
       fc.property(fc.jsonValue(), fc.jsonValue(), (one, other) => {
         expect(isAsExpected(one, one)).toBe(true)
         const isEqual = JSON.stringify(one) === JSON.stringify(other)
-        if (typeof one !== 'object' && typeof other !== 'object')
-          expect(isAsExpected(one, other)).toBe(isEqual)
+        if (typeof one !== 'object' && typeof other !== 'object') expect(isAsExpected(one, other)).toBe(isEqual)
       }),
     )
   })

@@ -1,6 +1,6 @@
 /**
- * Checks scripted commands in a system's own language against their expected answers. This is for bugs that a fixed sequence
- * of steps reproduces, so no search is needed. O(n).
+ * Checks scripted commands in a system's own language against their expected answers. This is for bugs that a fixed
+ * sequence of steps reproduces, so no search is needed. O(n).
  * - `unexpected-answer`: the answer to a command differs from the expected one.
  */
 
@@ -29,9 +29,7 @@ export const commandsChecker: Checker = withRules(
     for (const { invoke, completion, outcome } of history.operations()) {
       meter.step()
       if (invoke.f !== 'command')
-        throw new UnsupportedOperationError(
-          `operation ${invoke.index}: f ${invoke.f}: expected command`,
-        )
+        throw new UnsupportedOperationError(`operation ${invoke.index}: f ${invoke.f}: expected command`)
       if (readCommand(invoke).expect === undefined) {
         if (outcome !== 'ok' && wrong.length === 0)
           failed ??= `operation ${invoke.index} (${completion?.error ?? 'no answer'})`
@@ -46,8 +44,7 @@ export const commandsChecker: Checker = withRules(
       const difference = findDifference(answer, expect)
       if (difference !== undefined) wrong.push(formatAnomaly(invoke.index, send, difference))
     }
-    const unknownReason =
-      unanswered === 0 ? undefined : `${unanswered} commands with an expected answer have none`
+    const unknownReason = unanswered === 0 ? undefined : `${unanswered} commands with an expected answer have none`
     const verdict = makeVerdict(
       wrong,
       [unknownReason],
@@ -64,9 +61,7 @@ export const commandsChecker: Checker = withRules(
 
 const readCommand = ({ index, value }: HistoryEvent): Command => {
   if (typeof value === 'object' && value !== null) return value as Command
-  throw new UnsupportedOperationError(
-    `event ${index}: value ${format(value)}: expected {send, expect, answer}`,
-  )
+  throw new UnsupportedOperationError(`event ${index}: value ${format(value)}: expected {send, expect, answer}`)
 }
 
 interface Difference {
@@ -77,16 +72,10 @@ interface Difference {
 }
 
 /** Finds the first mismatch. Lists must have the expected length; objects may have additional fields. */
-export const findDifference = (
-  found: unknown,
-  expected: unknown,
-  place = 'answer',
-): Difference | undefined => {
+export const findDifference = (found: unknown, expected: unknown, place = 'answer'): Difference | undefined => {
   const isObject = typeof expected === 'object' && expected !== null
-  const isSameKind =
-    typeof found === 'object' && found !== null && Array.isArray(found) === Array.isArray(expected)
-  const hasLength =
-    !Array.isArray(expected) || (isSameKind && expected.length === Object.keys(found).length)
+  const isSameKind = typeof found === 'object' && found !== null && Array.isArray(found) === Array.isArray(expected)
+  const hasLength = !Array.isArray(expected) || (isSameKind && expected.length === Object.keys(found).length)
   if (!isObject || !isSameKind || !hasLength)
     return !isObject && found === expected ? undefined : { place, found, expected }
   for (const [name, one] of Object.entries(expected)) {
@@ -105,11 +94,7 @@ const format = (value: unknown): string => {
   return text.length > MAX_TEXT_LENGTH ? `${text.slice(0, MAX_TEXT_LENGTH)}…` : text
 }
 
-const formatAnomaly = (
-  index: number,
-  send: unknown,
-  { place, found, expected }: Difference,
-): Anomaly => ({
+const formatAnomaly = (index: number, send: unknown, { place, found, expected }: Difference): Anomaly => ({
   type: 'unexpected-answer',
   summary: `${format(send)}: ${place} is ${format(found)}, expected ${format(expected)}`,
   ops: [index],

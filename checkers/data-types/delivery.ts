@@ -1,7 +1,7 @@
 /**
- * Checks that a consumer receives every committed change and nothing else. This is the guarantee of a transactional outbox
- * (Richardson, "Microservices Patterns", 2018, section 3.3.7) and of change data capture. Each key is one aggregate. A read
- * first asks the consumer what it has processed, and then asks the database what is committed.
+ * Checks that a consumer receives every committed change and nothing else. This is the guarantee of a transactional
+ * outbox (Richardson, "Microservices Patterns", 2018, section 3.3.7) and of change data capture. Each key is one
+ * aggregate. A read first asks the consumer what it has processed, and then asks the database what is committed.
  *
  * - `phantom`: a change was delivered but is not committed, or is committed although its transaction failed.
  * - `lost`: a change was acknowledged or read, but a later read does not find it committed.
@@ -18,21 +18,21 @@ import { withRules } from '../core/rule.ts'
 import { deliveryRules } from '../rules/messages.ts'
 import { defineOptions } from '../shared/checker-options.ts'
 import { graceOption } from '../shared/lifetime.ts'
-import {
-  defineRuleChecker,
-  GRACE_MS,
-  type KeyOperation,
-  type RuleContext,
-} from '../shared/rules.ts'
+import { defineRuleChecker, GRACE_MS, type KeyOperation, type RuleContext } from '../shared/rules.ts'
 
-/** The result of a read: the IDs of the changes that the consumer has processed and the database has committed, in order. */
+/**
+ * The result of a read: the IDs of the changes that the consumer has processed and the database has committed, in
+ * order.
+ */
 export interface Deliveries {
   readonly delivered: readonly number[]
   readonly committed: readonly number[]
 }
 
 export type DeliveryCall =
-  /** One transaction that writes a change and its outbox message. With `rollsBack`, it rolls back at the end and fails. */
+  /**
+   * One transaction that writes a change and its outbox message. With `rollsBack`, it rolls back at the end and fails.
+   */
   | {
       readonly f: 'commit'
       readonly key?: Key
@@ -67,8 +67,7 @@ export const createDeliveryChecker = (options: DeliveryOptions): Checker =>
         for (const read of reads) {
           checkRead(aggregate, read, commits, options)
           const committed = new Set(read.value.committed)
-          const [id, since] =
-            known.find(([id, since]) => !committed.has(id) && precedes(since, read)) ?? []
+          const [id, since] = known.find(([id, since]) => !committed.has(id) && precedes(since, read)) ?? []
           if (since)
             report(
               'lost',
@@ -79,12 +78,9 @@ export const createDeliveryChecker = (options: DeliveryOptions): Checker =>
             )
         }
         const last = reads.at(-1)
-        const delivered = new Set(
-          reads.flatMap((read) => (precedes(read, last!) ? [] : read.value.delivered)),
-        )
+        const delivered = new Set(reads.flatMap((read) => (precedes(read, last!) ? [] : read.value.delivered)))
         const waiting = known.filter(([id]) => !delivered.has(id))
-        const [id, since] =
-          waiting.find(([, since]) => last && isOverdue(since, last, options.graceMs)) ?? []
+        const [id, since] = waiting.find(([, since]) => last && isOverdue(since, last, options.graceMs)) ?? []
         if (since) {
           const late = `more than ${options.graceMs / 1000} s after its commit and the last fault`
           report(
@@ -95,26 +91,23 @@ export const createDeliveryChecker = (options: DeliveryOptions): Checker =>
             last,
           )
         }
-        return waiting.length === 0
-          ? undefined
-          : `no read shows whether change ${waiting[0]![0]} was delivered`
+        return waiting.length === 0 ? undefined : `no read shows whether change ${waiting[0]![0]} was delivered`
       },
     ),
   )
 
 type Aggregate = RuleContext<DeliveryCall>
 
-/** Pairs the ID of each committed change with its earliest evidence: the acknowledged commit, or a read that returned it. */
-const findCommitEvidence = ({
-  reads,
-  updates,
-}: Aggregate): readonly (readonly [number, KeyOperation])[] => {
+/**
+ * Pairs the ID of each committed change with its earliest evidence: the acknowledged commit, or a read that returned
+ * it.
+ */
+const findCommitEvidence = ({ reads, updates }: Aggregate): readonly (readonly [number, KeyOperation])[] => {
   const first = new Map<number, KeyOperation>(
     updates.flatMap((one) => (one.outcome === 'ok' ? [[one.value.id, one]] : [])),
   )
   for (const read of reads)
-    for (const id of read.value.committed)
-      if (read.end < (first.get(id)?.end ?? Infinity)) first.set(id, read)
+    for (const id of read.value.committed) if (read.end < (first.get(id)?.end ?? Infinity)) first.set(id, read)
   return [...first]
 }
 
@@ -126,12 +119,7 @@ const checkRead = (
 ): void => {
   const { committed } = read.value
   const reportChange = (type: string, text: string, ...ids: readonly number[]): void =>
-    report(
-      type,
-      `${name(read)} found change ${ids[0]} ${text}`,
-      read,
-      ...ids.map((id) => commits.get(id)),
-    )
+    report(type, `${name(read)} found change ${ids[0]} ${text}`, read, ...ids.map((id) => commits.get(id)))
   const commitOrder = new Map<number, number>()
   let latestCommit: Aggregate['updates'][number] | undefined
   for (const [index, id] of committed.entries()) {
@@ -171,8 +159,7 @@ const checkDelivered = (
         id,
         committed[latest]!,
       )
-    if (seen.has(id) && delivery === 'exactly-once')
-      reportChange('duplicated', 'processed twice', id)
+    if (seen.has(id) && delivery === 'exactly-once') reportChange('duplicated', 'processed twice', id)
     seen.add(id)
     latest = Math.max(latest, index ?? -1)
   }

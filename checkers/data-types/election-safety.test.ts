@@ -8,14 +8,12 @@ import { propertyRuns } from '../testing/runs.ts'
 import { electionSafetyChecker } from './election-safety.ts'
 
 const numRuns = propertyRuns(600)
-const found = (verdict: Verdict): readonly Anomaly[] =>
-  verdict.valid === false ? verdict.anomalies : []
+const found = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
 const observeLeader = (process: number, value: unknown): string[] => [
   `${process} invoke leader`,
   `${process} ok leader ${JSON.stringify(value)}`,
 ]
-const judge = (...text: readonly string[]): Verdict =>
-  electionSafetyChecker(parseHistoryLines(...text), unlimited)
+const judge = (...text: readonly string[]): Verdict => electionSafetyChecker(parseHistoryLines(...text), unlimited)
 
 test('one leader per term is valid, even if it is observed repeatedly or late', () => {
   const text = [
@@ -32,10 +30,7 @@ test('one leader per term is valid, even if it is observed repeatedly or late', 
 describe('a term with two leaders is a violation', () => {
   // Ongaro and Ousterhout 2014, figure 3: "at most one leader can be elected in a given term".
   test('when two clients observe them', () => {
-    const text = [
-      ...observeLeader(0, { term: 4, leader: 'n1' }),
-      ...observeLeader(1, { term: 4, leader: 'n3' }),
-    ]
+    const text = [...observeLeader(0, { term: 4, leader: 'n1' }), ...observeLeader(1, { term: 4, leader: 'n3' })]
     expect(found(judge(...text))).toEqual([
       {
         type: 'two-leaders',

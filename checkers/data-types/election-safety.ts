@@ -27,8 +27,7 @@ export const electionSafetyChecker: Checker = withRules(
     let observed = 0
     for (let position = 0; position < history.length; position++) {
       meter.step()
-      const isObservation =
-        process[position] === NEMESIS ? type[position] !== INVOKE : type[position] === OK
+      const isObservation = process[position] === NEMESIS ? type[position] !== INVOKE : type[position] === OK
       if (!isObservation) continue
       const start = process[position] === NEMESIS ? position : partner[position]!
       for (const { term, leader } of readLeaders(value.at(position))) {
@@ -64,9 +63,7 @@ interface TwoLeaders {
   readonly other: Leader
 }
 
-const readLeaders = (
-  value: unknown,
-): readonly { readonly term: unknown; readonly leader: unknown }[] =>
+const readLeaders = (value: unknown): readonly { readonly term: unknown; readonly leader: unknown }[] =>
   [value].flat().flatMap((one) => {
     if (typeof one !== 'object' || one === null) return []
     const { term, leader } = one as { readonly term?: unknown; readonly leader?: unknown }

@@ -1,12 +1,13 @@
 /**
- * Checks the contents of files under writes and record appends, as in table 1 of Ghemawat et al., "The Google File System",
- * 2003. A file is a list of cells. Each mutation fills `size` cells with its own number, so a cell identifies the mutation
- * that wrote it.
+ * Checks the contents of files under writes and record appends, as in table 1 of Ghemawat et al., "The Google File
+ * System",
+ * 2003. A file is a list of cells. Each mutation fills `size` cells with its own number, so a cell identifies the
+ *       mutation that wrote it.
  *
- * - `lost`: a region is not *defined*. An acknowledged mutation is missing from a cell in a later read, and no concurrent or
- *   later write has replaced it.
- * - `inconsistent`: two reads differ in a cell, although all writes to it had succeeded before both. Concurrent writes may
- *   interleave, but all clients must see the same result. After an indeterminate write, its cells may differ.
+ * - `lost`: a region is not *defined*. An acknowledged mutation is missing from a cell in a later read, and no
+ *   concurrent or later write has replaced it.
+ * - `inconsistent`: two reads differ in a cell, although all writes to it had succeeded before both. Concurrent writes
+ *   may interleave, but all clients must see the same result. After an indeterminate write, its cells may differ.
  * - `phantom`: a cell holds a record that no mutation could have put there.
  * - `duplicated`: a record is in a file twice. That is allowed, like padding, unless appends are exactly-once.
  *
@@ -59,29 +60,21 @@ export const createFileContentsChecker = (options: FileOptions): Checker =>
       'file-contents',
       {
         append: ['{record, size}', isMutation],
-        write: [
-          '{record, size, offset}',
-          (one: FileMutation) => isMutation(one) && 'offset' in one,
-        ],
+        write: ['{record, size, offset}', (one: FileMutation) => isMutation(one) && 'offset' in one],
         read: ['a list of cells', Array.isArray],
       },
       (file) => {
         const byRecord = new Map(file.updates.map((one) => [one.value.record, one]))
         if (byRecord.size < file.updates.length) return 'two mutations have the same record'
         for (const read of file.reads) checkOrigins(file, read, byRecord, options)
-        for (const [cell, mutations] of listMutationsByCell(file))
-          checkCell(file, cell, mutations, options)
-        const lacksOffset = file.updates.some(
-          ({ outcome, value }) => outcome === 'ok' && value.offset === undefined,
-        )
+        for (const [cell, mutations] of listMutationsByCell(file)) checkCell(file, cell, mutations, options)
+        const lacksOffset = file.updates.some(({ outcome, value }) => outcome === 'ok' && value.offset === undefined)
         if (lacksOffset) return 'an append completed without its offset'
         const last = file.reads.at(-1)
         const unread = file.updates.find(
           (one) => one.outcome === 'ok' && !(last && file.precedes(one, last, options.staleMs)),
         )
-        return (
-          unread && `no read is late enough to show whether ${file.name(unread)} is in the file`
-        )
+        return unread && `no read is late enough to show whether ${file.name(unread)} is in the file`
       },
     ),
   )
@@ -103,12 +96,7 @@ const checkOrigins = (
     const { offset = first.get(record)!, size = 0 } = source?.value ?? {}
     const isInPlace = offset <= cell && cell < offset + size
     const holds = (): string => `${name(read)} has record ${record} in cell ${cell}`
-    if (
-      !source ||
-      source.outcome === 'fail' ||
-      source.start > read.end ||
-      (source.f === 'write' && !isInPlace)
-    )
+    if (!source || source.outcome === 'fail' || source.start > read.end || (source.f === 'write' && !isInPlace))
       report('phantom', `${holds()}, where no mutation can have put it`, read, source)
     else if (!isInPlace && appends === 'exactly-once')
       report('duplicated', `${holds()}, although ${name(source)} put it at ${offset}`, read, source)
@@ -139,26 +127,20 @@ const checkCell = (
   { staleMs }: FileOptions,
 ): void => {
   /**
-   * Reads that follow the same mutations, with none in progress, must agree on the cell. This map holds the first such read
-   * for each number of completed mutations.
+   * Reads that follow the same mutations, with none in progress, must agree on the cell. This map holds the first such
+   * read for each number of completed mutations.
    */
   const settled = new Map<number, KeyOperation<Cells>>()
-  const show = (read: KeyOperation<Cells>): string =>
-    `${name(read)} has ${read.value[cell] ?? 'nothing'}`
+  const show = (read: KeyOperation<Cells>): string => `${name(read)} has ${read.value[cell] ?? 'nothing'}`
   for (const read of reads) {
     meter.step()
     const source = mutations.find(({ value }) => value.record === read.value[cell])
     const due = mutations.filter((one) => precedes(one, read, staleMs))
-    const missing = due.findLast(
-      (one) => one !== source && (source?.f !== 'write' || precedes(source, one)),
-    )
+    const missing = due.findLast((one) => one !== source && (source?.f !== 'write' || precedes(source, one)))
     if (missing !== undefined) {
       const summary = `${show(read)} in cell ${cell}, although ${name(missing)} had put record ${missing.value.record} there`
       report('lost', summary, read, missing, source)
-    } else if (
-      due.length > 0 &&
-      mutations.every((one) => due.includes(one) || precedes(read, one))
-    ) {
+    } else if (due.length > 0 && mutations.every((one) => due.includes(one) || precedes(read, one))) {
       const other = settled.get(due.length) ?? read
       settled.set(due.length, other)
       if (other.value[cell] !== read.value[cell])
@@ -174,8 +156,7 @@ const checkCell = (
 }
 
 export default {
-  summary:
-    'files hold every acknowledged record, and all clients see the same after successful writes',
+  summary: 'files hold every acknowledged record, and all clients see the same after successful writes',
   check: createFileContentsChecker({ appends: 'at-least-once', staleMs: 0 }),
   configurable: defineOptions(
     {

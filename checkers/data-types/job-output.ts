@@ -1,6 +1,6 @@
 /**
- * Checks that batch jobs produce "the same output as would have been produced by a non-faulting sequential execution" (Dean
- * and Ghemawat, "MapReduce", 2004, section 3.3). Each key is one job that counts the words of some texts.
+ * Checks that batch jobs produce "the same output as would have been produced by a non-faulting sequential execution"
+ * (Dean and Ghemawat, "MapReduce", 2004, section 3.3). Each key is one job that counts the words of some texts.
  *
  * - `wrong-output`: a finished job has different counts than a sequential run, or lists a word twice.
  * - `lost`: the system does not know a job that it had accepted or reported earlier.
@@ -30,9 +30,7 @@ export type JobCall =
   | { readonly f: 'read'; readonly key?: Key; readonly value: JobStatus | null }
 
 const isStatus = ({ state, output }: JobStatus): boolean =>
-  state === 'done'
-    ? Array.isArray(output) && output.every(Array.isArray)
-    : ['unknown', 'running'].includes(state)
+  state === 'done' ? Array.isArray(output) && output.every(Array.isArray) : ['unknown', 'running'].includes(state)
 
 const formatCounts = (counts: Iterable<readonly [string, number]>): string =>
   [...counts]
@@ -42,8 +40,7 @@ const formatCounts = (counts: Iterable<readonly [string, number]>): string =>
 
 const countWords = (splits: readonly string[]): string => {
   const counts = new Map<string, number>()
-  for (const word of splits.join(' ').match(/\S+/g) ?? [])
-    counts.set(word, (counts.get(word) ?? 0) + 1)
+  for (const word of splits.join(' ').match(/\S+/g) ?? []) counts.set(word, (counts.get(word) ?? 0) + 1)
   return formatCounts(counts)
 }
 

@@ -20,7 +20,9 @@ import { watchOrderChecker } from './watch-order.ts'
 type Outcome = 'ok' | 'fail' | 'info'
 type Op = readonly [f: string, value: unknown, outcome?: Outcome]
 
-/** Builds a history from successive rounds. The operations within a round are concurrent. Events are one second apart. */
+/**
+ * Builds a history from successive rounds. The operations within a round are concurrent. Events are one second apart.
+ */
 const inRounds = (...rounds: readonly (readonly Op[])[]): History => {
   let fresh = 100
   const events = rounds.flatMap((round) => {
@@ -35,7 +37,10 @@ const inRounds = (...rounds: readonly (readonly Op[])[]): History => {
   return History.from(events.map((event, nth): EventInput => ({ ...event, time: nth * 1e9 })))
 }
 
-/** Returns the types of the anomalies, or the verdict if there are none. Also asserts that each proof reproduces its anomaly. */
+/**
+ * Returns the types of the anomalies, or the verdict if there are none. Also asserts that each proof reproduces its
+ * anomaly.
+ */
 const judge = (check: Checker, history: History): string => {
   const verdict = check(history, unlimited)
   if (verdict.valid !== false) return String(verdict.valid)
@@ -50,9 +55,7 @@ const isAccepted = (verdict: string): boolean => ['true', 'unknown'].includes(ve
 const permutations = <T>(items: readonly T[]): T[][] =>
   items.length === 0
     ? [[]]
-    : items.flatMap((item, at) =>
-        permutations(items.toSpliced(at, 1)).map((rest) => [item, ...rest]),
-      )
+    : items.flatMap((item, at) => permutations(items.toSpliced(at, 1)).map((rest) => [item, ...rest]))
 const subsets = <T>(items: readonly T[]): T[][] =>
   items.reduce<T[][]>((all, item) => all.flatMap((some) => [some, some.concat([item])]), [[]])
 
@@ -62,28 +65,18 @@ const runs = { numRuns: propertyRuns(300) }
 describe('file-contents', () => {
   const relaxed = createFileContentsChecker({ appends: 'at-least-once', staleMs: 0 })
   const append: Op = ['append', { record: 1, size: 2, offset: 2 }]
-  const write = (record: number, how?: Outcome): Op => [
-    'write',
-    { record, size: 2, offset: 0 },
-    how ?? 'ok',
-  ]
+  const write = (record: number, how?: Outcome): Op => ['write', { record, size: 2, offset: 0 }, how ?? 'ok']
 
   test('a retried append may leave a copy, unless appends are exactly-once', () => {
     const ops: Op[] = [append, ['read', [1, 1, 1, 1]], ['read', [null, null, 1, 1]]]
     expect(judgeSequence(relaxed, ...ops)).toBe('true')
-    expect(
-      judgeSequence(createFileContentsChecker({ appends: 'exactly-once', staleMs: 0 }), ...ops),
-    ).toBe('duplicated')
+    expect(judgeSequence(createFileContentsChecker({ appends: 'exactly-once', staleMs: 0 }), ...ops)).toBe('duplicated')
   })
 
   test('an appended record must be read in full at its offset unless stale reads are allowed, and never before its append', () => {
     expect(judgeSequence(relaxed, append, ['read', [1, 1, 1]])).toBe('lost')
     expect(
-      judgeSequence(
-        createFileContentsChecker({ appends: 'at-least-once', staleMs: 1500 }),
-        append,
-        ['read', []],
-      ),
+      judgeSequence(createFileContentsChecker({ appends: 'at-least-once', staleMs: 1500 }), append, ['read', []]),
     ).toBe('unknown')
     expect(judgeSequence(relaxed, ['read', [1]], append)).toBe('phantom')
   })
@@ -107,38 +100,28 @@ describe('file-contents', () => {
       { maxLength: 3 },
     )
     fc.assert(
-      fc.property(
-        randomWrites,
-        fc.array(fc.constantFrom(null, 0, 0, 1, 1, 2), { maxLength: 3 }),
-        (some, cells) => {
-          const writes = some.map((one, record) => ({ ...one, record }))
-          const executions = subsets(writes)
-            .filter((done) =>
-              writes.every(
-                (one) => one.how === 'info' || done.includes(one) === (one.how === 'ok'),
-              ),
-            )
-            .flatMap(permutations)
-            .filter((order) =>
-              order.every((one, at) =>
-                order.slice(at).every((later) => later.how === 'info' || later.round >= one.round),
-              ),
-            )
-          const isPossible = [0, 1, 2].every((cell) =>
-            executions.some(
-              (order) =>
-                order.findLast(({ offset, size }) => offset <= cell && cell < offset + size)
-                  ?.record === (cells[cell] ?? undefined),
+      fc.property(randomWrites, fc.array(fc.constantFrom(null, 0, 0, 1, 1, 2), { maxLength: 3 }), (some, cells) => {
+        const writes = some.map((one, record) => ({ ...one, record }))
+        const executions = subsets(writes)
+          .filter((done) => writes.every((one) => one.how === 'info' || done.includes(one) === (one.how === 'ok')))
+          .flatMap(permutations)
+          .filter((order) =>
+            order.every((one, at) =>
+              order.slice(at).every((later) => later.how === 'info' || later.round >= one.round),
             ),
           )
-          const rounds = [0, 1].map((nth) =>
-            writes.filter(({ round }) => round === nth).map((one): Op => ['write', one, one.how]),
-          )
-          expect(isAccepted(judge(relaxed, inRounds(...rounds, [['read', cells]])))).toBe(
-            isPossible,
-          )
-        },
-      ),
+        const isPossible = [0, 1, 2].every((cell) =>
+          executions.some(
+            (order) =>
+              order.findLast(({ offset, size }) => offset <= cell && cell < offset + size)?.record ===
+              (cells[cell] ?? undefined),
+          ),
+        )
+        const rounds = [0, 1].map((nth) =>
+          writes.filter(({ round }) => round === nth).map((one): Op => ['write', one, one.how]),
+        )
+        expect(isAccepted(judge(relaxed, inRounds(...rounds, [['read', cells]])))).toBe(isPossible)
+      }),
       runs,
     )
   })
@@ -160,21 +143,14 @@ describe('delivery', () => {
     [[2, 1], [2, 1], 'reordered'],
     [[1, 2, 2], [1, 2], 'duplicated'],
     [[1], [1], 'lost,undelivered'],
-  ])(
-    'if the changes %j are committed and %j are delivered, the result is %s',
-    (committed, delivered, expected) => {
-      expect(judgeSequence(check, ...commits, ['read', { committed, delivered }])).toBe(expected)
-    },
-  )
+  ])('if the changes %j are committed and %j are delivered, the result is %s', (committed, delivered, expected) => {
+    expect(judgeSequence(check, ...commits, ['read', { committed, delivered }])).toBe(expected)
+  })
 
   test('at-least-once allows duplicates, and an undelivered change is unknown during the grace period', () => {
     const lenient = createDeliveryChecker({ delivery: 'at-least-once', graceMs: 9000 })
-    expect(
-      judgeSequence(lenient, ...commits, ['read', { committed: [1, 2], delivered: [1, 2, 1] }]),
-    ).toBe('true')
-    expect(
-      judgeSequence(lenient, ...commits, ['read', { committed: [1, 2], delivered: [1] }]),
-    ).toBe('unknown')
+    expect(judgeSequence(lenient, ...commits, ['read', { committed: [1, 2], delivered: [1, 2, 1] }])).toBe('true')
+    expect(judgeSequence(lenient, ...commits, ['read', { committed: [1, 2], delivered: [1] }])).toBe('unknown')
   })
 
   test('accepts a final read exactly if the committed and the delivered changes are the same possible order of the commits', () => {
@@ -187,9 +163,7 @@ describe('delivery', () => {
         (outcomes, committed, other) => {
           const delivered = other ?? committed
           const isPossible = subsets([...outcomes.keys()])
-            .filter((done) =>
-              outcomes.every((how, id) => how === 'info' || done.includes(id) === (how === 'ok')),
-            )
+            .filter((done) => outcomes.every((how, id) => how === 'info' || done.includes(id) === (how === 'ok')))
             .flatMap(permutations)
             .some((order) => order.join() === committed.join() && order.join() === delivered.join())
           const read: Op = ['read', { committed, delivered }]
@@ -223,23 +197,13 @@ describe('job-output', () => {
   })
 
   test('an accepted job must exist and finish', () => {
-    expect(judgeSequence(createJobOutputChecker(0), submit, ['read', { state: 'unknown' }])).toBe(
-      'lost',
+    expect(judgeSequence(createJobOutputChecker(0), submit, ['read', { state: 'unknown' }])).toBe('lost')
+    expect(judgeSequence(createJobOutputChecker(0), ['submit', [], 'info'], ['read', { state: 'unknown' }])).toBe(
+      'true',
     )
-    expect(
-      judgeSequence(
-        createJobOutputChecker(0),
-        ['submit', [], 'info'],
-        ['read', { state: 'unknown' }],
-      ),
-    ).toBe('true')
     expect(judgeSequence(createJobOutputChecker(0), ['submit', [], 'fail'], done())).toBe('phantom')
-    expect(judgeSequence(createJobOutputChecker(500), submit, ['read', { state: 'running' }])).toBe(
-      'unfinished',
-    )
-    expect(
-      judgeSequence(createJobOutputChecker(5000), submit, ['read', { state: 'running' }]),
-    ).toBe('unknown')
+    expect(judgeSequence(createJobOutputChecker(500), submit, ['read', { state: 'running' }])).toBe('unfinished')
+    expect(judgeSequence(createJobOutputChecker(5000), submit, ['read', { state: 'running' }])).toBe('unknown')
   })
 
   test('a malformed value is reported with its operation and the expected shape', () => {
@@ -257,9 +221,7 @@ describe('saga-outcome', () => {
     const accepted = ['unknown', 'running', 'completed', 'compensated'].flatMap((state) =>
       counts
         .flatMap((first) => counts.map((second) => [first, second]))
-        .filter((steps) =>
-          isAccepted(judgeSequence(check, ['start', {}], ['read', { state, steps }])),
-        )
+        .filter((steps) => isAccepted(judgeSequence(check, ['start', {}], ['read', { state, steps }])))
         .map((steps) => `${state} ${steps.join(' ')}`),
     )
     expect(accepted).toEqual([
@@ -285,20 +247,16 @@ describe('saga-outcome', () => {
 
   test('an outcome must not change, and a forgotten saga must leave no step done', () => {
     const read = (state: string, undone: number): Op => ['read', { state, steps: [[1, undone]] }]
-    expect(judgeSequence(check, ['start', {}], read('completed', 0), read('compensated', 1))).toBe(
-      'changed-outcome',
-    )
-    expect(
-      judgeSequence(check, ['start', {}, 'info'], read('unknown', 0), read('unknown', 0)),
-    ).toBe('uncompensated')
+    expect(judgeSequence(check, ['start', {}], read('completed', 0), read('compensated', 1))).toBe('changed-outcome')
+    expect(judgeSequence(check, ['start', {}, 'info'], read('unknown', 0), read('unknown', 0))).toBe('uncompensated')
   })
 })
 
 test('watch-order accepts a history exactly if a client-side cache, invalidated on each notification, would never be stale', () => {
-  const steps = fc.array(
-    fc.record({ value: fc.nat(1), isNotified: fc.boolean(), isNew: fc.boolean() }),
-    { minLength: 1, maxLength: 5 },
-  )
+  const steps = fc.array(fc.record({ value: fc.nat(1), isNotified: fc.boolean(), isNew: fc.boolean() }), {
+    minLength: 1,
+    maxLength: 5,
+  })
   fc.assert(
     fc.property(steps, (all) => {
       let [session, notifications, cached, isStale] = [0, 0, -1, false]
@@ -309,9 +267,7 @@ test('watch-order accepts a history exactly if a client-side cache, invalidated 
         cached = value
         return ['read', { value, session, notifications }]
       })
-      expect(judgeSequence(watchOrderChecker, ...reads)).toBe(
-        isStale ? 'late-notification' : 'true',
-      )
+      expect(judgeSequence(watchOrderChecker, ...reads)).toBe(isStale ? 'late-notification' : 'true')
     }),
     runs,
   )
@@ -322,14 +278,7 @@ test.each([
   [{ b: 1 }, true],
   [{ a: 1, b: 1 }, false],
   [{}, false],
-])(
-  'after an indeterminate rename of a to b, the verdict on the directory listing %j is %s',
-  (names, valid) => {
-    const history = inRounds(
-      [['create', ['a', 1]]],
-      [['rename', ['a', 'b'], 'info']],
-      [['list', names]],
-    )
-    expect(linearizable(directory)(history, unlimited).valid).toBe(valid)
-  },
-)
+])('after an indeterminate rename of a to b, the verdict on the directory listing %j is %s', (names, valid) => {
+  const history = inRounds([['create', ['a', 1]]], [['rename', ['a', 'b'], 'info']], [['list', names]])
+  expect(linearizable(directory)(history, unlimited).valid).toBe(valid)
+})

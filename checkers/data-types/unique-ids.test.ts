@@ -14,12 +14,7 @@ const generate = (process: number, id: unknown): string[] => [
 ]
 
 test('distinct IDs of any type are valid', () => {
-  const text = [
-    ...generate(0, 1),
-    ...generate(1, '1'),
-    ...generate(0, ['n1', 1]),
-    ...generate(0, 'a'),
-  ]
+  const text = [...generate(0, 1), ...generate(1, '1'), ...generate(0, ['n1', 1]), ...generate(0, 'a')]
   expect(uniqueIdsChecker(parseHistoryLines(...text), unlimited)).toEqual({
     valid: true,
     stats: { attempted: 4, acknowledged: 4, duplicated: 0 },

@@ -1,6 +1,6 @@
 /**
- * Checks that `generate` never returns the same ID twice (`duplicated`). It is like Jepsen's `unique-ids`, except that an ok
- * completion without a value makes the verdict unknown instead of counting as the ID nil. O(n).
+ * Checks that `generate` never returns the same ID twice (`duplicated`). It is like Jepsen's `unique-ids`, except that
+ * an ok completion without a value makes the verdict unknown instead of counting as the ID nil. O(n).
  */
 
 import type { Anomaly, Checker, CheckerPlugin, Stats } from '../core/checker.ts'
@@ -8,11 +8,7 @@ import { type History, INVOKE, NEMESIS, OK } from '../core/history/history.ts'
 import { type Primitive, primitive, show, UnsupportedOperationError } from '../core/model.ts'
 import { withRules } from '../core/rule.ts'
 import { idRules } from '../rules/invariants.ts'
-import {
-  definePerKeyChecker,
-  makeVerdict,
-  unexpectedOperationError,
-} from '../shared/define-checker.ts'
+import { definePerKeyChecker, makeVerdict, unexpectedOperationError } from '../shared/define-checker.ts'
 import { abbreviateList, makeAnomaly, pluralize } from '../shared/format.ts'
 
 export const uniqueIdsChecker: Checker = withRules(
@@ -26,16 +22,13 @@ export const uniqueIdsChecker: Checker = withRules(
     for (let position = 0; position < history.length; position++) {
       meter.step()
       if (process[position] === NEMESIS) continue
-      if (history.fs[f[position]!] !== 'generate')
-        throw unexpectedOperationError(history, position, 'generate')
+      if (history.fs[f[position]!] !== 'generate') throw unexpectedOperationError(history, position, 'generate')
       if (type[position] === INVOKE) attempted++
       if (type[position] !== OK) continue
       acknowledged++
       const id = primitive(value.at(position))
       if (id === null)
-        throw new UnsupportedOperationError(
-          `operation ${index[partner[position]!]}: generate completed without an id`,
-        )
+        throw new UnsupportedOperationError(`operation ${index[partner[position]!]}: generate completed without an id`)
       const first = firstReturnedAt.get(id)
       if (first === undefined) firstReturnedAt.set(id, position)
       else {
@@ -56,24 +49,21 @@ export const uniqueIdsChecker: Checker = withRules(
   }),
 )
 
-/** An ID that was returned repeatedly: the positions of the first two completions that returned it, and how many did. */
+/**
+ * An ID that was returned repeatedly: the positions of the first two completions that returned it, and how many did.
+ */
 interface Duplicate {
   readonly first: number
   readonly second: number
   times: number
 }
 
-const formatDuplicated = (
-  history: History,
-  duplicates: ReadonlyMap<Primitive, Duplicate>,
-): Anomaly | undefined => {
+const formatDuplicated = (history: History, duplicates: ReadonlyMap<Primitive, Duplicate>): Anomaly | undefined => {
   const [example] = duplicates
   if (example === undefined) return undefined
   const [id, { first, second, times }] = example
   const { partner, process } = history.columns
-  const receivers = [first, second].map(
-    (position) => `process ${process[position]} at ${history.moment(position)}`,
-  )
+  const receivers = [first, second].map((position) => `process ${process[position]} at ${history.moment(position)}`)
   const ids = [...duplicates.keys()]
   const summary =
     `${pluralize(ids.length, 'id')} given more than once: ${abbreviateList(ids.map(show))}; ` +

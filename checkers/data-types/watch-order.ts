@@ -1,10 +1,10 @@
 /**
  * Checks that a client is notified of a change before it can read the new value (Hunt et al., "ZooKeeper: Wait-free
- * coordination for Internet-scale systems", 2010, section 2.3). Caches rely on this. Every read sets a one-time watch, and
- * records how many notifications for its key the session had received when the answer arrived.
+ * coordination for Internet-scale systems", 2010, section 2.3). Caches rely on this. Every read sets a one-time watch,
+ * and records how many notifications for its key the session had received when the answer arrived.
  *
- * `late-notification`: two successive reads of a key in one session returned different values, with no notification between
- * them. O(n).
+ * `late-notification`: two successive reads of a key in one session returned different values, with no notification
+ * between them. O(n).
  */
 
 import type { CheckerPlugin } from '../core/checker.ts'
@@ -39,10 +39,7 @@ export const watchOrderChecker = withRules(
     'watch-order',
     {
       write: ['any value', () => true],
-      read: [
-        '{value, session, notifications}',
-        ({ notifications }) => Number.isInteger(notifications),
-      ],
+      read: ['{value, session, notifications}', ({ notifications }) => Number.isInteger(notifications)],
     },
     ({ reads, report, name, count }) => {
       const last = new Map<number, KeyOperation<WatchedRead>>()

@@ -1,4 +1,7 @@
-/** Gives the checker one small history for each rule. `systems/workers/shared/workflows.test.ts` compares it with an engine. */
+/**
+ * Gives the checker one small history for each rule. `systems/workers/shared/workflows.test.ts` compares it with an
+ * engine.
+ */
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -27,9 +30,7 @@ const read = (key: number, atS: number, value: unknown): Events => [
   { process: 0, type: 'ok', f: 'read', key, time: atS * 1e9, value },
 ]
 
-const fault = (atS: number): Events => [
-  { process: 'nemesis', type: 'info', f: 'kill', time: atS * 1e9, value: null },
-]
+const fault = (atS: number): Events => [{ process: 'nemesis', type: 'info', f: 'kill', time: atS * 1e9, value: null }]
 
 const run = (step: number, seq: number, saw: StepRun['saw'] = {}, since = 0): StepRun => ({
   step: `${step}`,
@@ -53,13 +54,7 @@ const judge = (...parts: readonly Events[]): string => {
 
 describe('a workflow that still runs after the grace period', () => {
   const judgeBeside = (other: unknown, atS: number) =>
-    judge(
-      start(0),
-      start(1),
-      read(1, 1, running(run(0, 1))),
-      read(1, atS, other),
-      read(0, 9, running()),
-    )
+    judge(start(0), start(1), read(1, 1, running(run(0, 1))), read(1, atS, other), read(0, 9, running()))
 
   test.each([
     ['runs a new step', running(run(0, 1), run(1, 2, { 0: 1 }))],
@@ -71,9 +66,7 @@ describe('a workflow that still runs after the grace period', () => {
 
   test('is not unfinished if another workflow has just ended without a new step', () => {
     const before = read(1, 1, running(...completed.runs))
-    expect(judge(start(0), start(1), before, read(1, 8, completed), read(0, 9, running()))).toBe(
-      'unknown',
-    )
+    expect(judge(start(0), start(1), before, read(1, 8, completed), read(0, 9, running()))).toBe('unknown')
   })
 
   test('is unfinished if the engine only repeats a step', () => {
@@ -119,9 +112,7 @@ test('a workflow whose start failed is a phantom', () => {
 })
 
 test('a result is invented if its run came after the step that saw it', () => {
-  expect(judge(start(0), read(0, 1, running(run(1, 1, { 0: 2 }), run(0, 2))))).toBe(
-    'invented-result',
-  )
+  expect(judge(start(0), read(0, 1, running(run(1, 1, { 0: 2 }), run(0, 2))))).toBe('invented-result')
 })
 
 test('a step may run again only in an execution that began before its result was first seen', () => {
@@ -147,8 +138,8 @@ test.each([
 })
 
 /**
- * The oracle searches for the engine's hidden records: for each step, the run whose result it recorded, and when. Whoever saw a
- * result saw that one, afterwards. No run asked for the record afterwards.
+ * The oracle searches for the engine's hidden records: for each step, the run whose result it recorded, and when.
+ * Whoever saw a result saw that one, afterwards. No run asked for the record afterwards.
  */
 const hasRecords = (runs: readonly StepRun[], output: StepRun['saw']): boolean => {
   const observers = [...runs, { seq: runs.length + 1, saw: output }]
@@ -159,9 +150,7 @@ const hasRecords = (runs: readonly StepRun[], output: StepRun['saw']): boolean =
       moments.some(
         (at) =>
           recorded.seq < at &&
-          observers.every(
-            ({ seq, saw }) => !(step in saw) || (saw[step] === recorded.seq && at < seq),
-          ) &&
+          observers.every(({ seq, saw }) => !(step in saw) || (saw[step] === recorded.seq && at < seq)) &&
           own.every(({ since }) => since < at + 1),
       ),
     )
@@ -171,29 +160,18 @@ const hasRecords = (runs: readonly StepRun[], output: StepRun['saw']): boolean =
 test('on random journals the checker agrees with a search for the records of a correct engine', () => {
   const choice = fc.record({ step: fc.nat(1), lag: fc.nat(3), pick: fc.nat(7) })
   fc.assert(
-    fc.property(
-      fc.array(choice, { minLength: 2, maxLength: 6 }),
-      fc.nat(7),
-      fc.nat(7),
-      (choices, first, second) => {
-        const steps = [0, ...choices.map(({ step }) => step), 1]
-        // Most results are those of the first run of their step, so that many journals are right.
-        const pickResult = (step: number, pick: number): number =>
-          (pick < 6 ? steps.indexOf(step) : pick - 5) + 1
-        const runs = steps.map((step, nth) => {
-          const { lag = 0, pick = 0 } = choices[nth - 1] ?? {}
-          return run(
-            step,
-            nth + 1,
-            step === 1 ? { 0: pickResult(0, pick) } : {},
-            Math.max(0, nth - lag),
-          )
-        })
-        const output = { 0: pickResult(0, first), 1: pickResult(1, second) }
-        const status = { state: 'completed', runs, output, completedBy: runs.length + 1 }
-        expect(judge(start(0), read(0, 1, status)) === 'true').toBe(hasRecords(runs, output))
-      },
-    ),
+    fc.property(fc.array(choice, { minLength: 2, maxLength: 6 }), fc.nat(7), fc.nat(7), (choices, first, second) => {
+      const steps = [0, ...choices.map(({ step }) => step), 1]
+      // Most results are those of the first run of their step, so that many journals are right.
+      const pickResult = (step: number, pick: number): number => (pick < 6 ? steps.indexOf(step) : pick - 5) + 1
+      const runs = steps.map((step, nth) => {
+        const { lag = 0, pick = 0 } = choices[nth - 1] ?? {}
+        return run(step, nth + 1, step === 1 ? { 0: pickResult(0, pick) } : {}, Math.max(0, nth - lag))
+      })
+      const output = { 0: pickResult(0, first), 1: pickResult(1, second) }
+      const status = { state: 'completed', runs, output, completedBy: runs.length + 1 }
+      expect(judge(start(0), read(0, 1, status)) === 'true').toBe(hasRecords(runs, output))
+    }),
     { numRuns: propertyRuns(1000) },
   )
 })

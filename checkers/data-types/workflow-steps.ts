@@ -1,17 +1,19 @@
 /**
- * Checks durable execution: a workflow runs to its end, and the engine replays a finished step from its record. Each key is one
- * workflow. Every run of a step returns a unique number, and notes the results that the workflow held at that moment. A step may
- * run several times before the engine has recorded a result; afterwards everybody must see that one result.
+ * Checks durable execution: a workflow runs to its end, and the engine replays a finished step from its record. Each
+ * key is one workflow. Every run of a step returns a unique number, and notes the results that the workflow held at
+ * that moment. A step may run several times before the engine has recorded a result; afterwards everybody must see that
+ * one result.
  *
  * - `changed-result`: two later steps, or a later step and the output, saw different results of one step.
  * - `invented-result`: a step or the output saw a result that no earlier run of that step returned, or none at all.
- * - `ran-again`: a step ran although a later step had already seen its result. A worker that was replaced without noticing may do
- *   this, so the rule applies only to runs whose `since` is later than that sighting.
+ * - `ran-again`: a step ran although a later step had already seen its result. A worker that was replaced without
+ *   noticing may do this, so the rule applies only to runs whose `since` is later than that sighting.
  * - `woke-early`: a step after a timer ran, or the workflow completed, before the timer can have been due.
  * - `failed`: the workflow ended with an error, although its code lets none escape.
  * - `changed-outcome`: the workflow had ended, and a later read found it in another state.
  * - `lost`, `phantom`: as in job-output.ts.
- * - `unfinished`: a workflow still runs a grace period after its start, the last fault and the last progress of any workflow.
+ * - `unfinished`: a workflow still runs a grace period after its start, the last fault and the last progress of any
+ *   workflow.
  *
  * O(reads × runs × steps).
  */
@@ -23,15 +25,11 @@ import { workflowRules } from '../rules/work.ts'
 import { defineOptions } from '../shared/checker-options.ts'
 import { hasClockFault } from '../shared/clock-shift.ts'
 import { checkWorkLifecycle, graceOption } from '../shared/lifetime.ts'
-import {
-  defineRuleChecker,
-  GRACE_MS,
-  type KeyOperation,
-  type RuleContext,
-} from '../shared/rules.ts'
+import { defineRuleChecker, GRACE_MS, type KeyOperation, type RuleContext } from '../shared/rules.ts'
 
 /**
- * - `step`: one step. `retry`: a step that throws in its first run. `parallel`: two steps at once. `sleep`: a timer of `TIMER_MS`.
+ * - `step`: one step. `retry`: a step that throws in its first run. `parallel`: two steps at once. `sleep`: a timer of
+ *   `TIMER_MS`.
  * - `child`: a child workflow with one step. `queued`: the same through the engine's queue, so any worker may run it.
  */
 export const stageKinds = ['step', 'retry', 'parallel', 'sleep', 'child', 'queued'] as const
@@ -75,7 +73,9 @@ export interface WorkflowOutcome {
 export interface WorkflowStatus extends WorkflowOutcome {
   /** All runs of steps so far, oldest first. The worker lists them after it has asked the engine. */
   readonly runs: readonly StepRun[]
-  /** For a completed workflow: a position in the order of all runs, which the worker took after the engine had answered. */
+  /**
+   * For a completed workflow: a position in the order of all runs, which the worker took after the engine had answered.
+   */
   readonly completedBy?: number
 }
 
@@ -92,14 +92,9 @@ type Workflow = RuleContext<WorkflowCall>
 type Read = KeyOperation<WorkflowStatus>
 
 const isRun = (run: StepRun | null): boolean =>
-  typeof run?.step === 'string' &&
-  [run.seq, run.since].every(Number.isInteger) &&
-  run.saw instanceof Object
+  typeof run?.step === 'string' && [run.seq, run.since].every(Number.isInteger) && run.saw instanceof Object
 const isStatus = ({ state, runs, completedBy = 0 }: WorkflowStatus): boolean =>
-  states.includes(state) &&
-  Number.isInteger(completedBy) &&
-  Array.isArray(runs) &&
-  runs.every(isRun)
+  states.includes(state) && Number.isInteger(completedBy) && Array.isArray(runs) && runs.every(isRun)
 const hasEnded = ({ state }: WorkflowStatus): boolean => state === 'completed' || state === 'failed'
 const hasStages = ({ stages }: { readonly stages: readonly StageKind[] }): boolean =>
   Array.isArray(stages) && stages.every((kind) => stageKinds.includes(kind))
@@ -151,12 +146,7 @@ const checkResults = ({ reads, updates, report, meter, count }: Workflow): void 
       const saw = `${observer} saw ${JSON.stringify(result)} as the result of step ${step}`
       const source = runs.get(result as number)
       if (source?.step !== step || source.seq >= seq)
-        report(
-          'invented-result',
-          `${saw}, which no earlier run of that step returned`,
-          ...updates,
-          read,
-        )
+        report('invented-result', `${saw}, which no earlier run of that step returned`, ...updates, read)
       const first = firstSightings.get(step) ?? sighting
       if (seq <= first.seq) firstSightings.set(step, sighting)
       if (first.result !== result)
@@ -238,9 +228,7 @@ const checkTimers = (workflow: Workflow, { columns: { time } }: History): void =
 
 /** Counts the steps that have run, and the workflow's end. An engine that only repeats a step makes no progress. */
 export const countProgress = (status: WorkflowStatus | null | undefined): number =>
-  status && isStatus(status)
-    ? new Set(status.runs.map(({ step }) => step)).size + Number(hasEnded(status))
-    : 0
+  status && isStatus(status) ? new Set(status.runs.map(({ step }) => step)).size + Number(hasEnded(status)) : 0
 
 /**
  * Finds the last read that showed progress of any workflow. An engine that works off a backlog is not stuck.
@@ -263,23 +251,16 @@ const findProgress = (history: History) => {
 }
 
 /** @returns the reason for an unknown verdict */
-const judgeWorkflow = (
-  workflow: Workflow,
-  graceMs: number,
-  progress: number,
-): string | undefined => {
+const judgeWorkflow = (workflow: Workflow, graceMs: number, progress: number): string | undefined => {
   const { reads, updates, isOverdue } = workflow
   checkResults(workflow)
   checkOutcome(workflow)
-  const isStuck: Workflow['isOverdue'] = ({ end }, read, ms) =>
-    isOverdue({ end: Math.max(end, progress) }, read, ms)
+  const isStuck: Workflow['isOverdue'] = ({ end }, read, ms) => isOverdue({ end: Math.max(end, progress) }, read, ms)
   const reason = checkWorkLifecycle({ ...workflow, isOverdue: isStuck }, 'workflow', graceMs)
   // A fault may lose a workflow that has completed, and a start that timed out may have created one.
   const hasFinalRead = reads.some((read) => isOverdue({ end: NONE }, read, 0))
   const mayExist = updates.some(({ outcome }) => outcome !== 'fail')
-  return (
-    reason ?? (mayExist && !hasFinalRead ? 'no read succeeded after the last fault' : undefined)
-  )
+  return reason ?? (mayExist && !hasFinalRead ? 'no read succeeded after the last fault' : undefined)
 }
 
 const shapes = {
@@ -303,7 +284,5 @@ export const createWorkflowStepsChecker = (graceMs: number): Checker =>
 export default {
   summary: 'every workflow completes, and each step keeps the one result that the engine recorded',
   check: createWorkflowStepsChecker(GRACE_MS),
-  configurable: defineOptions(graceOption, (given) =>
-    createWorkflowStepsChecker(given['grace-ms']),
-  ),
+  configurable: defineOptions(graceOption, (given) => createWorkflowStepsChecker(given['grace-ms'])),
 } satisfies CheckerPlugin

@@ -107,8 +107,7 @@ describe('a proof becomes linearizable without any independent operation or grou
           const groups = kept.map(({ op, key }) => getObjectModel(model, key).group?.(op))
           for (const group of groups) {
             const rest = ops.filter((_, at) => group === undefined || groups[at] !== group)
-            if (rest.length < ops.length)
-              assert(bruteForceLinearizable(restrictToOperations(history, rest), model))
+            if (rest.length < ops.length) assert(bruteForceLinearizable(restrictToOperations(history, rest), model))
           }
         }),
         { numRuns },

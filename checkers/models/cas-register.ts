@@ -1,7 +1,7 @@
 /**
- * A register with read, write, compare-and-set and delete, which writes null. A compare-and-set that fails with [from, to,
- * saw] counts as a read of `saw`. If it fails with [from, to], it shows only that the value was not `from`. If it fails with
- * an error, it is ignored.
+ * A register with read, write, compare-and-set and delete, which writes null. A compare-and-set that fails with [from,
+ * to, saw] counts as a read of `saw`. If it fails with [from, to], it shows only that the value was not `from`. If it
+ * fails with an error, it is ignored.
  */
 import {
   type Model,
@@ -32,8 +32,7 @@ type Pair = readonly [from: Primitive, to: Primitive]
 
 export const configure = (settings: ModelSettings = {}): Model<Primitive, RegisterOp> => ({
   name: 'cas-register',
-  summary:
-    'a register with read, write, compare-and-set and delete; each key is checked separately',
+  summary: 'a register with read, write, compare-and-set and delete; each key is checked separately',
   init: primitive(settings.initial),
   configure,
   operation: (recorded) => readOperation(recorded, settings.failedCas ?? 'observe'),
@@ -53,31 +52,22 @@ export const configure = (settings: ModelSettings = {}): Model<Primitive, Regist
   installed: getInstalled,
 })
 
-const readOperation = (
-  recorded: RecordedOperation,
-  failedCas: 'observe' | 'drop',
-): RegisterOp | undefined => {
+const readOperation = (recorded: RecordedOperation, failedCas: 'observe' | 'drop'): RegisterOp | undefined => {
   const { f, value, outcome, result } = recorded
   if (f === 'read') return outcome === 'ok' ? { f: 'read', value: primitive(result) } : undefined
   if (f === 'write' || f === 'delete') {
-    if (f === 'delete' && primitive(value) !== null)
-      throw new UnsupportedOperationError(describeDeleteArgument(value))
+    if (f === 'delete' && primitive(value) !== null) throw new UnsupportedOperationError(describeDeleteArgument(value))
     requireAcknowledgement(recorded)
     return outcome === 'fail' ? undefined : { f: 'write', value: primitive(value) }
   }
-  if (f !== 'cas')
-    throw new UnsupportedOperationError(
-      `f ${JSON.stringify(f)}: expected read, write, cas or delete`,
-    )
-  if (!Array.isArray(value) || value.length !== 2)
-    throw new UnsupportedOperationError(describeMalformedCas(value))
+  if (f !== 'cas') throw new UnsupportedOperationError(`f ${JSON.stringify(f)}: expected read, write, cas or delete`)
+  if (!Array.isArray(value) || value.length !== 2) throw new UnsupportedOperationError(describeMalformedCas(value))
   const pair: Pair = [primitive(value[0]), primitive(value[1])]
   if (outcome === 'ok' && !isCasAcknowledgement(value, result))
     throw new UnsupportedOperationError(describeUnexpectedResult(f, value, result))
   if (outcome !== 'fail') return { f: 'cas', from: pair[0], to: pair[1] }
   if (recorded.error || failedCas === 'drop') return undefined
-  if (Array.isArray(result) && result.length > 3)
-    throw new UnsupportedOperationError(describeMalformedCas(result))
+  if (Array.isArray(result) && result.length > 3) throw new UnsupportedOperationError(describeMalformedCas(result))
   return Array.isArray(result) && result.length === 3
     ? { f: 'read', value: primitive(result[2]), failedCas: pair }
     : { f: 'differs', from: pair[0], failedCas: pair }
@@ -102,8 +92,8 @@ const opKey = (op: RegisterOp): string => {
 }
 
 /**
- * Whether `effect` may depend on `cause`. A write of v matters only to an operation that read v, expected v, or relied on a
- * different value being absent. If no such operation remains, the write can be removed from a legal order.
+ * Whether `effect` may depend on `cause`. A write of v matters only to an operation that read v, expected v, or relied
+ * on a different value being absent. If no such operation remains, the write can be removed from a legal order.
  */
 const explains = (cause: RegisterOp, effect: RegisterOp): boolean => {
   const left = getInstalled(cause)

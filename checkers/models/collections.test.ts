@@ -70,8 +70,9 @@ const herlihyWing: readonly Case[] = [
   },
 ]
 
-// The violation patterns of queues and stacks, from Bouajjani, Emmi, Enea and Hamza, "On Reducing Linearizability to State
-// Reachability", ICALP 2015, and Henzinger, Sezgin and Vafeiadis, "Aspect-Oriented Linearizability Proofs", CONCUR 2013.
+// The violation patterns of queues and stacks, from Bouajjani, Emmi, Enea and Hamza, "On Reducing Linearizability to
+// State Reachability", ICALP 2015, and Henzinger, Sezgin and Vafeiadis, "Aspect-Oriented Linearizability Proofs",
+// CONCUR 2013.
 const badPatterns: readonly Case[] = [
   {
     claim: 'VFresh: dequeuing an element before it was enqueued is a violation',
@@ -108,8 +109,7 @@ const badPatterns: readonly Case[] = [
     ],
   },
   {
-    claim:
-      'a dequeue may return nothing if the first element can leave before the second is enqueued',
+    claim: 'a dequeue may return nothing if the first element can leave before the second is enqueued',
     model: queue,
     valid: true,
     text: [
@@ -127,27 +127,13 @@ const badPatterns: readonly Case[] = [
     claim: 'popping the bottom element while another element is above it is a violation',
     model: stack,
     valid: false,
-    text: [
-      '0 invoke push 1',
-      '0 ok push 1',
-      '0 invoke push 2',
-      '0 ok push 2',
-      '0 invoke pop',
-      '0 ok pop 1',
-    ],
+    text: ['0 invoke push 1', '0 ok push 1', '0 invoke push 2', '0 ok push 2', '0 invoke pop', '0 ok pop 1'],
   },
   {
     claim: 'a pop may return the lower element if it overlaps the push of the upper element',
     model: stack,
     valid: true,
-    text: [
-      '0 invoke push 1',
-      '0 ok push 1',
-      '0 invoke push 2',
-      '1 invoke pop',
-      '1 ok pop 1',
-      '0 ok push 2',
-    ],
+    text: ['0 invoke push 1', '0 ok push 1', '0 invoke push 2', '1 invoke pop', '1 ok pop 1', '0 ok push 2'],
   },
 ]
 

@@ -1,13 +1,8 @@
 /**
- * A counter with `add` (an integer), `increment` and `decrement` (by their value, default 1), `read`, and `add-and-get`,
- * which returns the new sum. The other updates may echo their amount, but must not return another value.
+ * A counter with `add` (an integer), `increment` and `decrement` (by their value, default 1), `read`, and
+ * `add-and-get`, which returns the new sum. The other updates may echo their amount, but must not return another value.
  */
-import {
-  type Model,
-  type ModelSettings,
-  type RecordedOperation,
-  UnsupportedOperationError,
-} from '../core/model.ts'
+import { type Model, type ModelSettings, type RecordedOperation, UnsupportedOperationError } from '../core/model.ts'
 import { requireAcknowledgement } from '../core/results.ts'
 
 export type CounterOp =
@@ -17,8 +12,7 @@ export type CounterOp =
 
 export const configure = (settings: ModelSettings = {}): Model<number, CounterOp> => ({
   name: 'counter',
-  summary:
-    'a counter with add, increment, decrement, add-and-get and read; each key is checked separately',
+  summary: 'a counter with add, increment, decrement, add-and-get and read; each key is checked separately',
   init: parseInteger(settings.initial ?? 0),
   configure,
   operation: readOperation,
@@ -51,11 +45,8 @@ const readOperation = (recorded: RecordedOperation): CounterOp | undefined => {
     )
   if (outcome === 'fail') return undefined
   if (f !== 'add-and-get') requireAcknowledgement({ ...recorded, value: value ?? 1 })
-  const by =
-    f === 'add' || f === 'add-and-get' ? parseInteger(value) : sign * parseInteger(value ?? 1)
-  return f === 'add-and-get' && outcome === 'ok'
-    ? { f, by, sum: parseInteger(result) }
-    : { f: 'add', by }
+  const by = f === 'add' || f === 'add-and-get' ? parseInteger(value) : sign * parseInteger(value ?? 1)
+  return f === 'add-and-get' && outcome === 'ok' ? { f, by, sum: parseInteger(result) } : { f: 'add', by }
 }
 
 const parseInteger = (value: unknown): number => {

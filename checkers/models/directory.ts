@@ -1,6 +1,6 @@
 /**
- * A file system directory. Create and rename are atomic, and replace any existing file with that name. A delete may succeed
- * even if the file does not exist.
+ * A file system directory. Create and rename are atomic, and replace any existing file with that name. A delete may
+ * succeed even if the file does not exist.
  */
 import type { Key } from '../core/history/history.ts'
 import { type Model, type RecordedOperation, UnsupportedOperationError } from '../core/model.ts'
@@ -35,12 +35,9 @@ const formatNames = (names: Names): string => JSON.stringify(names, Object.keys(
 
 const readOperation = (recorded: RecordedOperation): DirectoryOp | undefined => {
   const { f, outcome, value, result, error } = recorded
-  if (f === 'list')
-    return outcome === 'ok' ? { f, names: formatNames((result ?? {}) as Names) } : undefined
+  if (f === 'list') return outcome === 'ok' ? { f, names: formatNames((result ?? {}) as Names) } : undefined
   if (f !== 'create' && f !== 'rename' && f !== 'delete')
-    throw new UnsupportedOperationError(
-      `f ${JSON.stringify(f)}: expected create, rename, delete or list`,
-    )
+    throw new UnsupportedOperationError(`f ${JSON.stringify(f)}: expected create, rename, delete or list`)
   requireAcknowledgement(recorded)
   if (f === 'delete') {
     if (typeof value !== 'string')
@@ -59,8 +56,7 @@ const readOperation = (recorded: RecordedOperation): DirectoryOp | undefined => 
 
 export default {
   name: 'directory',
-  summary:
-    'the names in a file system, with create, rename, delete and list; each key is checked separately',
+  summary: 'the names in a file system, with create, rename, delete and list; each key is checked separately',
   init: {},
   operation: readOperation,
   step: (names, op) => {
@@ -79,8 +75,6 @@ export default {
     if (op.f === 'list') return `listed ${op.names}`
     if (op.f === 'miss') return `found no ${op.path}`
     if (op.f === 'delete') return `deleted ${op.path}`
-    return op.f === 'create'
-      ? `created ${op.path} as file ${op.file}`
-      : `renamed ${op.path} to ${op.to}`
+    return op.f === 'create' ? `created ${op.path} as file ${op.file}` : `renamed ${op.path} to ${op.to}`
   },
 } satisfies Model<Names, DirectoryOp>

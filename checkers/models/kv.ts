@@ -27,8 +27,8 @@ export const configure = (settings: ModelSettings = {}): Model<string, KvOp> => 
   stateKey: (state) => state,
   opKey: (op) => op.f[0] + op.text,
   partition: (_op, key) => key,
-  // A get depends on a put if its result starts with the put's text, and on an append if its result contains the appended
-  // text.
+  // A get depends on a put if its result starts with the put's text, and on an append if its result contains the
+  // appended text.
   explains: (cause, effect) => {
     if (effect.f !== 'get' || cause.f === 'get') return false
     return cause.f === 'put' ? effect.text.startsWith(cause.text) : effect.text.includes(cause.text)
@@ -49,9 +49,7 @@ const readOperation = (recorded: RecordedOperation): KvOp | undefined => {
   const { f, outcome } = recorded
   if (f === 'get') return outcome === 'ok' ? { f, text: readText(recorded.result) } : undefined
   if (f !== 'put' && f !== 'append' && f !== 'delete')
-    throw new UnsupportedOperationError(
-      `f ${JSON.stringify(f)}: expected get, put, append or delete`,
-    )
+    throw new UnsupportedOperationError(`f ${JSON.stringify(f)}: expected get, put, append or delete`)
   if (f === 'delete' && (recorded.value ?? '') !== '')
     throw new UnsupportedOperationError(describeDeleteArgument(recorded.value))
   requireAcknowledgement(recorded)

@@ -40,9 +40,7 @@ export interface MultiRegisterState {
 }
 
 /** `initial` is either one value for all registers, or an object that maps register names to values. */
-export const configure = (
-  settings: ModelSettings = {},
-): Model<MultiRegisterState, MultiRegisterOp> => {
+export const configure = (settings: ModelSettings = {}): Model<MultiRegisterState, MultiRegisterOp> => {
   const initial = readInitialValues(settings.initial)
   return {
     name: 'multi-register',
@@ -55,18 +53,14 @@ export const configure = (
     step: (state, op) => step(state, op, initial),
     pure: (op) => op.writes.size === 0,
     stateKey: ({ values }) => values.id,
-    opKey: ({ accesses }) =>
-      accesses.map(({ f, register, value }) => `${f}${tag(register)}=${tag(value)}`).join(),
+    opKey: ({ accesses }) => accesses.map(({ f, register, value }) => `${f}${tag(register)}=${tag(value)}`).join(),
     partition: (_op, key) => key,
     touches: ({ accesses }) => accesses.map(({ register }) => register),
     explains: (cause, effect) =>
-      effect.reads.some(
-        ({ register, value }) => cause.writes.has(register) && cause.writes.get(register) === value,
-      ),
+      effect.reads.some(({ register, value }) => cause.writes.has(register) && cause.writes.get(register) === value),
     describe: ({ accesses }) => {
       const texts = accesses.map(
-        ({ f, register, value }) =>
-          `${f === 'r' ? 'read' : 'wrote'} ${show(register)} = ${show(value)}`,
+        ({ f, register, value }) => `${f === 'r' ? 'read' : 'wrote'} ${show(register)} = ${show(value)}`,
       )
       return texts.length === 0 ? 'did nothing' : texts.join(', ')
     },
@@ -76,20 +70,12 @@ export const configure = (
 type InitialValue = (register: Primitive) => Primitive
 
 const readInitialValues = (initial: unknown): InitialValue => {
-  if (typeof initial !== 'object' || initial === null || Array.isArray(initial))
-    return () => primitive(initial)
-  const byRegister = new Map(
-    Object.entries(initial).map(([name, value]) => [name, primitive(value)]),
-  )
+  if (typeof initial !== 'object' || initial === null || Array.isArray(initial)) return () => primitive(initial)
+  const byRegister = new Map(Object.entries(initial).map(([name, value]) => [name, primitive(value)]))
   return (register) => byRegister.get(String(register)) ?? null
 }
 
-const readOperation = ({
-  f,
-  outcome,
-  value,
-  result,
-}: RecordedOperation): MultiRegisterOp | undefined => {
+const readOperation = ({ f, outcome, value, result }: RecordedOperation): MultiRegisterOp | undefined => {
   if (f !== 'txn') throw new UnsupportedOperationError(`f ${JSON.stringify(f)}: expected txn`)
   if (outcome === 'fail') return undefined
   const invoked = readAccesses(value)
@@ -99,9 +85,7 @@ const readOperation = ({
     completed.length === invoked.length &&
     completed.every(
       ({ f: kind, register, value: now }, at) =>
-        kind === invoked[at]!.f &&
-        register === invoked[at]!.register &&
-        (kind === 'r' || now === invoked[at]!.value),
+        kind === invoked[at]!.f && register === invoked[at]!.register && (kind === 'r' || now === invoked[at]!.value),
     )
   if (same) return createOperation(completed)
   throw new UnsupportedOperationError(
@@ -119,15 +103,11 @@ const kinds: Readonly<Record<string, 'r' | 'w'>> = {
 
 const readAccesses = (value: unknown): Access[] => {
   if (!Array.isArray(value))
-    throw new UnsupportedOperationError(
-      `txn of ${JSON.stringify(value)}: expected a list of reads and writes`,
-    )
+    throw new UnsupportedOperationError(`txn of ${JSON.stringify(value)}: expected a list of reads and writes`)
   return value.map((access: unknown) => {
     const kind = Array.isArray(access) ? getOwnValue(kinds, String(access[0])) : undefined
     if (kind === undefined)
-      throw new UnsupportedOperationError(
-        `${JSON.stringify(access)}: expected ["r", register, value] or ["w", …]`,
-      )
+      throw new UnsupportedOperationError(`${JSON.stringify(access)}: expected ["r", register, value] or ["w", …]`)
     const [name, register, written] = access as readonly unknown[]
     if (name === 'delete' && primitive(written) !== null)
       throw new UnsupportedOperationError(describeDeleteArgument(written))
@@ -162,10 +142,7 @@ const step = (
   for (const [register, value] of op.writes) {
     const key = maps.number(register)
     // Equal states must be equal maps, so initial values are not stored.
-    after =
-      value === initial(register)
-        ? maps.delete(after, key)
-        : maps.set(after, key, maps.number(value))
+    after = value === initial(register) ? maps.delete(after, key) : maps.set(after, key, maps.number(value))
   }
   return { maps, values: after }
 }

@@ -8,8 +8,7 @@ export type MutexOp = 'acquire' | 'release'
 
 export const configure = (settings: ModelSettings = {}): Model<boolean, MutexOp> => ({
   name: 'mutex',
-  summary:
-    'a mutex: acquire when free, release when held, by any client; each key is checked separately',
+  summary: 'a mutex: acquire when free, release when held, by any client; each key is checked separately',
   configure,
   init: readHeld(settings.initial ?? false),
   operation: ({ f, outcome, result }) => {
@@ -29,9 +28,7 @@ export const configure = (settings: ModelSettings = {}): Model<boolean, MutexOp>
 
 const readHeld = (initial: unknown): boolean => {
   if (typeof initial === 'boolean') return initial
-  throw new UnsupportedOperationError(
-    `initial state ${JSON.stringify(initial)}: expected true where it is held`,
-  )
+  throw new UnsupportedOperationError(`initial state ${JSON.stringify(initial)}: expected true where it is held`)
 }
 
 export default configure()

@@ -32,9 +32,7 @@ describe('a counter', () => {
     expect(judge(counter, ...text, '0 invoke read', '0 ok read -4')).toBe(true)
   })
   test('returns the new sum from add-and-get, but not from add', () => {
-    expect(judge(counter, '0 invoke add 2', '0 ok add 2', '0 invoke add 2', '0 ok add 2')).toBe(
-      true,
-    )
+    expect(judge(counter, '0 invoke add 2', '0 ok add 2', '0 invoke add 2', '0 ok add 2')).toBe(true)
     const text = ['0 invoke add-and-get 2', '0 ok add-and-get 2', '0 invoke add-and-get 2']
     expect(judge(counter, ...text, '0 ok add-and-get 2')).toBe(false)
     expect(judge(counter, ...text, '0 ok add-and-get 4')).toBe(true)
@@ -49,8 +47,8 @@ describe('a counter', () => {
   })
 })
 
-// These histories follow Knossos' data/mutex/bad/etcd.edn: an acquire blocks until the mutex is free, and a release overlaps
-// the next acquire.
+// These histories follow Knossos' data/mutex/bad/etcd.edn: an acquire blocks until the mutex is free, and a release
+// overlaps the next acquire.
 describe('a mutex', () => {
   test('can be acquired while the previous release is still in progress', () => {
     const text = ['4 invoke acquire', '3 invoke acquire', '4 ok acquire', '4 invoke release']
@@ -67,12 +65,7 @@ describe('a mutex', () => {
     expect(judge(lock, ...text)).toBe(false)
   })
   test('ignores a failed release', () => {
-    const text = [
-      '1 invoke release',
-      '1 fail release !not-held',
-      '0 invoke acquire',
-      '0 ok acquire',
-    ]
+    const text = ['1 invoke release', '1 fail release !not-held', '0 invoke acquire', '0 ok acquire']
     expect(judge(mutex, ...text)).toBe(true)
   })
 })
@@ -103,8 +96,8 @@ describe('a lock', () => {
       expect(judge(model, ...next('"OK"', '"OK"'))).toBe(true)
     }
   })
-  // Kleppmann, "How to do distributed locking" (2016): client 1 pauses, its lease expires, and client 2 gets token 34 while
-  // client 1 still believes that it holds the lock.
+  // Kleppmann, "How to do distributed locking" (2016): client 1 pauses, its lease expires, and client 2 gets token 34
+  // while client 1 still believes that it holds the lock.
   test('cannot have two holders, even with increasing tokens', () => {
     expect(judge(lock, ...held, '1 invoke acquire', '1 ok acquire 34')).toBe(false)
   })
@@ -123,20 +116,12 @@ describe('a lock', () => {
 describe('the lock model reads histories in which', () => {
   const later = ['0 invoke release', '0 ok release', '1 invoke acquire {"ttlMs":2000}']
   test('the token is a field of the result', () => {
-    const text = [
-      '0 invoke acquire {"ttlMs":2000}',
-      '0 ok acquire {"ttlMs":2000,"token":5}',
-      ...later,
-    ]
+    const text = ['0 invoke acquire {"ttlMs":2000}', '0 ok acquire {"ttlMs":2000,"token":5}', ...later]
     expect(judge(lock, ...text, '1 ok acquire {"ttlMs":2000,"token":6}')).toBe(true)
     expect(judge(lock, ...text, '1 ok acquire {"ttlMs":2000,"token":4}')).toBe(false)
   })
   test('results name the client, and an acquire that timed out may belong to any client', () => {
-    const text = [
-      '0 invoke acquire "u1"',
-      '0 info acquire "u1" !exception',
-      '3 invoke release "u2"',
-    ]
+    const text = ['0 invoke acquire "u1"', '0 info acquire "u1" !exception', '3 invoke release "u2"']
     const release = '3 ok release {"client":"n1","fence":0,"uid":"u2"}'
     expect(judge(lock, ...text, release)).toBe(true)
     const acquire = ['1 invoke acquire "u3"', '1 ok acquire {"client":"n2","fence":4,"uid":"u3"}']
@@ -154,8 +139,7 @@ describe('a lock with a lease', () => {
   })
   const held = [at(0, 0, 'invoke', 'acquire'), at(5, 0, 'ok', 'acquire')]
   const second = (ms: number) => [at(50, 1, 'invoke', 'acquire'), at(ms, 1, 'ok', 'acquire')]
-  const valid = (...events: readonly EventInput[]) =>
-    linearizable(lock)(History.from(events), unlimited).valid
+  const valid = (...events: readonly EventInput[]) => linearizable(lock)(History.from(events), unlimited).valid
   test('can be acquired by another process once the lease expires, but not before', () => {
     expect(valid(...held, ...second(99))).toBe(false)
     expect(valid(...held, ...second(100))).toBe(true)

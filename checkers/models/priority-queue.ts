@@ -1,4 +1,7 @@
-/** A priority queue of numbers with `insert`, `extract-min` and `peek`. An extraction returns null if the queue is empty. */
+/**
+ * A priority queue of numbers with `insert`, `extract-min` and `peek`. An extraction returns null if the queue is
+ * empty.
+ */
 import { UnsupportedOperationError } from '../core/model.ts'
 import { type CanonicalMap, CanonicalMaps, EMPTY_MAP } from './shared/canonical-maps.ts'
 import { createCollectionModel } from './shared/collection-model.ts'
@@ -31,8 +34,7 @@ const readNumber = (value: unknown): number => {
 
 export const configure = createCollectionModel<PriorityQueueState>({
   name: 'priority-queue',
-  summary:
-    'a priority queue of numbers with insert, extract-min and peek; each key is checked separately',
+  summary: 'a priority queue of numbers with insert, extract-min and peek; each key is checked separately',
   empty: () => {
     const maps: CanonicalMaps = new CanonicalMaps((key) => maps.name(key) as number)
     return { maps, counts: EMPTY_MAP }

@@ -28,8 +28,7 @@ const step = (state: QueueState, op: CollectionOp): QueueState | undefined => {
 
 export const configure = createCollectionModel<QueueState>({
   name: 'queue',
-  summary:
-    'a first-in-first-out queue with enqueue, dequeue and peek; each key is checked separately',
+  summary: 'a first-in-first-out queue with enqueue, dequeue and peek; each key is checked separately',
   empty: () => ({ maps: new CanonicalMaps(), items: EMPTY_MAP, head: 0, length: 0 }),
   step,
   stateKey: ({ items, head }) => head * 2 ** 26 + items.id,

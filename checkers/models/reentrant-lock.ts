@@ -1,6 +1,6 @@
 /**
- * A lock that its holder may acquire again, keeping the same fencing token if there is one. It is free after one release per
- * acquire (Hazelcast's reentrant locks, as Jepsen tests them).
+ * A lock that its holder may acquire again, keeping the same fencing token if there is one. It is free after one
+ * release per acquire (Hazelcast's reentrant locks, as Jepsen tests them).
  */
 import { createLockModel } from './locks/model.ts'
 

@@ -1,10 +1,5 @@
 /** A read/write register: `cas-register` without the compare-and-set operation. */
-import {
-  type Model,
-  type ModelSettings,
-  type Primitive,
-  UnsupportedOperationError,
-} from '../core/model.ts'
+import { type Model, type ModelSettings, type Primitive, UnsupportedOperationError } from '../core/model.ts'
 import { configure as casRegister, type RegisterOp } from './cas-register.ts'
 
 export const configure = (settings: ModelSettings = {}): Model<Primitive, RegisterOp> => {
@@ -16,8 +11,7 @@ export const configure = (settings: ModelSettings = {}): Model<Primitive, Regist
     configure,
     ...(model.registers && { registers: { ...model.registers, cas: false } }),
     operation: (recorded) => {
-      if (recorded.f === 'cas')
-        throw new UnsupportedOperationError('f "cas": expected read, write or delete')
+      if (recorded.f === 'cas') throw new UnsupportedOperationError('f "cas": expected read, write or delete')
       return model.operation(recorded)
     },
   }

@@ -1,6 +1,7 @@
 /**
- * A set with `add`, `remove` (or `delete`), `contains`, and `read`, which returns all elements. An add or remove may return
- * true or false to say whether it changed the set. Each element is an independent object unless the whole set is read.
+ * A set with `add`, `remove` (or `delete`), `contains`, and `read`, which returns all elements. An add or remove may
+ * return true or false to say whether it changed the set. Each element is an independent object unless the whole set is
+ * read.
  */
 import {
   type Model,
@@ -44,32 +45,22 @@ const readOperation = (recorded: RecordedOperation): SetOp | undefined => {
     case 'read':
       if (outcome !== 'ok') return undefined
       if (Array.isArray(result)) return { f, elements: new Set(result.map(primitive)) }
-      throw new UnsupportedOperationError(
-        `read of ${JSON.stringify(result)}: expected a list of elements`,
-      )
+      throw new UnsupportedOperationError(`read of ${JSON.stringify(result)}: expected a list of elements`)
     case 'contains':
       if (outcome !== 'ok') return undefined
-      if (typeof result === 'boolean')
-        return { f, value: primitive(value), answer: result, by: 'contains' }
-      throw new UnsupportedOperationError(
-        `contains answered ${JSON.stringify(result)}: expected true or false`,
-      )
+      if (typeof result === 'boolean') return { f, value: primitive(value), answer: result, by: 'contains' }
+      throw new UnsupportedOperationError(`contains answered ${JSON.stringify(result)}: expected true or false`)
     case 'add':
     case 'remove': {
       if (outcome === 'fail') return undefined
       if (typeof result !== 'boolean') requireAcknowledgement(recorded)
       const element = primitive(value)
-      if (outcome === 'ok' && result === false)
-        return { f: 'contains', value: element, answer: f === 'add', by: f }
+      if (outcome === 'ok' && result === false) return { f: 'contains', value: element, answer: f === 'add', by: f }
       const isChanged = outcome === 'ok' && result === true
-      return f === 'add'
-        ? { f, value: element, absent: isChanged }
-        : { f, value: element, present: isChanged }
+      return f === 'add' ? { f, value: element, absent: isChanged } : { f, value: element, present: isChanged }
     }
   }
-  throw new UnsupportedOperationError(
-    `f ${JSON.stringify(f)}: expected add, remove, contains or read`,
-  )
+  throw new UnsupportedOperationError(`f ${JSON.stringify(f)}: expected add, remove, contains or read`)
 }
 
 const step = (state: SetState, op: SetOp): SetState | undefined => {
@@ -86,10 +77,7 @@ const step = (state: SetState, op: SetOp): SetState | undefined => {
   return { maps, elements: maps.delete(elements, key), expected }
 }
 
-const getExpected = (
-  read: Extract<SetOp, { f: 'read' }>,
-  { maps, expected }: SetState,
-): CanonicalMap => {
+const getExpected = (read: Extract<SetOp, { f: 'read' }>, { maps, expected }: SetState): CanonicalMap => {
   const known = expected.get(read)
   if (known !== undefined) return known
   let map = EMPTY_MAP
@@ -110,9 +98,7 @@ const explains = (cause: SetOp, effect: SetOp): boolean => {
   if (effect.f === 'read') return effect.elements.has(cause.value) === (cause.f === 'add')
   if (effect.value !== cause.value) return false
   if (effect.f === 'contains') return effect.answer === (cause.f === 'add')
-  return cause.f === 'add'
-    ? effect.f === 'remove' && effect.present
-    : effect.f === 'add' && effect.absent
+  return cause.f === 'add' ? effect.f === 'remove' && effect.present : effect.f === 'add' && effect.absent
 }
 
 const describeOperation = (op: SetOp): string => {
@@ -137,15 +123,11 @@ export const configure = (settings: ModelSettings = {}): Model<SetState, SetOp> 
   const initial = readInitialElements(settings.initial).map(primitive)
   return {
     name: 'set',
-    summary:
-      'a set with add, remove, contains and read; each key, and each element, is checked separately',
+    summary: 'a set with add, remove, contains and read; each key, and each element, is checked separately',
     configure,
     get init(): SetState {
       const maps = new CanonicalMaps()
-      const elements = initial.reduce<CanonicalMap>(
-        (map, element) => maps.set(map, maps.number(element), 1),
-        EMPTY_MAP,
-      )
+      const elements = initial.reduce<CanonicalMap>((map, element) => maps.set(map, maps.number(element), 1), EMPTY_MAP)
       return { maps, elements, expected: new Map() }
     },
     operation: readOperation,

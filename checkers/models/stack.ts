@@ -14,8 +14,7 @@ export interface StackState {
 const step = (state: StackState, op: CollectionOp): StackState | undefined => {
   const { maps, items, height } = state
   if (op.f === 'empty') return height === 0 ? state : undefined
-  if (op.f === 'insert')
-    return { maps, items: maps.set(items, height, maps.number(op.value)), height: height + 1 }
+  if (op.f === 'insert') return { maps, items: maps.set(items, height, maps.number(op.value)), height: height + 1 }
   if (height === 0) return undefined
   const top = height - 1
   if (op.f !== 'take' && maps.get(items, top) !== maps.number(op.value)) return undefined

@@ -22,10 +22,7 @@ import stack from './stack.ts'
 const judge = (check: Checker, ...operations: readonly string[]) => {
   const events = operations.flatMap((operation) => {
     const [call, result] = operation.split(' -> ')
-    return [
-      `0 invoke ${call}`,
-      `0 ok ${result === undefined ? call : `${call!.split(' ')[0]} ${result}`}`,
-    ]
+    return [`0 invoke ${call}`, `0 ok ${result === undefined ? call : `${call!.split(' ')[0]} ${result}`}`]
   })
   return check(parseHistoryLines(...events), unlimited)
 }
@@ -70,20 +67,13 @@ describe('a peek returns the next element and leaves it in a', () => {
   ])('%s', (_name, model, insert, remove, next) => {
     const filled = [2, 1, 3].map((element) => `${insert} ${element}`)
     for (const peeked of [1, 2, 3, 4, null]) {
-      const verdict = judge(
-        linearizable(model),
-        'peek',
-        ...filled,
-        `peek -> ${peeked}`,
-        `${remove} -> ${next}`,
-      )
+      const verdict = judge(linearizable(model), 'peek', ...filled, `peek -> ${peeked}`, `${remove} -> ${next}`)
       expect(verdict.valid).toBe(peeked === next)
     }
   })
 
   test('queue checked by total-queue, which ignores order', () => {
-    const around = (peek: string) =>
-      judge(totalQueueChecker, 'enqueue 1', peek, 'dequeue -> 1', 'dequeue')
+    const around = (peek: string) => judge(totalQueueChecker, 'enqueue 1', peek, 'dequeue -> 1', 'dequeue')
     expect(around('peek -> 1').valid).toBe(true)
     expect(around('peek -> 2')).toMatchObject({ anomalies: [{ type: 'unexpected' }] })
     expect(judge(totalQueueChecker, 'enqueue 1', 'peek -> 1', 'dequeue').valid).toBe(false)

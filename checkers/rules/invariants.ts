@@ -92,10 +92,7 @@ export const bankRules = defineRules(
     'negative-value': {
       says: 'no balance is negative',
       broken: 'let a balance fall below zero',
-      situation: operations(
-        'a transfer that was refused',
-        ({ f, isOk }) => f === 'transfer' && !isOk,
-      ),
+      situation: operations('a transfer that was refused', ({ f, isOk }) => f === 'transfer' && !isOk),
     },
     'wrong-balance': {
       says: 'each acknowledged transfer is applied once, and no failed one',

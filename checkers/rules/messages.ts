@@ -123,10 +123,7 @@ export const broadcastRules = defineRules(
       situation: {
         text: 'a broadcast that named the messages that it follows',
         count: (history) =>
-          countAccesses(
-            history,
-            ({ isOk, end }) => isOk && Object(history.columns.value.at(end)).after?.length > 0,
-          ),
+          countAccesses(history, ({ isOk, end }) => isOk && Object(history.columns.value.at(end)).after?.length > 0),
       },
     },
     'total-order': {
@@ -145,8 +142,7 @@ const missesCompactedRevision = ({ type, ops }: Anomaly, history: History): bool
   const all = [...history.operations()]
   const revisions = all.flatMap(({ invoke }) => (invoke.f === 'compact' ? [invoke.value] : []))
   return all.some(
-    ({ invoke, completion }) =>
-      ops.includes(invoke.index) && revisions.includes(Object(completion?.value).revision),
+    ({ invoke, completion }) => ops.includes(invoke.index) && revisions.includes(Object(completion?.value).revision),
   )
 }
 
@@ -192,10 +188,7 @@ export const watchRules = defineRules(
     'after-compaction': {
       says: 'a compaction keeps the changes of the revision at which it stops',
       broken: 'lost a change in a compaction that had to keep it',
-      situation: operations(
-        'a compaction (--option compact=20)',
-        ({ f, isOk }) => f === 'compact' && isOk,
-      ),
+      situation: operations('a compaction (--option compact=20)', ({ f, isOk }) => f === 'compact' && isOk),
       anomalies: missesCompactedRevision,
     },
     missing: {

@@ -1,15 +1,12 @@
-/** The rules of the consistency models of single objects: linearizability, sequential consistency and the session guarantees. */
+/**
+ * The rules of the consistency models of single objects: linearizability, sequential consistency and the session
+ * guarantees.
+ */
 
 import type { Anomaly } from '../core/checker.ts'
 import type { History, Operation } from '../core/history/history.ts'
 import type { Model } from '../core/model.ts'
-import {
-  asMainRule,
-  defineRules,
-  MATCH_ANY_ANOMALY,
-  type Rule,
-  type Situation,
-} from '../core/rule.ts'
+import { asMainRule, defineRules, MATCH_ANY_ANOMALY, type Rule, type Situation } from '../core/rule.ts'
 import { isAnswered } from '../shared/answered.ts'
 import { pluralize } from '../shared/format.ts'
 import {
@@ -53,23 +50,17 @@ const isRead = ({ invoke }: Operation): boolean => invoke.f === 'read'
 const isSequential = (proof: readonly Operation[]): boolean =>
   proof
     .toSorted((a, b) => a.invoke.index - b.invoke.index)
-    .every(
-      ({ invoke }, nth, all) =>
-        nth === 0 || (all[nth - 1]!.completion?.index ?? Infinity) < invoke.index,
-    )
+    .every(({ invoke }, nth, all) => nth === 0 || (all[nth - 1]!.completion?.index ?? Infinity) < invoke.index)
 
-const falseConditions = operations(
-  'a compare-and-set whose condition was false',
-  ({ f, isOk }) => f === 'cas' && !isOk,
-)
+const falseConditions = operations('a compare-and-set whose condition was false', ({ f, isOk }) => f === 'cas' && !isOk)
 
-/** A client may report a refusal as an error. The checker ignores such a failure, so it could not see a wrong refusal. */
+/**
+ * A client may report a refusal as an error. The checker ignores such a failure, so it could not see a wrong refusal.
+ */
 const trueConditions: Situation = {
   text: 'a compare-and-set that succeeded, and one that was refused without an error',
   count: (history) =>
-    listAccesses(history).some(
-      ({ f, isOk, start }) => f === 'cas' && !isOk && isAnswered(history, start),
-    )
+    listAccesses(history).some(({ f, isOk, start }) => f === 'cas' && !isOk && isAnswered(history, start))
       ? countAccesses(history, ({ f, isOk }) => f === 'cas' && isOk)
       : 0,
 }
@@ -93,14 +84,11 @@ export const objectRules = defineRules(
         'delete',
         ifInvoked('cas', {
           text: 'a conditional delete (--option deletes=conditional)',
-          count: (history) =>
-            countAccesses(history, ({ start }) => deletesIf(history.columns.value.at(start))),
+          count: (history) => countAccesses(history, ({ start }) => deletesIf(history.columns.value.at(start))),
         }),
       ),
       anomalies: byProof(
-        (proof) =>
-          blamesCondition(proof) &&
-          proof.every(({ invoke }) => invoke.f !== 'cas' || deletesIf(invoke.value)),
+        (proof) => blamesCondition(proof) && proof.every(({ invoke }) => invoke.f !== 'cas' || deletesIf(invoke.value)),
       ),
     },
     'false-condition': {
@@ -188,8 +176,7 @@ export const sessionRules = defineRules(
     },
     causal: {
       says: 'a client sees each write after the writes that it depends on',
-      broken:
-        'is not causally consistent: a client saw writes in an order that causality rules out',
+      broken: 'is not causally consistent: a client saw writes in an order that causality rules out',
       source: 'Bouajjani, Enea, Guerraoui and Hamza 2017',
       situation: readsAfterWrite,
       anomalies: MATCH_ANY_ANOMALY,
@@ -210,12 +197,8 @@ export const listLinearizabilityRules = ({ registers }: Model): readonly Rule[] 
     ? [objectRules['wrong-result'], asMainRule(objectRules.linearizable)]
     : [
         objectRules['stale-read'],
-        ...(registers.cas
-          ? [objectRules['conditional-delete'], objectRules['false-condition']]
-          : []),
-        ...(registers.cas && registers.failedCas === 'observe'
-          ? [objectRules['true-condition']]
-          : []),
+        ...(registers.cas ? [objectRules['conditional-delete'], objectRules['false-condition']] : []),
+        ...(registers.cas && registers.failedCas === 'observe' ? [objectRules['true-condition']] : []),
         objectRules.phantom,
         objectRules.linearizable,
       ]

@@ -1,4 +1,7 @@
-/** The rules that apply to a run whatever its workload: the nodes stay up, answer in the right form, recover, and meet their goals. */
+/**
+ * The rules that apply to a run whatever its workload: the nodes stay up, answer in the right form, recover, and meet
+ * their goals.
+ */
 import type { Anomaly } from '../core/checker.ts'
 import { defineRules, MATCH_ANY_ANOMALY } from '../core/rule.ts'
 import { successfulOperations } from './situations.ts'

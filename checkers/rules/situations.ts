@@ -1,8 +1,9 @@
 /**
- * Counts the situations that test the rules of several checkers, such as a read after a write, or two writes that overlap.
- * A plain operation reads or writes its key, and a transaction the keys of its steps.
+ * Counts the situations that test the rules of several checkers, such as a read after a write, or two writes that
+ * overlap. A plain operation reads or writes its key, and a transaction the keys of its steps.
  *
- * Only the first `MAX_OPERATIONS` are examined, so that counting takes no noticeable time. A count is therefore a lower bound.
+ * Only the first `MAX_OPERATIONS` are examined, so that counting takes no noticeable time. A count is therefore a lower
+ * bound.
  */
 
 import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../core/history/history.ts'
@@ -35,9 +36,7 @@ export interface DefiniteOperation {
 const readAccess = ({ columns, fs }: History, start: number): DefiniteOperation => {
   const [f, key, end] = [fs[columns.f[start]!]!, columns.key[start]!, columns.partner[start]!]
   const value = f === 'txn' ? columns.value.at(start) : undefined
-  const steps = Array.isArray(value)
-    ? value.slice(0, MAX_STEPS).filter(Array.isArray)
-    : [[READS.has(f) ? 'r' : 'w']]
+  const steps = Array.isArray(value) ? value.slice(0, MAX_STEPS).filter(Array.isArray) : [[READS.has(f) ? 'r' : 'w']]
   const reads: string[] = []
   const writes: string[] = []
   let readsAgain = false
@@ -53,8 +52,8 @@ const readAccess = ({ columns, fs }: History, start: number): DefiniteOperation 
 const accessesByHistory = new WeakMap<History, readonly DefiniteOperation[]>()
 
 /**
- * Lists the first operations that succeeded or failed for certain, in the order of their invocations. It leaves out those that
- * failed with an error during a fault, because they may never have reached the system.
+ * Lists the first operations that succeeded or failed for certain, in the order of their invocations. It leaves out
+ * those that failed with an error during a fault, because they may never have reached the system.
  */
 export const listAccesses = (history: History): readonly DefiniteOperation[] => {
   const known = accessesByHistory.get(history)
@@ -62,31 +61,23 @@ export const listAccesses = (history: History): readonly DefiniteOperation[] => 
   const { type, process, partner, time } = history.columns
   const episodes = readEpisodes(history)
   const isDuringFault = (at: number): boolean =>
-    episodes.some(
-      ({ requestedAt, healedAt = Infinity }) => requestedAt <= time[at]! && time[at]! <= healedAt,
-    )
+    episodes.some(({ requestedAt, healedAt = Infinity }) => requestedAt <= time[at]! && time[at]! <= healedAt)
   const accesses: DefiniteOperation[] = []
   for (let start = 0; start < history.length && accesses.length < MAX_OPERATIONS; start++) {
     if (type[start] !== INVOKE || process[start] === NEMESIS || partner[start] === NONE) continue
     const outcome = type[partner[start]!]
-    const isRefusal =
-      outcome === FAIL && (isAnswered(history, start) || !isDuringFault(partner[start]!))
+    const isRefusal = outcome === FAIL && (isAnswered(history, start) || !isDuringFault(partner[start]!))
     if (outcome === OK || isRefusal) accesses.push(readAccess(history, start))
   }
   accessesByHistory.set(history, accesses)
   return accesses
 }
 
-export const countAccesses = (
-  history: History,
-  isCounted: (one: DefiniteOperation) => boolean,
-): number => listAccesses(history).reduce((sum, one) => sum + Number(isCounted(one)), 0)
+export const countAccesses = (history: History, isCounted: (one: DefiniteOperation) => boolean): number =>
+  listAccesses(history).reduce((sum, one) => sum + Number(isCounted(one)), 0)
 
 /** The situation that an operation passes a test. */
-export const operations = (
-  text: string,
-  isCounted: (one: DefiniteOperation) => boolean,
-): Situation => ({
+export const operations = (text: string, isCounted: (one: DefiniteOperation) => boolean): Situation => ({
   text,
   count: (history) => countAccesses(history, isCounted),
 })
@@ -98,13 +89,10 @@ export const ifInvoked = (f: string, situation: Situation): Situation => ({
 })
 
 /**
- * The situation that two operations overlap in time, and pass a test in either order. One of them may have failed, because a
- * system can keep a rule by aborting it.
+ * The situation that two operations overlap in time, and pass a test in either order. One of them may have failed,
+ * because a system can keep a rule by aborting it.
  */
-export const overlaps = (
-  text: string,
-  isPair: (a: DefiniteOperation, b: DefiniteOperation) => boolean,
-): Situation => ({
+export const overlaps = (text: string, isPair: (a: DefiniteOperation, b: DefiniteOperation) => boolean): Situation => ({
   text,
   needsTwoClients: true,
   count(history) {
@@ -141,7 +129,9 @@ export const readsAfter = (
   },
 })
 
-/** The situation that a read succeeds after some process has made a write that followed an operation of the given kind. */
+/**
+ * The situation that a read succeeds after some process has made a write that followed an operation of the given kind.
+ */
 const readsAfterWriteThatFollows = (text: string, kind: 'reads' | 'writes'): Situation => ({
   text,
   count(history) {
@@ -165,9 +155,7 @@ export const successfulOperations = operations('an operation that succeeded', ({
 
 export const reads = operations('a read that succeeded', (one) => one.isOk && one.reads.length > 0)
 
-export const readsAfterWrite = readsAfter('a read after an acknowledged write', (one) =>
-  one.isOk ? one.writes : [],
-)
+export const readsAfterWrite = readsAfter('a read after an acknowledged write', (one) => (one.isOk ? one.writes : []))
 
 export const readsAfterFailure = readsAfter('a read after a write that had failed', (one) =>
   one.isOk ? [] : one.writes,
@@ -185,10 +173,7 @@ export const repeatedReads = readsAfter(
   'process',
 )
 
-export const readsAfterTwoWrites = readsAfterWriteThatFollows(
-  'a read after two writes of one client',
-  'writes',
-)
+export const readsAfterTwoWrites = readsAfterWriteThatFollows('a read after two writes of one client', 'writes')
 
 export const readsAfterDependentWrite = readsAfterWriteThatFollows(
   'a read after a client had read and then written',
@@ -203,6 +188,5 @@ export const overlappingWrites = overlaps(
 /** Applies only if the operations went to several replicas: nodes, or else processes. */
 export const readsOfReplicas: Situation = {
   text: 'a read of a replica that others can be compared with',
-  count: (history, stats) =>
-    history.nodeNames.length === 1 ? undefined : Number(stats.reads ?? 0),
+  count: (history, stats) => (history.nodeNames.length === 1 ? undefined : Number(stats.reads ?? 0)),
 }

@@ -1,6 +1,6 @@
 /**
- * The rules of transaction isolation. Each rule stands for a family of anomalies in `shared/isolation-lattice.ts`, under the
- * name that engineers know. A level has a rule if it forbids the first anomaly of the family.
+ * The rules of transaction isolation. Each rule stands for a family of anomalies in `shared/isolation-lattice.ts`,
+ * under the name that engineers know. A level has a rule if it forbids the first anomaly of the family.
  */
 import type { Anomaly } from '../core/checker.ts'
 import { asMainRule, defineRules, onlyIfBroken, type Rule } from '../core/rule.ts'
@@ -21,9 +21,7 @@ const readsWhatItWrites = (reader: DefiniteOperation, writer: DefiniteOperation)
   intersect(reader.reads, writer.writes)
 
 const eachReadsTheOther = (a: DefiniteOperation, b: DefiniteOperation): boolean =>
-  readsWhatItWrites(a, b).length > 0 &&
-  readsWhatItWrites(b, a).length > 0 &&
-  intersect(a.writes, b.writes).length === 0
+  readsWhatItWrites(a, b).length > 0 && readsWhatItWrites(b, a).length > 0 && intersect(a.writes, b.writes).length === 0
 
 const crossedReads = overlaps(
   'two overlapping transactions that each read a key that the other wrote',
@@ -45,8 +43,7 @@ export const isolationRules = defineRules(
   {
     'real-time': {
       says: 'a transaction sees the transactions that were acknowledged before it began',
-      broken:
-        'ordered transactions against real time: one missed or preceded another that had already ended',
+      broken: 'ordered transactions against real time: one missed or preceded another that had already ended',
       source: 'Papadimitriou 1979',
       situation: readsAfterWrite,
       anomalies: endsWith('-realtime', 'causal-reverse'),
@@ -147,8 +144,7 @@ export const isolationRules = defineRules(
     },
     'write-skew': {
       says: 'transactions do not each miss a write of the other (write skew, G2)',
-      broken:
-        'allowed write skew: transactions missed writes of each other, and no serial order explains that',
+      broken: 'allowed write skew: transactions missed writes of each other, and no serial order explains that',
       source: 'Berenson et al. 1995',
       situation: crossedReads,
       anomalies: ['G2-item', 'G2', 'write-skew'],
@@ -165,10 +161,7 @@ const decidingAnomalies: Readonly<Record<string, string>> = {
 /** Lists the rules of an isolation level. The others stay in the list to name their anomalies. */
 export const listIsolationRules = (level: string, hasLists: boolean): readonly Rule[] => {
   const isForbidden = ({ name, anomalies }: Rule): boolean =>
-    isForbiddenAtLevel(
-      level,
-      decidingAnomalies[name] ?? (Array.isArray(anomalies) ? anomalies[0] : name),
-    )
+    isForbiddenAtLevel(level, decidingAnomalies[name] ?? (Array.isArray(anomalies) ? anomalies[0] : name))
   const left = [
     // Reads of registers do not reveal the order of the writes, so they rarely prove that it is wrong.
     !hasLists && isolationRules['write-order'],
@@ -184,7 +177,4 @@ export const listIsolationRules = (level: string, hasLists: boolean): readonly R
 export const pickIsolationRules = (
   main: keyof typeof isolationRules,
   ...others: readonly (keyof typeof isolationRules)[]
-): readonly Rule[] => [
-  asMainRule(isolationRules[main]),
-  ...others.map((name) => isolationRules[name]),
-]
+): readonly Rule[] => [asMainRule(isolationRules[main]), ...others.map((name) => isolationRules[name])]

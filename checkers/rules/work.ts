@@ -1,10 +1,5 @@
 /** The rules of batch jobs, sagas, workflows and job queues. */
-import {
-  defineRules,
-  type Rule,
-  situationFromOptionalStat,
-  situationFromStat,
-} from '../core/rule.ts'
+import { defineRules, type Rule, situationFromOptionalStat, situationFromStat } from '../core/rule.ts'
 
 /** The rules that `checkWorkLifecycle` checks. @param noun the kind of work, such as `saga` */
 const listLifecycleRules = (noun: string, source: string): readonly Rule[] => {
@@ -87,10 +82,7 @@ export const sagaRules: readonly Rule[] = [
 ]
 
 const DURABLE_EXECUTION = 'Burckhardt et al. 2021, "Durable Functions"'
-const sightings = situationFromStat(
-  'sightings',
-  'a later step or an output that used the result of a step',
-)
+const sightings = situationFromStat('sightings', 'a later step or an output that used the result of a step')
 
 export const workflowRules: readonly Rule[] = [
   ...Object.values(
@@ -131,10 +123,7 @@ export const workflowRules: readonly Rule[] = [
         'changed-outcome': {
           says: 'the outcome of a workflow does not change',
           broken: 'changed the outcome of a workflow',
-          situation: situationFromStat(
-            'readsAfterEnd',
-            'a second read of a workflow that had ended',
-          ),
+          situation: situationFromStat('readsAfterEnd', 'a second read of a workflow that had ended'),
         },
       },
     ),
@@ -201,10 +190,7 @@ export const jobQueueRules = defineRules(
     'ran-early': {
       says: 'a delayed job does not start before it is due',
       broken: 'ran a delayed job before it was due',
-      situation: situationFromStat(
-        'delayedRuns',
-        'a run of a delayed job that nobody had promoted',
-      ),
+      situation: situationFromStat('delayedRuns', 'a run of a delayed job that nobody had promoted'),
     },
     'concurrent-runs': {
       says: 'a job does not run twice at once while its claim is valid',
@@ -219,26 +205,17 @@ export const jobQueueRules = defineRules(
     'over-limit': {
       says: 'no more jobs of a group run at once than its limit allows',
       broken: 'ran more jobs at once than the limit allows',
-      situation: situationFromOptionalStat(
-        'limitedGroups',
-        'a group with more unfinished jobs than its limit',
-      ),
+      situation: situationFromOptionalStat('limitedGroups', 'a group with more unfinished jobs than its limit'),
     },
     'out-of-order': {
       says: 'a job of an ordered group starts after the earlier jobs have finished',
       broken: 'ran the jobs of an ordered group out of order',
-      situation: situationFromOptionalStat(
-        'orderedGroups',
-        'an ordered group with two unfinished jobs',
-      ),
+      situation: situationFromOptionalStat('orderedGroups', 'an ordered group with two unfinished jobs'),
     },
     'not-unique': {
       says: 'a unique key has one unfinished job at a time',
       broken: 'accepted two jobs with one unique key',
-      situation: situationFromOptionalStat(
-        'uniqueGroups',
-        'an add while its unique key had an unfinished job',
-      ),
+      situation: situationFromOptionalStat('uniqueGroups', 'an add while its unique key had an unfinished job'),
     },
   },
 )

@@ -1,6 +1,6 @@
 /**
- * Checks that every response from the system was well-formed. No fault excuses these anomalies: a system that cannot read
- * its data must answer with an error.
+ * Checks that every response from the system was well-formed. No fault excuses these anomalies: a system that cannot
+ * read its data must answer with an error.
  *
  * - `malformed-answer`: a response with a value of the wrong form, such as text in a register of integers.
  * - `protocol-error`: a Maelstrom program printed something that is not a valid message.

@@ -1,12 +1,7 @@
 import { expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import type { FailedAssertion } from '../shared/fault-events.ts'
-import {
-  buildRunHistory,
-  type Events,
-  episode,
-  observationEvents,
-} from '../testing/run-histories.ts'
+import { buildRunHistory, type Events, episode, observationEvents } from '../testing/run-histories.ts'
 import { assertionChecker } from './assertions.ts'
 
 const failure = (at: number, fields: Partial<FailedAssertion> = {}) =>
@@ -14,8 +9,7 @@ const failure = (at: number, fields: Partial<FailedAssertion> = {}) =>
 const ofSdk = (at: number, message: string, fields: Partial<FailedAssertion> = {}) =>
   failure(at, { message, isFromSdk: true, ...fields })
 
-const judge = (...parts: readonly Events[]) =>
-  assertionChecker(buildRunHistory(...parts), unlimited)
+const judge = (...parts: readonly Events[]) => assertionChecker(buildRunHistory(...parts), unlimited)
 
 const diskFull = episode(10, 20, { harm: 'may-end-targets' })
 

@@ -22,7 +22,10 @@ import { formatTime, pluralize } from '../shared/format.ts'
 
 type Failure = TimedObservation<'assertion'>
 
-/** Matches the operating system's errors for a failed or full disk and for a lack of resources, and reports of failed I/O. */
+/**
+ * Matches the operating system's errors for a failed or full disk and for a lack of resources, and reports of failed
+ * I/O.
+ */
 const IO_ERROR =
   /\b(EIO|ENOSPC|EROFS|EDQUOT|EMFILE|ENOMEM)\b|no space left|input\/output error|read-only file system|too many open files|cannot allocate memory|\b(write|read|f?sync|flush|disk|i\/o) (error|fail)|\b(error|failed|unable)( to)? (writ|f?sync|flush)/i
 
@@ -58,9 +61,7 @@ export const assertionChecker: Checker = withRules([runRules.assertion], (histor
   const [first, ...rest] = [...byMessage.values()].map(toAnomaly)
   const found = { stats: { failures: failures.length }, notes: [...notes.values()] }
   if (first !== undefined && isDuringProbe(history, first.time!)) found.notes.push(PROBE_NOTE)
-  return first === undefined
-    ? { ...otherwise, ...found }
-    : { valid: false, anomalies: [first, ...rest], ...found }
+  return first === undefined ? { ...otherwise, ...found } : { valid: false, anomalies: [first, ...rest], ...found }
 })
 
 /** The liveness probe follows the last recorded operation of the final phase. */
@@ -78,9 +79,7 @@ const isExcusedBy = ({ harm, targets, requestedAt }: Episode, failure: Failure):
   const isHit = requestedAt <= time && (targets.length === 0 || targets.includes(node))
   if (isFromSdk !== true || !isHit) return false
   if (harm === 'damages-data') return true
-  return (
-    (harm === 'may-end-targets' || harm === 'tears-data') && IO_ERROR.test(`${message} ${details}`)
-  )
+  return (harm === 'may-end-targets' || harm === 'tears-data') && IO_ERROR.test(`${message} ${details}`)
 }
 
 /** Describes the first failure of an assertion and only counts the others, because they are often its consequences. */

@@ -9,7 +9,9 @@ import { availabilityChecker } from './availability.ts'
 
 const numRuns = propertyRuns(600)
 
-/** Builds a history from rows. A client event is `[ms, process, type, f, error]`; a fault event is `[ms, phase, type]`. */
+/**
+ * Builds a history from rows. A client event is `[ms, process, type, f, error]`; a fault event is `[ms, phase, type]`.
+ */
 const at = (...rows: readonly (readonly [number, number | string, string, string?, string?])[]) =>
   History.from(
     rows.map(([ms, who, type, f, error]): EventInput => {
@@ -30,10 +32,7 @@ const at = (...rows: readonly (readonly [number, number | string, string, string
 
 /** A history with a read every 100 ms and a fault from 350 to 650 ms. The reads from 400 to 700 ms get no answer. */
 const outage = at(
-  ...[0, 100, 200, 300].flatMap((ms) => [
-    [ms, 0, 'invoke', 'read'] as const,
-    [ms + 10, 0, 'ok', 'read'] as const,
-  ]),
+  ...[0, 100, 200, 300].flatMap((ms) => [[ms, 0, 'invoke', 'read'] as const, [ms + 10, 0, 'ok', 'read'] as const]),
   [350, 'inject', 'invoke'],
   [360, 'injected', 'ok'],
   [400, 0, 'invoke', 'read'],
@@ -82,12 +81,7 @@ test('idle time before an answered operation does not count as unavailability', 
 })
 
 test('overlapping faults form one window, and an unhealed fault lasts forever', () => {
-  const fault = (
-    ms: number,
-    episode: number,
-    phase: string,
-    type: 'invoke' | 'ok',
-  ): EventInput => ({
+  const fault = (ms: number, episode: number, phase: string, type: 'invoke' | 'ok'): EventInput => ({
     time: ms * 1e6,
     process: 'nemesis',
     type,
@@ -101,11 +95,7 @@ test('overlapping faults form one window, and an unhealed fault lasts forever', 
     fault(40, 2, 'healed', 'ok'),
     fault(60, 3, 'inject', 'invoke'),
   ]
-  const ms = findFaultWindows(History.from(events)).map(({ phase, from, to }) => [
-    phase,
-    from / 1e6,
-    to / 1e6,
-  ])
+  const ms = findFaultWindows(History.from(events)).map(({ phase, from, to }) => [phase, from / 1e6, to / 1e6])
   expect(ms).toEqual([
     ['before', 0, 10],
     ['during', 10, 40],
@@ -138,8 +128,7 @@ const longestGap = (history: History): number | undefined => {
       .filter((wait) => wait.from <= to && wait.to >= from)
     const parts: { from: number; to: number; hasFailure: boolean }[] = []
     for (const { one, ...wait } of waits.toSorted((a, b) => a.from - b.from)) {
-      const hasFailure =
-        one.completion !== undefined && !isAnswered(one) && one.completion.time <= to
+      const hasFailure = one.completion !== undefined && !isAnswered(one) && one.completion.time <= to
       const last = parts.at(-1)
       if (last === undefined || wait.from > last.to) parts.push({ ...wait, hasFailure })
       else

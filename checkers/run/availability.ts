@@ -1,10 +1,10 @@
 /**
- * Measures the fraction of operations that were answered, and the longest gap without an answer, before, during and after
- * the faults. An operation is answered if it completed ok, or failed without an error, as a refused compare-and-set does. It
- * counts for the phase in which it was invoked.
+ * Measures the fraction of operations that were answered, and the longest gap without an answer, before, during and
+ * after the faults. An operation is answered if it completed ok, or failed without an error, as a refused
+ * compare-and-set does. It counts for the phase in which it was invoked.
  *
- * A gap is a time without an answer while operations are pending. Idle time, with no operation pending, is included only if
- * it lies between two unanswered operations. A gap that spans several phases is split among them.
+ * A gap is a time without an answer while operations are pending. Idle time, with no operation pending, is included
+ * only if it lies between two unanswered operations. A gap that spans several phases is split among them.
  *
  * These are statistics, never a violation. Jepsen's `stats` reports the counts but not the gaps. O(n).
  */
@@ -63,8 +63,8 @@ const countAnswered = (
 }
 
 /**
- * Builds the statistics of one phase: the share of answered operations, overall and for each `f`. Returns no statistics if
- * the phase has no operations.
+ * Builds the statistics of one phase: the share of answered operations, overall and for each `f`. Returns no statistics
+ * if the phase has no operations.
  */
 const makeStats = (
   { fs }: History,
@@ -79,10 +79,7 @@ const makeStats = (
     [`operations.${phase}`]: total,
     [`answered.${phase}`]: roundToThousandths(answers / total),
     ...Object.fromEntries(
-      invoked.map(({ f, all, answered }) => [
-        `answered.${phase}.${f}`,
-        roundToThousandths(answered / all),
-      ]),
+      invoked.map(({ f, all, answered }) => [`answered.${phase}.${f}`, roundToThousandths(answered / all)]),
     ),
   }
 }
@@ -108,7 +105,10 @@ const findLongestGaps = (
   let pending = 0
   /** When the current gap began; undefined if no operation has been pending since the last answer. */
   let gapStart: number | undefined
-  /** `idleSince` is when the last pending operation ended unanswered. `resumedAt` is when the next operation was invoked. */
+  /**
+   * `idleSince` is when the last pending operation ended unanswered. `resumedAt` is when the next operation was
+   * invoked.
+   */
   let idleSince = 0
   let resumedAt: number | undefined
   for (let position = 0; position < history.length; position++) {
@@ -130,8 +130,7 @@ const findLongestGaps = (
     resumedAt = undefined
   }
   const end = time[history.length - 1]!
-  if (gapStart !== undefined)
-    recordGap(gapStart, pending > 0 && resumedAt === undefined ? end : idleSince)
+  if (gapStart !== undefined) recordGap(gapStart, pending > 0 && resumedAt === undefined ? end : idleSince)
   if (resumedAt !== undefined) recordGap(resumedAt, end)
   return longestMs
 }

@@ -1,6 +1,6 @@
 /**
- * Checks that a run reached its end, and reports how many keys and nodes its final reads covered. A history that was cut off
- * may lack exactly the events that show a violation, so it is never valid. O(events).
+ * Checks that a run reached its end, and reports how many keys and nodes its final reads covered. A history that was
+ * cut off may lack exactly the events that show a violation, so it is never valid. O(events).
  */
 
 import type { Checker } from '../core/checker.ts'
@@ -26,9 +26,7 @@ export const completionChecker: Checker = (history) => {
     return { valid: 'unknown', code: 'no-final-reads', reason }
   }
   const notes = [
-    ...(readsKeys && keysRead < keys
-      ? [`the final reads covered only ${keysRead} of ${pluralize(keys, 'key')}`]
-      : []),
+    ...(readsKeys && keysRead < keys ? [`the final reads covered only ${keysRead} of ${pluralize(keys, 'key')}`] : []),
     ...(silentNodes.length > 0 ? [`no final read was answered at ${silentNodes.join(', ')}`] : []),
   ]
   return { valid: true, notes, ...(readsKeys ? { stats: { keys, keysRead } } : {}) }

@@ -1,13 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { type Anomaly, type UnknownCode, unlimited } from '../core/checker.ts'
-import {
-  buildRunHistory,
-  type Events,
-  episode,
-  observationEvents,
-  phase,
-  read,
-} from '../testing/run-histories.ts'
+import { buildRunHistory, type Events, episode, observationEvents, phase, read } from '../testing/run-histories.ts'
 import { completionChecker } from './completion.ts'
 import { createFaultEffectChecker } from './faults.ts'
 import { relaxForScript } from './script.ts'
@@ -15,8 +8,7 @@ import { excuseForcedDataLoss } from './tolerance.ts'
 
 describe('the verdict of the completion check', () => {
   const main = [phase(0, 'main'), read(1, { key: 1 }), read(2, { key: 2 }), phase(5, 'final')]
-  const judge = (...parts: readonly Events[]) =>
-    completionChecker(buildRunHistory(...main, ...parts), unlimited)
+  const judge = (...parts: readonly Events[]) => completionChecker(buildRunHistory(...main, ...parts), unlimited)
   const error = 'refused'
 
   test('is unknown if the run never reached the end phase', () => {
@@ -56,14 +48,11 @@ describe('planned faults', () => {
     ['one of two faults had no effect', 2, [good, ineffective], 'unknown', true],
     ['one of two faults changed nothing', 2, [good, empty], 'unknown', true],
     ['the only fault changed nothing', 1, [empty], 'unknown', 'unknown'],
-  ])(
-    'if %s, the strict and the lenient check give the expected verdicts',
-    (_, planned, parts, strict, lenient) => {
-      const judge = (isLenient: boolean) =>
-        createFaultEffectChecker({ planned, isLenient })(buildRunHistory(...parts), unlimited).valid
-      expect([judge(false), judge(true)]).toEqual([strict, lenient])
-    },
-  )
+  ])('if %s, the strict and the lenient check give the expected verdicts', (_, planned, parts, strict, lenient) => {
+    const judge = (isLenient: boolean) =>
+      createFaultEffectChecker({ planned, isLenient })(buildRunHistory(...parts), unlimited).valid
+    expect([judge(false), judge(true)]).toEqual([strict, lenient])
+  })
 
   test('the verdict is unknown if the system could not have noticed any episode of a fault', () => {
     const unnoticed = (number: number) =>
@@ -97,11 +86,7 @@ describe('in a run with a fault that harms data, an anomaly', () => {
 
   test.each([
     ['before a forced loss of data', [0], episode(4, 5, { harm: 'deletes-data', ...forced })],
-    [
-      'after a loss of data that the system claims to survive',
-      [0, 6],
-      episode(4, 5, { harm: 'deletes-data' }),
-    ],
+    ['after a loss of data that the system claims to survive', [0, 6], episode(4, 5, { harm: 'deletes-data' })],
     ['after forced corruption of data', [0, 6], episode(4, 5, { harm: 'damages-data', ...forced })],
   ])('is a violation %s', (_, ops, fault) => {
     expect(judge(ops, fault).valid).toBe(false)
@@ -113,19 +98,13 @@ test.each<[UnknownCode, string | undefined, unknown]>([
   ['vacuous', undefined, true],
   ['vacuous', 'refused', 'unknown'],
   ['no-final-reads', undefined, 'unknown'],
-])(
-  'in a scripted run, an unknown verdict with the code %s and the read error %s becomes %s',
-  (code, error, valid) => {
-    const check = relaxForScript(() => ({ valid: 'unknown', reason: 'why', code }), ['read'])
-    expect(check(buildRunHistory(read(1, error ? { error } : {})), unlimited).valid).toBe(valid)
-  },
-)
+])('in a scripted run, an unknown verdict with the code %s and the read error %s becomes %s', (code, error, valid) => {
+  const check = relaxForScript(() => ({ valid: 'unknown', reason: 'why', code }), ['read'])
+  expect(check(buildRunHistory(read(1, error ? { error } : {})), unlimited).valid).toBe(valid)
+})
 
 test('a script whose writes all fail is valid only if a fault can explain that', () => {
-  const check = relaxForScript(
-    () => ({ valid: 'unknown', reason: '', code: 'too-few-operations' }),
-    ['read'],
-  )
+  const check = relaxForScript(() => ({ valid: 'unknown', reason: '', code: 'too-few-operations' }), ['read'])
   const refused = read(2, { error: 'refused' }).map((event) => ({ ...event, f: 'write' }))
   expect(check(buildRunHistory(read(1), refused), unlimited).valid).toBe('unknown')
   expect(check(buildRunHistory(read(1), refused, episode(1.5, 3)), unlimited).valid).toBe(true)

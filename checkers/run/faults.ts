@@ -35,16 +35,9 @@ export const createFaultEffectChecker =
  * Returns a warning for each episode of a fault that the system never noticed. One noticed episode per fault is enough,
  * because some links carry no traffic by design, such as a link between two replicas of one primary.
  */
-const findUnnoticed = (
-  episodes: readonly Episode[],
-  warnings: ReadonlyMap<number, string>,
-): readonly string[] => {
-  const noticed = new Set(
-    episodes.filter(({ episode }) => !warnings.has(episode)).map(({ fault }) => fault),
-  )
-  return episodes.flatMap(({ fault, episode }) =>
-    noticed.has(fault) ? [] : [String(warnings.get(episode))],
-  )
+const findUnnoticed = (episodes: readonly Episode[], warnings: ReadonlyMap<number, string>): readonly string[] => {
+  const noticed = new Set(episodes.filter(({ episode }) => !warnings.has(episode)).map(({ fault }) => fault))
+  return episodes.flatMap(({ fault, episode }) => (noticed.has(fault) ? [] : [String(warnings.get(episode))]))
 }
 
 const tookEffect = ({ installedAt, evidence }: Episode): boolean =>

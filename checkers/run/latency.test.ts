@@ -4,12 +4,7 @@ import { type EventInput, History } from '../core/history/history.ts'
 import { parseHistoryLines } from '../testing/histories.ts'
 import { latencyChecker } from './latency.ts'
 
-const operation = (
-  ms: number,
-  durationMs: number,
-  type: 'ok' | 'info',
-  f = 'read',
-): EventInput[] => [
+const operation = (ms: number, durationMs: number, type: 'ok' | 'info', f = 'read'): EventInput[] => [
   { process: ms, type: 'invoke', f, value: null, time: ms * 1e6 },
   { process: ms, type, f, value: null, time: (ms + durationMs) * 1e6 },
 ]
@@ -55,9 +50,7 @@ describe('latencies', () => {
   })
 
   test('are unknown if the history has no times', () => {
-    expect(
-      latencyChecker(parseHistoryLines('0 invoke read', '0 ok read 1'), unlimited),
-    ).toMatchObject({
+    expect(latencyChecker(parseHistoryLines('0 invoke read', '0 ok read 1'), unlimited)).toMatchObject({
       valid: 'unknown',
       reason: 'latencies need times, and the events have none',
     })

@@ -13,8 +13,7 @@ import type { ResourceMeter } from '../shared/limits.ts'
 import { roundToThousandths, summarizeQuantiles } from '../shared/quantiles.ts'
 
 export const latencyChecker: Checker = defineChecker('latency', (history, meter) => {
-  if (!history.timed)
-    return { valid: 'unknown', reason: 'latencies need times, and the events have none' }
+  if (!history.timed) return { valid: 'unknown', reason: 'latencies need times, and the events have none' }
   const samples = collectLatencies(history, meter)
   const stats: Record<string, number | string> = { ...measureRates(history) }
   const slotsPerF = faultPhases.length * outcomes.length
@@ -34,10 +33,7 @@ export const latencyChecker: Checker = defineChecker('latency', (history, meter)
 const outcomes: readonly string[] = ['invoke', 'ok', 'fail', 'info']
 
 /** Latencies in ms by kind of operation, outcome and fault phase. */
-const collectLatencies = (
-  history: History,
-  meter: ResourceMeter,
-): readonly (readonly number[])[] => {
+const collectLatencies = (history: History, meter: ResourceMeter): readonly (readonly number[])[] => {
   const { type, process, f, partner, time } = history.columns
   const windows = findFaultWindows(history)
   const slotsPerF = faultPhases.length * outcomes.length

@@ -1,12 +1,6 @@
 import { expect, test } from 'vitest'
 import { type Checker, unlimited } from '../core/checker.ts'
-import {
-  buildRunHistory,
-  type Events,
-  observationEvents,
-  phase,
-  read,
-} from '../testing/run-histories.ts'
+import { buildRunHistory, type Events, observationEvents, phase, read } from '../testing/run-histories.ts'
 import { excuseOutages } from './outage.ts'
 import { createCrashChecker } from './processes.ts'
 import { createProgressChecker } from './progress.ts'
@@ -17,8 +11,7 @@ const judge = (check: Checker, ...parts: readonly Events[]) => {
   const verdict = check(buildRunHistory(phase(0, 'main'), ...parts), unlimited)
   return verdict.valid === 'unknown' ? verdict.code : verdict.valid
 }
-const outage = (at: number, forS: number) =>
-  observationEvents(at, { kind: 'outage', forMs: forS * 1000 })
+const outage = (at: number, forS: number) => observationEvents(at, { kind: 'outage', forMs: forS * 1000 })
 const loss = (at: number) => observationEvents(at, { kind: 'outage', forMs: 0, isFinal: true })
 
 test('a lack of answers is not a violation if contact with the containers was lost', () => {

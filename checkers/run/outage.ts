@@ -16,8 +16,8 @@ type Outage = TimedObservation<'outage'>
 type MayCause = (outage: Outage, anomaly: Anomaly, history: History) => boolean
 
 /**
- * An exit up to this long (ns) before contact was lost for good is blamed on Docker. When Docker shuts down, it first stops
- * its containers, with a default grace period of 15 s.
+ * An exit up to this long (ns) before contact was lost for good is blamed on Docker. When Docker shuts down, it first
+ * stops its containers, with a default grace period of 15 s.
  */
 const SHUTDOWN_NS = 20e9
 
@@ -26,27 +26,26 @@ const getOutageStart = ({ time, forMs }: Outage): number => time - forMs * 1e6
 const rules = {
   /** Any outage may explain a failed check of progress, recovery or latency. */
   liveness: () => true,
-  exits: (outage, { time = 0 }) =>
-    outage.isFinal === true && time >= getOutageStart(outage) - SHUTDOWN_NS,
-  /** An outage may explain an anomaly in the final reads, because it uses up the limited time that replicas get to converge. */
+  exits: (outage, { time = 0 }) => outage.isFinal === true && time >= getOutageStart(outage) - SHUTDOWN_NS,
+  /**
+   * An outage may explain an anomaly in the final reads, because it uses up the limited time that replicas get to
+   * converge.
+   */
   'final reads': (outage, anomaly, history) => {
     const finalAt = findPhaseStart(history, 'final')
-    return (
-      finalAt !== undefined &&
-      outage.time > finalAt &&
-      !isCompletedBefore(anomaly, finalAt, history)
-    )
+    return finalAt !== undefined && outage.time > finalAt && !isCompletedBefore(anomaly, finalAt, history)
   },
 } satisfies Record<string, MayCause>
 
-/** Wraps a checker to drop the anomalies that an outage may have caused. If no anomaly remains, the verdict is unknown. */
+/**
+ * Wraps a checker to drop the anomalies that an outage may have caused. If no anomaly remains, the verdict is unknown.
+ */
 export const excuseOutages = (evidence: keyof typeof rules, check: Checker): Checker =>
   Object.assign<Checker, Checker>((history, limits) => {
     const verdict = check(history, limits)
     if (verdict.valid !== false) return verdict
     const outages = findObservations(history, 'outage')
-    const findCause = (anomaly: Anomaly) =>
-      outages.find((outage) => rules[evidence](outage, anomaly, history))
+    const findCause = (anomaly: Anomaly) => outages.find((outage) => rules[evidence](outage, anomaly, history))
     const [first, ...rest] = verdict.anomalies.filter((one) => findCause(one) === undefined)
     if (first !== undefined) return { ...verdict, anomalies: [first, ...rest] }
     const [anomaly] = verdict.anomalies

@@ -3,11 +3,7 @@ import { unlimited } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
 import { createPerformanceChecker, type PerformanceGoals } from './performance.ts'
 
-const operation = (
-  ms: number,
-  durationMs: number,
-  type: 'ok' | 'info' = 'ok',
-): readonly EventInput[] => [
+const operation = (ms: number, durationMs: number, type: 'ok' | 'info' = 'ok'): readonly EventInput[] => [
   { process: ms, type: 'invoke', f: 'add', value: ms, time: ms * 1e6 },
   { process: ms, type, f: 'add', value: ms, time: (ms + durationMs) * 1e6 },
 ]
@@ -42,8 +38,8 @@ test.each([
 })
 
 /**
- * Checks a run of 100 operations in one second, on a host that delivers messages `late`. Each operation takes 410 ms and
- * costs 30 messages between servers.
+ * Checks a run of 100 operations in one second, on a host that delivers messages `late`. Each operation takes 410 ms
+ * and costs 30 messages between servers.
  */
 const judgeOnHost = (late: object, goals: Partial<PerformanceGoals>, rate = 100) => {
   const operations = Array.from({ length: 100 }, (_, nth) => operation(nth, 410)).flat()
@@ -83,7 +79,5 @@ test('a valid verdict has a note that explains a lower rate or a higher latency 
 })
 
 test('the verdict is unknown if a goal could not be measured', () => {
-  expect(createPerformanceChecker(met)(History.from(operation(0, 1)), unlimited).valid).toBe(
-    'unknown',
-  )
+  expect(createPerformanceChecker(met)(History.from(operation(0, 1)), unlimited).valid).toBe('unknown')
 })

@@ -1,7 +1,8 @@
 /**
  * Checks that a run meets its goals for latency, messages per operation and availability, such as those of the Gossip
- * Glomers challenges. Latency and availability are measured in the main phase. As in Maelstrom, messages per operation are
- * counted up to the end of the final reads. If a slow host may explain a missed goal, the verdict is unknown. O(n log n).
+ * Glomers challenges. Latency and availability are measured in the main phase. As in Maelstrom, messages per operation
+ * are counted up to the end of the final reads. If a slow host may explain a missed goal, the verdict is unknown. O(n
+ * log n).
  */
 
 import type { Anomaly, Checker, Verdict } from '../core/checker.ts'
@@ -24,8 +25,8 @@ export interface PerformanceGoals {
   /** The minimum share of operations that must be answered, from 0 to 1. */
   readonly availability: number | undefined
   /**
-   * The requested load and latency. Set only if schism routes the messages itself, because only then can it detect a slow
-   * host.
+   * The requested load and latency. Set only if schism routes the messages itself, because only then can it detect a
+   * slow host.
    */
   readonly requested?: RequestedLoad | undefined
 }
@@ -49,8 +50,8 @@ type NumericStats = Readonly<Record<string, number>>
 
 /**
  * Creates a checker for the given performance goals.
- * @param convergence a checker that measures `stableMs`, the time until an update is visible everywhere. If it is given, the
- * latency goals apply to that time instead of the latency of operations.
+ * @param convergence a checker that measures `stableMs`, the time until an update is visible everywhere. If it is
+ * given, the latency goals apply to that time instead of the latency of operations.
  */
 export const createPerformanceChecker = (goals: PerformanceGoals, convergence?: Checker): Checker =>
   withRules(
@@ -104,11 +105,7 @@ const conclude = (
   return { ...makeVerdict(anomalies, reasons, stats, undefined), notes: host?.listNotes() ?? [] }
 }
 
-const listLimits = (
-  goals: PerformanceGoals,
-  stats: NumericStats,
-  isStable: boolean,
-): readonly Limit[] => {
+const listLimits = (goals: PerformanceGoals, stats: NumericStats, isStable: boolean): readonly Limit[] => {
   const [name, latency] = isStable ? ['stableMs', 'stable latency'] : ['latencyMs', 'latency']
   const limits = Object.entries(goals.latencyMs).map(
     ([quantile, max]): Limit => ({
@@ -152,9 +149,7 @@ const findUnavailable = (
   const summary = `${unanswered.length} of ${count} operations failed or timed out: expected answers to ${100 * availability} %`
   const refused = unanswered.filter((at) => measureMs(history, at) < (requested?.timeoutMs ?? 0))
   const isExcused = host?.explainsTimeouts === true && !isTooMany(refused.length)
-  return [
-    { anomaly: makeAnomaly(history, 'unavailable', summary, unanswered.slice(0, 3)), isExcused },
-  ]
+  return [{ anomaly: makeAnomaly(history, 'unavailable', summary, unanswered.slice(0, 3)), isExcused }]
 }
 
 const measureMs = ({ columns: { partner, time } }: History, position: number): number =>

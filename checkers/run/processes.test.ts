@@ -1,13 +1,7 @@
 import { expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import type { Exit } from '../shared/fault-events.ts'
-import {
-  buildRunHistory,
-  type Events,
-  episode,
-  observationEvents,
-  read,
-} from '../testing/run-histories.ts'
+import { buildRunHistory, type Events, episode, observationEvents, read } from '../testing/run-histories.ts'
 import { createCrashChecker } from './processes.ts'
 
 const crashChecker = createCrashChecker({ mayRefuseTornFiles: true })
@@ -28,8 +22,7 @@ test('the report of a crash names the node and the time, and quotes the log', ()
     anomalies: [
       {
         type: 'crash',
-        summary:
-          'n1 ended with exit code 1 at 2.000 s; its log says: KeyError: 7 (and 1 later exit)',
+        summary: 'n1 ended with exit code 1 at 2.000 s; its log says: KeyError: 7 (and 1 later exit)',
         node: 'n1',
         time: 2e9,
       },
@@ -46,20 +39,11 @@ test.each([
   ['of a process that started after the disk was healed', [diskError, exit(22, { upMs: 1000 })]],
   ['of a simulated program during a disk error', [diskError, exit(15, { isNeverIntended: true })]],
   ['of a supervised node without a fault', [exit(2, supervised)]],
-  [
-    'of a supervised node with a panic',
-    [partition, exit(15, { ...supervised, hasFatalError: true })],
-  ],
+  ['of a supervised node with a panic', [partition, exit(15, { ...supervised, hasFatalError: true })]],
   ['of a supervised node by SIGSEGV', [partition, exit(15, { ...supervised, signal: 'SIGSEGV' })]],
   ['with a panic at a restart', [partition, exit(15, { upMs: 1000, hasFatalError: true })]],
-  [
-    'with a panic at startup after a power failure',
-    [powerFailure, exit(60, { upMs: 5, hasFatalError: true })],
-  ],
-  [
-    'of a restarted process that has already answered a client',
-    [partition, read(14.5), exit(15, { upMs: 1000 })],
-  ],
+  ['with a panic at startup after a power failure', [powerFailure, exit(60, { upMs: 5, hasFatalError: true })]],
+  ['of a restarted process that has already answered a client', [partition, read(14.5), exit(15, { upMs: 1000 })]],
 ])('an exit %s is a crash', (_, parts) => {
   expect(judge(...parts)).toMatchObject({ anomalies: [{ type: 'crash' }] })
 })
@@ -68,14 +52,8 @@ test.each([
   ['with a panic during a disk error', [diskError, exit(15, { hasFatalError: true })]],
   ['soon after a disk error', [diskError, exit(25)]],
   ['by the kernel under a memory limit', [diskError, exit(15, { killedBy: 'lack-of-memory' })]],
-  [
-    'at startup, long after the data was corrupted,',
-    [episode(1, 2, { harm: 'damages-data' }), exit(99, { upMs: 5 })],
-  ],
-  [
-    'of any node during a membership change',
-    [episode(1, 9, { harm: 'may-end-any-node' }), exit(5, { node: 'n2' })],
-  ],
+  ['at startup, long after the data was corrupted,', [episode(1, 2, { harm: 'damages-data' }), exit(99, { upMs: 5 })]],
+  ['of any node during a membership change', [episode(1, 9, { harm: 'may-end-any-node' }), exit(5, { node: 'n2' })]],
   ['at startup after a power failure', [powerFailure, exit(60, { upMs: 5 })]],
   ['at startup during a partition', [partition, exit(15, { upMs: 1000 })]],
   ['of a supervised node during a partition', [partition, exit(15, supervised)]],

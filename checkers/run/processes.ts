@@ -9,8 +9,8 @@
  * - The node may be a job, and has ended with code 0.
  * - The node expects a supervisor to restart it, and it stopped in an orderly way.
  *
- * The run restarts such a node after the last heal. If the new process ends too, no fault explains it any more, unless the
- * node's data was damaged or deleted. The verdict is unknown if something outside the test killed a process.
+ * The run restarts such a node after the last heal. If the new process ends too, no fault explains it any more, unless
+ * the node's data was damaged or deleted. The verdict is unknown if something outside the test killed a process.
  */
 
 import type { Anomaly, Checker, Verdict } from '../core/checker.ts'
@@ -56,26 +56,22 @@ export const createCrashChecker = (options: CrashOptions): Checker =>
     const notes = explained.flatMap(({ exit, excuse }) =>
       excuse === undefined ? [] : [`${describeExit(exit)}. This is no crash: ${excuse}`],
     )
-    const unexplained = explained.flatMap(({ exit, excuse }) =>
-      excuse === undefined ? [exit] : [],
-    )
-    const verdict =
-      unexplained.length > 0
-        ? judgeExits(unexplained, episodes)
-        : judgeScheduledJobs(history, episodes)
+    const unexplained = explained.flatMap(({ exit, excuse }) => (excuse === undefined ? [exit] : []))
+    const verdict = unexplained.length > 0 ? judgeExits(unexplained, episodes) : judgeScheduledJobs(history, episodes)
     return { ...verdict, stats: { exits: exits.length }, notes }
   })
 
-/** A failure is a job's usual way to ask for another try. But a job that never succeeds, even without a fault, is broken. */
+/**
+ * A failure is a job's usual way to ask for another try. But a job that never succeeds, even without a fault, is
+ * broken.
+ */
 const judgeScheduledJobs = (history: History, episodes: readonly Episode[]): Verdict => {
   const runs = findObservations(history, 'scheduled-job')
   const failed = runs.find(({ node, ended, time }) => {
-    if (ended === undefined || runs.some((one) => one.node === node && one.ended?.hasSucceeded))
-      return false
+    if (ended === undefined || runs.some((one) => one.node === node && one.ended?.hasSucceeded)) return false
     const start = time - ended.upMs * 1e6
     return episodes.every(
-      ({ requestedAt, healedAt = Infinity }) =>
-        time < requestedAt || start > healedAt + EXIT_GRACE_NS,
+      ({ requestedAt, healedAt = Infinity }) => time < requestedAt || start > healedAt + EXIT_GRACE_NS,
     )
   })
   if (failed === undefined) return { valid: true }
@@ -123,8 +119,7 @@ const findExcuse = (
   if (exit.isNeverIntended === true) return undefined
   if (exit.hasFinished === true) return 'schism takes it for a job that has done its work'
   const harmful = episodes.findLast((episode) => mayHaveCausedExit(episode, exit))
-  if (harmful !== undefined)
-    return `a server may stop after the fault ${formatEpisodeName(harmful)}`
+  if (harmful !== undefined) return `a server may stop after the fault ${formatEpisodeName(harmful)}`
   if (exit.killedBy !== undefined) return undefined
   const tearing = findTornWriteFault(episodes, exit)
   // The option is about power failures. After a write that failed, any server may refuse its files.
@@ -154,9 +149,7 @@ const mayHaveCausedExit = (episode: Episode, exit: Exit): boolean => {
   if (harm === undefined) return false
   // An injection that failed halfway records no targets, so assume that it may have hit any node.
   const isHit = harm === 'may-end-any-node' || targets.length === 0 || targets.includes(exit.node)
-  return (
-    isHit && (isHarmfulToData(episode) ? requestedAt <= exit.time : wasExposedTo(exit, episode))
-  )
+  return isHit && (isHarmfulToData(episode) ? requestedAt <= exit.time : wasExposedTo(exit, episode))
 }
 
 const findStart = ({ time, upMs = Number.POSITIVE_INFINITY }: Exit): number => time - upMs * 1e6

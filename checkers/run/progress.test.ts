@@ -56,10 +56,8 @@ const at = (...events: readonly (Row | readonly EventInput[] | EventInput)[]): H
       .map(({ event }) => event),
   )
 
-const within = (withinMs: number, history: History): Verdict =>
-  createProgressChecker({ withinMs })(history, unlimited)
-const found = (verdict: Verdict): readonly Anomaly[] =>
-  verdict.valid === false ? verdict.anomalies : []
+const within = (withinMs: number, history: History): Verdict => createProgressChecker({ withinMs })(history, unlimited)
+const found = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
 
 /** An operation that is invoked at `ms` and refused `after` ms later. */
 const refused = (process: number, ms: number, after = 10): readonly EventInput[] => [
@@ -72,11 +70,7 @@ const answered = (process: number, ms: number, after = 10): readonly EventInput[
 ]
 
 describe('no-progress', () => {
-  const stuck = at(
-    answered(0, 0),
-    kill(0, 100, 200),
-    ...[300, 400, 700, 1200].map((ms) => refused(0, ms)),
-  )
+  const stuck = at(answered(0, 0), kill(0, 100, 200), ...[300, 400, 700, 1200].map((ms) => refused(0, ms)))
 
   test('is reported if all operations are refused for too long after the last heal', () => {
     expect(found(within(900, stuck))).toEqual([
@@ -125,18 +119,14 @@ describe('no-progress', () => {
   })
 
   test('is reported for a single key or node while the others answer', () => {
-    const on = (target: object, events: readonly EventInput[]) =>
-      events.map((event) => ({ ...event, ...target }))
+    const on = (target: object, events: readonly EventInput[]) => events.map((event) => ({ ...event, ...target }))
     for (const [target, other, expectedText] of [
       [{ key: 'a' }, { key: 'b' }, 'nothing on key a was answered for 0.610 s'],
       [{ node: 'n1' }, { node: 'n2' }, 'nothing on node n1 was answered for 0.610 s'],
     ] as const) {
       const partly = at(
         kill(0, 0, 100),
-        ...[200, 500, 800].flatMap((ms) => [
-          on(target, refused(0, ms)),
-          on(other, answered(1, ms + 1)),
-        ]),
+        ...[200, 500, 800].flatMap((ms) => [on(target, refused(0, ms)), on(other, answered(1, ms + 1))]),
       )
       const [anomaly] = found(within(600, partly))
       expect(anomaly).toMatchObject({ type: 'no-progress', ops: [3, 7, 11] })
@@ -171,11 +161,7 @@ describe('no-progress', () => {
 
 describe('no-progress is not reported for', () => {
   test('failures while a fault is in place', () => {
-    const during = at(
-      kill(0, 0, 5000),
-      ...[100, 2000, 3000].map((ms) => refused(0, ms)),
-      answered(0, 5100),
-    )
+    const during = at(kill(0, 0, 5000), ...[100, 2000, 3000].map((ms) => refused(0, ms)), answered(0, 5100))
     expect(within(100, during).valid).toBe(true)
   })
 
@@ -195,11 +181,7 @@ describe('no-progress is not reported for', () => {
   })
 
   test('a period in which no operation is invoked', () => {
-    const idle = at(
-      kill(0, 0, 10),
-      ...[100, 120, 140].map((ms) => refused(0, ms)),
-      answered(0, 9000),
-    )
+    const idle = at(kill(0, 0, 10), ...[100, 120, 140].map((ms) => refused(0, ms)), answered(0, 9000))
     expect(within(200, idle).valid).toBe(true)
   })
 
@@ -236,8 +218,8 @@ describe('the verdict is unknown for', () => {
 })
 
 /**
- * A slow reference implementation of the longest stall after the heal. Between each two answers, it measures from when the
- * first operation was pending until the last unanswered operation ended.
+ * A slow reference implementation of the longest stall after the heal. Between each two answers, it measures from when
+ * the first operation was pending until the last unanswered operation ended.
  */
 const findLongestStall = (history: History, healedAt: number): number => {
   const events = [...history]
@@ -254,14 +236,11 @@ const findLongestStall = (history: History, healedAt: number): number => {
     const overlapping = all.filter((one) => one.from > healedAt && one.from < to && one.to > from)
     const ended = overlapping.filter((one) => one.to < to && !one.isAnswered)
     // The start of the last period in which some operation was always pending.
-    const isIdle = (position: number) =>
-      !overlapping.some((one) => one.from <= position && one.to > position)
+    const isIdle = (position: number) => !overlapping.some((one) => one.from <= position && one.to > position)
     const positions = Array.from({ length: to - from - 1 }, (_, position) => from + 1 + position)
     const busyFrom = positions.findLast(isIdle) ?? from
     const isWaiting = ended.length === 0 || ended.some((one) => one.to > busyFrom)
-    const unanswered = overlapping.filter(
-      (one) => (one.to !== to || !one.isAnswered) && (isWaiting || one.to < to),
-    )
+    const unanswered = overlapping.filter((one) => (one.to !== to || !one.isAnswered) && (isWaiting || one.to < to))
     if (unanswered.length < MIN_FAILED_ATTEMPTS) return []
     const begun = time(Math.max(from, Math.min(...overlapping.map((one) => one.from))))
     const isAnyWaiting = isWaiting && overlapping.some((one) => one.to >= to)
@@ -320,9 +299,7 @@ test('the operations of a no-progress proof are a violation by themselves', () =
     fc.property(histories, fc.integer({ min: 1, max: 10 }), (history, withinMs) => {
       const refusedAll = History.from(
         [...history].map((event) =>
-          event.type === 'ok' && event.index > 5
-            ? { ...event, type: 'fail' as const, error: 'refused' }
-            : event,
+          event.type === 'ok' && event.index > 5 ? { ...event, type: 'fail' as const, error: 'refused' } : event,
         ),
       )
       const [anomaly] = found(within(withinMs, refusedAll))

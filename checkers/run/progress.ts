@@ -1,19 +1,20 @@
 /**
- * Checks that the system makes progress: after the last heal, it must not leave several operations unanswered for longer
- * than `withinMs`. This is bounded liveness, the only kind that a finite history can refute (Alpern and Schneider, "Defining
- * Liveness", 1985). Nothing is required while a fault is in place.
+ * Checks that the system makes progress: after the last heal, it must not leave several operations unanswered for
+ * longer than `withinMs`. This is bounded liveness, the only kind that a finite history can refute (Alpern and
+ * Schneider, "Defining Liveness", 1985). Nothing is required while a fault is in place.
  *
- * `no-progress`: at least three operations were invoked after the last heal, and none was answered from the moment the first
- * of them was pending until the last of them had ended, or the next answer came. It is also reported if the system's
- * readiness check kept failing for that long. An answer is an ok completion, or a failure without an error.
+ * `no-progress`: at least three operations were invoked after the last heal, and none was answered from the moment the
+ * first of them was pending until the last of them had ended, or the next answer came. It is also reported if the
+ * system's readiness check kept failing for that long. An answer is an ok completion, or a failure without an error.
  *
- * Each key and each node is also checked separately, because a lock that is never released blocks only one key. If other
- * operations often fail too, as contending transactions do, a longer series of failures is needed to rule out chance.
+ * Each key and each node is also checked separately, because a lock that is never released blocks only one key. If
+ * other operations often fail too, as contending transactions do, a longer series of failures is needed to rule out
+ * chance.
  *
  * `message-storm`: a simulation was ended because its nodes exchanged messages without end.
  *
- * Unknown if the last fault was not healed, if the history has no times, or if nothing was answered after the last heal and
- * the system did not report that it was ready. O(n).
+ * Unknown if the last fault was not healed, if the history has no times, or if nothing was answered after the last heal
+ * and the system did not report that it was ready. O(n).
  */
 
 import type { Anomaly, Checker, CheckerPlugin, Verdict } from '../core/checker.ts'
@@ -31,13 +32,19 @@ import { roundToThousandths } from '../shared/quantiles.ts'
 export interface ProgressOptions {
   /** The longest allowed time without an answer, in ms. */
   readonly withinMs: number
-  /** Whether each key and each node must make progress separately. Turn it off if clients wait for each other, as with locks. */
+  /**
+   * Whether each key and each node must make progress separately. Turn it off if clients wait for each other, as with
+   * locks.
+   */
   readonly isEachPartJudged?: boolean
 }
 
 /** The default for `withinMs`. It equals the time that a run waits for the system to recover. */
 const DEFAULT_WITHIN_MS = 60_000
-/** At least this many operations must go unanswered before a lack of progress is reported, because one may fail by chance. */
+/**
+ * At least this many operations must go unanswered before a lack of progress is reported, because one may fail by
+ * chance.
+ */
 export const MIN_FAILED_ATTEMPTS = 3
 
 export const createProgressChecker = (options: ProgressOptions): Checker =>
@@ -46,7 +53,10 @@ export const createProgressChecker = (options: ProgressOptions): Checker =>
     defineChecker('progress', (history, meter) => checkProgress(history, meter, options)),
   )
 
-/** Whether the value of a release says that the holder of a lock dies on purpose. From then on, clients must wait for its lease. */
+/**
+ * Whether the value of a release says that the holder of a lock dies on purpose. From then on, clients must wait for
+ * its lease.
+ */
 export const isPlannedHolderCrash = (value: unknown): boolean => Object(value).dies === true
 
 /** An interval in which no operation was answered. */
@@ -54,7 +64,10 @@ interface Stall {
   /** The times (ns) at which the first unanswered operation was pending and the last one ended. */
   readonly from: number
   readonly to: number
-  /** The history positions that bound the interval: the previous answer or heal (`after`), and the next answer (`before`). */
+  /**
+   * The history positions that bound the interval: the previous answer or heal (`after`), and the next answer
+   * (`before`).
+   */
   readonly after: number
   readonly before: number
 }
@@ -64,8 +77,7 @@ const checkProgress = (
   meter: ResourceMeter,
   { withinMs, isEachPartJudged = true }: ProgressOptions,
 ): Verdict => {
-  if (!history.timed)
-    return { valid: 'unknown', reason: 'progress needs times, and the events have none' }
+  if (!history.timed) return { valid: 'unknown', reason: 'progress needs times, and the events have none' }
   const storm = findStorm(history)
   if (storm !== undefined) return makeVerdict([storm], [], {}, undefined)
   const all = readEpisodes(history)
@@ -104,8 +116,8 @@ const checkProgress = (
 const MIN_PROBABILITY = 1e-6
 
 /**
- * Whether the failures on one key or node could be chance. It estimates the failure rate from the other keys and nodes that
- * answered in the same interval, and computes how likely this many failures in a row are. O(n).
+ * Whether the failures on one key or node could be chance. It estimates the failure rate from the other keys and nodes
+ * that answered in the same interval, and computes how likely this many failures in a row are. O(n).
  */
 const isBadLuck = (history: History, { stalls, isNeededBy }: Part): boolean => {
   const { type, process, key } = history.columns
@@ -123,26 +135,26 @@ const isBadLuck = (history: History, { stalls, isNeededBy }: Part): boolean => {
   return alive.length > 0 && (sum('failed') / sum('all')) ** tried > MIN_PROBABILITY
 }
 
-/** Returns the history position from which progress is required: after the last heal and after the start of the main phase. */
+/**
+ * Returns the history position from which progress is required: after the last heal and after the start of the main
+ * phase.
+ */
 const findHealedPosition = (history: History): number => {
   const { time, process } = history.columns
   const healed = Math.max(0, ...readEpisodes(history).map(({ healedAt = 0 }) => healedAt))
-  const begun = readObservations(history).find(
-    (one) => one.kind === 'phase' && one.phase === 'main',
-  )
+  const begun = readObservations(history).find((one) => one.kind === 'phase' && one.phase === 'main')
   const from = Math.max(healed, begun?.time ?? 0)
   let position = 0
   while (position < history.length && time[position]! < from) position++
   // Several events may have the same timestamp as the heal. Skip those recorded before it, because the fault was still
   // active.
-  for (let at = position; at < history.length && time[at] === from; at++)
-    if (process[at] === NEMESIS) position = at
+  for (let at = position; at < history.length && time[at] === from; at++) if (process[at] === NEMESIS) position = at
   return position
 }
 
 /**
- * Tracks the longest interval in which a set of operations got no answer. Call `invoke` and `complete` for their events in
- * history order, starting at the last heal.
+ * Tracks the longest interval in which a set of operations got no answer. Call `invoke` and `complete` for their events
+ * in history order, starting at the last heal.
  */
 class StallTracker {
   attempts = 0
@@ -152,8 +164,8 @@ class StallTracker {
   private pending = 0
   /** The time since which at least one operation has been pending continuously. */
   private busySince = 0
-  // These four fields describe the current stall: the position of the previous answer, the number of operations that have
-  // failed since, and its start and end times.
+  // These four fields describe the current stall: the position of the previous answer, the number of operations that
+  // have failed since, and its start and end times.
   private after: number
   private failed = 0
   private from: number | undefined
@@ -223,12 +235,10 @@ interface Part {
   readonly stalls: StallTracker
 }
 
-/** Tracks periods without an answer. Returns a part for the whole system first, then one for each key and node. O(n). */
-const trackStalls = (
-  history: History,
-  healedFrom: number,
-  meter: ResourceMeter,
-): readonly Part[] => {
+/**
+ * Tracks periods without an answer. Returns a part for the whole system first, then one for each key and node. O(n).
+ */
+const trackStalls = (history: History, healedFrom: number, meter: ResourceMeter): readonly Part[] => {
   const { type, process, partner, key, f, value } = history.columns
   const parts = new Map<string, Part>()
   const getPart = (name: string, isNeededBy: Part['isNeededBy']): Part => {
@@ -248,12 +258,8 @@ const trackStalls = (
     const ownKey = key[start]!
     const needed = [
       all,
-      ...(ownKey === NONE
-        ? []
-        : [getPart(`key ${history.keys[ownKey]}`, (other) => key[other] === ownKey)]),
-      ...(node === undefined
-        ? []
-        : [getPart(`node ${node}`, (other) => history.nodeName(other) === node)]),
+      ...(ownKey === NONE ? [] : [getPart(`key ${history.keys[ownKey]}`, (other) => key[other] === ownKey)]),
+      ...(node === undefined ? [] : [getPart(`node ${node}`, (other) => history.nodeName(other) === node)]),
     ]
     for (const { stalls } of needed)
       if (type[position] === INVOKE) stalls.invoke(position)
@@ -265,11 +271,7 @@ const trackStalls = (
 
 const lengthMs = ({ from, to }: Stall): number => (to - from) / 1e6
 
-const formatNoProgress = (
-  history: History,
-  { name, isNeededBy, stalls }: Part,
-  withinMs: number,
-): Anomaly => {
+const formatNoProgress = (history: History, { name, isNeededBy, stalls }: Part, withinMs: number): Anomaly => {
   const { index } = history.columns
   const stall = stalls.longest!
   const tried = listAttempts(history, stall).filter(isNeededBy)
@@ -279,18 +281,12 @@ const formatNoProgress = (
       ? 'nothing was answered before'
       : `the last answer was to operation ${index[last]}, at ${history.moment(history.columns.partner[last]!)}`
   const lastToEnd = (some: readonly number[]): readonly number[] =>
-    some.length === 0
-      ? []
-      : [some.reduce((a, b) => (findEnd(history, b) > findEnd(history, a) ? b : a))]
+    some.length === 0 ? [] : [some.reduce((a, b) => (findEnd(history, b) > findEnd(history, a) ? b : a))]
   // Add the last failed operation to the proof. It shows that the operations still pending belong to the same stall.
   const ended = tried.filter((position) => findEnd(history, position) < stall.before)
   const shown = [...new Set([tried[0]!, ...lastToEnd(tried), ...lastToEnd(ended), ...tried])]
   const next = stall.before < history.length ? [history.columns.partner[stall.before]!] : []
-  const proof = [
-    ...(last === undefined ? [] : [last]),
-    ...shown.slice(0, MIN_FAILED_ATTEMPTS),
-    ...next,
-  ]
+  const proof = [...(last === undefined ? [] : [last]), ...shown.slice(0, MIN_FAILED_ATTEMPTS), ...next]
   const summary =
     `nothing ${name === '' ? '' : `on ${name} `}was answered for ${formatSeconds(lengthMs(stall))} ${formatLastHeal(history)}, from ` +
     `${formatSeconds(stall.from / 1e6)} to ${formatSeconds(stall.to / 1e6)}, while ${pluralize(tried.length, 'operation')} ` +
@@ -329,7 +325,10 @@ const findLastAnswer = (
   return undefined
 }
 
-/** Reports a message storm. It is a violation even during a fault, because correct nodes never exchange messages endlessly. */
+/**
+ * Reports a message storm. It is a violation even during a fault, because correct nodes never exchange messages
+ * endlessly.
+ */
 const findStorm = (history: History): Anomaly | undefined => {
   const storm = readObservations(history).find((one) => one.kind === 'storm')
   if (storm?.kind !== 'storm') return undefined

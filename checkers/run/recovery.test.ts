@@ -1,14 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import type { LivenessProbe } from '../shared/fault-events.ts'
-import {
-  buildRunHistory,
-  type Events,
-  episode,
-  observationEvents,
-  phase,
-  read,
-} from '../testing/run-histories.ts'
+import { buildRunHistory, type Events, episode, observationEvents, phase, read } from '../testing/run-histories.ts'
 import { createRecoveryChecker } from './recovery.ts'
 
 const recoveryChecker = createRecoveryChecker({ isVirtualTime: false })
@@ -29,8 +22,7 @@ const probe = (fields: Partial<LivenessProbe> = {}) =>
     timeoutMs: 60_000,
     ...fields,
   })
-const host = (lateShare: number, loadPerCore: number) =>
-  observationEvents(71, { kind: 'host', lateShare, loadPerCore })
+const host = (lateShare: number, loadPerCore: number) => observationEvents(71, { kind: 'host', lateShare, loadPerCore })
 const noProgress = { valid: false, anomalies: [{ type: 'no-progress' }] }
 
 test('a system has recovered if it answers the probing operations at the end of the run', () => {
@@ -53,36 +45,19 @@ describe('a system that does not answer at the end', () => {
   test.each([
     ['too-few-operations', 'it never answered', [probe()]],
     ['not-recovered', 'the run did not wait long enough', [read(1), probe({ silentMs: 5000 })]],
-    [
-      'not-recovered',
-      'it answers reads but no writes',
-      [read(1), probe({ nodes: { n1: serving } })],
-    ],
-    [
-      'not-recovered',
-      'a fault was not healed',
-      [read(1), episode(2, 3, { isHealed: false }), probe()],
-    ],
+    ['not-recovered', 'it answers reads but no writes', [read(1), probe({ nodes: { n1: serving } })]],
+    ['not-recovered', 'a fault was not healed', [read(1), episode(2, 3, { isHealed: false }), probe()]],
     ['starved-host', 'the timers of the host were late', [read(1), probe(), host(0.5, 1)]],
     ['starved-host', 'the load on the host was high', [read(1), probe(), host(0, 20)]],
-    [
-      'faults-beyond-tolerance',
-      'data was damaged',
-      [read(1), episode(2, 3, { harm: 'damages-data' }), probe()],
-    ],
-    [
-      'faults-beyond-tolerance',
-      'a fault was forced',
-      [read(1), episode(2, 3, { planned: { force: true } }), probe()],
-    ],
+    ['faults-beyond-tolerance', 'data was damaged', [read(1), episode(2, 3, { harm: 'damages-data' }), probe()]],
+    ['faults-beyond-tolerance', 'a fault was forced', [read(1), episode(2, 3, { planned: { force: true } }), probe()]],
   ])('is unknown (%s) if %s', (code, _, parts) => {
     expect(judge(...parts)).toMatchObject({ valid: 'unknown', code })
   })
 })
 
 describe('a system that is not ready at the end', () => {
-  const unready = (afterMs: number) =>
-    observationEvents(69, { kind: 'unrecovered', afterMs, reason: '503' })
+  const unready = (afterMs: number) => observationEvents(69, { kind: 'unrecovered', afterMs, reason: '503' })
   const oneSilent = probe({ nodes: { n1: serving, n2: silent } })
 
   test('is reported as no-progress if one node also answers no client, and the summary quotes the log of that node', () => {
@@ -91,9 +66,7 @@ describe('a system that is not ready at the end', () => {
     )
     const verdict = judge(read(1), unready(60_000), oneSilent, ...errors)
     expect(verdict).toMatchObject(noProgress)
-    expect(JSON.stringify(verdict)).toMatch(
-      /n2 answered no client; the log of n2 says: OSError on n2/,
-    )
+    expect(JSON.stringify(verdict)).toMatch(/n2 answered no client; the log of n2 says: OSError on n2/)
   })
 
   test('is unknown if a replica has not answered since its disk was full, while the others serve', () => {
@@ -123,8 +96,6 @@ test('a node that stays silent after the last heal is a violation only on virtua
   const fields = { nodes: { n1: silent, n2: serving }, silentNodes: ['n1'], lacksWrite: false }
   const parts = [read(1), observationEvents(10, { kind: 'recovered', afterMs: 0 }), probe(fields)]
   const history = buildRunHistory(phase(0, 'main'), phase(10, 'recovery'), ...parts)
-  expect(createRecoveryChecker({ isVirtualTime: true })(history, unlimited)).toMatchObject(
-    noProgress,
-  )
+  expect(createRecoveryChecker({ isVirtualTime: true })(history, unlimited)).toMatchObject(noProgress)
   expect(judge(...parts)).toMatchObject({ valid: 'unknown', code: 'not-recovered' })
 })

@@ -1,11 +1,11 @@
 /**
  * Checks that the system is serving at the end of a run, after all faults are healed. The evidence is the system's own
- * readiness check, and the probe: clients resume the workload after the final reads until one of their writes is answered,
- * and until every node and every kind of operation whose last attempt failed has succeeded again.
+ * readiness check, and the probe: clients resume the workload after the final reads until one of their writes is
+ * answered, and until every node and every kind of operation whose last attempt failed has succeeded again.
  *
- * `no-progress`: the system answered earlier in the run, and for the whole recovery timeout either it answered no client, or
- * its readiness check failed and some node answered no client. On virtual time, no load can slow a node down, so it is enough
- * that one node stays silent.
+ * `no-progress`: the system answered earlier in the run, and for the whole recovery timeout either it answered no
+ * client, or its readiness check failed and some node answered no client. On virtual time, no load can slow a node
+ * down, so it is enough that one node stays silent.
  *
  * Weaker evidence gives unknown, and so does a failure on a starved host or after a fault that harmed data.
  */
@@ -15,28 +15,18 @@ import { type History, INVOKE, NEMESIS } from '../core/history/history.ts'
 import { withRules } from '../core/rule.ts'
 import { runRules } from '../rules/run.ts'
 import { isAnswered } from '../shared/answered.ts'
-import {
-  findObservations,
-  formatEpisodeName,
-  readEpisodes,
-  type TimedObservation,
-} from '../shared/fault-events.ts'
+import { findObservations, formatEpisodeName, readEpisodes, type TimedObservation } from '../shared/fault-events.ts'
 import { formatTime, pluralize } from '../shared/format.ts'
 import { findPhaseStart } from './phases.ts'
 import { MIN_FAILED_ATTEMPTS } from './progress.ts'
 import { listStoppedActions } from './stopped-actions.ts'
-import {
-  findTornWriteFault,
-  isForced,
-  isHarmfulToData,
-  makeBeyondToleranceVerdict,
-} from './tolerance.ts'
+import { findTornWriteFault, isForced, isHarmfulToData, makeBeyondToleranceVerdict } from './tolerance.ts'
 
 type Probe = TimedObservation<'probe'>
 
 /**
- * The host counts as overloaded if schism's own timers were late for this share of the time, or the load per core was this
- * high.
+ * The host counts as overloaded if schism's own timers were late for this share of the time, or the load per core was
+ * this high.
  */
 const STARVED = { lateShare: 0.25, loadPerCore: 16 }
 
@@ -58,8 +48,7 @@ export const createRecoveryChecker = ({ isVirtualTime }: RecoveryOptions): Check
     if (unready !== undefined) return judgeUnready(history, unready, probe)
     const last = findLastAnswer(history)
     if (probe !== undefined) {
-      const whole =
-        (isVirtualTime ? judgeGap(history, probe) : undefined) ?? judgeProbe(history, probe, last)
+      const whole = (isVirtualTime ? judgeGap(history, probe) : undefined) ?? judgeProbe(history, probe, last)
       if (whole.valid !== false) return judgeActions(history) ?? whole
       return hasOnlyWorkingQueries(history)
         ? (judgeActions(history) ?? notRecovered('no action has ever been answered'))
@@ -76,8 +65,7 @@ const hasOnlyWorkingQueries = (history: History): boolean => {
   if (!Array.isArray(probe?.actions)) return false
   const actions = new Set(probe.actions.map(({ action }) => action))
   for (let position = 0; position < history.length; position++) {
-    const isAction =
-      isCallAt(history, position) && actions.has(history.fs[history.columns.f[position]!])
+    const isAction = isCallAt(history, position) && actions.has(history.fs[history.columns.f[position]!])
     if (isAction && isAnswered(history, position)) return false
   }
   return actions.size > 0
@@ -101,17 +89,12 @@ const judgeProbe = (history: History, probe: Probe, last: number | undefined): V
   const error = probe.error === undefined ? '' : ` (${probe.error})`
   if (nodes.some(([, { answers }]) => answers > 0)) {
     const gap = describeGap(probe)
-    return gap === undefined
-      ? { valid: true }
-      : notRecovered(`at the end of the run, ${gap}${error}`)
+    return gap === undefined ? { valid: true } : notRecovered(`at the end of the run, ${gap}${error}`)
   }
-  if (last === undefined)
-    return { valid: 'unknown', code: 'too-few-operations', reason: 'the system never answered' }
+  if (last === undefined) return { valid: 'unknown', code: 'too-few-operations', reason: 'the system never answered' }
   const failure = `the system answered no client for ${formatTime(probe.silentMs * 1e6)}${error}`
   const isCertain = probe.silentMs >= probe.timeoutMs && attempts >= MIN_FAILED_ATTEMPTS
-  return isCertain
-    ? judgeFailure(history, failure, Object.keys(probe.nodes))
-    : notRecovered(failure)
+  return isCertain ? judgeFailure(history, failure, Object.keys(probe.nodes)) : notRecovered(failure)
 }
 
 /** Reports the nodes that the probe has tried in vain until the recovery timeout, while the rest answered. */
@@ -125,22 +108,20 @@ const judgeGap = (history: History, probe: Probe): Verdict | undefined => {
   const hasWaited = recovered !== undefined && time - recovered.time >= timeoutMs * 1e6
   if (!hasWaited || answers === 0 || findLastAnswer(history) === undefined) return undefined
   if (silent.length === 0) return undefined
-  return judgeFailure(
-    history,
-    `${silent.join(', ')} answered no client for ${formatTime(timeoutMs * 1e6)}`,
-    silent,
-  )
+  return judgeFailure(history, `${silent.join(', ')} answered no client for ${formatTime(timeoutMs * 1e6)}`, silent)
 }
 
-/** Judges the actions and queries of a test that no longer work. Undefined if all do, or if the system refuses them without faults too. */
+/**
+ * Judges the actions and queries of a test that no longer work. Undefined if all do, or if the system refuses them
+ * without faults too.
+ */
 const judgeActions = (history: History): Verdict | undefined => {
   const stopped = listStoppedActions(history)
   const [control] = findObservations(history, 'control')
   const faults = readEpisodes(history).length
   const working = Array.isArray(control?.working) ? control.working : []
   const broken = stopped.find(({ name }) => working.includes(name))
-  const found =
-    broken ?? stopped.find(({ mayBeIntended }) => !mayBeIntended || (faults > 0 && !control))
+  const found = broken ?? stopped.find(({ mayBeIntended }) => !mayBeIntended || (faults > 0 && !control))
   if (found === undefined) return undefined
   const description = `${found.description}${quoteLog(history, [])}`
   const excuse = findExcuse(history, description)
@@ -159,9 +140,7 @@ const judgeActions = (history: History): Verdict | undefined => {
 const describeGap = ({ lacksWrite, silentNodes, failedKinds }: Probe): string | undefined => {
   if (lacksWrite) return 'the system answered reads but no write'
   if (Array.isArray(silentNodes)) return `${silentNodes.join(', ')} answered no client`
-  return Array.isArray(failedKinds)
-    ? `the system answered no ${failedKinds.join(' and no ')}`
-    : undefined
+  return Array.isArray(failedKinds) ? `the system answered no ${failedKinds.join(' and no ')}` : undefined
 }
 
 const judgeUnready = (
@@ -186,12 +165,7 @@ const judgeUnready = (
  * Reports `no-progress` for a system that stopped answering, unless a fault or an overloaded host excuses it.
  * @param silent the nodes that did not answer
  */
-const judgeFailure = (
-  history: History,
-  failure: string,
-  silent: readonly string[],
-  detail?: string,
-): Verdict => {
+const judgeFailure = (history: History, failure: string, silent: readonly string[], detail?: string): Verdict => {
   const description = `${failure}${quoteLog(history, silent)}${detail === undefined ? '' : `; ${detail}`}`
   const excuse = findExcuse(history, description) ?? excuseFullDisk(history, description, silent)
   if (excuse !== undefined) return excuse
@@ -214,8 +188,7 @@ const findExcuse = (history: History, failure: string): Verdict | undefined => {
   const harmful = episodes.find((episode) => isHarmfulToData(episode) || isForced(episode))
   if (harmful !== undefined) return makeBeyondToleranceVerdict(harmful, failure)
   const open = episodes.find(({ healedAt }) => healedAt === undefined)
-  if (open !== undefined)
-    return notRecovered(`the fault ${formatEpisodeName(open)} was not healed, and ${failure}`)
+  if (open !== undefined) return notRecovered(`the fault ${formatEpisodeName(open)} was not healed, and ${failure}`)
   const [host] = findObservations(history, 'host')
   if (host === undefined) return undefined
   const { lateShare, loadPerCore } = host
@@ -225,28 +198,28 @@ const findExcuse = (history: History, failure: string): Verdict | undefined => {
   return { valid: 'unknown', code: 'starved-host', reason }
 }
 
-/** A replica may exit when its disk is full. It may just as well stop serving until a restart, as OVSDB does, if the others go on. */
-const excuseFullDisk = (
-  history: History,
-  failure: string,
-  silent: readonly string[],
-): Verdict | undefined => {
+/**
+ * A replica may exit when its disk is full. It may just as well stop serving until a restart, as OVSDB does, if the
+ * others go on.
+ */
+const excuseFullDisk = (history: History, failure: string, silent: readonly string[]): Verdict | undefined => {
   const probe = findObservations(history, 'probe').find(hasCounts)
   const doOthersServe = Object.values(probe?.nodes ?? {}).some(({ answers }) => answers > 0)
   const fullDisks = readEpisodes(history).filter(({ fault }) => fault === 'disk-full')
   const hasStoppedAtFullDisk = (node: string): boolean => {
     const last = findLastAnswer(history, [node])
     const lastAt = last === undefined ? 0 : history.columns.time[last]!
-    return fullDisks.some(
-      ({ targets, healedAt = 0 }) => targets.includes(node) && lastAt <= healedAt,
-    )
+    return fullDisks.some(({ targets, healedAt = 0 }) => targets.includes(node) && lastAt <= healedAt)
   }
   return doOthersServe && silent.every(hasStoppedAtFullDisk)
     ? notRecovered(`a replica may need a restart after the fault disk-full, and ${failure}`)
     : undefined
 }
 
-/** Quotes an error from the log of one of these nodes, or else of any node. Returns an empty string if no error was logged. */
+/**
+ * Quotes an error from the log of one of these nodes, or else of any node. Returns an empty string if no error was
+ * logged.
+ */
 const quoteLog = (history: History, nodes: readonly string[]): string => {
   const errors = findObservations(history, 'logged-error')
   const error = errors.find(({ node }) => nodes.includes(node)) ?? errors[0]
@@ -265,7 +238,9 @@ const findLastAnswer = (history: History, nodes?: readonly string[]): number | u
   return undefined
 }
 
-/** Returns the positions of the first and the last operation that these nodes left unanswered after their last answer. */
+/**
+ * Returns the positions of the first and the last operation that these nodes left unanswered after their last answer.
+ */
 const findFailures = (history: History, answer: number, nodes: readonly string[]) => {
   const failures: number[] = []
   for (let position = answer + 1; position < history.length; position++)

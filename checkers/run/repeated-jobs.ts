@@ -1,7 +1,7 @@
 /**
- * A heal starts a killed service again. If that service is a job which the test does not declare, it then does its work twice,
- * although its deployment would never repeat it. A job and a server that fails after a restart look the same: both end. In the same
- * run without its faults, only the job does.
+ * A heal starts a killed service again. If that service is a job which the test does not declare, it then does its work
+ * twice, although its deployment would never repeat it. A job and a server that fails after a restart look the same:
+ * both end. In the same run without its faults, only the job does.
  */
 import type { Checker, Verdict } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
@@ -24,7 +24,10 @@ const explain = (node: string, isJob: boolean, failure: string): Verdict => {
   return { valid: 'unknown', code, reason }
 }
 
-/** Wraps a checker to drop the anomalies that a job's second run may have caused. If none remains, the verdict is unknown. */
+/**
+ * Wraps a checker to drop the anomalies that a job's second run may have caused. If none remains, the verdict is
+ * unknown.
+ */
 export const excuseRepeatedJobs = (check: Checker): Checker =>
   Object.assign<Checker, Checker>((history, limits) => {
     const verdict = check(history, limits)
@@ -36,9 +39,7 @@ export const excuseRepeatedJobs = (check: Checker): Checker =>
     )
     const fault = exit && readEpisodes(history).find(({ targets }) => targets.includes(exit.node))
     if (exit === undefined || fault === undefined) return verdict
-    const [first, ...rest] = verdict.anomalies.filter((one) =>
-      isCompletedBefore(one, fault.requestedAt, history),
-    )
+    const [first, ...rest] = verdict.anomalies.filter((one) => isCompletedBefore(one, fault.requestedAt, history))
     if (first !== undefined) return { ...verdict, anomalies: [first, ...rest] }
     const { type, summary } = verdict.anomalies[0]
     return explain(exit.node, jobs !== undefined, `${type}: ${summary}`)

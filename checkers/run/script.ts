@@ -1,7 +1,7 @@
 /**
- * Relaxes checkers for scripted runs, such as the replay of a finding. A script makes only a few calls, and on a correct
- * system they may all fail, so it needs fewer successful operations than a full workload. `recovery.ts` still requires the
- * system to be serving.
+ * Relaxes checkers for scripted runs, such as the replay of a finding. A script makes only a few calls, and on a
+ * correct system they may all fail, so it needs fewer successful operations than a full workload. `recovery.ts` still
+ * requires the system to be serving.
  */
 
 import type { Checker } from '../core/checker.ts'

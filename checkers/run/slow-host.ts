@@ -1,6 +1,6 @@
 /**
- * Detects a host that was too slow to deliver the requested latency and rate. In such a run, the program is not blamed for
- * results that depend on timing. Anomalies that no delay can explain, such as a stale read, remain violations.
+ * Detects a host that was too slow to deliver the requested latency and rate. In such a run, the program is not blamed
+ * for results that depend on timing. Anomalies that no delay can explain, such as a stale read, remain violations.
  */
 import type { Verdict } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
@@ -19,12 +19,15 @@ export interface RequestedLoad {
 /** Message delays below these values are normal timer jitter, and do not count as a slow host. */
 const NORMAL_JITTER: DeliveryDelay = { meanMs: 2, maxMs: 50 }
 
-/** If the mean extra delay of messages reaches both thresholds, programs are likely to retry messages that were not lost. */
+/**
+ * If the mean extra delay of messages reaches both thresholds, programs are likely to retry messages that were not
+ * lost.
+ */
 const RETRY_THRESHOLD = { ms: 25, shareOfLatency: 0.25 }
 
 /**
- * The number of message hops to assume per operation if the configured latency is 0, so that hops cannot be estimated from
- * it.
+ * The number of message hops to assume per operation if the configured latency is 0, so that hops cannot be estimated
+ * from it.
  */
 const DEFAULT_HOPS = 4
 
@@ -44,7 +47,10 @@ const describeLateness = ({ meanMs, maxMs }: DeliveryDelay): string =>
 export class HostSpeed {
   private readonly late: DeliveryDelay
   private readonly loadPerCore: number
-  /** The number of invoked operations as a fraction of the requested number; 1 if the shortfall is within random variation. */
+  /**
+   * The number of invoked operations as a fraction of the requested number; 1 if the shortfall is within random
+   * variation.
+   */
   private readonly rateShare: number
 
   /**
@@ -65,7 +71,9 @@ export class HostSpeed {
     this.rateShare = isShort ? operations / planned : 1
   }
 
-  /** Whether late messages can explain the excess of `foundMs` over `limitMs`. A single stall does not move the median. */
+  /**
+   * Whether late messages can explain the excess of `foundMs` over `limitMs`. A single stall does not move the median.
+   */
   explainsLatency(quantile: string, foundMs: number, limitMs: number): boolean {
     const { meanMs, maxMs } = this.late
     const { latencyMs } = this.requested
@@ -76,8 +84,8 @@ export class HostSpeed {
   }
 
   /**
-   * Whether a slow host can explain too many messages per operation. Delays cause retries. A low rate also raises the ratio,
-   * because periodic gossip sends the same number of messages at any load.
+   * Whether a slow host can explain too many messages per operation. Delays cause retries. A low rate also raises the
+   * ratio, because periodic gossip sends the same number of messages at any load.
    */
   explainsMessages(found: number, limit: number): boolean {
     return this.causesRetries || (this.limitsRate && found * this.rateShare <= limit)
@@ -113,10 +121,7 @@ export class HostSpeed {
   }
 
   private get causesRetries(): boolean {
-    const thresholdMs = Math.max(
-      RETRY_THRESHOLD.ms,
-      RETRY_THRESHOLD.shareOfLatency * this.requested.latencyMs,
-    )
+    const thresholdMs = Math.max(RETRY_THRESHOLD.ms, RETRY_THRESHOLD.shareOfLatency * this.requested.latencyMs)
     return this.late.meanMs >= thresholdMs
   }
 
@@ -139,8 +144,8 @@ export class HostSpeed {
 }
 
 /**
- * Returns an unknown verdict if the host delivered messages too late for the nodes to converge. Callers report this verdict
- * instead of a divergence.
+ * Returns an unknown verdict if the host delivered messages too late for the nodes to converge. Callers report this
+ * verdict instead of a divergence.
  */
 export const findSlowHostVerdict = (history: History): Verdict | undefined => {
   const [, settling] = findObservations(history, 'messages')

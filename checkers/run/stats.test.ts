@@ -38,22 +38,16 @@ test('counts outcomes and latencies by operation', () => {
 
 describe('a run has too few operations to judge when', () => {
   test('a required operation never succeeded', () => {
-    expect(
-      createStatsChecker({ needs: ['read', 'write'] })(parseHistoryLines(...ok), unlimited),
-    ).toMatchObject({
+    expect(createStatsChecker({ needs: ['read', 'write'] })(parseHistoryLines(...ok), unlimited)).toMatchObject({
       valid: 'unknown',
       reason: '0 ok operations of write (0 fail, 1 info), at least 1 needed',
     })
     expect(plugin.check(parseHistoryLines(...ok), unlimited).valid).toBe('unknown')
-    expect(createStatsChecker({ needs: ['read'] })(parseHistoryLines(...ok), unlimited).valid).toBe(
-      true,
-    )
+    expect(createStatsChecker({ needs: ['read'] })(parseHistoryLines(...ok), unlimited).valid).toBe(true)
   })
 
   test('a required operation was never invoked', () => {
-    expect(
-      createStatsChecker({ needs: ['cas'] })(parseHistoryLines(...ok), unlimited),
-    ).toMatchObject({
+    expect(createStatsChecker({ needs: ['cas'] })(parseHistoryLines(...ok), unlimited)).toMatchObject({
       reason: '0 ok operations of cas (none invoked), at least 1 needed',
     })
   })

@@ -30,7 +30,9 @@ export const createStatsChecker =
 interface Counts {
   readonly byF: Map<string, { ok: number; fail: number; info: number; latenciesMs: number[] }>
   ok: number
-  /** The number of ok operations invoked in the main phase. If the history records no phases, all ok operations count. */
+  /**
+   * The number of ok operations invoked in the main phase. If the history records no phases, all ok operations count.
+   */
   okInMain: number
 }
 
@@ -90,9 +92,7 @@ export const explainNoSuccess = ({ columns, length }: History): string | undefin
     if (type[position] === OK) return undefined
     if (type[position] === INVOKE) invoked++
   }
-  return invoked === 0
-    ? 'the history has no client operations'
-    : `none of its ${invoked} operations succeeded`
+  return invoked === 0 ? 'the history has no client operations' : `none of its ${invoked} operations succeeded`
 }
 
 const makeStats = (history: History, counts: Counts): Stats => {
@@ -106,8 +106,7 @@ const makeStats = (history: History, counts: Counts): Stats => {
     for (const latency of entry.latenciesMs) all.push(latency)
   }
   const { time } = history.columns
-  const seconds =
-    history.length === 0 || !history.timed ? 0 : (time[history.length - 1]! - time[0]!) / 1e9
+  const seconds = history.length === 0 || !history.timed ? 0 : (time[history.length - 1]! - time[0]!) / 1e9
   if (seconds > 0) numbers.okPerSecond = roundToThousandths(counts.ok / seconds)
   return Object.assign(numbers, summarizeQuantiles('latencyMs', all))
 }

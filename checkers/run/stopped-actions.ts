@@ -1,6 +1,7 @@
 /**
- * Finds the actions and queries of a test that no longer work at the end of a run. A leaked lock and a stock that has sold out look
- * the same there. The same run without its faults tells them apart, so `recovery.ts` reports only what still works in that one.
+ * Finds the actions and queries of a test that no longer work at the end of a run. A leaked lock and a stock that has
+ * sold out look the same there. The same run without its faults tells them apart, so `recovery.ts` reports only what
+ * still works in that one.
  */
 import type { History, Operation } from '../core/history/history.ts'
 import { appendTo } from '../core/maps.ts'
@@ -8,7 +9,9 @@ import { findObservations, type ProbedAction } from '../shared/fault-events.ts'
 import { findPhaseStart } from './phases.ts'
 import { MIN_FAILED_ATTEMPTS } from './progress.ts'
 
-/** An action works if a short probe has this many successes. One that seldom succeeds could fail a long probe by chance. */
+/**
+ * An action works if a short probe has this many successes. One that seldom succeeds could fail a long probe by chance.
+ */
 export const SUCCESSES_TO_WORK = 3
 
 export interface StoppedAction {
@@ -31,15 +34,12 @@ const listFinalQueries = (history: History): readonly (readonly Operation[])[] =
   return [...groups.values()]
 }
 
-const isAnswered = (calls: readonly Operation[]): boolean =>
-  calls.some(({ outcome }) => outcome === 'ok')
+const isAnswered = (calls: readonly Operation[]): boolean => calls.some(({ outcome }) => outcome === 'ok')
 
 /** Undefined if the run has not probed its actions. */
 export const readActionProbe = (history: History): readonly ProbedAction[] | undefined => {
   const [probe] = findObservations(history, 'action-probe')
-  return Array.isArray(probe?.actions)
-    ? probe.actions.filter((one) => one instanceof Object)
-    : undefined
+  return Array.isArray(probe?.actions) ? probe.actions.filter((one) => one instanceof Object) : undefined
 }
 
 const groupByAction = (probed: readonly ProbedAction[]) => {
@@ -48,13 +48,14 @@ const groupByAction = (probed: readonly ProbedAction[]) => {
   return [...groups]
 }
 
-/** Only a leader may accept an action, and a fault may change the leader. So one replica counts only if all work without faults. */
+/**
+ * Only a leader may accept an action, and a fault may change the leader. So one replica counts only if all work without
+ * faults.
+ */
 const nameAtEachReplica = (action: string): string => `${action} at each replica`
 
 const findStop = (action: string, replicas: readonly ProbedAction[]): StoppedAction | undefined => {
-  const stopped = replicas.filter(
-    (one) => one.attempts >= MIN_FAILED_ATTEMPTS && one.successes === 0,
-  )
+  const stopped = replicas.filter((one) => one.attempts >= MIN_FAILED_ATTEMPTS && one.successes === 0)
   if (stopped.length === 0) return undefined
   const { replica, attempts, failure, isRefused = false, hasOldInputs } = stopped[0]!
   const isPartial = stopped.length < replicas.length
@@ -96,9 +97,7 @@ export const listWorkingActions = (history: History): readonly string[] | undefi
       ...(replicas.some(works) ? [action] : []),
       ...(replicas.every(works) ? [nameAtEachReplica(action)] : []),
     ]),
-    ...listFinalQueries(history).flatMap((calls) =>
-      isAnswered(calls) ? [calls[0]!.invoke.f] : [],
-    ),
+    ...listFinalQueries(history).flatMap((calls) => (isAnswered(calls) ? [calls[0]!.invoke.f] : [])),
   ]
   return [...new Set(names)].filter((name) => !stopped.includes(name))
 }

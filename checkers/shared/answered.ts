@@ -7,7 +7,5 @@ export const isAnswered = (history: History, position: number): boolean => {
   const completion = partner[position]!
   if (completion === NONE) return false
   if (type[completion] === OK) return true
-  return (
-    type[completion] === FAIL && [undefined, NO_REASON_GIVEN].includes(history.error(completion))
-  )
+  return type[completion] === FAIL && [undefined, NO_REASON_GIVEN].includes(history.error(completion))
 }

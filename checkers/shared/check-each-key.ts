@@ -40,8 +40,7 @@ class VerdictCombiner {
     for (const anomaly of verdict.anomalies) {
       const known = this.anomalies.get(anomaly.type) ?? []
       this.anomalies.set(anomaly.type, known)
-      if (known.length < MAX_KEYS_SHOWN)
-        known.push({ ...anomaly, summary: `${name}: ${anomaly.summary}` })
+      if (known.length < MAX_KEYS_SHOWN) known.push({ ...anomaly, summary: `${name}: ${anomaly.summary}` })
     }
   }
 
@@ -57,8 +56,7 @@ class VerdictCombiner {
     const isVacuous = vacuous.length === keys && stopReason === undefined
     const reasons = isVacuous ? vacuous : this.reasons
     if (reasons.length === 0 && stopReason === undefined) return { valid: true, stats }
-    const more =
-      reasons.length > MAX_KEYS_SHOWN ? [`and ${reasons.length - MAX_KEYS_SHOWN} more keys`] : []
+    const more = reasons.length > MAX_KEYS_SHOWN ? [`and ${reasons.length - MAX_KEYS_SHOWN} more keys`] : []
     const after = stopReason === undefined ? [] : [`${stopReason}, after ${keys} keys`]
     const reason = [...after, ...reasons.slice(0, MAX_KEYS_SHOWN), ...more].join('; ')
     const code = isVacuous ? 'vacuous' : this.code
@@ -68,7 +66,6 @@ class VerdictCombiner {
   /** Sums the counters. Strings and dotted names (`stableMs.p99`) describe a single key and are dropped. */
   private addStats(stats: Stats): void {
     for (const [name, value] of Object.entries(stats))
-      if (typeof value === 'number' && !name.includes('.'))
-        this.stats.set(name, (this.stats.get(name) ?? 0) + value)
+      if (typeof value === 'number' && !name.includes('.')) this.stats.set(name, (this.stats.get(name) ?? 0) + value)
   }
 }

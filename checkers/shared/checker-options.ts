@@ -1,14 +1,14 @@
-/** Checker options, set with `--option NAME=VALUE`. A checker declares them once; the command line lists and validates them. */
+/**
+ * Checker options, set with `--option NAME=VALUE`. A checker declares them once; the command line lists and validates
+ * them.
+ */
 
 import type { Checker, Configurable, InitialValues } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
 import type { DeclaredValues, OptionDeclarations } from '../core/options.ts'
 
 /** The initial value of the object in a history with at most one key. */
-export const findInitialValue = (
-  { initial, initials = {} }: InitialValues,
-  { keys }: History,
-): unknown => {
+export const findInitialValue = ({ initial, initials = {} }: InitialValues, { keys }: History): unknown => {
   const [key] = keys.map(String)
   return key !== undefined && Object.hasOwn(initials, key) ? initials[key] : initial
 }

@@ -3,15 +3,13 @@ import type { History } from '../core/history/history.ts'
 import { findObservations, readEpisodes } from './fault-events.ts'
 
 /**
- * An upper bound of the difference between any two readings of the nodes' clocks, beyond the time that has passed, in ms. It is
- * 0 without clock faults. O(events).
+ * An upper bound of the difference between any two readings of the nodes' clocks, beyond the time that has passed, in
+ * ms. It is 0 without clock faults. O(events).
  */
 export const findClockShiftMs = (history: History): number => {
   const episodes = readEpisodes(history).filter(({ fault }) => fault.startsWith('clock'))
   if (episodes.length === 0) return 0
-  const sampled = findObservations(history, 'clock').flatMap(({ offsets }) =>
-    Object.values(offsets ?? {}),
-  )
+  const sampled = findObservations(history, 'clock').flatMap(({ offsets }) => Object.values(offsets ?? {}))
   // A short jump can fall between two samples.
   const planned = episodes.map(({ planned }) => Number(Object(planned).ms))
   const offsets = [...sampled, ...planned].filter(Number.isFinite)

@@ -2,9 +2,10 @@
  * Finds strongly connected components with Tarjan's algorithm (1972), using an explicit stack so that long paths cannot
  * overflow the call stack.
  *
- * A depth-first search numbers the nodes and tracks, for each node, the lowest number it can reach among the nodes that have
- * no component yet. A node that reaches nothing lower than itself is the root of a component. Components are completed in
- * reverse topological order: with the edges a → b, b → a and b → c, component 0 is {c} and component 1 is {a, b}.
+ * A depth-first search numbers the nodes and tracks, for each node, the lowest number it can reach among the nodes that
+ * have no component yet. A node that reaches nothing lower than itself is the root of a component. Components are
+ * completed in reverse topological order: with the edges a → b, b → a and b → c, component 0 is {c} and component 1 is
+ * {a, b}.
  *
  * O(nodes + edges).
  */

@@ -1,9 +1,9 @@
 /**
  * Finds one short cycle in each strongly connected component, to serve as a proof.
  *
- * A breadth-first search from a node finds the shortest cycle through that node. The search is repeated from up to `STARTS`
- * evenly spaced nodes, and each one stops at the length of the best cycle so far. For example, the component with the edges
- * a → b → c → a and c → b yields the cycle b, c. O(STARTS · (nodes + edges)).
+ * A breadth-first search from a node finds the shortest cycle through that node. The search is repeated from up to
+ * `STARTS` evenly spaced nodes, and each one stops at the length of the best cycle so far. For example, the component
+ * with the edges a → b → c → a and c → b yields the cycle b, c. O(STARTS · (nodes + edges)).
  */
 import { findCyclicComponents } from './components.ts'
 import type { Digraph } from './graph.ts'
@@ -14,7 +14,9 @@ const STARTS = 64
 /** The nodes of a cycle, in order. The first node is not repeated at the end. */
 export type Cycle = readonly number[]
 
-/** Returns one cycle from each of the first `maxCycles` cyclic components, and the total number of cyclic components. */
+/**
+ * Returns one cycle from each of the first `maxCycles` cyclic components, and the total number of cyclic components.
+ */
 export const findShortCycles = (
   graph: Digraph,
   maxCycles: number,
@@ -39,11 +41,7 @@ const findShortestCycle = (graph: Digraph): Cycle => {
 }
 
 /** The shortest cycle through `from`, if it has fewer than `below` nodes. */
-const findCycleThrough = (
-  { offset, to, size }: Digraph,
-  from: number,
-  below: number,
-): Cycle | undefined => {
+const findCycleThrough = ({ offset, to, size }: Digraph, from: number, below: number): Cycle | undefined => {
   const before = new Int32Array(size).fill(-1)
   let reached = [from]
   for (let length = 1; length < below && reached.length > 0; length++) {

@@ -11,9 +11,7 @@ import { hasKeys } from './split-by-key.ts'
 export const definePerKeyChecker = (name: string, check: Check): Checker => {
   const unkeyed = defineChecker(name, check)
   return (history, limits) =>
-    hasKeys(history)
-      ? runWithinLimits(name, () => checkEachKey(history, limits, unkeyed))
-      : unkeyed(history, limits)
+    hasKeys(history) ? runWithinLimits(name, () => checkEachKey(history, limits, unkeyed)) : unkeyed(history, limits)
 }
 
 /**
@@ -36,13 +34,11 @@ export type UnknownReason = string | { readonly code: UnknownCode; readonly reas
 
 /** The reason for an unknown verdict if the named nodes or keys have no final read. */
 export const explainMissingFinalReads = (names: readonly string[]): UnknownReason | undefined =>
-  names.length === 0
-    ? undefined
-    : { code: 'no-final-reads', reason: `not read in the end: ${abbreviateList(names)}` }
+  names.length === 0 ? undefined : { code: 'no-final-reads', reason: `not read in the end: ${abbreviateList(names)}` }
 
 /**
- * Builds a verdict. It is invalid if there is an anomaly, unknown if there is a reason or `vacuous` is set, and otherwise
- * valid.
+ * Builds a verdict. It is invalid if there is an anomaly, unknown if there is a reason or `vacuous` is set, and
+ * otherwise valid.
  * @param vacuous set if the history could not have shown a violation; says why
  */
 export const makeVerdict = (
@@ -67,9 +63,7 @@ export const readList = ({ columns, fs }: History, completion: number): readonly
   const list: unknown = value.at(completion)
   if (Array.isArray(list)) return list
   const start = partner[completion]!
-  throw new UnsupportedOperationError(
-    `the ${fs[f[start]!]} ${index[start]} completed without a list of elements`,
-  )
+  throw new UnsupportedOperationError(`the ${fs[f[start]!]} ${index[start]} completed without a list of elements`)
 }
 
 /** The error for an operation whose `f` the checker does not know. */
@@ -80,7 +74,5 @@ export const unexpectedOperationError = (
 ): UnsupportedOperationError => {
   const { index, f } = history.columns
   const name = JSON.stringify(history.fs[f[position]!])
-  return new UnsupportedOperationError(
-    `operation ${index[position]}: f ${name}: expected ${expected}`,
-  )
+  return new UnsupportedOperationError(`operation ${index[position]}: f ${name}: expected ${expected}`)
 }

@@ -3,7 +3,10 @@ import type { Key } from '../core/history/history.ts'
 import type { Json } from './fault-events.ts'
 
 export interface Effect<T extends string = string, V = Json> {
-  /** The position in the journal that all workers share. An effect with a lower number was recorded earlier, whatever its key. */
+  /**
+   * The position in the journal that all workers share. An effect with a lower number was recorded earlier, whatever
+   * its key.
+   */
   readonly seq: number
   /** The monotonic clock of the machine. A clock fault can shift it, so only `seq` proves an order. */
   readonly ms: number

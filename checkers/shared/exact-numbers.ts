@@ -1,6 +1,6 @@
 /**
- * Compares numbers that a double cannot represent exactly. Histories record them as digit strings, which must be compared
- * numerically.
+ * Compares numbers that a double cannot represent exactly. Histories record them as digit strings, which must be
+ * compared numerically.
  */
 
 /** Only integers outside the safe range are bigints, so equal numbers always compare equal with `===`. */
@@ -14,8 +14,8 @@ export const parseExactNumber = (value: unknown): ExactNumber | undefined => {
 }
 
 /**
- * Compares numbers and decimal strings of any length numerically, and other strings lexicographically. Returns a negative
- * number, 0 or a positive number. A number and a non-numeric string compare as equal.
+ * Compares numbers and decimal strings of any length numerically, and other strings lexicographically. Returns a
+ * negative number, 0 or a positive number. A number and a non-numeric string compare as equal.
  */
 export const compareNumbers = (a: unknown, b: unknown): number => {
   if (typeof a === 'number' && typeof b === 'number') return a - b

@@ -6,7 +6,10 @@
 export interface LoggedException {
   /** The log line that names the exception: `OSError: [Errno 28] No space left on device`. */
   readonly text: string
-  /** Whether the exception ended a thread or the process. False for a plain Python traceback, which a handler may have logged. */
+  /**
+   * Whether the exception ended a thread or the process. False for a plain Python traceback, which a handler may have
+   * logged.
+   */
   readonly isUncaught: boolean
 }
 
@@ -29,8 +32,7 @@ export class ExceptionReader {
   }
 
   private readPython(text: string): LoggedException | undefined {
-    if (/^Exception in thread .*:$|^Task exception was never retrieved/.test(text))
-      this.isInThread = true
+    if (/^Exception in thread .*:$|^Task exception was never retrieved/.test(text)) this.isInThread = true
     else if (text.endsWith('Traceback (most recent call last):')) this.isInTraceback = true
     else if (this.isInTraceback && PYTHON_EXCEPTION.test(text)) {
       const isUncaught = this.isInThread
@@ -43,8 +45,7 @@ export class ExceptionReader {
 
   private readNode(text: string): LoggedException | undefined {
     if (text.trim() === '') return undefined
-    if (/^Node\.js v\d/.test(text) && this.nodeError !== undefined)
-      return { text: this.nodeError, isUncaught: true }
+    if (/^Node\.js v\d/.test(text) && this.nodeError !== undefined) return { text: this.nodeError, isUncaught: true }
     if (this.followsCaret || NODE_ERROR.test(text)) this.nodeError = text
     this.followsCaret = /^\s*\^+$/.test(text)
     return undefined

@@ -1,17 +1,11 @@
 /**
  * Reads the nemesis events of a history. An episode is one fault from injection to heal: it is requested, installed and
- * healed, and the last two events carry evidence that they worked. Observations, such as leader changes and phases of the
- * run, are separate events.
+ * healed, and the last two events carry evidence that they worked. Observations, such as leader changes and phases of
+ * the run, are separate events.
  */
 import type { History } from '../core/history/history.ts'
 
-export type Json =
-  | string
-  | number
-  | boolean
-  | null
-  | readonly Json[]
-  | { readonly [k: string]: Json }
+export type Json = string | number | boolean | null | readonly Json[] | { readonly [k: string]: Json }
 
 /** An observation of the system or its kernel that shows whether a fault, or its heal, took effect. */
 export interface Evidence {
@@ -25,18 +19,14 @@ export interface Evidence {
 }
 
 /**
- * The harm that a fault may do even to a correct system. Process exits that this harm explains are not reported as crashes.
+ * The harm that a fault may do even to a correct system. Process exits that this harm explains are not reported as
+ * crashes.
  * - `may-end-targets`: a process on a target node may exit when it hits the fault, as many do after a disk error.
  * - `may-end-any-node`: a process on any node may exit, because faults such as clock skew affect the whole cluster.
  * - `tears-data`: like `may-end-targets`, and a server may later refuse to start on a torn file, as Redis does.
  * - `damages-data`, `deletes-data`: the target nodes may stay down for the rest of the run.
  */
-export type FaultHarm =
-  | 'may-end-targets'
-  | 'may-end-any-node'
-  | 'tears-data'
-  | 'damages-data'
-  | 'deletes-data'
+export type FaultHarm = 'may-end-targets' | 'may-end-any-node' | 'tears-data' | 'damages-data' | 'deletes-data'
 
 /** Records that a node's process exited although schism did not stop it. */
 export interface Exit {
@@ -69,13 +59,15 @@ export interface FailedAssertion {
   readonly message: string
   /** The values that the system reported with it, as JSON text that may be cut short. */
   readonly details?: string
-  /** Set if a real process reported it through an Antithesis SDK. The event's time is then when schism read the record. */
+  /**
+   * Set if a real process reported it through an Antithesis SDK. The event's time is then when schism read the record.
+   */
   readonly isFromSdk?: true
 }
 
 /**
- * The result of the liveness probe. After the final reads, clients resume the workload to test whether the system serves
- * requests.
+ * The result of the liveness probe. After the final reads, clients resume the workload to test whether the system
+ * serves requests.
  */
 export interface LivenessProbe {
   readonly kind: 'probe'
@@ -104,8 +96,8 @@ export interface DeliveryDelay {
 /** The `value` of a nemesis event about a fault. The event's `f` is the fault's name. */
 export type FaultRecord =
   /**
-   * An `invoke` event: the fault is about to be injected. `planned` holds its parameters, before roles such as `leader` are
-   * resolved to nodes.
+   * An `invoke` event: the fault is about to be injected. `planned` holds its parameters, before roles such as `leader`
+   * are resolved to nodes.
    */
   | {
       readonly phase: 'inject'
@@ -114,8 +106,8 @@ export type FaultRecord =
       readonly harm?: FaultHarm
     }
   /**
-   * An `ok` event if the fault took effect, otherwise `fail`. `done` holds the actual parameters, with roles resolved to
-   * nodes.
+   * An `ok` event if the fault took effect, otherwise `fail`. `done` holds the actual parameters, with roles resolved
+   * to nodes.
    */
   | {
       readonly phase: 'injected'
@@ -155,7 +147,9 @@ export interface ProbedAction {
   readonly failure?: string
   /** Whether that was a refusal. */
   readonly isRefused?: boolean
-  /** Set if all its inputs have come from calls before the probe. A call with an unknown outcome may have outdated them. */
+  /**
+   * Set if all its inputs have come from calls before the probe. A call with an unknown outcome may have outdated them.
+   */
   readonly hasOldInputs?: boolean
   /** The message of an assertion that the action has failed. */
   readonly assertion?: string
@@ -194,8 +188,8 @@ export type Observation =
   /** In a simulation: the nodes exchanged messages endlessly, so simulated time stopped advancing. */
   | { readonly kind: 'storm'; readonly events: number; readonly withinMs: number }
   /**
-   * The number of messages sent so far, and the number of error replies from services by kind. A run records this after the
-   * main phase and again after the final reads.
+   * The number of messages sent so far, and the number of error replies from services by kind. A run records this after
+   * the main phase and again after the final reads.
    */
   | {
       readonly kind: 'messages'
@@ -210,7 +204,10 @@ export type Observation =
     }
   | Exit
   | FailedAssertion
-  /** On virtual time: the supervisor has refused a call that Linux would have run, so it may be the cause of a later failure. */
+  /**
+   * On virtual time: the supervisor has refused a call that Linux would have run, so it may be the cause of a later
+   * failure.
+   */
   | {
       readonly kind: 'difference'
       readonly node: string
@@ -246,7 +243,10 @@ export type Observation =
       readonly cannotFail?: true
       /** Present if the history masks secrets: why each true answer is wrong, or null if it is right. */
       readonly unmasked?: readonly (readonly [operation: number, problem: string | null])[]
-      /** Present if it masks secrets that a key function or a model reads: the key of each true input, or the model's verdict. */
+      /**
+       * Present if it masks secrets that a key function or a model reads: the key of each true input, or the model's
+       * verdict.
+       */
       readonly keys?: readonly (readonly [operation: number, key: string])[]
       readonly verdict?: Json
     }
@@ -271,8 +271,8 @@ export type Observation =
   /** The system did not recover, and the log of a node that still runs has this error. */
   | { readonly kind: 'logged-error'; readonly node: string; readonly logLine: string }
   /**
-   * The host's health while the system failed to recover: the fraction of time that schism's timers fired late, and the CPU
-   * load.
+   * The host's health while the system failed to recover: the fraction of time that schism's timers fired late, and the
+   * CPU load.
    */
   | { readonly kind: 'host'; readonly lateShare: number; readonly loadPerCore: number }
   /** The controller could not reach its containers for the last `forMs`. If `isFinal` is set, the run ends. */
@@ -280,17 +280,19 @@ export type Observation =
   | {
       readonly kind: 'warning'
       readonly message: string
-      /** The number of a fault episode that the system could not notice, for example because the cut links carried no traffic. */
+      /**
+       * The number of a fault episode that the system could not notice, for example because the cut links carried no
+       * traffic.
+       */
       readonly unnoticedEpisode?: number
       /** Set if that fault waited for something that never came, such as a call of `fsync`. */
       readonly hasNotFired?: true
     }
 
 /** An observation of the given kind, with its time in ns. */
-export type TimedObservation<Kind extends Observation['kind']> = Extract<
-  Observation,
-  { readonly kind: Kind }
-> & { readonly time: number }
+export type TimedObservation<Kind extends Observation['kind']> = Extract<Observation, { readonly kind: Kind }> & {
+  readonly time: number
+}
 
 /** One fault from request to heal, as it was executed. Times are ns since the run began. */
 export interface Episode {
@@ -380,10 +382,5 @@ export const findObservations = <Kind extends Observation['kind']>(
   readObservations(history).filter((one): one is TimedObservation<Kind> => one.kind === kind)
 
 /** Returns the name that reports use for a fault episode, such as `kill #1` for the first episode of a run. */
-export const formatEpisodeName = ({
-  fault,
-  episode,
-}: {
-  readonly fault: string
-  readonly episode: number
-}): string => `${fault} #${episode + 1}`
+export const formatEpisodeName = ({ fault, episode }: { readonly fault: string; readonly episode: number }): string =>
+  `${fault} #${episode + 1}`

@@ -33,8 +33,7 @@ export const findFaultWindows = (history: History): readonly FaultWindow[] => {
       windows[windows.length - 1] = { ...last, to: end }
       continue
     }
-    if (from > end)
-      windows.push({ phase: last === undefined ? 'before' : 'after', from: end, to: from })
+    if (from > end) windows.push({ phase: last === undefined ? 'before' : 'after', from: end, to: from })
     windows.push({ phase: 'during', from, to })
     end = to
   }
@@ -45,12 +44,11 @@ export const findFaultWindows = (history: History): readonly FaultWindow[] => {
   return windows
 }
 
-/** The index of the window that contains `time` (ns). The scan starts at index `from`, so callers must ask in time order. */
-export const findWindowAt = (
-  windows: readonly FaultWindow[],
-  time: number,
-  from: number,
-): number => {
+/**
+ * The index of the window that contains `time` (ns). The scan starts at index `from`, so callers must ask in time
+ * order.
+ */
+export const findWindowAt = (windows: readonly FaultWindow[], time: number, from: number): number => {
   let at = from
   while (at < windows.length - 1 && time >= windows[at]!.to) at++
   return at

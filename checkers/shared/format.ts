@@ -5,36 +5,29 @@ import type { History } from '../core/history/history.ts'
 import { isComposite, type Primitive, show } from '../core/model.ts'
 
 /** Formats a count with its noun: `3 elements`, `1 element`. */
-export const pluralize = (number: number, noun: string): string =>
-  `${number} ${noun}${number === 1 ? '' : 's'}`
+export const pluralize = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`
 
 /** Formats a count with separators: `12,000`. */
 export const formatCount = (number: number): string =>
   // The first use of a locale loads its data, which takes 40 ms.
-  Number.isSafeInteger(number)
-    ? String(number).replaceAll(/\B(?=(\d{3})+$)/g, ',')
-    : number.toLocaleString('en-US')
+  Number.isSafeInteger(number) ? String(number).replaceAll(/\B(?=(\d{3})+$)/g, ',') : number.toLocaleString('en-US')
 
 /** A time or a duration in ns, as `1.250 s`. */
 export const formatTime = (ns: number): string => `${(ns / 1e9).toFixed(3)} s`
 
 /** Joins names; a long list is shortened to its first five and last two. */
 export const abbreviateList = (names: readonly string[]): string =>
-  names.length <= 8
-    ? names.join(', ')
-    : `${names.slice(0, 5).join(', ')}, … ${names.slice(-2).join(', ')}`
+  names.length <= 8 ? names.join(', ') : `${names.slice(0, 5).join(', ')}, … ${names.slice(-2).join(', ')}`
 
 /**
- * Converts the first thousand values for `Anomaly.elements`. Numbers and strings stay as they are, and other values become
- * text.
+ * Converts the first thousand values for `Anomaly.elements`. Numbers and strings stay as they are, and other values
+ * become text.
  */
 export const toElements = (values: readonly Primitive[]): readonly (string | number)[] =>
   values
     .slice(0, 1000)
     .map((value) =>
-      typeof value === 'number' || (typeof value === 'string' && !isComposite(value))
-        ? value
-        : show(value),
+      typeof value === 'number' || (typeof value === 'string' && !isComposite(value)) ? value : show(value),
     )
 
 /**

@@ -1,4 +1,7 @@
-/** Directed graphs in typed arrays. `EdgeList` collects an edge list, and `buildDigraph` converts it to compressed sparse rows. */
+/**
+ * Directed graphs in typed arrays. `EdgeList` collects an edge list, and `buildDigraph` converts it to compressed
+ * sparse rows.
+ */
 import { growArray, SMALL_LENGTH } from '../core/history/typed-arrays.ts'
 
 /** An unordered edge list. Each relation is one bit, so a set of relations is a bit mask. */
@@ -73,11 +76,9 @@ export const isAcyclic = ({ size, offset, to }: Digraph): boolean => {
   for (let node = 0; node < size; node++) if (waits[node] === 0) ready[found++] = node
   for (let at = 0; at < found; at++) {
     const end = offset[ready[at]! + 1]!
-    for (let edge = offset[ready[at]!]!; edge < end; edge++)
-      if (--waits[to[edge]!]! === 0) ready[found++] = to[edge]!
+    for (let edge = offset[ready[at]!]!; edge < end; edge++) if (--waits[to[edge]!]! === 0) ready[found++] = to[edge]!
   }
   return found === size
 }
 
-export const countDigraphBytes = ({ offset, to }: Digraph): number =>
-  offset.byteLength + to.length * 5
+export const countDigraphBytes = ({ offset, to }: Digraph): number => offset.byteLength + to.length * 5

@@ -19,7 +19,8 @@ export const readSkippedEpisodes = (history: History): readonly SkippedEpisode[]
   })
 
 /**
- * Returns the fault episodes that the system could not notice, as a map from episode number to the explanation. O(events).
+ * Returns the fault episodes that the system could not notice, as a map from episode number to the explanation.
+ * O(events).
  * @param which `unfired`: only those that never fired
  */
 export const readUnnoticedEpisodes = (

@@ -70,8 +70,7 @@ test('every level is satisfied or violated, and violating a level violates all s
 
 test('the strongest level implies all others, and all imply the weakest', () => {
   expect(listImpliedLevels('strict-serializable')).toEqual(new Set(isolationLevels))
-  for (const level of isolationLevels)
-    expect(listImpliedLevels(level)).toContain('read-uncommitted')
+  for (const level of isolationLevels) expect(listImpliedLevels(level)).toContain('read-uncommitted')
 })
 
 test('a level that is neither proven nor violated is undecided', () => {

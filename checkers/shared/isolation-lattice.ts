@@ -1,7 +1,7 @@
 /**
- * The lattice of isolation levels: which level implies which, which anomalies each one forbids, which anomalies are special
- * cases of others. Based on Adya 1999, Adya, Liskov and O'Neil 2000, Berenson et al. 1995, Bailis et al. 2013, Cerone,
- * Bernardi and Gotsman 2015, Daudjee and Salem 2004 and 2006, as combined in Elle.
+ * The lattice of isolation levels: which level implies which, which anomalies each one forbids, which anomalies are
+ * special cases of others. Based on Adya 1999, Adya, Liskov and O'Neil 2000, Berenson et al. 1995, Bailis et al. 2013,
+ * Cerone, Bernardi and Gotsman 2015, Daudjee and Salem 2004 and 2006, as combined in Elle.
  */
 
 /** Maps each isolation level to the next weaker levels, which it directly implies. Listed from weak to strong. */
@@ -32,10 +32,7 @@ const implied: Readonly<Record<string, readonly string[]>> = {
   serializable: ['repeatable-read', 'snapshot-isolation', 'update-serializable'],
   'strong-session-read-uncommitted': ['read-uncommitted'],
   'strong-session-read-committed': ['read-committed', 'strong-session-read-uncommitted'],
-  'strong-session-monotonic-atomic-view': [
-    'monotonic-atomic-view',
-    'strong-session-read-committed',
-  ],
+  'strong-session-monotonic-atomic-view': ['monotonic-atomic-view', 'strong-session-read-committed'],
   'strong-session-read-atomic': ['read-atomic', 'strong-session-monotonic-atomic-view'],
   // A transaction sees the earlier transactions of its process (Bouajjani et al. 2017, Biswas and Enea 2019).
   causal: ['causal-cerone', 'strong-session-read-atomic'],
@@ -44,11 +41,7 @@ const implied: Readonly<Record<string, readonly string[]>> = {
   'strong-read-uncommitted': ['strong-session-read-uncommitted'],
   'strong-read-committed': ['strong-session-read-committed', 'strong-read-uncommitted'],
   'strong-snapshot-isolation': ['strong-session-snapshot-isolation', 'strong-read-committed'],
-  'strict-serializable': [
-    'serializable',
-    'strong-session-serializable',
-    'strong-snapshot-isolation',
-  ],
+  'strict-serializable': ['serializable', 'strong-session-serializable', 'strong-snapshot-isolation'],
 }
 
 /** Other names of levels. */
@@ -95,13 +88,7 @@ const forbidden: Readonly<Record<string, readonly string[]>> = {
   'forward-consistent-view': ['G-SIb'],
   'update-serializable': ['G-update'],
   'snapshot-isolation': ['G-SI', 'G-nonadjacent'],
-  'repeatable-read': [
-    'G2-item',
-    'lost-update',
-    'fractured-read',
-    'causality-violation',
-    'long-fork',
-  ],
+  'repeatable-read': ['G2-item', 'lost-update', 'fractured-read', 'causality-violation', 'long-fork'],
   serializable: ['G2'],
   'strong-session-read-uncommitted': ['G0-process'],
   'strong-session-read-committed': ['G1c-process'],
@@ -114,8 +101,8 @@ const forbidden: Readonly<Record<string, readonly string[]>> = {
 }
 
 /**
- * Maps each cycle anomaly to its generalizations: every G0 cycle is also a G1c cycle. The same holds for the `-process` and
- * `-realtime` variants.
+ * Maps each cycle anomaly to its generalizations: every G0 cycle is also a G1c cycle. The same holds for the `-process`
+ * and `-realtime` variants.
  */
 const cycleGeneralizations: Readonly<Record<string, readonly string[]>> = {
   G0: ['G1c'],
@@ -146,13 +133,11 @@ const generalizations: Readonly<Record<string, readonly string[]>> = (() => {
   const add = (one: string, other: string): void => {
     all[one] = [...(all[one] ?? []), other]
   }
-  for (const [one, others] of Object.entries(otherGeneralizations))
-    for (const other of others) add(one, other)
+  for (const [one, others] of Object.entries(otherGeneralizations)) for (const other of others) add(one, other)
   for (const [one, others] of Object.entries(cycleGeneralizations)) {
     for (const suffix of ['', '-process', '-realtime'])
       for (const other of others)
-        if (suffix === '' || cycleGeneralizations[other] !== undefined)
-          add(one + suffix, other + suffix)
+        if (suffix === '' || cycleGeneralizations[other] !== undefined) add(one + suffix, other + suffix)
     add(one, `${one}-process`)
     add(`${one}-process`, `${one}-realtime`)
   }
@@ -172,10 +157,7 @@ export const resolveIsolationLevel = (name: string): string | undefined => {
   return Object.hasOwn(implied, level) ? level : undefined
 }
 
-const transitiveClosure = (
-  of: readonly string[],
-  next: (one: string) => readonly string[],
-): ReadonlySet<string> => {
+const transitiveClosure = (of: readonly string[], next: (one: string) => readonly string[]): ReadonlySet<string> => {
   const found = new Set(of)
   for (const one of found) for (const other of next(one)) found.add(other)
   return found
@@ -189,24 +171,19 @@ const weakerLevels = new Map(
 )
 
 /** Whether an anomaly of this type violates the level. */
-export const isForbiddenAtLevel = (level: string, type: string): boolean =>
-  findViolatedLevels([type]).has(level)
+export const isForbiddenAtLevel = (level: string, type: string): boolean => findViolatedLevels([type]).has(level)
 
 /** The levels that anomalies of these types rule out. */
 export const findViolatedLevels = (types: Iterable<string>): ReadonlySet<string> => {
-  const all = transitiveClosure([...types], (one) =>
-    Object.hasOwn(generalizations, one) ? generalizations[one]! : [],
-  )
+  const all = transitiveClosure([...types], (one) => (Object.hasOwn(generalizations, one) ? generalizations[one]! : []))
   const breaks = (level: string): boolean => forbidden[level]?.some((one) => all.has(one)) ?? false
   const broken = isolationLevels.filter(breaks)
-  return new Set(
-    isolationLevels.filter((level) => broken.some((one) => listImpliedLevels(level).has(one))),
-  )
+  return new Set(isolationLevels.filter((level) => broken.some((one) => listImpliedLevels(level).has(one))))
 }
 
 /**
- * Maps levels to their defining phenomenon (Adya 1999) if no checker searches for it. Such a level counts as satisfied only
- * if a stronger level is.
+ * Maps levels to their defining phenomenon (Adya 1999) if no checker searches for it. Such a level counts as satisfied
+ * only if a stronger level is.
  */
 export const unsearchedLevels: ReadonlyMap<string, string> = new Map([
   ['monotonic-view', 'G-monotonic'],
@@ -232,13 +209,9 @@ export interface LevelClassification {
  * @param types the anomaly types that were found
  * @param isProven whether the search for a level's anomalies was complete, so that finding none proves the level
  */
-export const classifyLevels = (
-  types: Iterable<string>,
-  isProven: (level: string) => boolean,
-): LevelClassification => {
+export const classifyLevels = (types: Iterable<string>, isProven: (level: string) => boolean): LevelClassification => {
   const broken = findViolatedLevels(types)
-  const others = (level: string): string[] =>
-    [...listImpliedLevels(level)].filter((weaker) => weaker !== level)
+  const others = (level: string): string[] => [...listImpliedLevels(level)].filter((weaker) => weaker !== level)
   const isWeakest = (level: string): boolean => !others(level).some((one) => broken.has(one))
   const strongestOf = (levels: readonly string[]): readonly string[] =>
     levels.filter((level) => !levels.some((one) => others(one).includes(level)))
@@ -247,8 +220,6 @@ export const classifyLevels = (
     not: isolationLevels.filter((level) => broken.has(level) && isWeakest(level)),
     alsoNot: isolationLevels.filter((level) => broken.has(level) && !isWeakest(level)),
     strongest: strongestOf(possible.filter(isProven)),
-    undecided: strongestOf(
-      possible.filter((level) => !isProven(level) && !unsearchedLevels.has(level)),
-    ),
+    undecided: strongestOf(possible.filter((level) => !isProven(level) && !unsearchedLevels.has(level))),
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Encodes keys of any type as strings, so that they can be object fields. Equal keys get equal names regardless of field
- * order, and different keys get different names: the number 1 becomes `1`, and the string "1" becomes `"1"`, with the
- * quotes.
+ * Encodes keys of any type as strings, so that they can be object fields. Equal keys get equal names regardless of
+ * field order, and different keys get different names: the number 1 becomes `1`, and the string "1" becomes `"1"`, with
+ * the quotes.
  */
 import type { Key } from '../core/history/history.ts'
 import { canonical } from '../core/model.ts'
@@ -42,10 +42,7 @@ export const fieldNames = createNaming<string>(() => false)
 export const keyNames = createNaming<Key>((key) => typeof key === 'number')
 
 /**
- * The field names under which an object may store a key. Plain JSON does not distinguish 1 from "1", so `String(key)` counts
- * too.
+ * The field names under which an object may store a key. Plain JSON does not distinguish 1 from "1", so `String(key)`
+ * counts too.
  */
-export const listPossibleFieldNames = (key: unknown): readonly string[] => [
-  fieldNames.of(key),
-  String(key),
-]
+export const listPossibleFieldNames = (key: unknown): readonly string[] => [fieldNames.of(key), String(key)]

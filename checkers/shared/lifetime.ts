@@ -1,4 +1,7 @@
-/** The rules shared by jobs, sagas and workflows: work exists only if a client started it, is never lost, and eventually finishes. */
+/**
+ * The rules shared by jobs, sagas and workflows: work exists only if a client started it, is never lost, and eventually
+ * finishes.
+ */
 import type { Call } from '../core/history/history.ts'
 import { GRACE_MS, type KeyOperation, type RuleContext } from './rules.ts'
 
@@ -22,19 +25,13 @@ type Work = Omit<RuleContext<Call>, 'reads' | 'updates'> & {
  * Reports work that nobody started (`phantom`), that disappeared (`lost`) or that never ended (`unfinished`).
  * @returns the reason for an unknown verdict, if no read shows how the work ended
  */
-export const checkWorkLifecycle = (
-  work: Work,
-  noun: string,
-  graceMs: number,
-): string | undefined => {
+export const checkWorkLifecycle = (work: Work, noun: string, graceMs: number): string | undefined => {
   const { reads, updates, precedes, isOverdue, report, name, count } = work
   const seen = reads.filter(({ value }) => value.state !== 'unknown')
   for (const read of seen)
     if (!updates.some(({ outcome, start }) => outcome !== 'fail' && start < read.end))
       report('phantom', `${name(read)} found a ${noun} that nobody had started`, read, ...updates)
-  const [known] = [...updates.filter(({ outcome }) => outcome === 'ok'), ...seen].sort(
-    (a, b) => a.end - b.end,
-  )
+  const [known] = [...updates.filter(({ outcome }) => outcome === 'ok'), ...seen].sort((a, b) => a.end - b.end)
   count('started', known !== undefined)
   count('refused', reads.length > 0 && updates.every(({ outcome }) => outcome === 'fail'))
   if (known === undefined) return undefined
@@ -52,7 +49,5 @@ export const checkWorkLifecycle = (
     const summary = `${name(last)} found the ${noun} still running, more than ${graceMs / 1000} s after its start and the last fault`
     report('unfinished', summary, ...updates, known, last)
   }
-  return seen.some(({ value }) => value.state !== 'running')
-    ? undefined
-    : `no read shows how the ${noun} ended`
+  return seen.some(({ value }) => value.state !== 'running') ? undefined : `no read shows how the ${noun} ended`
 }

@@ -24,8 +24,8 @@ export const withLimitFallback = <T>(work: () => T, otherwise: () => T): T => {
 }
 
 /**
- * Runs a search for violations. If it exceeds the limits after finding one, the error is swallowed so that the violation is
- * still reported.
+ * Runs a search for violations. If it exceeds the limits after finding one, the error is swallowed so that the
+ * violation is still reported.
  * @throws LimitExceededError
  */
 export const searchKeepingViolations = (search: () => void, isViolated: () => boolean): void => {

@@ -46,9 +46,7 @@ const bugLines: Record<string, readonly string[]> = {
 describe('a log line that indicates a bug is reported', () => {
   for (const [type, some] of Object.entries(bugLines))
     test.each(some)(`${type}: %s`, (text) => {
-      expect(find('ready', text)).toEqual([
-        `${type}: 1 line in the logs; first n1, db.log:2: ${text}`,
-      ])
+      expect(find('ready', text)).toEqual([`${type}: 1 line in the logs; first n1, db.log:2: ${text}`])
     })
 })
 
@@ -112,12 +110,9 @@ describe('exceptions', () => {
       ['Exception in thread "raft" java.io.IOException: no log', '\tat Raft.run'],
       'Exception in thread "raft" java.io.IOException: no log',
     ],
-  ])(
-    'an uncaught exception in %s is reported instead of the last log line',
-    (_, output, logLine) => {
-      expect(findLoggedError(output, true)).toEqual({ logLine, isFatal: true })
-    },
-  )
+  ])('an uncaught exception in %s is reported instead of the last log line', (_, output, logLine) => {
+    expect(findLoggedError(output, true)).toEqual({ logLine, isFatal: true })
+  })
 
   test('without an uncaught exception, an exited process is explained by its last line', () => {
     const output = [...traceback('KeyError: 1'), ...Array(5).fill('serving'), 'lease lost', '']
@@ -125,9 +120,7 @@ describe('exceptions', () => {
   })
 
   test('for a running process, a dead thread is reported but a client disconnect is not', () => {
-    expect(findLoggedError([...clientLeft, ...deadThread, ...clientLeft], false)?.logLine).toBe(
-      noSpace,
-    )
+    expect(findLoggedError([...clientLeft, ...deadThread, ...clientLeft], false)?.logLine).toBe(noSpace)
     expect(findLoggedError([...clientLeft, 'serving'], false)).toBeUndefined()
   })
 

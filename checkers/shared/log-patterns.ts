@@ -27,8 +27,7 @@ const patterns: readonly { readonly name: string; readonly pattern: RegExp }[] =
   },
   {
     name: 'deadlock',
-    pattern:
-      /all goroutines are asleep - deadlock!|POTENTIAL DEADLOCK|Found one Java-level deadlock/,
+    pattern: /all goroutines are asleep - deadlock!|POTENTIAL DEADLOCK|Found one Java-level deadlock/,
   },
   {
     name: 'out-of-memory',
@@ -47,13 +46,11 @@ const patterns: readonly { readonly name: string; readonly pattern: RegExp }[] =
   },
   {
     name: 'panic',
-    pattern:
-      /^panic: |"level":"(panic|fatal|dpanic)"|thread '.*' panicked at|^fatal error: |kernel panic|\bPANIC: /,
+    pattern: /^panic: |"level":"(panic|fatal|dpanic)"|thread '.*' panicked at|^fatal error: |kernel panic|\bPANIC: /,
   },
   {
     name: 'segmentation-fault',
-    pattern:
-      /SIGSEGV|segmentation (fault|violation)|SIGBUS|SIGABRT|REDIS BUG REPORT START|crashed by signal/i,
+    pattern: /SIGSEGV|segmentation (fault|violation)|SIGBUS|SIGABRT|REDIS BUG REPORT START|crashed by signal/i,
   },
   { name: UNCAUGHT, pattern: /^Exception in thread ".*" \S/ },
 ]
@@ -66,8 +63,7 @@ const MAX_QUOTE_LENGTH = 200
 const quote = (text: string): string =>
   text.length <= MAX_QUOTE_LENGTH ? text.trim() : `${text.slice(0, MAX_QUOTE_LENGTH - 1).trim()}…`
 
-const matchPattern = (text: string): string | undefined =>
-  patterns.find(({ pattern }) => pattern.test(text))?.name
+const matchPattern = (text: string): string | undefined => patterns.find(({ pattern }) => pattern.test(text))?.name
 
 /**
  * Returns one note for each pattern that matches, quoting the first matching line. Returns no notes if the limits are
@@ -105,8 +101,8 @@ export interface LoggedError {
 const CLIENT_DISCONNECT = /^(BrokenPipeError|ConnectionResetError|ConnectionAbortedError)\b/
 
 /**
- * A Python traceback counts as fatal if at most this many lines follow it before the process exits. Python does not mark
- * uncaught exceptions in the main thread.
+ * A Python traceback counts as fatal if at most this many lines follow it before the process exits. Python does not
+ * mark uncaught exceptions in the main thread.
  */
 const MAX_TRAILING_LINES = 3
 
@@ -114,14 +110,11 @@ const MAX_TRAILING_LINES = 3
 const STACK_FRAME = /^\s+(at |\.\.\. \d+ )/
 
 /**
- * Returns the first fatal error in the output of one process or, if there is none, the last non-fatal error. The first is
- * preferred because later errors are usually its consequences. O(lines × patterns).
+ * Returns the first fatal error in the output of one process or, if there is none, the last non-fatal error. The first
+ * is preferred because later errors are usually its consequences. O(lines × patterns).
  * @param hasEnded whether the process has ended; if so, its last line before a stack trace is the fallback
  */
-export const findLoggedError = (
-  output: readonly string[],
-  hasEnded: boolean,
-): LoggedError | undefined => {
+export const findLoggedError = (output: readonly string[], hasEnded: boolean): LoggedError | undefined => {
   const lines = output.map((line) => line.trimEnd()).filter((line) => line !== '')
   const reader = new ExceptionReader()
   const fatal: string[] = []
@@ -138,15 +131,9 @@ export const findLoggedError = (
     if (name === undefined) continue
     if (SURVIVABLE.includes(name)) other = line
     // Redis prints a banner first and Rust a source location; the message is on the next line.
-    else
-      fatal.push(
-        /ASSERTION FAILED|BUG REPORT START|panicked at .*:$/.test(line)
-          ? joinNext(lines, at)
-          : line,
-      )
+    else fatal.push(/ASSERTION FAILED|BUG REPORT START|panicked at .*:$/.test(line) ? joinNext(lines, at) : line)
   }
-  const cause =
-    fatal.find((text) => !CLIENT_DISCONNECT.test(text)) ?? (hasEnded ? fatal[0] : undefined)
+  const cause = fatal.find((text) => !CLIENT_DISCONNECT.test(text)) ?? (hasEnded ? fatal[0] : undefined)
   const text = cause ?? (hasEnded ? lines.findLast((line) => !STACK_FRAME.test(line)) : other)
   return text === undefined ? undefined : { logLine: quote(text), isFatal: cause !== undefined }
 }

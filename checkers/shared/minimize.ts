@@ -7,13 +7,13 @@ import { withLimitFallback } from './limits.ts'
  * Shrinks `items` to a subset that still violates the model and from which no single item can be removed.
  *
  * In the style of delta debugging (Zeller and Hildebrandt 2002), it tries to remove blocks of half the items, then of a
- * quarter, and so on, and finally single items until nothing changes. If only items 2 and 7 of 1…8 are needed, neither half
- * can go; the pairs (3, 4) and (5, 6) can, and then 1 and 8.
+ * quarter, and so on, and finally single items until nothing changes. If only items 2 and 7 of 1…8 are needed, neither
+ * half can go; the pairs (3, 4) and (5, 6) can, and then 1 and 8.
  *
- * If k of n items are needed, this takes O(k log n) calls of `violates`. If `violates` throws LimitExceededError, the smallest
- * subset found so far is returned.
- * @param without removes `dropped` from `kept`. It may also remove dependent items, such as the reads of a dropped write,
- * which would otherwise form a new violation.
+ * If k of n items are needed, this takes O(k log n) calls of `violates`. If `violates` throws LimitExceededError, the
+ * smallest subset found so far is returned.
+ * @param without removes `dropped` from `kept`. It may also remove dependent items, such as the reads of a dropped
+ * write, which would otherwise form a new violation.
  */
 export const minimize = <T>(
   items: readonly T[],
@@ -54,10 +54,7 @@ export interface RestrictedHistory {
  * Returns a history with only the given operations. Events keep their indexes and times.
  * @param invocations the positions of the operations' invocations
  */
-export const restrictHistory = (
-  original: History,
-  invocations: Iterable<number>,
-): RestrictedHistory => {
+export const restrictHistory = (original: History, invocations: Iterable<number>): RestrictedHistory => {
   const { partner } = original.columns
   const positions: number[] = []
   for (const position of invocations) {

@@ -1,7 +1,7 @@
 /**
  * Reads a history through a model and splits it into parts, one for each independent object. Intervals are positions of
- * events, not clock readings, so events with equal times keep the order of the file. Operations that the model ignores, and
- * indeterminate operations that change no state, are left out.
+ * events, not clock readings, so events with equal times keep the order of the file. Operations that the model ignores,
+ * and indeterminate operations that change no state, are left out.
  */
 import { FAIL, type History, INVOKE, type Key, NEMESIS, NONE, OK } from '../core/history/history.ts'
 import { internKey } from '../core/maps.ts'
@@ -14,10 +14,16 @@ import {
 } from '../core/model.ts'
 import { sortedIndices } from './sorting.ts'
 
-/** The completion position of an indeterminate operation, which may take effect at any time after its invocation, or never. */
+/**
+ * The completion position of an indeterminate operation, which may take effect at any time after its invocation, or
+ * never.
+ */
 export const NEVER = 2 ** 31 - 1
 
-/** Splits a history into one `Part` per independent object, ordered by first invocation. @throws UnsupportedOperationError */
+/**
+ * Splits a history into one `Part` per independent object, ordered by first invocation.
+ * @throws UnsupportedOperationError
+ */
 export const splitIntoParts = <S, O>(history: History, model: Model<S, O>): readonly Part<O>[] => {
   const { whole, group, keys } = readOperations(history, model)
   if (keys.length === 1) return [{ ...whole, key: keys[0] }]
@@ -62,7 +68,10 @@ export const readOperations = <S, O>(history: History, model: Model<S, O>) => {
   return { whole, group: group.slice(0, length), keys: [...numbers.keys()] }
 }
 
-/** Builds the `Part` of one key from the operations invoked at these ascending positions. @throws UnsupportedOperationError */
+/**
+ * Builds the `Part` of one key from the operations invoked at these ascending positions.
+ * @throws UnsupportedOperationError
+ */
 export const readPart = <S, O>(
   history: History,
   model: Model<S, O>,
@@ -81,12 +90,11 @@ export const readPart = <S, O>(
 const hasKnownOutcome = ({ columns: { type, partner } }: History, position: number): boolean =>
   type[partner[position]!] === OK || type[partner[position]!] === FAIL
 
-/** Parses the operation invoked at a position. Returns undefined if it is irrelevant to the model. @throws UnsupportedOperationError */
-export const readOperation = <S, O>(
-  history: History,
-  model: Model<S, O>,
-  position: number,
-): O | undefined => {
+/**
+ * Parses the operation invoked at a position. Returns undefined if it is irrelevant to the model.
+ * @throws UnsupportedOperationError
+ */
+export const readOperation = <S, O>(history: History, model: Model<S, O>, position: number): O | undefined => {
   const { columns } = history
   if (columns.process[position] === NEMESIS) return undefined
   const recorded = getRecordedOperation(history, position)
@@ -149,12 +157,11 @@ const selectOperations = <O>(
   }
 }
 
-/** Splits the operations by their number in `group` into one `Part` each. The group numbered `without` is left out. O(n). */
-export const splitByGroup = <O>(
-  part: Part<O>,
-  group: Int32Array,
-  without?: number,
-): readonly Part<O>[] => {
+/**
+ * Splits the operations by their number in `group` into one `Part` each. The group numbered `without` is left out.
+ * O(n).
+ */
+export const splitByGroup = <O>(part: Part<O>, group: Int32Array, without?: number): readonly Part<O>[] => {
   const parts = new Map<number, { readonly numbers: number[]; readonly returns: number[] }>()
   const place = new Int32Array(part.ops.length)
   for (let number = 0; number < group.length; number++) {
@@ -169,9 +176,7 @@ export const splitByGroup = <O>(
   }
   for (const number of part.returns)
     if (group[number] !== without) parts.get(group[number]!)!.returns.push(place[number]!)
-  return Array.from(parts.values(), ({ numbers, returns }) =>
-    selectOperations(part, numbers, returns),
-  )
+  return Array.from(parts.values(), ({ numbers, returns }) => selectOperations(part, numbers, returns))
 }
 
 /** Groups identical operations, such as all reads of 1, into numbered classes. The search works on class numbers. */
@@ -181,14 +186,14 @@ export interface OperationClasses<O> {
   /** One operation of each class. */
   readonly ops: readonly O[]
   readonly pure: Uint8Array
-  /** For each class, 1 if its operation overwrites the state instead of appending to it. Undefined without `Model.growing`. */
+  /**
+   * For each class, 1 if its operation overwrites the state instead of appending to it. Undefined without
+   * `Model.growing`.
+   */
   readonly overwriting: Uint8Array | undefined
 }
 
-export const classifyOperations = <S, O>(
-  part: Part<O>,
-  model: Model<S, O>,
-): OperationClasses<O> => {
+export const classifyOperations = <S, O>(part: Part<O>, model: Model<S, O>): OperationClasses<O> => {
   const of = new Int32Array(part.ops.length)
   const ops: O[] = []
   const byKey = new Map<Primitive, number>()

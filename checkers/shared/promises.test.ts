@@ -3,10 +3,7 @@ import { consistencyModels, findIsolationLevel, implies } from './promises.ts'
 
 test('linearizability implies every consistency model, and every model implies best-effort', () => {
   for (const promise of consistencyModels)
-    expect([implies('linearizable', promise), implies(promise, 'best-effort')]).toEqual([
-      true,
-      true,
-    ])
+    expect([implies('linearizable', promise), implies(promise, 'best-effort')]).toEqual([true, true])
 })
 
 test('only two pairs of consistency models are equivalent', () => {

@@ -1,10 +1,12 @@
 /**
- * The partial order of all guarantees that a system can promise: consistency models of single objects, isolation levels of
- * transactions (`isolation-lattice.ts`), and message delivery guarantees.
+ * The partial order of all guarantees that a system can promise: consistency models of single objects, isolation levels
+ * of transactions (`isolation-lattice.ts`), and message delivery guarantees.
  */
 import { findViolatedLevels, listImpliedLevels } from './isolation-lattice.ts'
 
-/** The isolation levels that vendors promise, from strong to weak. `schism check --promise` accepts additional levels. */
+/**
+ * The isolation levels that vendors promise, from strong to weak. `schism check --promise` accepts additional levels.
+ */
 const isolationLevels = [
   'strict-serializable',
   'strong-session-serializable',
@@ -43,8 +45,8 @@ export const consistencyModels = [
 export type ConsistencyModel = (typeof consistencyModels)[number]
 
 /**
- * Maps each model to the next weaker models, in addition to the edges of the isolation lattice. An operation on one object
- * counts as a transaction, so linearizable is equivalent to strict-serializable, and sequential to
+ * Maps each model to the next weaker models, in addition to the edges of the isolation lattice. An operation on one
+ * object counts as a transaction, so linearizable is equivalent to strict-serializable, and sequential to
  * strong-session-serializable.
  */
 const weaker: { readonly [Model in ConsistencyModel]?: readonly ConsistencyModel[] } = {
@@ -65,9 +67,7 @@ const weaker: { readonly [Model in ConsistencyModel]?: readonly ConsistencyModel
 const listImplied = (promise: ConsistencyModel): ReadonlySet<ConsistencyModel> => {
   const found = new Set([promise])
   for (const one of found) {
-    const inLattice = isolationLevels.some((level) => level === one)
-      ? listImpliedLevels(one)
-      : undefined
+    const inLattice = isolationLevels.some((level) => level === one) ? listImpliedLevels(one) : undefined
     for (const level of isolationLevels) if (inLattice?.has(level)) found.add(level)
     for (const next of weaker[one] ?? []) found.add(next)
   }
@@ -79,7 +79,8 @@ const implied = new Map<string, ReadonlySet<ConsistencyModel>>(
 )
 
 /**
- * Whether every system that satisfies the consistency model `promise` also satisfies `other`. False if `promise` is unknown.
+ * Whether every system that satisfies the consistency model `promise` also satisfies `other`. False if `promise` is
+ * unknown.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -89,8 +90,7 @@ const implied = new Map<string, ReadonlySet<ConsistencyModel>>(
  * assert.equal(implies('eventual', 'sequential'), false)
  * ```
  */
-export const implies = (promise: string, other: ConsistencyModel): boolean =>
-  implied.get(promise)?.has(other) ?? false
+export const implies = (promise: string, other: ConsistencyModel): boolean => implied.get(promise)?.has(other) ?? false
 
 /**
  * Returns a consistency model and all stronger models. Use it for the `promises` of a workload.

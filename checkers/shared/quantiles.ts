@@ -1,7 +1,10 @@
 /** Nearest-rank quantiles: every result is one of the measured values. */
 import type { Stats } from '../core/checker.ts'
 
-/** Returns the stats `NAME.p50`, `NAME.p99` and `NAME.max`, rounded to three decimals. Returns no stats if `values` is empty. */
+/**
+ * Returns the stats `NAME.p50`, `NAME.p99` and `NAME.max`, rounded to three decimals. Returns no stats if `values` is
+ * empty.
+ */
 export const summarizeQuantiles = (name: string, values: readonly number[]): Stats => {
   if (values.length === 0) return {}
   const sorted = Float64Array.from(values).sort()

@@ -1,7 +1,7 @@
 /**
- * Finds the point at which a history becomes quiescent: every fault is healed, and no update is pending or still to come.
- * Reads invoked after that point are final reads. No finite history can refute "eventually", so checkers ask instead whether
- * each replica had converged by its last read.
+ * Finds the point at which a history becomes quiescent: every fault is healed, and no update is pending or still to
+ * come. Reads invoked after that point are final reads. No finite history can refute "eventually", so checkers ask
+ * instead whether each replica had converged by its last read.
  */
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../core/history/history.ts'
 import { appendTo } from '../core/maps.ts'
@@ -16,7 +16,10 @@ export interface CompletedRead {
   readonly key: number
 }
 
-/** The last reads of a key at one replica. A read is among them if no other read at that replica began after it completed. */
+/**
+ * The last reads of a key at one replica. A read is among them if no other read at that replica began after it
+ * completed.
+ */
 export interface ReplicaReads {
   readonly name: string
   /** Indices of the reads, in invocation order. */
@@ -44,7 +47,9 @@ export const findLastFault = ({ columns: { process, value }, length }: History):
   return NONE
 }
 
-/** Whether a nemesis event delays quiescence: any fault event, the recovery, or the start of a phase other than `end`. */
+/**
+ * Whether a nemesis event delays quiescence: any fault event, the recovery, or the start of a phase other than `end`.
+ */
 const delaysQuiescence = (value: unknown): boolean => {
   if (typeof value !== 'object' || value === null || !('kind' in value)) return true
   const { kind, phase } = value as { readonly kind: string; readonly phase?: string }
@@ -58,8 +63,8 @@ export const explainUnhealedFault = (history: History): string | undefined => {
 }
 
 /**
- * Whether the run was cut off before its final reads completed. If so, a missing write may only be late, not lost. Histories
- * from other tools record no phases and count as complete.
+ * Whether the run was cut off before its final reads completed. If so, a missing write may only be late, not lost.
+ * Histories from other tools record no phases and count as complete.
  */
 export const endedBeforeFinalReads = (history: History): boolean =>
   (findObservations(history, 'phase').at(-1)?.phase ?? 'end') !== 'end'
@@ -72,12 +77,12 @@ export const RUN_IN_PROGRESS_EVENT = {
   value: { kind: 'phase', phase: 'main' },
 } as const
 
-/** Returns the reason why the last reads may not show the final state: a fault was not healed, or the run was cut off. */
+/**
+ * Returns the reason why the last reads may not show the final state: a fault was not healed, or the run was cut off.
+ */
 export const explainMissingQuiescence = (history: History): string | undefined =>
   explainUnhealedFault(history) ??
-  (endedBeforeFinalReads(history)
-    ? 'the run ended before replicas had time to converge'
-    : undefined)
+  (endedBeforeFinalReads(history) ? 'the run ended before replicas had time to converge' : undefined)
 
 /** The nodes that the history names, sorted. */
 export const listNodes = ({ nodeNames }: History): readonly string[] => [...nodeNames].sort()
@@ -89,8 +94,8 @@ export const findNodeName = (history: History, start: number): string | undefine
 }
 
 /**
- * Returns, for each key, the replicas that have a final read, with their last reads. Replicas are sorted by name. If the
- * history names no nodes, each process counts as a replica.
+ * Returns, for each key, the replicas that have a final read, with their last reads. Replicas are sorted by name. If
+ * the history names no nodes, each process counts as a replica.
  */
 export const findFinalReads = (
   history: History,
@@ -99,8 +104,7 @@ export const findFinalReads = (
 ): ReadonlyMap<number, readonly ReplicaReads[]> => {
   const byKey = new Map<number, Map<string, number[]>>()
   reads.forEach((read, at) => {
-    const name =
-      findNodeName(history, read.start) ?? `process ${history.columns.process[read.start]}`
+    const name = findNodeName(history, read.start) ?? `process ${history.columns.process[read.start]}`
     const byReplica = byKey.get(read.key) ?? new Map<string, number[]>()
     byKey.set(read.key, byReplica)
     appendTo(byReplica, name, at)
@@ -116,12 +120,7 @@ export const findFinalReads = (
   return result
 }
 
-const findLastReads = (
-  reads: readonly CompletedRead[],
-  some: readonly number[],
-): readonly number[] => {
+const findLastReads = (reads: readonly CompletedRead[], some: readonly number[]): readonly number[] => {
   const latest = some.reduce((max, at) => Math.max(max, reads[at]!.start), NONE)
-  return some
-    .filter((at) => reads[at]!.end > latest)
-    .sort((a, b) => reads[a]!.start - reads[b]!.start)
+  return some.filter((at) => reads[at]!.end > latest).sort((a, b) => reads[a]!.start - reads[b]!.start)
 }

@@ -1,6 +1,7 @@
 /**
- * The relations between transactions, as bits: Adya's dependencies (1999), process order and real-time order. PASS marks an
- * edge out of an auxiliary node that stands for many transactions; it counts as the relation of the edge into that node.
+ * The relations between transactions, as bits: Adya's dependencies (1999), process order and real-time order. PASS
+ * marks an edge out of an auxiliary node that stands for many transactions; it counts as the relation of the edge into
+ * that node.
  */
 export const WW = 1
 export const WR = 2

@@ -1,13 +1,8 @@
-/** Defines checkers that state their rules directly on the operations of each key. They suit keys with few operations. */
+/**
+ * Defines checkers that state their rules directly on the operations of each key. They suit keys with few operations.
+ */
 import type { Anomaly, Checker } from '../core/checker.ts'
-import {
-  type Call,
-  type History,
-  INVOKE,
-  type Key,
-  NEMESIS,
-  NONE,
-} from '../core/history/history.ts'
+import { type Call, type History, INVOKE, type Key, NEMESIS, NONE } from '../core/history/history.ts'
 import { appendTo } from '../core/maps.ts'
 import { UnsupportedOperationError } from '../core/model.ts'
 import { defineChecker, makeVerdict, unexpectedOperationError } from './define-checker.ts'
@@ -78,12 +73,10 @@ export const defineRuleChecker = <C extends Call>(
         updates: steps.filter(({ f }) => f !== 'read'),
         precedes: (a, b, byMs = 0) => precedes(a.end, b, byMs),
         isOverdue: (since, read, graceMs) => precedes(Math.max(since.end, healed), read, graceMs),
-        name: ({ f, process, start }) =>
-          `the ${f} of process ${process} at ${history.moment(start)}`,
+        name: ({ f, process, start }) => `the ${f} of process ${process} at ${history.moment(start)}`,
         report: (type, summary, ...proof) => {
           const positions = proof.flatMap((step) => step?.start ?? [])
-          if (!found.has(type))
-            found.set(type, makeAnomaly(history, type, prefix + summary, positions))
+          if (!found.has(type)) found.set(type, makeAnomaly(history, type, prefix + summary, positions))
         },
         count: (stat, times) => {
           stats[stat] = (stats[stat] ?? 0) + Number(times)
@@ -97,12 +90,7 @@ export const defineRuleChecker = <C extends Call>(
       stats.keys++
       stats.reads += reads.length
     }
-    return makeVerdict(
-      [...found.values()],
-      [undecided],
-      stats,
-      stats.reads === 0 ? 'nothing was read' : undefined,
-    )
+    return makeVerdict([...found.values()], [undecided], stats, stats.reads === 0 ? 'nothing was read' : undefined)
   })
 
 const readSteps = (history: History, shapes: Shapes<Call>, meter: ResourceMeter) => {
@@ -113,15 +101,12 @@ const readSteps = (history: History, shapes: Shapes<Call>, meter: ResourceMeter)
     if (type[start] !== INVOKE || process[start] === NEMESIS) continue
     const { invoke, completion, outcome } = history.operation(start)
     const { f, key, index } = invoke
-    if (!Object.hasOwn(shapes, f))
-      throw unexpectedOperationError(history, start, Object.keys(shapes).join(' or '))
+    if (!Object.hasOwn(shapes, f)) throw unexpectedOperationError(history, start, Object.keys(shapes).join(' or '))
     if (f === 'read' && outcome !== 'ok') continue
     const value = ((outcome === 'ok' ? completion!.value : undefined) ?? invoke.value) as never
     const [expected, fits] = shapes[f]!
     if (value === null || value === undefined || !fits(value))
-      throw new UnsupportedOperationError(
-        `operation ${index}: the value of this ${f} must be ${expected}`,
-      )
+      throw new UnsupportedOperationError(`operation ${index}: the value of this ${f} must be ${expected}`)
     const end = outcome === 'info' || partner[start] === NONE ? Infinity : partner[start]!
     appendTo(byKey, key, { f, process: process[start]!, value, outcome, start, end })
     meter.bytes += 100

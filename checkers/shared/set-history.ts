@@ -23,11 +23,7 @@ export interface SetHistory {
  * @param kinds the allowed update operations, such as `add`, `remove`
  * @throws UnsupportedOperationError
  */
-export const readSetHistory = (
-  history: History,
-  kinds: readonly string[],
-  meter: ResourceMeter,
-): SetHistory => {
+export const readSetHistory = (history: History, kinds: readonly string[], meter: ResourceMeter): SetHistory => {
   const { type, process, f, key, partner, value } = history.columns
   // An add that returns false found the element already present, so it counts as acknowledged.
   requireAcknowledgements(history, kinds, (name, result) => name === 'add' && result === false)
@@ -40,8 +36,7 @@ export const readSetHistory = (
     if (process[position] === NEMESIS) continue
     const name = history.fs[f[position]!]!
     const isUpdate = kinds.includes(name)
-    if (!isUpdate && name !== 'read')
-      throw unexpectedOperationError(history, position, `${kinds.join(', ')} or read`)
+    if (!isUpdate && name !== 'read') throw unexpectedOperationError(history, position, `${kinds.join(', ')} or read`)
     if (type[position] !== (isUpdate ? INVOKE : OK)) continue
     const start = isUpdate ? position : partner[position]!
     const own = key[start] === NONE ? keys : key[start]!

@@ -6,12 +6,8 @@ test('bucketSort puts each item into its bucket, in ascending order', () => {
   fc.assert(
     fc.property(fc.array(fc.integer({ min: -1, max: 5 })), (buckets) => {
       const { offset, items } = bucketSort(Int32Array.from(buckets), 6)
-      const sorted = Array.from({ length: 6 }, (_, bucket) => [
-        ...items.subarray(offset[bucket], offset[bucket + 1]),
-      ])
-      const expected = sorted.map((_, bucket) =>
-        buckets.flatMap((own, item) => (own === bucket ? [item] : [])),
-      )
+      const sorted = Array.from({ length: 6 }, (_, bucket) => [...items.subarray(offset[bucket], offset[bucket + 1])])
+      const expected = sorted.map((_, bucket) => buckets.flatMap((own, item) => (own === bucket ? [item] : [])))
       expect(sorted).toEqual(expected)
     }),
   )

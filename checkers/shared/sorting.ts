@@ -12,8 +12,7 @@ export interface Buckets {
  */
 export const bucketSort = (bucketOf: Int32Array, count: number): Buckets => {
   const offset = new Int32Array(count + 1)
-  for (let item = 0; item < bucketOf.length; item++)
-    if (bucketOf[item]! >= 0) offset[bucketOf[item]! + 1]!++
+  for (let item = 0; item < bucketOf.length; item++) if (bucketOf[item]! >= 0) offset[bucketOf[item]! + 1]!++
   for (let bucket = 0; bucket < count; bucket++) offset[bucket + 1]! += offset[bucket]!
   const items = new Int32Array(offset[count]!)
   const next = offset.slice()
@@ -26,9 +25,7 @@ export const bucketSort = (bucketOf: Int32Array, count: number): Buckets => {
 
 /** The indices of `values`, sorted by ascending value. Ties keep their order. */
 export const sortedIndices = (values: ArrayLike<number>): Int32Array =>
-  Int32Array.from({ length: values.length }, (_, at) => at).sort(
-    (a, b) => values[a]! - values[b]! || a - b,
-  )
+  Int32Array.from({ length: values.length }, (_, at) => at).sort((a, b) => values[a]! - values[b]! || a - b)
 
 /** The numbers 0 … length-1 for which a condition holds. */
 export const filterIndices = (length: number, holds: (index: number) => boolean): number[] => {
@@ -38,14 +35,10 @@ export const filterIndices = (length: number, holds: (index: number) => boolean)
 }
 
 /**
- * The first number in [low, high) for which a condition holds, or `high` if there is none. The condition must be monotonic:
- * once true, it stays true. O(log(high - low)).
+ * The first number in [low, high) for which a condition holds, or `high` if there is none. The condition must be
+ * monotonic: once true, it stays true. O(log(high - low)).
  */
-export const binarySearch = (
-  low: number,
-  high: number,
-  holds: (number: number) => boolean,
-): number => {
+export const binarySearch = (low: number, high: number, holds: (number: number) => boolean): number => {
   let from = low
   let to = high
   while (from < to) {

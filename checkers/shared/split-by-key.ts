@@ -1,6 +1,6 @@
 /**
- * Splits a history by key, like Jepsen's `independent`. Operations without a key are treated as one more object if they have
- * the same `f`s as the keyed operations; otherwise the history is rejected.
+ * Splits a history by key, like Jepsen's `independent`. Operations without a key are treated as one more object if they
+ * have the same `f`s as the keyed operations; otherwise the history is rejected.
  */
 import { type History, INVOKE, type Key, NEMESIS, NONE } from '../core/history/history.ts'
 import { UnsupportedOperationError } from '../core/model.ts'
@@ -52,10 +52,7 @@ const numberKeys = ({ keys, length, columns }: History): Int32Array => {
   return groups
 }
 
-const rejectMissingKeys = (
-  { keys, fs, columns: { f, index } }: History,
-  groups: Int32Array,
-): void => {
+const rejectMissingKeys = ({ keys, fs, columns: { f, index } }: History, groups: Int32Array): void => {
   const keyed = new Set<number>()
   const unkeyed = new Map<number, number>()
   groups.forEach((group, position) => {
@@ -63,9 +60,7 @@ const rejectMissingKeys = (
     if (group === keys.length && !unkeyed.has(kind)) unkeyed.set(kind, position)
     else if (group !== NONE && group !== keys.length) keyed.add(kind)
   })
-  const [firstUnkeyed] = [...unkeyed].toSorted(
-    ([a], [b]) => Number(keyed.has(a)) - Number(keyed.has(b)),
-  )
+  const [firstUnkeyed] = [...unkeyed].toSorted(([a], [b]) => Number(keyed.has(a)) - Number(keyed.has(b)))
   if (firstUnkeyed === undefined || keyed.size === 0) return
   if (keyed.has(firstUnkeyed[0]) && keyed.size === unkeyed.size) return
   throw new UnsupportedOperationError(
@@ -97,7 +92,6 @@ const sortByKey = ({ keys, length }: History, groups: Int32Array) => {
 const mergeSorted = (own: Int32Array, others: readonly number[]): Int32Array => {
   const all = new Int32Array(own.length + others.length)
   for (let place = 0, at = 0, other = 0; place < all.length; place++)
-    all[place] =
-      other === others.length || own[at]! < others[other]! ? own[at++]! : others[other++]!
+    all[place] = other === others.length || own[at]! < others[other]! ? own[at++]! : others[other++]!
   return all
 }

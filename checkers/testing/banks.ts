@@ -65,8 +65,7 @@ export const bankHistories: fc.Arbitrary<readonly EventInput[]> = fc
 const perform = (state: Map<string, number>, { f, value }: Call): unknown => {
   if (f === 'read') return Object.fromEntries(state)
   if (f === 'open') {
-    for (const [name, balance] of Object.entries(value))
-      if (!state.has(name)) state.set(name, balance!)
+    for (const [name, balance] of Object.entries(value)) if (!state.has(name)) state.set(name, balance!)
     return value
   }
   const { from, to, amount } = value

@@ -1,4 +1,6 @@
-/** Brute-force test oracles for unique IDs, counter bounds, queues and locks, written straight from their definitions. */
+/**
+ * Brute-force test oracles for unique IDs, counter bounds, queues and locks, written straight from their definitions.
+ */
 import type { History, Operation } from '../core/history/history.ts'
 
 const operations = (history: History): readonly Operation[] => [...history.operations()]
@@ -13,8 +15,8 @@ export const findDuplicateIds = (history: History): readonly unknown[] => {
 }
 
 /**
- * Counts the counter reads that lie below or above every possible sum. A sum includes each add that was acknowledged before
- * the read began, and any subset of the concurrent and indeterminate adds.
+ * Counts the counter reads that lie below or above every possible sum. A sum includes each add that was acknowledged
+ * before the read began, and any subset of the concurrent and indeterminate adds.
  */
 export const countReadsOutOfBounds = (
   history: History,
@@ -30,8 +32,7 @@ export const countReadsOutOfBounds = (
         outcome !== 'fail' &&
         invoke.index < read.completion!.index,
     )
-    const certain = (add: Operation): boolean =>
-      isOk(add) && add.completion!.index < read.invoke.index
+    const certain = (add: Operation): boolean => isOk(add) && add.completion!.index < read.invoke.index
     let sums = [initial]
     for (const add of adds) {
       const amount = add.invoke.value as number
@@ -46,8 +47,8 @@ export const countReadsOutOfBounds = (
 }
 
 /**
- * Tries every way to match dequeues with enqueues, and returns the lowest cost. `weigh` computes the cost of a matching from
- * the enqueues and dequeues that it leaves unmatched.
+ * Tries every way to match dequeues with enqueues, and returns the lowest cost. `weigh` computes the cost of a matching
+ * from the enqueues and dequeues that it leaves unmatched.
  */
 const minimizeUnmatched = (
   enqueued: readonly Operation[],
@@ -65,9 +66,7 @@ const minimizeUnmatched = (
         weigh,
       ),
     )
-  const skipped = minimizeUnmatched(enqueued, rest, (left, dequeuesLeft) =>
-    weigh(left, [...dequeuesLeft, out]),
-  )
+  const skipped = minimizeUnmatched(enqueued, rest, (left, dequeuesLeft) => weigh(left, [...dequeuesLeft, out]))
   return Math.min(skipped, ...choices)
 }
 
@@ -78,7 +77,10 @@ export interface QueueOutcomes {
   readonly duplicated: readonly unknown[]
 }
 
-/** Classifies the elements of a queue. A drain, a failed dequeue and a dequeue of null all show that the queue was empty. */
+/**
+ * Classifies the elements of a queue. A drain, a failed dequeue and a dequeue of null all show that the queue was
+ * empty.
+ */
 export const classifyQueueElements = (history: History): QueueOutcomes => {
   const all = operations(history)
   const enqueues = all.filter(({ invoke, outcome }) => invoke.f === 'enqueue' && outcome !== 'fail')
@@ -122,15 +124,11 @@ export const classifyQueueElements = (history: History): QueueOutcomes => {
     waiting += countUnmatched(ackedBy(Number.POSITIVE_INFINITY)) - countUnmatched(ackedBy(emptyAt))
     if (dequeued.some((out) => !enqueued.some((put) => put.invoke.index < out.completion!.index)))
       unexpected.push(element)
-    const later = dequeued.filter(
-      (out) => out.completion!.index > (enqueued[0]?.invoke.index ?? Infinity),
-    )
+    const later = dequeued.filter((out) => out.completion!.index > (enqueued[0]?.invoke.index ?? Infinity))
     if (minimizeUnmatched(enqueued, later, (_, left) => left.length) > 0) duplicated.push(element)
   }
   const open = all.filter(({ invoke, outcome }) => invoke.f !== 'enqueue' && outcome === 'info')
-  const maybeRemoved = open.some(({ invoke }) => invoke.f === 'drain')
-    ? Number.POSITIVE_INFINITY
-    : open.length
+  const maybeRemoved = open.some(({ invoke }) => invoke.f === 'drain') ? Number.POSITIVE_INFINITY : open.length
   return { lost: Math.max(0, lost - maybeRemoved), waiting, unexpected, duplicated }
 }
 
@@ -171,7 +169,9 @@ export const hasTwoHolders = (history: History, leaseMs = Number.POSITIVE_INFINI
   )
 }
 
-/** Whether fencing tokens went backwards in real time, or a token was reused by another process or after its release. */
+/**
+ * Whether fencing tokens went backwards in real time, or a token was reused by another process or after its release.
+ */
 export const hasFencingViolation = (history: History): boolean => {
   type Token = number | string | null
   const readToken = ({ completion }: Operation): bigint | null => {
@@ -181,8 +181,7 @@ export const hasFencingViolation = (history: History): boolean => {
   }
   const all = operations(history).filter(isOk)
   const acquires = all.filter((one) => one.invoke.f === 'acquire' && readToken(one) !== null)
-  const isBefore = (one: Operation, other: Operation): boolean =>
-    one.completion!.index < other.invoke.index
+  const isBefore = (one: Operation, other: Operation): boolean => one.completion!.index < other.invoke.index
   return acquires.some((late) =>
     acquires.some((early) => {
       if (early === late || early.invoke.key !== late.invoke.key) return false

@@ -1,4 +1,7 @@
-/** A brute-force test oracle for the broadcast checker, written straight from the definitions (Hadzilacos and Toueg 1994). */
+/**
+ * A brute-force test oracle for the broadcast checker, written straight from the definitions (Hadzilacos and Toueg
+ * 1994).
+ */
 import type { History, Operation } from '../core/history/history.ts'
 import type { BroadcastPromise } from '../data-types/broadcast/index.ts'
 
@@ -6,11 +9,10 @@ const begin = ({ invoke }: Operation): number => invoke.index
 const end = ({ completion }: Operation): number => completion!.index
 const getMessage = ({ invoke }: Operation): number => invoke.value as number
 
-/** Returns the types of all violations. Assumes no keys or times, numeric messages, and that every operation completes. */
-export const findBroadcastViolations = (
-  history: History,
-  promise: BroadcastPromise,
-): ReadonlySet<string> => {
+/**
+ * Returns the types of all violations. Assumes no keys or times, numeric messages, and that every operation completes.
+ */
+export const findBroadcastViolations = (history: History, promise: BroadcastPromise): ReadonlySet<string> => {
   const all = [...history.operations()]
   const sent = all.filter(({ invoke, outcome }) => invoke.f === 'broadcast' && outcome !== 'fail')
   const reads = all.filter(({ invoke, outcome }) => invoke.f === 'read' && outcome === 'ok')
@@ -33,9 +35,7 @@ export const findBroadcastViolations = (
   reportIf(
     'duplicated',
     reads.some((read) =>
-      delivered(read).some(
-        (message, index, list) => isSent(message, read) && list.indexOf(message) !== index,
-      ),
+      delivered(read).some((message, index, list) => isSent(message, read) && list.indexOf(message) !== index),
     ),
   )
   reportIf(
@@ -46,25 +46,19 @@ export const findBroadcastViolations = (
   const violatesOrder = (isBefore: (earlier: Operation, later: Operation) => boolean): boolean =>
     pairs
       .filter(([earlier, later]) => isBefore(earlier, later))
-      .some(([earlier, later]) =>
-        reads.some((read) => isOutOfOrder(read, getMessage(earlier), getMessage(later))),
-      )
+      .some(([earlier, later]) => reads.some((read) => isOutOfOrder(read, getMessage(earlier), getMessage(later))))
   if (promise === 'fifo' || promise === 'causal')
     reportIf(
       'fifo-order',
       violatesOrder(
         (earlier, later) =>
-          earlier.invoke.node === later.invoke.node &&
-          earlier.outcome === 'ok' &&
-          end(earlier) < begin(later),
+          earlier.invoke.node === later.invoke.node && earlier.outcome === 'ok' && end(earlier) < begin(later),
       ),
     )
   if (promise === 'causal')
     reportIf(
       'causal-order',
-      violatesOrder(
-        (earlier, later) => earlier !== later && after(later).includes(getMessage(earlier)),
-      ),
+      violatesOrder((earlier, later) => earlier !== later && after(later).includes(getMessage(earlier))),
     )
   const inOrder = (read: Operation, a: Operation, b: Operation): boolean =>
     log(read).includes(getMessage(a)) &&
@@ -74,13 +68,10 @@ export const findBroadcastViolations = (
     reportIf(
       'total-order',
       reads.some((one) =>
-        reads.some((other) =>
-          pairs.some(([a, b]) => a !== b && inOrder(one, a, b) && inOrder(other, b, a)),
-        ),
+        reads.some((other) => pairs.some(([a, b]) => a !== b && inOrder(one, a, b) && inOrder(other, b, a))),
       ),
     )
-  if (promise !== 'best-effort')
-    for (const type of findAgreementViolations(all, sent, reads)) found.add(type)
+  if (promise !== 'best-effort') for (const type of findAgreementViolations(all, sent, reads)) found.add(type)
   return found
 }
 
@@ -94,22 +85,17 @@ const findAgreementViolations = (
   reads: readonly Operation[],
 ): readonly string[] => {
   const broadcasts = all.filter(({ invoke }) => invoke.f === 'broadcast')
-  const rest = Math.max(
-    -1,
-    ...broadcasts.map((one) => (one.outcome === 'ok' ? end(one) : begin(one))),
-  )
+  const rest = Math.max(-1, ...broadcasts.map((one) => (one.outcome === 'ok' ? end(one) : begin(one))))
   const final = reads.filter((read) => begin(read) > rest)
   const nodes = [...new Set(final.map(({ invoke }) => invoke.node))]
   const listFinalReads = (node: string | undefined): readonly Operation[] => {
     const own = final.filter(({ invoke }) => invoke.node === node)
     return own.filter((read) => !own.some((other) => begin(other) > end(read)))
   }
-  const shows = (read: Operation, message: number): boolean =>
-    (read.completion!.value as number[]).includes(message)
+  const shows = (read: Operation, message: number): boolean => (read.completion!.value as number[]).includes(message)
   return sent.flatMap((one): string[] => {
     const message = getMessage(one)
-    const has = (node: string | undefined): boolean =>
-      listFinalReads(node).some((read) => shows(read, message))
+    const has = (node: string | undefined): boolean => listFinalReads(node).some((read) => shows(read, message))
     const lacking = nodes.filter((node) => !has(node))
     if (lacking.length === 0) return []
     if (lacking.length === nodes.length) return one.outcome === 'ok' ? ['lost'] : []

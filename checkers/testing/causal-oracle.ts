@@ -1,16 +1,16 @@
 /**
- * Brute-force test oracles for register histories: causal consistency (CC), causal memory (CM), causal convergence (CCv),
- * PRAM and consistent prefix.
+ * Brute-force test oracles for register histories: causal consistency (CC), causal memory (CM), causal convergence
+ * (CCv), PRAM and consistent prefix.
  *
- * The causal oracles try every partial order that contains program order. A history is valid if, in some such order, the
- * causal past of each operation explains the value that it observed. Values may repeat. Each indeterminate operation is
- * tried both as applied and as not applied.
+ * The causal oracles try every partial order that contains program order. A history is valid if, in some such order,
+ * the causal past of each operation explains the value that it observed. Values may repeat. Each indeterminate
+ * operation is tried both as applied and as not applied.
  *
- * Example: process 0 writes x=1 and reads 2, while process 1 writes x=2 and reads 1. CC and CM hold, because each process
- * may order the two writes differently. CCv does not, because it requires one order for all processes.
+ * Example: process 0 writes x=1 and reads 2, while process 1 writes x=2 and reads 1. CC and CM hold, because each
+ * process may order the two writes differently. CCv does not, because it requires one order for all processes.
  *
- * The search is exponential, and is practical up to about six operations. CC, CM and CCv are defined in Bouajjani et al.,
- * "On Verifying Causal Consistency" (POPL 2017).
+ * The search is exponential, and is practical up to about six operations. CC, CM and CCv are defined in Bouajjani et
+ * al., "On Verifying Causal Consistency" (POPL 2017).
  */
 import type { History } from '../core/history/history.ts'
 import { type Primitive, primitive } from '../core/model.ts'
@@ -58,8 +58,8 @@ const isInProgramOrder = (ops: readonly RegisterAccess[], a: number, b: number):
   a < b && ops[a]!.process === ops[b]!.process
 
 /**
- * Searches for a total order of the operations in the bit set `set`. The order must respect `precedes`, and each operation
- * selected by `isChecked` must observe the last write to its key.
+ * Searches for a total order of the operations in the bit set `set`. The order must respect `precedes`, and each
+ * operation selected by `isChecked` must observe the last write to its key.
  */
 const hasLegalOrder = (
   ops: readonly RegisterAccess[],
@@ -96,25 +96,19 @@ type ResultCheck = (
  * operations one by one, and tries each transitively closed set of placed operations as the causal past of the next.
  */
 const hasCausalOrder = (ops: readonly RegisterAccess[], isLegal: ResultCheck): boolean => {
-  const extendOrder = (
-    order: readonly number[],
-    past: readonly number[],
-    placed: number,
-  ): boolean => {
+  const extendOrder = (order: readonly number[], past: readonly number[], placed: number): boolean => {
     if (order.length === ops.length) return true
     return ops.some((_, op) => {
       if ((placed & (1 << op)) !== 0) return false
       let own = 0
-      for (let other = 0; other < op; other++)
-        if (isInProgramOrder(ops, other, op)) own |= 1 << other
+      for (let other = 0; other < op; other++) if (isInProgramOrder(ops, other, op)) own |= 1 << other
       if ((own & placed) !== own) return false
       for (let set = placed; ; set = (set - 1) & placed) {
         const closed = order.every((at) => (set & (1 << at)) === 0 || (past[at]! & ~set) === 0)
         if (closed && (set & own) === own) {
           const pasts = past.with(op, set)
           const next = [...order, op]
-          if (isLegal(ops, op, pasts, next) && extendOrder(next, pasts, placed | (1 << op)))
-            return true
+          if (isLegal(ops, op, pasts, next) && extendOrder(next, pasts, placed | (1 << op))) return true
         }
         if (set === 0) return false
       }
@@ -137,16 +131,11 @@ const isLegalUnderCC: ResultCheck = (ops, op, past) =>
  * legal.
  */
 const isLegalUnderCM: ResultCheck = (ops, op, past) =>
-  hasLegalOrder(
-    ops,
-    past[op]! | (1 << op),
-    inPast(past),
-    (at) => at === op || isInProgramOrder(ops, at, op),
-  )
+  hasLegalOrder(ops, past[op]! | (1 << op), inPast(past), (at) => at === op || isInProgramOrder(ops, at, op))
 
 /**
- * Causal convergence (CCv): the operation must observe the last write in its causal past. All operations share one total
- * order.
+ * Causal convergence (CCv): the operation must observe the last write in its causal past. All operations share one
+ * total order.
  */
 const isLegalUnderCCv: ResultCheck = (ops, op, past, order) => {
   let value = nothing
@@ -167,32 +156,28 @@ export const isCausalMemory = createOracle(isLegalUnderCM)
 export const isCausallyConvergent = createOracle(isLegalUnderCCv)
 
 /**
- * Whether a history satisfies PRAM. Each session must be able to order all writes and its own reads so that program order is
- * respected and its reads return the latest write.
+ * Whether a history satisfies PRAM. Each session must be able to order all writes and its own reads so that program
+ * order is respected and its reads return the latest write.
  */
 export const isPram = (history: History): boolean =>
   listAppliedSubsets(history).some((ops) =>
     ops.every(({ process }) => {
       const own = (at: number): boolean => ops[at]!.process === process
-      const set = ops.reduce(
-        (all, op, at) => (own(at) || op.installed !== undefined ? all | (1 << at) : all),
-        0,
-      )
+      const set = ops.reduce((all, op, at) => (own(at) || op.installed !== undefined ? all | (1 << at) : all), 0)
       return hasLegalOrder(ops, set, (a, b) => isInProgramOrder(ops, a, b), own)
     }),
   )
 
 /**
- * Whether a history satisfies consistent prefix. The writes must have one total order that respects program order, and in
- * which each compare-and-set observes the preceding value. Each read must observe a prefix of that order, and a session's
- * prefixes must never shrink.
+ * Whether a history satisfies consistent prefix. The writes must have one total order that respects program order, and
+ * in which each compare-and-set observes the preceding value. Each read must observe a prefix of that order, and a
+ * session's prefixes must never shrink.
  */
 export const isConsistentPrefix = (history: History): boolean =>
   listAppliedSubsets(history).some((ops) => {
     const writes = ops.flatMap(({ installed }, at) => (installed === undefined ? [] : [at]))
     return listPermutations(writes).some((order) => {
-      if (order.some((b, at) => order.slice(at).some((a) => isInProgramOrder(ops, a, b))))
-        return false
+      if (order.some((b, at) => order.slice(at).some((a) => isInProgramOrder(ops, a, b)))) return false
       const value = (key: unknown, length: number): Primitive => {
         const last = order.slice(0, length).findLast((at) => ops[at]!.key === key)
         return last === undefined ? nothing : ops[last]!.installed!
@@ -213,6 +198,4 @@ export const isConsistentPrefix = (history: History): boolean =>
 export const listPermutations = (all: readonly number[]): number[][] =>
   all.length === 0
     ? [[]]
-    : all.flatMap((one) =>
-        listPermutations(all.filter((other) => other !== one)).map((rest) => [one, ...rest]),
-      )
+    : all.flatMap((one) => listPermutations(all.filter((other) => other !== one)).map((rest) => [one, ...rest]))

@@ -1,4 +1,7 @@
-/** Simulates a transactional register database for tests and benchmarks: histories of any length, with optional anomalies. */
+/**
+ * Simulates a transactional register database for tests and benchmarks: histories of any length, with optional
+ * anomalies.
+ */
 import type { EventInput } from '../core/history/history.ts'
 import { seededRandom } from './stores.ts'
 
@@ -19,11 +22,13 @@ export interface DatabaseOptions {
   /** If true, a third of the reads are predicate reads. */
   readonly scans?: boolean
   /**
-   * How many commits the snapshot of a read-only transaction may lag behind. It never goes back behind the same process's
-   * earlier transactions.
+   * How many commits the snapshot of a read-only transaction may lag behind. It never goes back behind the same
+   * process's earlier transactions.
    */
   readonly lag?: number
-  /** The number of reads that return the previous version instead of the correct one. This often causes no violation. */
+  /**
+   * The number of reads that return the previous version instead of the correct one. This often causes no violation.
+   */
   readonly staleReads?: number
   /** The percentage of transactions that fail. The same percentage is indeterminate. */
   readonly faults?: number
@@ -31,7 +36,10 @@ export interface DatabaseOptions {
   readonly planted?: readonly (readonly TransactionStep[])[]
 }
 
-/** Eight transactions that are not serializable: each of the four combinations of version orders for x and y creates a cycle. */
+/**
+ * Eight transactions that are not serializable: each of the four combinations of version orders for x and y creates a
+ * cycle.
+ */
 export const CYCLE_IN_EVERY_VERSION_ORDER: readonly (readonly TransactionStep[])[] = [
   [
     ['w', 'x', 1],
@@ -143,11 +151,7 @@ class Simulation {
   private generateStep(): TransactionStep {
     const { keys, values, scans } = this.database
     if (this.randomBelow(2) === 0)
-      return [
-        'w',
-        this.randomBelow(keys),
-        values === undefined ? ++this.written : this.randomBelow(values) || null,
-      ]
+      return ['w', this.randomBelow(keys), values === undefined ? ++this.written : this.randomBelow(values) || null]
     if (scans && this.randomBelow(3) === 0) return ['rp', ['mod', 2, this.randomBelow(2)], null]
     return ['r', this.randomBelow(keys), null]
   }

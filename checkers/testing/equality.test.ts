@@ -1,6 +1,6 @@
 /**
- * All checkers must compare values in the same way. These tests replace each number with a map whose keys come in varying
- * order, and expect the same verdict. Other tests compare the verdicts on numbers with brute force.
+ * All checkers must compare values in the same way. These tests replace each number with a map whose keys come in
+ * varying order, and expect the same verdict. Other tests compare the verdicts on numbers with brute force.
  */
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
@@ -27,28 +27,19 @@ const runs = { numRuns: propertyRuns(60) }
 const numbersToMaps = (value: unknown, keyOrder: number): unknown => {
   if (typeof value !== 'number')
     return Array.isArray(value) ? value.map((part) => numbersToMaps(part, keyOrder)) : value
-  return keyOrder % 2 === 0
-    ? { id: value, of: [{ a: 1, b: null }] }
-    : { of: [{ b: null, a: 1 }], id: value }
+  return keyOrder % 2 === 0 ? { id: value, of: [{ a: 1, b: null }] } : { of: [{ b: null, a: 1 }], id: value }
 }
 
 const inTransaction = (value: unknown, keyOrder: number): unknown =>
-  (value as readonly (readonly unknown[])[]).map(([f, key, given]) => [
-    f,
-    key,
-    numbersToMaps(given, keyOrder),
-  ])
+  (value as readonly (readonly unknown[])[]).map(([f, key, given]) => [f, key, numbersToMaps(given, keyOrder)])
 
 /** Sequential histories with random results from a small range, so that some results are wrong. */
 const sequentialHistories = (...fs: readonly string[]): fc.Arbitrary<History> =>
   fc
-    .array(
-      fc.record({ f: fc.constantFrom(...fs), one: fc.nat(3), all: fc.subarray([0, 1, 2, 3]) }),
-      {
-        minLength: 1,
-        maxLength: 7,
-      },
-    )
+    .array(fc.record({ f: fc.constantFrom(...fs), one: fc.nat(3), all: fc.subarray([0, 1, 2, 3]) }), {
+      minLength: 1,
+      maxLength: 7,
+    })
     .map((steps) => {
       const events = steps.flatMap(({ f, one, all }, at): EventInput[] => {
         const asks = f === 'read' || f === 'dequeue' || f === 'generate'
@@ -61,12 +52,7 @@ const sequentialHistories = (...fs: readonly string[]): fc.Arbitrary<History> =>
       return History.from(events)
     })
 
-const subjects: readonly (readonly [
-  string,
-  Checker,
-  fc.Arbitrary<History>,
-  typeof numbersToMaps,
-])[] = [
+const subjects: readonly (readonly [string, Checker, fc.Arbitrary<History>, typeof numbersToMaps])[] = [
   [
     'cas-register',
     linearizable(casRegister),
@@ -96,19 +82,15 @@ describe.each(subjects)('the %s checker', (_, check, histories, change) => {
   test('gives the same verdict when numbers are replaced with maps', () => {
     let violations = 0
     assertWithCoverage(
-      fc.property(
-        histories,
-        fc.array(fc.nat(1), { minLength: 20, maxLength: 20 }),
-        (plain, keyOrders) => {
-          const events = [...plain].map((event, at) => ({
-            ...event,
-            value: change(event.value, keyOrders[at % 20]!),
-          }))
-          const { valid } = check(plain, unlimited)
-          if (valid === false) violations++
-          expect(check(History.from(events), unlimited).valid).toBe(valid)
-        },
-      ),
+      fc.property(histories, fc.array(fc.nat(1), { minLength: 20, maxLength: 20 }), (plain, keyOrders) => {
+        const events = [...plain].map((event, at) => ({
+          ...event,
+          value: change(event.value, keyOrders[at % 20]!),
+        }))
+        const { valid } = check(plain, unlimited)
+        if (valid === false) violations++
+        expect(check(History.from(events), unlimited).valid).toBe(valid)
+      }),
       runs,
       () => expect(violations).toBeGreaterThan(0),
     )
@@ -123,9 +105,7 @@ describe('two values', () => {
     const order = generate(fc.shuffledSubarray, entries, { minLength: entries.length })
     return Object.fromEntries(order.map(([key, part]) => [key, shuffled(part, generate)]))
   }
-  const json = fc
-    .jsonValue({ maxDepth: 3 })
-    .map((value) => JSON.parse(JSON.stringify(value)) as unknown)
+  const json = fc.jsonValue({ maxDepth: 3 }).map((value) => JSON.parse(JSON.stringify(value)) as unknown)
 
   test('are equal when only the order of keys differs', () => {
     fc.assert(

@@ -1,4 +1,7 @@
-/** Simulates a correct etcd, and records its clients in the format of etcd's robustness tests. Shares no code with the checker. */
+/**
+ * Simulates a correct etcd, and records its clients in the format of etcd's robustness tests. Shares no code with the
+ * checker.
+ */
 
 // biome-ignore lint/suspicious/noExplicitAny: tests change any field of a report
 export type Json = any
@@ -53,8 +56,7 @@ class Server {
   }
 
   private transact({ Conditions: [condition], OperationsOnSuccess: actions }: Json): Json {
-    if (actions.some(({ Put }: Json) => Put?.LeaseID) && !this.hasLease)
-      return { Error: 'no lease' }
+    if (actions.some(({ Put }: Json) => Put?.LeaseID) && !this.hasLease) return { Error: 'no lease' }
     if (condition && (this.get(condition.Key)?.ModRevision ?? 0) !== condition.ExpectedRevision)
       return { Txn: { Failure: true }, Revision: this.revision }
     const before = this.changes.length
@@ -88,11 +90,7 @@ class Server {
   }
 }
 
-const generateRequest = (
-  randomBelow: (bound: number) => number,
-  nth: number,
-  server: Server,
-): Json => {
+const generateRequest = (randomBelow: (bound: number) => number, nth: number, server: Server): Json => {
   const at = randomBelow(KEYS.length)
   const [Key, other] = [KEYS[at]!, KEYS[(at + 1) % KEYS.length]]
   const put = (LeaseID?: string) => ({
@@ -125,8 +123,8 @@ const generateRequest = (
 }
 
 /**
- * Simulates four clients with overlapping requests, and returns their records. One in `lossy` transactions gets no response,
- * and half of those still take effect.
+ * Simulates four clients with overlapping requests, and returns their records. One in `lossy` transactions gets no
+ * response, and half of those still take effect.
  */
 export const recordEtcd = (seed: number, requests: number, lossy = 12): EtcdRecords => {
   let state = seed
@@ -150,9 +148,7 @@ export const recordEtcd = (seed: number, requests: number, lossy = 12): EtcdReco
     }
   })
   const watch = (Key: string, Revision: number) => {
-    const shown = server.changes.filter(
-      (one) => one.Key.startsWith(Key) && one.Revision >= Revision,
-    )
+    const shown = server.changes.filter((one) => one.Key.startsWith(Key) && one.Revision >= Revision)
     const batches = [...new Set(shown.map((one) => one.Revision))].map((revision) => ({
       Events: shown.filter((one) => one.Revision === revision).map(({ event }) => event),
     }))

@@ -7,22 +7,19 @@ import { type EventInput, History, type Operation } from '../core/history/histor
 import type { UpdateOrder } from '../weak-consistency/eventual/cells.ts'
 import { interleave } from './interleavings.ts'
 
-/** Lists every anomaly with its element or key, such as `lost 3` or `divergence x`. Adds `unknown` for undecidable cases. */
-export const findEventualAnomalies = (
-  history: History,
-  order: UpdateOrder = 'realtime',
-): readonly string[] => {
+/**
+ * Lists every anomaly with its element or key, such as `lost 3` or `divergence x`. Adds `unknown` for undecidable
+ * cases.
+ */
+export const findEventualAnomalies = (history: History, order: UpdateOrder = 'realtime'): readonly string[] => {
   const operations = [...history.operations()]
   const isSet =
     operations.some(({ invoke: { f } }) => f === 'add' || f === 'remove') ||
     (operations.every(({ invoke: { f } }) => f === 'read') &&
-      operations.some(
-        ({ outcome, completion }) => outcome === 'ok' && Array.isArray(completion!.value),
-      ))
+      operations.some(({ outcome, completion }) => outcome === 'ok' && Array.isArray(completion!.value)))
   const events = [...history]
   const rest = events.findLast(
-    ({ process, f, type }) =>
-      process === 'nemesis' || (f !== 'read' && (type === 'invoke' || type === 'ok')),
+    ({ process, f, type }) => process === 'nemesis' || (f !== 'read' && (type === 'invoke' || type === 'ok')),
   )
   const keys = new Set(operations.map(({ invoke }) => invoke.key))
   return [...keys]
@@ -49,22 +46,16 @@ const findKeyAnomalies = ({ own, rest, isSet, nodes, order }: KeyHistory): strin
   const updates = own.filter(({ invoke, outcome }) => invoke.f !== 'read' && outcome !== 'fail')
   const found = new Set<string>()
   const cells: readonly unknown[] = isSet
-    ? [
-        ...new Set(
-          own.flatMap(({ invoke, completion }) => elements(invoke.value, completion?.value)),
-        ),
-      ]
+    ? [...new Set(own.flatMap(({ invoke, completion }) => elements(invoke.value, completion?.value)))]
     : [own[0]!.invoke.key ?? 'the register']
   if (updates.length > 0)
     for (const node of nodes)
-      if (!reads.some(({ invoke }) => invoke.index > rest && invoke.node === node))
-        found.add('unknown')
+      if (!reads.some(({ invoke }) => invoke.index > rest && invoke.node === node)) found.add('unknown')
   for (const cell of cells) {
     const shown = (read: Operation): State =>
       isSet ? Number((read.completion!.value as unknown[]).includes(cell)) : readResult(read)
     const touching = isSet ? updates.filter(({ invoke }) => invoke.value === cell) : updates
-    const stateAfter = (update: Operation): State =>
-      isSet ? Number(update.invoke.f === 'add') : writtenValue(update)
+    const stateAfter = (update: Operation): State => (isSet ? Number(update.invoke.f === 'add') : writtenValue(update))
     const initial = isSet ? 0 : null
     for (const read of reads) {
       const state = shown(read)
@@ -77,9 +68,7 @@ const findKeyAnomalies = ({ own, rest, isSet, nodes, order }: KeyHistory): strin
     }
     const last = [...nodes].flatMap((node) => {
       const here = reads.filter(({ invoke }) => invoke.node === node)
-      const ends = here.filter(
-        ({ completion }) => !here.some(({ invoke }) => invoke.index > completion!.index),
-      )
+      const ends = here.filter(({ completion }) => !here.some(({ invoke }) => invoke.index > completion!.index))
       return ends.some(({ invoke }) => invoke.index > rest) ? [new Set(ends.map(shown))] : []
     })
     if (last.length === 0) continue
@@ -87,9 +76,7 @@ const findKeyAnomalies = ({ own, rest, isSet, nodes, order }: KeyHistory): strin
     const isLate = (state: State): boolean => {
       const causes = touching.filter((update) => stateAfter(update) === state)
       const early = reads.some((read) => shown(read) === state && read.completion!.index < rest)
-      const settled = isSet
-        ? state === 1 && touching.every(({ invoke }) => invoke.f === 'add')
-        : causes.length === 1
+      const settled = isSet ? state === 1 && touching.every(({ invoke }) => invoke.f === 'add') : causes.length === 1
       return causes.some(({ outcome }) => outcome === 'info') && !(early && settled)
     }
     const states = new Set(last.filter(({ size }) => size === 1).flatMap((some) => [...some]))
@@ -97,11 +84,9 @@ const findKeyAnomalies = ({ own, rest, isSet, nodes, order }: KeyHistory): strin
       finalStates.has(one) && finalStates.has(other) && (isLate(one) || isLate(other))
     const all = [...states]
     const impossible = all.find((state) => !finalStates.has(state))
-    if (all.some((one) => all.some((other) => one !== other && !fits(one, other))))
-      found.add(`divergence ${cell}`)
+    if (all.some((one) => all.some((other) => one !== other && !fits(one, other)))) found.add(`divergence ${cell}`)
     else if (impossible !== undefined) {
-      const ever =
-        impossible === initial || touching.some((update) => stateAfter(update) === impossible)
+      const ever = impossible === initial || touching.some((update) => stateAfter(update) === impossible)
       if (ever) found.add(`${isSet && impossible === 1 ? 'resurrected' : 'lost'} ${cell}`)
     } else if (all.length > 1 || last.some(({ size }) => size > 1)) found.add('unknown')
   }
@@ -118,8 +103,8 @@ const writtenValue = ({ invoke: { f, value } }: Operation): State =>
   (f === 'cas' ? (value as State[])[1] : value) as State
 
 /**
- * Computes the possible final states. It applies all acknowledged updates and any subset of the indeterminate updates, in
- * every allowed order.
+ * Computes the possible final states. It applies all acknowledged updates and any subset of the indeterminate updates,
+ * in every allowed order.
  */
 const listFinalStates = (
   updates: readonly Operation[],
@@ -132,9 +117,7 @@ const listFinalStates = (
     if (left.every(({ outcome }) => outcome === 'info')) finalStates.add(state)
     for (const next of left) {
       const rest = left.filter((other) => other !== next)
-      const waits = rest.some(
-        ({ outcome, completion }) => outcome === 'ok' && completion!.index < next.invoke.index,
-      )
+      const waits = rest.some(({ outcome, completion }) => outcome === 'ok' && completion!.index < next.invoke.index)
       if (order === 'any' || !waits) search(stateAfter(next), rest)
     }
   }
@@ -150,8 +133,8 @@ const heal: EventInput = {
 }
 
 /**
- * Random histories of three nodes without replica lag. Some operations are indeterminate, some results are corrupted, and up
- * to five final reads follow.
+ * Random histories of three nodes without replica lag. Some operations are indeterminate, some results are corrupted,
+ * and up to five final reads follow.
  */
 export const replicaHistories = (kind: 'set' | 'register'): fc.Arbitrary<History> =>
   fc
@@ -178,8 +161,7 @@ export const replicaHistories = (kind: 'set' | 'register'): fc.Arbitrary<History
       const events = interleave(steps, {
         threads: 4,
         invoke: ({ thread, pick, value }) => {
-          const f =
-            pick < 2 ? 'read' : pick < 7 ? (isSet ? 'add' : 'write') : isSet ? 'remove' : 'cas'
+          const f = pick < 2 ? 'read' : pick < 7 ? (isSet ? 'add' : 'write') : isSet ? 'remove' : 'cas'
           return {
             node: `n${thread % 3}`,
             f,

@@ -1,13 +1,9 @@
-/** Test helpers: a notation with one event per line, small random histories, and a brute-force oracle for linearizability. */
+/**
+ * Test helpers: a notation with one event per line, small random histories, and a brute-force oracle for
+ * linearizability.
+ */
 import fc from 'fast-check'
-import {
-  type EventInput,
-  History,
-  INVOKE,
-  type Key,
-  type Operation,
-  type OpType,
-} from '../core/history/history.ts'
+import { type EventInput, History, INVOKE, type Key, type Operation, type OpType } from '../core/history/history.ts'
 import { configureModel, getObjectModel, type Model } from '../core/model.ts'
 import { restrictHistory } from '../shared/minimize.ts'
 import { type GeneratedCall, interleave } from './interleavings.ts'
@@ -38,10 +34,7 @@ export const restrictToOperations = (history: History, ops: readonly number[]): 
 }
 
 /** Converts an operation of a history into the model's representation. */
-export const toModelOperation = <S, O>(
-  model: Model<S, O>,
-  { invoke, completion, outcome }: Operation,
-): O | undefined =>
+export const toModelOperation = <S, O>(model: Model<S, O>, { invoke, completion, outcome }: Operation): O | undefined =>
   model.operation({
     process: invoke.process as number,
     f: invoke.f,
@@ -54,9 +47,10 @@ export const toModelOperation = <S, O>(
   })
 
 /**
- * Decides linearizability (Herlihy and Wing 1990) by brute force: for each key, tries every order of the operations that
- * respects real time, until the model accepts one. For example, if a write of 1 completes before a read begins, there is
- * only one order, so the read must return 1. Tries up to n! orders, which is practical up to about 8 operations.
+ * Decides linearizability (Herlihy and Wing 1990) by brute force: for each key, tries every order of the operations
+ * that respects real time, until the model accepts one. For example, if a write of 1 completes before a read begins,
+ * there is only one order, so the read must return 1. Tries up to n! orders, which is practical up to about 8
+ * operations.
  */
 export const bruteForceLinearizable = <S, O>(history: History, model: Model<S, O>): boolean => {
   const byKey = new Map<unknown, Operation[]>()
@@ -74,8 +68,8 @@ export const bruteForceLinearizable = <S, O>(history: History, model: Model<S, O
 }
 
 /**
- * Searches for an order of the operations that `step` accepts and that respects their start and end times. An operation with
- * an infinite end is indeterminate, and may be left out.
+ * Searches for an order of the operations that `step` accepts and that respects their start and end times. An operation
+ * with an infinite end is indeterminate, and may be left out.
  */
 export const hasLinearization = <S, O>(
   state: S,
@@ -96,7 +90,9 @@ export const hasLinearization = <S, O>(
 export interface TestedDataType<S> {
   readonly model: Model
   readonly initial: S
-  /** An alternative initial state, in two forms: for the implementation, and for the model's `ModelSettings.initial`. */
+  /**
+   * An alternative initial state, in two forms: for the implementation, and for the model's `ModelSettings.initial`.
+   */
   readonly otherInitial?: readonly [state: S, initial: unknown]
   readonly call: fc.Arbitrary<GeneratedCall>
   /** Returns the state after the call, and the call's completion. */
@@ -109,9 +105,7 @@ export interface TestedDataType<S> {
 }
 
 /** Generates either the subject itself, or a variant in which key x starts in the alternative initial state. */
-export const withInitialStates = <S>(
-  subject: TestedDataType<S>,
-): fc.Arbitrary<TestedDataType<S>> => {
+export const withInitialStates = <S>(subject: TestedDataType<S>): fc.Arbitrary<TestedDataType<S>> => {
   const { model, otherInitial } = subject
   if (otherInitial === undefined) return fc.constant(subject)
   const initials = { x: otherInitial[1] }
@@ -119,14 +113,11 @@ export const withInitialStates = <S>(
 }
 
 /**
- * Random histories of up to `maxOperations` operations by three threads on one or two keys. Each operation is applied to a correct
- * object at its invocation or its completion, so most histories are linearizable. Some results are then corrupted, and some
- * operations become indeterminate.
+ * Random histories of up to `maxOperations` operations by three threads on one or two keys. Each operation is applied
+ * to a correct object at its invocation or its completion, so most histories are linearizable. Some results are then
+ * corrupted, and some operations become indeterminate.
  */
-export const randomHistories = <S>(
-  subject: TestedDataType<S>,
-  maxOperations: number,
-): fc.Arbitrary<History> =>
+export const randomHistories = <S>(subject: TestedDataType<S>, maxOperations: number): fc.Arbitrary<History> =>
   fc
     .array(
       fc.record({

@@ -21,7 +21,9 @@ interface Clients<S, C extends GeneratedCall, E> {
   readonly threads: number
   /** The maximum number of operations to invoke. */
   readonly maxOperations?: number
-  /** If true, operations that are still pending after the last step are completed too, using that step's random values. */
+  /**
+   * If true, operations that are still pending after the last step are completed too, using that step's random values.
+   */
   readonly completes?: boolean
   readonly invoke: (step: S) => C
   readonly perform: (call: C) => E
@@ -61,8 +63,7 @@ export const interleave = <S extends { readonly thread: number }, C extends Gene
     return [{ ...call, process, type: 'invoke' }]
   }
   const events = steps.flatMap(take)
-  for (const thread of completes ? open.keys() : [])
-    events.push(...take({ ...steps.at(-1)!, thread }))
+  for (const thread of completes ? open.keys() : []) events.push(...take({ ...steps.at(-1)!, thread }))
   return events
 }
 
@@ -77,15 +78,10 @@ export interface InterleavingOptions {
 }
 
 /**
- * Random histories of arbitrary operations. Results come from a small range, so that valid and invalid histories are about
- * equally common. One operation in ten is indeterminate, and one in ten fails. Events are 1 ms apart.
+ * Random histories of arbitrary operations. Results come from a small range, so that valid and invalid histories are
+ * about equally common. One operation in ten is indeterminate, and one in ten fails. Events are 1 ms apart.
  */
-export const interleavings = ({
-  call,
-  answer,
-  maxEvents,
-  threads = 3,
-}: InterleavingOptions): fc.Arbitrary<History> =>
+export const interleavings = ({ call, answer, maxEvents, threads = 3 }: InterleavingOptions): fc.Arbitrary<History> =>
   fc
     .array(fc.record({ thread: fc.nat(threads - 1), call, fate: fc.nat(9), pick: fc.nat(99) }), {
       minLength: 1,

@@ -1,6 +1,7 @@
 /**
- * Generates test histories of a few transactions on one to three lists or registers, by simulating a database at a random
- * isolation level. Transactions overlap; some fail and some are indeterminate. A few read results are then corrupted.
+ * Generates test histories of a few transactions on one to three lists or registers, by simulating a database at a
+ * random isolation level. Transactions overlap; some fail and some are indeterminate. A few read results are then
+ * corrupted.
  */
 import fc from 'fast-check'
 import { type EventInput, History } from '../core/history/history.ts'
@@ -34,10 +35,7 @@ interface PlannedTransaction {
 }
 
 /** Random histories of at most `maxTransactions` transactions, each with one to four micro-operations. */
-export const transactionalHistories = (
-  type: DataType,
-  maxTransactions: number,
-): fc.Arbitrary<History> =>
+export const transactionalHistories = (type: DataType, maxTransactions: number): fc.Arbitrary<History> =>
   fc
     .record({
       isolation: fc.constantFrom(...isolations, 'part' as const, 'loose' as const),
@@ -59,10 +57,7 @@ export const transactionalHistories = (
     })
     .map(({ isolation, plans, turns, wrong, isSeparated }) =>
       toPrintableHistory(
-        new Database(type, isolation, wrong).run(
-          isSeparated ? plans.map(separateReadsFromWrites) : plans,
-          turns,
-        ),
+        new Database(type, isolation, wrong).run(isSeparated ? plans.map(separateReadsFromWrites) : plans, turns),
       ),
     )
 
@@ -76,9 +71,7 @@ const separateReadsFromWrites = (plan: PlannedTransaction): PlannedTransaction =
 const toPrintableHistory = (events: readonly EventInput[]): History =>
   Object.assign(History.from(events), {
     [fc.toStringMethod]: () =>
-      events
-        .map(({ process, type, value }) => `\n${process} ${type} ${JSON.stringify(value)}`)
-        .join(''),
+      events.map(({ process, type, value }) => `\n${process} ${type} ${JSON.stringify(value)}`).join(''),
   })
 
 interface Running {
@@ -103,7 +96,10 @@ class Database {
     private readonly wrong: number,
   ) {}
 
-  /** Runs the transactions. Each entry of `turns` names a thread, which begins a transaction, runs its next step, or commits. */
+  /**
+   * Runs the transactions. Each entry of `turns` names a thread, which begins a transaction, runs its next step, or
+   * commits.
+   */
   run(plans: readonly PlannedTransaction[], turns: readonly number[]): EventInput[] {
     const left = [0, 1, 2].map((thread) => plans.filter((plan) => plan.thread === thread))
     const steps = plans.reduce((sum, plan) => sum + plan.steps.length + 2, 0)
@@ -191,8 +187,7 @@ class Database {
     const asked = done.map(([f, key, value]): Step => [f, key, f === 'r' ? null : value])
     if (!fails && fate >= 16) this.processes[thread]! += 3
     const type = fails ? 'fail' : fate >= 16 ? 'info' : 'ok'
-    const value =
-      type === 'ok' ? done.map((step, at) => this.maybeCorrupt(step, plan.pick + at)) : asked
+    const value = type === 'ok' ? done.map((step, at) => this.maybeCorrupt(step, plan.pick + at)) : asked
     this.events.push({ process, type, f: 'txn', value })
   }
 
@@ -200,8 +195,7 @@ class Database {
   private maybeCorrupt(step: Step, pick: number): Step {
     const [f, key, value] = step
     if (f !== 'r' || this.wrong > 2 || pick % 4 !== this.wrong) return step
-    if (!Array.isArray(value))
-      return [f, key, pick % this.nextValue === 0 ? null : pick % this.nextValue]
+    if (!Array.isArray(value)) return [f, key, pick % this.nextValue === 0 ? null : pick % this.nextValue]
     if (pick % 3 === 0) return [f, key, value.slice(0, -1)]
     return [f, key, pick % 3 === 1 ? value.toReversed() : [...value, 1 + (pick % this.nextValue)]]
   }

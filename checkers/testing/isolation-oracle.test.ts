@@ -1,11 +1,6 @@
 import { expect, test } from 'vitest'
 import type { History } from '../core/history/history.ts'
-import {
-  type IsolationKind,
-  isolationKinds,
-  type RequiredOrder,
-  satisfiesLevel,
-} from './isolation-oracle.ts'
+import { type IsolationKind, isolationKinds, type RequiredOrder, satisfiesLevel } from './isolation-oracle.ts'
 import { by, createHistoryBuilders, fail, info } from './transactions.ts'
 
 const registers = createHistoryBuilders('rw-register').oneByOne
@@ -14,15 +9,10 @@ const lists = createHistoryBuilders('list-append').oneByOne
 const init = 'wx1wy1'
 
 /**
- * Anomalies from the literature, each with the strongest level that allows it (Cerone et al. 2015, figure 3; Berenson et al.
- * 1995).
+ * Anomalies from the literature, each with the strongest level that allows it (Cerone et al. 2015, figure 3; Berenson
+ * et al. 1995).
  */
-const known: readonly (readonly [
-  name: string,
-  History,
-  RequiredOrder,
-  IsolationKind | undefined,
-])[] = [
+const known: readonly (readonly [name: string, History, RequiredOrder, IsolationKind | undefined])[] = [
   ['a serial history', registers(init, 'rx1', 'wx2'), 'realtime', 'serializable'],
   ['a write skew', registers(init, 'rx1ry1wx2', 'rx1ry1wy2'), 'nothing', 'snapshot-isolation'],
   [
@@ -33,18 +23,8 @@ const known: readonly (readonly [
   ],
   ['a lost update', registers(init, 'rx1wx2', 'rx1wx3'), 'nothing', 'prefix'],
   ['a causality violation', registers('wx1', 'rx1wy1', 'ry1rx'), 'nothing', 'read-atomic'],
-  [
-    'a fractured read that sees the old value first',
-    registers(init, 'rxry1'),
-    'nothing',
-    'monotonic-atomic-view',
-  ],
-  [
-    'a fractured read that sees the new value first',
-    registers(init, 'ry1rx'),
-    'nothing',
-    'read-committed',
-  ],
+  ['a fractured read that sees the old value first', registers(init, 'rxry1'), 'nothing', 'monotonic-atomic-view'],
+  ['a fractured read that sees the new value first', registers(init, 'ry1rx'), 'nothing', 'read-committed'],
   ['circular information flow', registers('wx1ry1', 'wy1rx1'), 'nothing', undefined],
   ['an intermediate read', registers('wx1wx2', 'rx1'), 'nothing', undefined],
   [
@@ -54,18 +34,8 @@ const known: readonly (readonly [
     'monotonic-atomic-view',
   ],
   ['a stale read in another session', registers(init, 'rx'), 'session', 'serializable'],
-  [
-    'a stale read when real-time order is required',
-    registers(init, 'rx'),
-    'realtime',
-    'monotonic-atomic-view',
-  ],
-  [
-    'reads that disagree on the order of a list',
-    lists('ax1', 'ax2', 'rx12', 'rx2'),
-    'nothing',
-    undefined,
-  ],
+  ['a stale read when real-time order is required', registers(init, 'rx'), 'realtime', 'monotonic-atomic-view'],
+  ['reads that disagree on the order of a list', lists('ax1', 'ax2', 'rx12', 'rx2'), 'nothing', undefined],
   ['a stale read of a list', lists('ax1', 'rx', 'rx1'), 'nothing', 'serializable'],
   ['a read of a value that was never written', registers('rx1'), 'nothing', undefined],
 ]

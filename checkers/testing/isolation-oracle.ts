@@ -2,19 +2,19 @@
  * A brute-force test oracle that decides whether a history of lists or registers satisfies an isolation level.
  *
  * It tries every subset of the indeterminate transactions, every commit order and, for each transaction, every set of
- * earlier transactions that the level allows it to see. The history is valid if some choice explains all reads. The search
- * is exponential, and is practical up to about five transactions.
+ * earlier transactions that the level allows it to see. The history is valid if some choice explains all reads. The
+ * search is exponential, and is practical up to about five transactions.
  *
- * Example (write skew): two transactions both read x=1 and y=1; one writes x=2, the other y=2. Snapshot isolation holds,
- * because neither has to see the other. Serializability does not: the second to commit must see the first, and would have
- * read a 2.
+ * Example (write skew): two transactions both read x=1 and y=1; one writes x=2, the other y=2. Snapshot isolation
+ * holds, because neither has to see the other. Serializability does not: the second to commit must see the first, and
+ * would have read a 2.
  *
- * As in Elle, a list records its own version order: each list that is read must be a prefix of the appends in commit order,
- * and the reader has seen every transaction that contributed an element. Read atomic and stronger levels also require that a
- * transaction sees its own writes and that repeated reads agree (Elle's `internal`).
+ * As in Elle, a list records its own version order: each list that is read must be a prefix of the appends in commit
+ * order, and the reader has seen every transaction that contributed an element. Read atomic and stronger levels also
+ * require that a transaction sees its own writes and that repeated reads agree (Elle's `internal`).
  *
- * The axioms are from Cerone, Bernardi & Gotsman (CONCUR 2015). The two weakest levels, in which visibility is per read and
- * not per transaction, follow Adya (1999) and Bailis et al. (VLDB 2013).
+ * The axioms are from Cerone, Bernardi & Gotsman (CONCUR 2015). The two weakest levels, in which visibility is per read
+ * and not per transaction, follow Adya (1999) and Bailis et al. (VLDB 2013).
  */
 import type { History } from '../core/history/history.ts'
 
@@ -41,7 +41,9 @@ export const isolationKinds = [
 ] as const
 export type IsolationKind = (typeof isolationKinds)[number]
 
-/** The order that transactions must respect in addition to their data dependencies: none, session order, or real time. */
+/**
+ * The order that transactions must respect in addition to their data dependencies: none, session order, or real time.
+ */
 export type RequiredOrder = 'nothing' | 'session' | 'realtime'
 
 export interface OracleLevel {
@@ -53,18 +55,12 @@ export interface OracleLevel {
 export type InitialState = Readonly<Record<Key, unknown>>
 
 /** Whether a history of lists or registers satisfies an isolation level. */
-export const satisfiesLevel = (
-  history: History,
-  level: OracleLevel,
-  initial: InitialState = {},
-): boolean =>
-  listCommittedSets(history).some((txns) =>
-    new CommitOrderSearch(level, initial).canCommit(txns, []),
-  )
+export const satisfiesLevel = (history: History, level: OracleLevel, initial: InitialState = {}): boolean =>
+  listCommittedSets(history).some((txns) => new CommitOrderSearch(level, initial).canCommit(txns, []))
 
 /**
- * Lists every possible set of committed transactions: the acknowledged ones plus any subset of the indeterminate ones. The
- * reads of an indeterminate transaction are dropped, because their results are unknown.
+ * Lists every possible set of committed transactions: the acknowledged ones plus any subset of the indeterminate ones.
+ * The reads of an indeterminate transaction are dropped, because their results are unknown.
  */
 const listCommittedSets = (history: History): Txn[][] => {
   let all: Txn[][] = [[]]
@@ -104,13 +100,9 @@ class CommitOrderSearch {
         if (left.some((other) => this.precedes(other, txn))) return false
         const rest = left.filter((other) => other !== txn)
         if (this.level.kind === 'read-committed' || this.level.kind === 'monotonic-atomic-view')
-          return (
-            this.hasLegalWeakReads(txn, order, 0, []) &&
-            this.canCommit(rest, [...order, { txn, seen: 0 }])
-          )
+          return this.hasLegalWeakReads(txn, order, 0, []) && this.canCommit(rest, [...order, { txn, seen: 0 }])
         return this.listVisibleSets(order.length).some(
-          (seen) =>
-            this.allows(txn, order, seen) && this.canCommit(rest, [...order, { txn, seen }]),
+          (seen) => this.allows(txn, order, seen) && this.canCommit(rest, [...order, { txn, seen }]),
         )
       })
     )
@@ -139,27 +131,17 @@ class CommitOrderSearch {
       order.every((committed, at) => sees(at) || !must(committed, at))
     if (!every((committed) => this.precedes(committed.txn, txn))) return false
     const isTransitive = kind === 'causal' || kind === 'parallel-snapshot-isolation'
-    if (
-      isTransitive &&
-      !order.every((committed, at) => !sees(at) || (committed.seen & ~seen) === 0)
-    )
-      return false
-    const forbidsWriteConflicts =
-      kind === 'snapshot-isolation' || kind === 'parallel-snapshot-isolation'
-    if (
-      forbidsWriteConflicts &&
-      !every((committed) => listWrittenKeys(txn).some((key) => writes(committed.txn, key)))
-    )
+    if (isTransitive && !order.every((committed, at) => !sees(at) || (committed.seen & ~seen) === 0)) return false
+    const forbidsWriteConflicts = kind === 'snapshot-isolation' || kind === 'parallel-snapshot-isolation'
+    if (forbidsWriteConflicts && !every((committed) => listWrittenKeys(txn).some((key) => writes(committed.txn, key))))
       return false
     return this.hasLegalReads(txn, order, sees)
   }
 
-  /** Whether each read returns the version of the last visible writer, with the transaction's own writes applied on top. */
-  private hasLegalReads(
-    txn: Txn,
-    order: readonly Committed[],
-    sees: (at: number) => boolean,
-  ): boolean {
+  /**
+   * Whether each read returns the version of the last visible writer, with the transaction's own writes applied on top.
+   */
+  private hasLegalReads(txn: Txn, order: readonly Committed[], sees: (at: number) => boolean): boolean {
     const own = new Map<Key, unknown>()
     return txn.steps.every(([f, key, value]) => {
       const last = order.findLastIndex((committed, at) => sees(at) && writes(committed.txn, key))
@@ -177,16 +159,11 @@ class CommitOrderSearch {
   }
 
   /**
-   * For the two weakest levels: whether each read of `txn`, from step `from` onward, returns a committed version or its own
-   * write. Under monotonic atomic view, once a read has seen a transaction, later reads must not return versions older than
-   * its writes.
+   * For the two weakest levels: whether each read of `txn`, from step `from` onward, returns a committed version or its
+   * own write. Under monotonic atomic view, once a read has seen a transaction, later reads must not return versions
+   * older than its writes.
    */
-  private hasLegalWeakReads(
-    txn: Txn,
-    order: readonly Committed[],
-    from: number,
-    seen: readonly number[],
-  ): boolean {
+  private hasLegalWeakReads(txn: Txn, order: readonly Committed[], from: number, seen: readonly number[]): boolean {
     const at = txn.steps.findIndex(([f], index) => index >= from && f === 'r')
     if (at === -1) return true
     const [, key, value] = txn.steps[at]!
@@ -195,12 +172,8 @@ class CommitOrderSearch {
       const isOlder = seen.some((other) => other > source && writes(order[other]!.txn, key))
       if (isMonotonic && source !== OWN && isOlder) return false
       const isShown = (other: number): boolean =>
-        other === source ||
-        (Array.isArray(value) && other < source && writes(order[other]!.txn, key))
-      return this.hasLegalWeakReads(txn, order, at + 1, [
-        ...seen,
-        ...[...order.keys()].filter(isShown),
-      ])
+        other === source || (Array.isArray(value) && other < source && writes(order[other]!.txn, key))
+      return this.hasLegalWeakReads(txn, order, at + 1, [...seen, ...[...order.keys()].filter(isShown)])
     })
   }
 
@@ -212,9 +185,7 @@ class CommitOrderSearch {
     value: unknown,
   ): readonly number[] {
     const writers = order.flatMap(({ txn }, at) => (writes(txn, key) ? [at] : []))
-    const found = [INITIAL, ...writers].filter((at) =>
-      isSameValue(this.version(key, order, at), value),
-    )
+    const found = [INITIAL, ...writers].filter((at) => isSameValue(this.version(key, order, at), value))
     const last = writers.at(-1) ?? INITIAL
     let own = this.version(key, order, last)
     for (const [f, other, given] of earlier) {
@@ -232,10 +203,7 @@ class CommitOrderSearch {
       .slice(0, at + 1)
       .flatMap(({ txn }) => txn.steps)
       .filter(([f, other]) => f !== 'r' && other === key)
-      .reduce<unknown>(
-        (value, [f, , given]) => applyWrite(value, f, given),
-        this.initial[key] ?? null,
-      )
+      .reduce<unknown>((value, [f, , given]) => applyWrite(value, f, given), this.initial[key] ?? null)
   }
 }
 
@@ -245,8 +213,7 @@ const OWN = -2
 const applyWrite = (before: unknown, f: string, value: unknown): unknown =>
   f === 'append' ? [...((before ?? []) as readonly unknown[]), value] : value
 
-const listWrittenKeys = ({ steps }: Txn): readonly Key[] =>
-  steps.filter(([f]) => f !== 'r').map(([, key]) => key)
+const listWrittenKeys = ({ steps }: Txn): readonly Key[] => steps.filter(([f]) => f !== 'r').map(([, key]) => key)
 
 const writes = (txn: Txn, key: Key): boolean => listWrittenKeys(txn).includes(key)
 
@@ -257,5 +224,4 @@ const readsOwn = ({ steps }: Txn, key: Key): boolean => {
 }
 
 /** Compares two values, treating null as equal to the empty list. */
-const isSameValue = (one: unknown, other: unknown): boolean =>
-  JSON.stringify(one ?? []) === JSON.stringify(other ?? [])
+const isSameValue = (one: unknown, other: unknown): boolean => JSON.stringify(one ?? []) === JSON.stringify(other ?? [])

@@ -1,6 +1,7 @@
 /**
- * A model of a job queue with leases, as an oracle for the checker `job-queue`. Every step of a producer, the database and a
- * worker is separate, so a list of choices gives any interleaving. The model notes each misbehaviour from its own state.
+ * A model of a job queue with leases, as an oracle for the checker `job-queue`. Every step of a producer, the database
+ * and a worker is separate, so a list of choices gives any interleaving. The model notes each misbehaviour from its own
+ * state.
  */
 import type { JobEffect, JobReport, JobRules, JobState } from '../data-types/job-queue/calls.ts'
 
@@ -107,12 +108,10 @@ export class ModelQueue {
 
   private add(job: number): void {
     this.record('add', { job })
-    const hadOnlyCompleted =
-      this.added - 1 > 0 && this.rows.every((row) => this.seenCompleted.has(row.job))
+    const hadOnlyCompleted = this.added - 1 > 0 && this.rows.every((row) => this.seenCompleted.has(row.job))
     const insert = () => {
       const rivals = this.has('keeps the key') ? this.rows : this.listUnfinished()
-      const isDuplicate =
-        this.settings.rules.unique === true && rivals.length > 0 && !this.has('ignores the key')
+      const isDuplicate = this.settings.rules.unique === true && rivals.length > 0 && !this.has('ignores the key')
       if (isDuplicate && hadOnlyCompleted && this.has('keeps the key')) this.noticed.add('dropped')
       if (isDuplicate && this.has('runs duplicates')) this.noticed.add('phantom')
       if (this.has('ignores the key') && rivals.some((row) => !this.succeeded.has(row.job)))
@@ -134,8 +133,7 @@ export class ModelQueue {
     const unfinished = this.listUnfinished()
     const active = unfinished.filter(({ state }) => state === 'active')
     if (active.length >= concurrency && !this.has('ignores the limit')) return
-    const candidates =
-      ordered && !this.has('ignores the order') ? unfinished.slice(0, 1) : unfinished
+    const candidates = ordered && !this.has('ignores the order') ? unfinished.slice(0, 1) : unfinished
     const free = candidates.filter(
       ({ state }) => state === 'waiting' || (this.has('claims active jobs') && !isDraining),
     )
@@ -149,16 +147,12 @@ export class ModelQueue {
   private start(row: Row, attempt: number): void {
     const { job } = row
     const { concurrency = Infinity, ordered } = this.settings.rules
-    const note = (anomaly: string, happens: boolean | undefined) =>
-      happens && this.noticed.add(anomaly)
+    const note = (anomaly: string, happens: boolean | undefined) => happens && this.noticed.add(anomaly)
     note('concurrent-runs', this.running.includes(job))
     note('over-limit', this.running.length >= concurrency)
     note('ran-after-removal', this.removed.has(job))
     note('ran-after-completion', this.seenCompleted.has(job))
-    note(
-      'out-of-order',
-      ordered && this.rows.some((other) => other.job < job && !this.succeeded.has(other.job)),
-    )
+    note('out-of-order', ordered && this.rows.some((other) => other.job < job && !this.succeeded.has(other.job)))
     const start = this.record('start', { job, attempt })
     this.running.push(job)
     this.later(true, () => {
@@ -176,8 +170,7 @@ export class ModelQueue {
 
   private expire(afterMs: number): void {
     this.ms += afterMs
-    for (const row of this.rows)
-      if (row.state === 'active' && row.expiresMs <= this.ms) row.state = 'waiting'
+    for (const row of this.rows) if (row.state === 'active' && row.expiresMs <= this.ms) row.state = 'waiting'
   }
 
   private cancel(row: Row): void {

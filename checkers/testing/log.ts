@@ -19,7 +19,10 @@ const stepArbitrary = fc.record({
   open: fc.boolean(),
 })
 
-/** Random log histories. Each message is sent at most once, but polls return random offsets and messages, so many are wrong. */
+/**
+ * Random log histories. Each message is sent at most once, but polls return random offsets and messages, so many are
+ * wrong.
+ */
 export const logHistories: fc.Arbitrary<History> = fc
   .array(stepArbitrary, { minLength: 1, maxLength: 9 })
   .map((steps) => {
@@ -69,24 +72,22 @@ interface ParsedOperation extends Operation {
 
 const parseOperation = (operation: Operation): ParsedOperation => {
   const { f } = operation.invoke
-  const parts =
-    operation.outcome === 'ok' && f !== 'assign' ? (operation.completion!.value as Part[]) : []
-  const polls = parts
-    .filter(([kind]) => kind === 'poll')
-    .map(([, all]) => (all as { 0: Entry[] })[0])
+  const parts = operation.outcome === 'ok' && f !== 'assign' ? (operation.completion!.value as Part[]) : []
+  const polls = parts.filter(([kind]) => kind === 'poll').map(([, all]) => (all as { 0: Entry[] })[0])
   return {
     ...operation,
     sent: parts
       .filter(([kind]) => kind === 'send')
-      .map(([, , given]) =>
-        Array.isArray(given) ? (given as unknown as Entry) : [undefined, given as number],
-      ),
+      .map(([, , given]) => (Array.isArray(given) ? (given as unknown as Entry) : [undefined, given as number])),
     polled: polls.flat(),
     atEnd: polls.length > 0 && polls.flat().length === 0,
   }
 }
 
-/** One assignment of a consumer: its start offset and its operations. An error outside a transaction ends the assignment. */
+/**
+ * One assignment of a consumer: its start offset and its operations. An error outside a transaction ends the
+ * assignment.
+ */
 interface Assignment {
   readonly from: number | undefined
   readonly operations: readonly ParsedOperation[]
@@ -121,14 +122,11 @@ const indexHistory = (history: History) => {
     ...one.sent.filter((entry): entry is Entry => entry[0] !== undefined),
     ...one.polled,
   ])
-  const findOffset = (message: number): number | undefined =>
-    seen.find((entry) => entry[1] === message)?.[0]
+  const findOffset = (message: number): number | undefined => seen.find((entry) => entry[1] === message)?.[0]
   const messageAt = (offset: number): number => seen.find((entry) => entry[0] === offset)![1]
   const offsets = [...new Set(seen.map(([offset]) => offset))].toSorted()
   const findSender = (message: number): Operation | undefined =>
-    all.find(({ invoke }) =>
-      (invoke.value as Part[]).some(([kind, , sent]) => kind === 'send' && sent === message),
-    )
+    all.find(({ invoke }) => (invoke.value as Part[]).some(([kind, , sent]) => kind === 'send' && sent === message))
   const listPollers = (message: number): readonly ParsedOperation[] =>
     all.filter(({ polled }) => polled.some((entry) => entry[1] === message))
   const assignments = listAssignments(all)
@@ -150,26 +148,11 @@ type HistoryIndex = ReturnType<typeof indexHistory>
 /** Maps each anomaly type to the messages involved, sorted. A cycle is reported as message 0. */
 export const findLogAnomalies = (history: History): Readonly<Record<string, readonly number[]>> => {
   const index = indexHistory(history)
-  for (const judge of [
-    judgeContents,
-    judgePolls,
-    judgeMissing,
-    judgeVanished,
-    judgeSends,
-    judgeCycles,
-  ])
-    judge(index)
+  for (const judge of [judgeContents, judgePolls, judgeMissing, judgeVanished, judgeSends, judgeCycles]) judge(index)
   return index.found
 }
 
-const judgeContents = ({
-  all,
-  report,
-  seen,
-  findOffset,
-  messageAt,
-  findSender,
-}: HistoryIndex): void => {
+const judgeContents = ({ all, report, seen, findOffset, messageAt, findSender }: HistoryIndex): void => {
   for (const [offset, message] of seen) {
     if (messageAt(offset) !== message) report('inconsistent-offsets', message)
     if (findOffset(message) !== offset) report('duplicate', message)
@@ -178,8 +161,7 @@ const judgeContents = ({
     for (const [, message] of poll.polled) {
       const sender = findSender(message)
       if (sender?.outcome === 'fail') report('G1a', message)
-      else if (sender === undefined || sender.invoke.index > poll.completion!.index)
-        report('unexpected', message)
+      else if (sender === undefined || sender.invoke.index > poll.completion!.index) report('unexpected', message)
       if (sender?.invoke.index === poll.invoke.index) report('precommitted-read', message)
     }
 }
@@ -199,17 +181,9 @@ const judgePolls = ({ report, offsets, messageAt, assignments }: HistoryIndex): 
 }
 
 const listSentMessages = ({ invoke }: Operation): readonly number[] =>
-  (invoke.value as Part[]).flatMap(([kind, , message]) =>
-    kind === 'send' ? [message as number] : [],
-  )
+  (invoke.value as Part[]).flatMap(([kind, , message]) => (kind === 'send' ? [message as number] : []))
 
-const judgeVanished = ({
-  all,
-  report,
-  findOffset,
-  listPollers,
-  assignments,
-}: HistoryIndex): void => {
+const judgeVanished = ({ all, report, findOffset, listPollers, assignments }: HistoryIndex): void => {
   for (const [, message] of all.flatMap(({ polled }) => polled))
     for (const { from, operations } of assignments) {
       const got = operations.flatMap(({ polled }) => polled.map(([offset]) => offset))
@@ -221,20 +195,12 @@ const judgeVanished = ({
     }
 }
 
-const judgeMissing = ({
-  all,
-  report,
-  findOffset,
-  findSender,
-  listPollers,
-  assignments,
-}: HistoryIndex): void => {
+const judgeMissing = ({ all, report, findOffset, findSender, listPollers, assignments }: HistoryIndex): void => {
   for (const sender of all)
     for (const message of listSentMessages(sender)) {
       if (listPollers(message).length > 0 || sender.outcome === 'fail') continue
       const offset = findOffset(message)
-      const proving =
-        sender.outcome === 'ok' ? [sender] : listSentMessages(sender).flatMap(listPollers)
+      const proving = sender.outcome === 'ok' ? [sender] : listSentMessages(sender).flatMap(listPollers)
       const end = Math.min(...proving.map(({ completion }) => completion!.index))
       const passing = assignments.filter(({ from, operations }) => {
         const first = operations.flatMap(({ polled }) => polled)[0]?.[0]
@@ -258,9 +224,7 @@ const judgeSends = ({ all, report, offsets, findOffset }: HistoryIndex): void =>
   for (const process of new Set(all.map(({ invoke }) => invoke.process))) {
     const sent = all
       .filter(({ invoke, outcome }) => invoke.process === process && outcome !== 'fail')
-      .flatMap((one) =>
-        listSentMessages(one).map((message) => ({ one, message, offset: findOffset(message) })),
-      )
+      .flatMap((one) => listSentMessages(one).map((message) => ({ one, message, offset: findOffset(message) })))
       .filter(({ offset }) => offset !== undefined)
     sent.slice(1).forEach(({ one, message, offset }, at) => {
       const before = sent[at]!
@@ -272,15 +236,11 @@ const judgeSends = ({ all, report, offsets, findOffset }: HistoryIndex): void =>
   }
 }
 
-/** Looks for a cycle of write-read and write-write dependencies, then for a cycle of write-read and real-time dependencies. */
-const judgeCycles = ({
-  all,
-  report,
-  offsets,
-  findOffset,
-  messageAt,
-  findSender,
-}: HistoryIndex): void => {
+/**
+ * Looks for a cycle of write-read and write-write dependencies, then for a cycle of write-read and real-time
+ * dependencies.
+ */
+const judgeCycles = ({ all, report, offsets, findOffset, messageAt, findSender }: HistoryIndex): void => {
   const operations = all.map(({ invoke }) => invoke.index)
   const before = new Set<string>()
   const add = (from: Operation | undefined, to: Operation | undefined): void => {
@@ -299,10 +259,8 @@ const judgeCycles = ({
   before.clear()
   for (const one of all) {
     for (const [, message] of one.polled)
-      if ((findSender(message)?.invoke.index ?? 0) < one.completion!.index)
-        add(findSender(message), one)
-    for (const other of all)
-      if (one.outcome === 'ok' && one.completion!.index < other.invoke.index) add(one, other)
+      if ((findSender(message)?.invoke.index ?? 0) < one.completion!.index) add(findSender(message), one)
+    for (const other of all) if (one.outcome === 'ok' && one.completion!.index < other.invoke.index) add(one, other)
   }
   if (hasCycle(operations, before)) report('cycle', 0)
 }
@@ -311,12 +269,14 @@ const hasCycle = (operations: readonly number[], before: Set<string>): boolean =
   for (const middle of operations)
     for (const from of operations)
       for (const to of operations)
-        if (before.has(`${from} ${middle}`) && before.has(`${middle} ${to}`))
-          before.add(`${from} ${to}`)
+        if (before.has(`${from} ${middle}`) && before.has(`${middle} ${to}`)) before.add(`${from} ${to}`)
   return operations.some((one) => before.has(`${one} ${one}`))
 }
 
-/** Histories of a correct log. Offsets have gaps, indeterminate sends may take effect, and an error ends a client's assignment. */
+/**
+ * Histories of a correct log. Offsets have gaps, indeterminate sends may take effect, and an error ends a client's
+ * assignment.
+ */
 export const correctLogHistories: fc.Arbitrary<History> = fc
   .array(
     fc.record({
@@ -341,10 +301,7 @@ export const correctLogHistories: fc.Arbitrary<History> = fc
       log.push(entry)
       return entry
     }
-    const poll = (
-      process: number,
-      maxMessages: number,
-    ): Readonly<Record<string, readonly Entry[]>> => {
+    const poll = (process: number, maxMessages: number): Readonly<Record<string, readonly Entry[]>> => {
       const position = positions.get(process)
       const rest = log.filter(([offset]) => position !== undefined && offset >= position)
       if (position === undefined || (maxMessages === 0 && rest.length > 0)) return {}
@@ -360,8 +317,7 @@ export const correctLogHistories: fc.Arbitrary<History> = fc
         return
       }
       const process = processes[thread]!
-      const value =
-        f === 'assign' ? [[0, from]] : [f === 'send' ? ['send', 0, message] : ['poll', null]]
+      const value = f === 'assign' ? [[0, from]] : [f === 'send' ? ['send', 0, message] : ['poll', null]]
       events.push({ process, type: 'invoke', f, value })
       let entry = f === 'send' && early && fate !== 'fail' ? append(message) : undefined
       open.set(thread, () => {

@@ -25,45 +25,31 @@ describe.each(levels)('$name', (level) => {
     )
 
   test('renumbering processes does not change the verdict', () => {
-    expectSameVerdict((history) =>
-      mapEvents(history, (event) => ({ process: 1000 - Number(event.process) })),
-    )
+    expectSameVerdict((history) => mapEvents(history, (event) => ({ process: 1000 - Number(event.process) })))
   })
 
   test('renaming keys does not change the verdict', () => {
-    expectSameVerdict((history) =>
-      mapEvents(history, ({ key }) => (key === undefined ? {} : { key: `other ${key}` })),
-    )
+    expectSameVerdict((history) => mapEvents(history, ({ key }) => (key === undefined ? {} : { key: `other ${key}` })))
   })
 
   test('renaming values one-to-one does not change the verdict', () => {
-    expectSameVerdict((history) =>
-      mapEvents(history, ({ value }) => ({ value: renameValues(value) })),
-    )
+    expectSameVerdict((history) => mapEvents(history, ({ value }) => ({ value: renameValues(value) })))
   })
 
   test('shifting indexes and timestamps does not change the verdict', () => {
-    expectSameVerdict((history) =>
-      mapEvents(history, ({ index }) => ({ index: index + 7, time: 5e9 + index * 3 })),
-    )
+    expectSameVerdict((history) => mapEvents(history, ({ index }) => ({ index: index + 7, time: 5e9 + index * 3 })))
   })
 
   test('removing unobserved indeterminate operations does not change the verdict', () => {
     expectSameVerdict((history) => {
-      // Skip histories in which a failed compare-and-set does not report the value that it found: it may have observed any
-      // write.
-      fc.pre(
-        ![...history].some(
-          ({ type, f, value }) => type === 'fail' && f === 'cas' && !hasFoundValue(value),
-        ),
-      )
+      // Skip histories in which a failed compare-and-set does not report the value that it found: it may have observed
+      // any write.
+      fc.pre(![...history].some(({ type, f, value }) => type === 'fail' && f === 'cas' && !hasFoundValue(value)))
       const seen = new Set([...history].flatMap((event) => listObservedValues(event)))
       const unseen = [...history.operations()].filter(
         ({ invoke, outcome }) => outcome === 'info' && !seen.has(getWrittenValue(invoke)),
       )
-      const gone = new Set(
-        unseen.flatMap(({ invoke, completion }) => [invoke.index, completion?.index]),
-      )
+      const gone = new Set(unseen.flatMap(({ invoke, completion }) => [invoke.index, completion?.index]))
       return History.from([...history].filter(({ index }) => !gone.has(index)))
     })
   })
@@ -80,10 +66,8 @@ describe.each(levels)('$name', (level) => {
   })
 })
 
-const mapEvents = (
-  history: History,
-  change: (event: HistoryEvent) => Partial<EventInput>,
-): History => History.from([...history].map((event) => ({ ...event, ...change(event) })))
+const mapEvents = (history: History, change: (event: HistoryEvent) => Partial<EventInput>): History =>
+  History.from([...history].map((event) => ({ ...event, ...change(event) })))
 
 const renameValues = (value: unknown): unknown =>
   Array.isArray(value) ? value.map(renameValues) : typeof value === 'number' ? `v${value}` : value
@@ -95,8 +79,8 @@ const getWrittenValue = ({ key, value }: HistoryEvent): string =>
   JSON.stringify([key, Array.isArray(value) ? value[1] : value])
 
 /**
- * Lists the values that an event observed, each with its key: a read's result, or a compare-and-set's expected and found
- * value.
+ * Lists the values that an event observed, each with its key: a read's result, or a compare-and-set's expected and
+ * found value.
  */
 const listObservedValues = ({ type, f, key, value }: HistoryEvent): readonly string[] => {
   const values = Array.isArray(value) ? [value[0], value[2]] : f === 'read' ? [value] : []
@@ -109,8 +93,7 @@ const widen = (history: History, pick: number): History => {
   const events = [...history]
   const at = pick % Math.max(1, events.length - 1)
   const [first, second] = [events[at], events[at + 1]]
-  if (first === undefined || second === undefined || first.process === second.process)
-    return history
+  if (first === undefined || second === undefined || first.process === second.process) return history
   if (first.type === 'invoke' || second.type !== 'invoke') return history
   const swapped = events.with(at, second).with(at + 1, first)
   return History.from(swapped.map((event, index) => ({ ...event, index, time: index })))

@@ -1,14 +1,11 @@
 /** Unusual values for fuzz tests, and random edits that insert them into JSON data. */
 import fc from 'fast-check'
 
-/** Property names that every object inherits. Code that uses a plain object as a map finds these keys even if it is empty. */
-export const inheritedNames = [
-  'constructor',
-  '__proto__',
-  'toString',
-  'valueOf',
-  'hasOwnProperty',
-] as const
+/**
+ * Property names that every object inherits. Code that uses a plain object as a map finds these keys even if it is
+ * empty.
+ */
+export const inheritedNames = ['constructor', '__proto__', 'toString', 'valueOf', 'hasOwnProperty'] as const
 
 const objectWith = (name: string, value: unknown): unknown => Object.fromEntries([[name, value]])
 
@@ -54,9 +51,15 @@ export const edgeCaseValues: readonly unknown[] = [
   { a: unprintable },
 ]
 
-/** One edit of JSON data. `place` selects the nested value to edit: it is an index into all of them, modulo their number. */
+/**
+ * One edit of JSON data. `place` selects the nested value to edit: it is an index into all of them, modulo their
+ * number.
+ */
 export interface JsonEdit {
-  /** `replace-equal` also replaces all other fields with the same key and value, so that references between them still match. */
+  /**
+   * `replace-equal` also replaces all other fields with the same key and value, so that references between them still
+   * match.
+   */
   readonly kind: 'replace' | 'replace-equal' | 'remove' | 'rename' | 'add'
   readonly place: number
   readonly name: string
@@ -89,18 +92,16 @@ interface Part {
   readonly value: unknown
 }
 
-const isContainer = (value: unknown): value is Container =>
-  typeof value === 'object' && value !== null
+const isContainer = (value: unknown): value is Container => typeof value === 'object' && value !== null
 
 const listNestedValues = (parent: unknown): readonly Part[] =>
   isContainer(parent)
-    ? Object.entries(parent).flatMap(([key, value]) => [
-        { parent, key, value },
-        ...listNestedValues(value),
-      ])
+    ? Object.entries(parent).flatMap(([key, value]) => [{ parent, key, value }, ...listNestedValues(value)])
     : []
 
-/** Sets a field with `defineProperty`, so that `__proto__` becomes an ordinary field instead of changing the prototype. */
+/**
+ * Sets a field with `defineProperty`, so that `__proto__` becomes an ordinary field instead of changing the prototype.
+ */
 const put = (parent: Container, key: string, value: unknown): void => {
   const field = { enumerable: true, writable: true, configurable: true }
   Object.defineProperty(parent, key, { ...field, value: structuredClone(value) })

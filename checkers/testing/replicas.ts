@@ -1,6 +1,6 @@
 /**
- * Simple implementations of replicated data types (CRDTs) for tests, which apply updates in delivery order. Generates random
- * histories of three replicas, in which some reads return a wrong state.
+ * Simple implementations of replicated data types (CRDTs) for tests, which apply updates in delivery order. Generates
+ * random histories of three replicas, in which some reads return a wrong state.
  */
 import fc from 'fast-check'
 import { type EventInput, History } from '../core/history/history.ts'
@@ -43,18 +43,14 @@ const crdts: Readonly<Record<string, Crdt>> = {
   'lww-register': defineCrdt<Stamped>({
     fs: ['write'],
     fresh: () => ({ at: [-1, -1], value: undefined }),
-    deliver: (state, { timestamp, value }) =>
-      isLater(timestamp, state.at) ? { at: timestamp, value } : state,
+    deliver: (state, { timestamp, value }) => (isLater(timestamp, state.at) ? { at: timestamp, value } : state),
     show: ({ value }) => value ?? null,
     wrong: [null, 0, 1, 2],
   }),
   'mv-register': defineCrdt<Dots>({
     fs: ['write'],
     fresh: () => [],
-    deliver: (state, { id, value, observed }) => [
-      ...state.filter(([other]) => !observed.includes(other)),
-      [id, value],
-    ],
+    deliver: (state, { id, value, observed }) => [...state.filter(([other]) => !observed.includes(other)), [id, value]],
     show: (state) => state.map(([, value]) => value),
     observes: (state) => state.map(([id]) => id),
     wrong: sets,
@@ -91,9 +87,7 @@ const crdts: Readonly<Record<string, Crdt>> = {
         : state,
     show: (state) =>
       Object.fromEntries(
-        [...state].flatMap(([entry, { value }]) =>
-          value === undefined ? [] : [[`e${entry}`, value]],
-        ),
+        [...state].flatMap(([entry, { value }]) => (value === undefined ? [] : [[`e${entry}`, value]])),
       ),
     wrong: [{}, { e0: 0 }, { e0: 0, e1: 1 }],
   }),
@@ -105,7 +99,10 @@ interface Replicated {
   readonly wrong: ReadonlySet<number>
 }
 
-/** Random histories of three replicas that accept updates, serve reads, and sometimes receive all updates of another replica. */
+/**
+ * Random histories of three replicas that accept updates, serve reads, and sometimes receive all updates of another
+ * replica.
+ */
 export const crdtHistories = (name: string): fc.Arbitrary<Replicated> =>
   fc
     .array(

@@ -13,8 +13,9 @@ interface Op<O> {
  * Whether the model accepts some interleaving of the processes' operations. An indeterminate operation is the last of
  * its process, and may be left out.
  *
- * Example: process 0 writes x and reads y, while process 1 writes y and reads x. Every interleaving starts with a write, so
- * the two reads cannot both return the initial value. The search is exponential, and is practical up to about 10 operations.
+ * Example: process 0 writes x and reads y, while process 1 writes y and reads x. Every interleaving starts with a
+ * write, so the two reads cannot both return the initial value. The search is exponential, and is practical up to about
+ * 10 operations.
  */
 export const bruteForceSequential = <S, O>(history: History, model: Model<S, O>): boolean => {
   const processes = new Map<unknown, Op<O>[]>()

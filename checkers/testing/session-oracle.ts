@@ -1,24 +1,19 @@
 /**
  * A brute-force test oracle for the four session guarantees (Terry et al. 1994).
  *
- * It tries every assignment of reads to the writes that they may have observed. Then, for each session, it tries every order
- * of the writes and every set of visible writes per read. A read must return the last visible write to its key.
+ * It tries every assignment of reads to the writes that they may have observed. Then, for each session, it tries every
+ * order of the writes and every set of visible writes per read. A read must return the last visible write to its key.
  *
  * Example: a session writes x=1 and then reads the initial value. This violates read-your-writes, which makes the write
  * visible, but not monotonic reads. The search is exponential, and is practical up to about six operations.
  */
 import type { History } from '../core/history/history.ts'
 import type { Primitive } from '../core/model.ts'
-import {
-  canObserve,
-  listAppliedSubsets,
-  listPermutations,
-  type RegisterAccess,
-} from './causal-oracle.ts'
+import { canObserve, listAppliedSubsets, listPermutations, type RegisterAccess } from './causal-oracle.ts'
 
 /**
- * The operations, with a guess at which write each one read from. `source` holds the index of that write for each operation:
- * -1 if it read the initial value, and undefined if it reads nothing.
+ * The operations, with a guess at which write each one read from. `source` holds the index of that write for each
+ * operation: -1 if it read the initial value, and undefined if it reads nothing.
  */
 interface ReadsFrom {
   readonly ops: readonly RegisterAccess[]
@@ -56,8 +51,7 @@ const guarantees = {
     monotonic: false,
     own: true,
     paired: (readsFrom, a, b, session) =>
-      readsFrom.ops[b]!.process === session &&
-      (wroteThenWrote(readsFrom, a, b) || readThenWrote(readsFrom, a, b)),
+      readsFrom.ops[b]!.process === session && (wroteThenWrote(readsFrom, a, b) || readThenWrote(readsFrom, a, b)),
   },
 } satisfies Record<string, Guarantee>
 
@@ -68,21 +62,16 @@ export const createSessionOracle =
     listAppliedSubsets(history).some((ops) =>
       listReadSources(ops).some((source) => {
         const processes = [...new Set(ops.map(({ process }) => process))]
-        return processes.every((session) =>
-          satisfiesGuarantee({ ops, source }, session, guarantees[name]),
-        )
+        return processes.every((session) => satisfiesGuarantee({ ops, source }, session, guarantees[name]))
       }),
     )
 
 const listReadSources = (ops: readonly RegisterAccess[]): (number | undefined)[][] =>
   ops.reduce<(number | undefined)[][]>(
     (all, op, at) => {
-      if (op.observed === undefined && op.differs === undefined)
-        return all.map((one) => [...one, undefined])
+      if (op.observed === undefined && op.differs === undefined) return all.map((one) => [...one, undefined])
       const from = ops.flatMap(({ key, installed }, other) =>
-        other !== at && key === op.key && installed !== undefined && canObserve(op, installed)
-          ? [other]
-          : [],
+        other !== at && key === op.key && installed !== undefined && canObserve(op, installed) ? [other] : [],
       )
       const initial: Primitive = null
       if (canObserve(op, initial)) from.push(-1)
@@ -91,11 +80,7 @@ const listReadSources = (ops: readonly RegisterAccess[]): (number | undefined)[]
     [[]],
   )
 
-const satisfiesGuarantee = (
-  readsFrom: ReadsFrom,
-  session: number,
-  guarantee: Guarantee,
-): boolean => {
+const satisfiesGuarantee = (readsFrom: ReadsFrom, session: number, guarantee: Guarantee): boolean => {
   const { ops } = readsFrom
   const all = ops.flatMap((op, at) => (writes(op) ? [at] : []))
   return listPermutations(all).some((order) => {
@@ -111,8 +96,8 @@ const satisfiesGuarantee = (
 }
 
 /**
- * Whether each of `reads` can be given a set of visible writes in which its source is the last write to its key. The first
- * read must see every write in the bit set `required`.
+ * Whether each of `reads` can be given a set of visible writes in which its source is the last write to its key. The
+ * first read must see every write in the bit set `required`.
  */
 const hasVisibleSets = (
   readsFrom: ReadsFrom,
@@ -130,13 +115,11 @@ const hasVisibleSets = (
     if (ops.some((op, at) => has(set, at) && !writes(op))) continue
     const closed = guarantee.own || pairs.every(([a, b]) => !has(set, b) || has(set, a))
     const own = ops.every(
-      (op, at) =>
-        !guarantee.own || at >= read || !writes(op) || !sameSession(ops, at, read) || has(set, at),
+      (op, at) => !guarantee.own || at >= read || !writes(op) || !sameSession(ops, at, read) || has(set, at),
     )
     const last = order.findLast((at) => has(set, at) && ops[at]!.key === ops[read]!.key) ?? -1
     if (!closed || !own || last !== source[read]) continue
-    if (hasVisibleSets(readsFrom, guarantee, order, pairs, later, guarantee.monotonic ? set : 0))
-      return true
+    if (hasVisibleSets(readsFrom, guarantee, order, pairs, later, guarantee.monotonic ? set : 0)) return true
   }
   return false
 }

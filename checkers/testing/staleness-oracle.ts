@@ -1,4 +1,6 @@
-/** A brute-force test oracle for k-atomicity and Δ-atomicity of one register, which tries every order of the operations. */
+/**
+ * A brute-force test oracle for k-atomicity and Δ-atomicity of one register, which tries every order of the operations.
+ */
 import type { History } from '../core/history/history.ts'
 import { hasLinearization } from './histories.ts'
 
@@ -8,9 +10,10 @@ interface Op {
 }
 
 /**
- * Whether some order respects real time and lets every read return one of the last k values. For example, the sequence write
- * 1, write 2, read 1 is 2-atomic but not 1-atomic.
- * @param deltaNs Δ in nanoseconds: each read is treated as invoked this much earlier. If absent, event indexes serve as times.
+ * Whether some order respects real time and lets every read return one of the last k values. For example, the sequence
+ * write 1, write 2, read 1 is 2-atomic but not 1-atomic.
+ * @param deltaNs Δ in nanoseconds: each read is treated as invoked this much earlier. If absent, event indexes serve as
+ * times.
  */
 export const bruteForceKAtomic = (history: History, k: number, deltaNs?: number): boolean => {
   const at = (event: { readonly index: number; readonly time: number }): number =>

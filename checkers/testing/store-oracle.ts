@@ -1,15 +1,15 @@
 /**
  * A brute-force test oracle for serializability and snapshot isolation on registers.
  *
- * It searches for an execution of an abstract store that produces the history. A transaction reads the state when it begins,
- * and applies its writes when it commits. Under serializability, it does both in one step. Under snapshot isolation,
- * transactions may overlap unless they write the same key.
+ * It searches for an execution of an abstract store that produces the history. A transaction reads the state when it
+ * begins, and applies its writes when it commits. Under serializability, it does both in one step. Under snapshot
+ * isolation, transactions may overlap unless they write the same key.
  *
  * Example: one transaction reads x=null and writes y, another reads y=null and writes x. Both must begin before either
  * commits, which only snapshot isolation allows.
  *
- * The search is exponential, and is practical up to about ten transactions. Values may repeat, writing null deletes a key,
- * and `["rp", ["mod", 2, remainder], rows]` is a predicate read.
+ * The search is exponential, and is practical up to about ten transactions. Values may repeat, writing null deletes a
+ * key, and `["rp", ["mod", 2, remainder], rows]` is a predicate read.
  */
 import type { History } from '../core/history/history.ts'
 import type { TransactionStep } from './databases.ts'
@@ -53,11 +53,8 @@ export const hasValidExecution = (history: History, level: StoreLevel): boolean 
     })
   const mustWait = (one: (typeof all)[number], phases: readonly number[]): boolean =>
     all.some((other, at) => {
-      if (phases[at] === RUNNING && Object.keys(one.writes).some((key) => key in other.writes))
-        return true
-      const isOrdered =
-        order === 'real time' ||
-        (order === 'session' && other.invoke.process === one.invoke.process)
+      if (phases[at] === RUNNING && Object.keys(one.writes).some((key) => key in other.writes)) return true
+      const isOrdered = order === 'real time' || (order === 'session' && other.invoke.process === one.invoke.process)
       return isOrdered && other.end < one.invoke.index && phases[at] !== COMMITTED
     })
   const tried = new Set<string>()

@@ -1,6 +1,6 @@
 /**
- * Simulates replicated stores, each with a known consistency level. Their histories are valid by construction, so they can
- * test a checker for false positives at sizes that a brute-force oracle cannot handle.
+ * Simulates replicated stores, each with a known consistency level. Their histories are valid by construction, so they
+ * can test a checker for false positives at sizes that a brute-force oracle cannot handle.
  */
 import { type EventInput, History } from '../core/history/history.ts'
 
@@ -14,14 +14,7 @@ import { type EventInput, History } from '../core/history/history.ts'
  * - `causal-convergence`: the same, but the write with the largest timestamp wins;
  * - `pram`: one replica per process; the writes of each process arrive in program order (Lipton and Sandberg 1988).
  */
-export const storeKinds = [
-  'atomic',
-  'sequential',
-  'prefix',
-  'causal-memory',
-  'causal-convergence',
-  'pram',
-] as const
+export const storeKinds = ['atomic', 'sequential', 'prefix', 'causal-memory', 'causal-convergence', 'pram'] as const
 export type StoreKind = (typeof storeKinds)[number]
 
 export interface HistorySize {
@@ -58,11 +51,8 @@ export const generateStoreHistory = (kind: StoreKind, seed: number, size: Histor
 }
 
 /** A linearizable history of one register. */
-export const generateLinearizableHistory = (
-  seed: number,
-  operations: number,
-  processes = 5,
-): History => generateStoreHistory('atomic', seed, { operations, processes, keys: 1 })
+export const generateLinearizableHistory = (seed: number, operations: number, processes = 5): History =>
+  generateStoreHistory('atomic', seed, { operations, processes, keys: 1 })
 
 interface PendingOperation {
   readonly f: string
@@ -81,8 +71,7 @@ type Store = (process: number, write: number | undefined, key: number) => Answer
 type RandomBelow = (below: number) => number
 
 const createStore = (kind: StoreKind, size: HistorySize, randomBelow: RandomBelow): Store => {
-  if (kind === 'atomic' || kind === 'sequential' || kind === 'prefix')
-    return logStore(kind, size, randomBelow)
+  if (kind === 'atomic' || kind === 'sequential' || kind === 'prefix') return logStore(kind, size, randomBelow)
   return replicatedStore(kind, size, randomBelow)
 }
 
@@ -126,9 +115,7 @@ const replicatedStore = (
     clock: 0,
   }))
   const canDeliver = ({ after, process }: Write, applied: readonly number[]): boolean =>
-    after.every(
-      (count, other) => (kind === 'pram' && other !== process) || applied[other]! >= count,
-    )
+    after.every((count, other) => (kind === 'pram' && other !== process) || applied[other]! >= count)
   const apply = (at: number, write: Write): void => {
     const replica = replicas[at]!
     const known = replica.state.get(write.key)

@@ -1,6 +1,6 @@
 /**
- * Operation generators and correct implementations for testing queues, stacks, priority queues, sets, counters, locks and
- * multi-registers. Values come from a small range, so that they repeat.
+ * Operation generators and correct implementations for testing queues, stacks, priority queues, sets, counters, locks
+ * and multi-registers. Values come from a small range, so that they repeat.
  */
 import fc from 'fast-check'
 import type { Model } from '../core/model.ts'
@@ -36,31 +36,29 @@ export const collectionKinds: readonly CollectionKind[] = [
   },
 ]
 
-const collections: readonly TestedDataType<Items>[] = collectionKinds.map(
-  ({ model, insert, remove, next }) => ({
-    model,
-    initial: [],
-    otherInitial: [
-      [1, 0],
-      [1, 0],
-    ],
-    call: fc.oneof(
-      fc.record({ f: fc.constant(insert), value }),
-      fc.record({ f: fc.constantFrom(remove, remove, 'peek'), value: fc.constant(null) }),
-    ),
-    perform: (items, { f, value: given }) => {
-      if (f === insert) return { state: [...items, given as number], type: 'ok', value: given }
-      const at = next(items)
-      if (f === 'peek') return { state: items, type: 'ok', value: items[at] ?? null }
-      return { state: items.filter((_, i) => i !== at), type: 'ok', value: items[at] ?? null }
-    },
-    wrong: ({ f, value: given }, pick) => (f === insert ? given : [0, 1, 2, null][pick % 4]),
-  }),
-)
+const collections: readonly TestedDataType<Items>[] = collectionKinds.map(({ model, insert, remove, next }) => ({
+  model,
+  initial: [],
+  otherInitial: [
+    [1, 0],
+    [1, 0],
+  ],
+  call: fc.oneof(
+    fc.record({ f: fc.constant(insert), value }),
+    fc.record({ f: fc.constantFrom(remove, remove, 'peek'), value: fc.constant(null) }),
+  ),
+  perform: (items, { f, value: given }) => {
+    if (f === insert) return { state: [...items, given as number], type: 'ok', value: given }
+    const at = next(items)
+    if (f === 'peek') return { state: items, type: 'ok', value: items[at] ?? null }
+    return { state: items.filter((_, i) => i !== at), type: 'ok', value: items[at] ?? null }
+  },
+  wrong: ({ f, value: given }, pick) => (f === insert ? given : [0, 1, 2, null][pick % 4]),
+}))
 
 /**
- * A set. `add` and `remove` return whether they changed it; for element 0 they return null, to cover clients that do not
- * say.
+ * A set. `add` and `remove` return whether they changed it; for element 0 they return null, to cover clients that do
+ * not say.
  */
 const setSubject: TestedDataType<Items> = {
   model: set,
@@ -108,8 +106,7 @@ const counterSubject: TestedDataType<number> = {
     const returnsSum = f === 'read' || f === 'add-and-get'
     return { state: after, type: 'ok', value: returnsSum ? after : given }
   },
-  wrong: ({ f, value: given }, pick) =>
-    f === 'read' || f === 'add-and-get' ? (pick % 4) - 1 : given,
+  wrong: ({ f, value: given }, pick) => (f === 'read' || f === 'add-and-get' ? (pick % 4) - 1 : given),
 }
 
 /** A mutex that any process may release. A call with the value 5 always succeeds, which simulates a broken mutex. */
@@ -170,11 +167,7 @@ const multiRegisterSubject: TestedDataType<Registers> = {
     return { state, type: 'ok', value: seen }
   },
   wrong: ({ value: given }, pick) =>
-    (given as Accesses).map(([f, register, written]) => [
-      f,
-      register,
-      f === 'w' ? written : [null, 0, 1, 2][pick % 4],
-    ]),
+    (given as Accesses).map(([f, register, written]) => [f, register, f === 'w' ? written : [null, 0, 1, 2][pick % 4]]),
 }
 
 /** The generator and the correct implementation of each data type in this file. */

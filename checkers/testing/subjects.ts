@@ -24,11 +24,7 @@ export const casRegisterDataType: TestedDataType<Value> = {
     return { state, type: 'fail', value: to === 0 ? [from, to] : [from, to, state] }
   },
   wrong: ({ f, value: given }, pick, type) =>
-    f === 'read'
-      ? pick % 3
-      : type === 'fail' && pick < 50
-        ? [...(given as number[]), pick % 3]
-        : given,
+    f === 'read' ? pick % 3 : type === 'fail' && pick < 50 ? [...(given as number[]), pick % 3] : given,
 }
 
 /** A register without compare-and-set. */
@@ -51,6 +47,5 @@ export const kvDataType: TestedDataType<string> = {
     const after = f === 'put' ? String(given) : state + String(given)
     return { state: after, type: 'ok', value: given }
   },
-  wrong: ({ f, value: given }, pick) =>
-    f === 'get' ? ['', 'a', 'ab', 'b', 'aa', 'ba'][pick % 6] : given,
+  wrong: ({ f, value: given }, pick) => (f === 'get' ? ['', 'a', 'ab', 'b', 'aa', 'ba'][pick % 6] : given),
 }

@@ -1,6 +1,6 @@
 /**
- * A compact notation for transactions, as in Elle's tests. "ax1ry12" appends 1 to x and reads y = [1 2]; "wx1ry2" writes 1
- * to x and reads y = 2; "rx" reads x = null. Keys are letters, and list elements are digits.
+ * A compact notation for transactions, as in Elle's tests. "ax1ry12" appends 1 to x and reads y = [1 2]; "wx1ry2"
+ * writes 1 to x and reads y = 2; "rx" reads x = null. Keys are letters, and list elements are digits.
  */
 import { type EventInput, History } from '../core/history/history.ts'
 import type { DataType } from '../transactions/isolation/initial.ts'
@@ -47,11 +47,7 @@ export const createHistoryBuilders = (type: DataType) => {
     },
     /** Builds a history in which each transaction completes before the next one begins. */
     oneByOne: (...txns: readonly (Txn | string)[]): History =>
-      History.from(
-        txns
-          .map(toTxn)
-          .flatMap((txn, at) => [event(txn, at, 'invoke'), ...completionEvents(txn, at)]),
-      ),
+      History.from(txns.map(toTxn).flatMap((txn, at) => [event(txn, at, 'invoke'), ...completionEvents(txn, at)])),
   }
 }
 

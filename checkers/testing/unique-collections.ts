@@ -1,6 +1,7 @@
 /**
  * Random test histories of collections in which each element is inserted once. Operations are applied to a correct
- * collection at their invocation or their completion. Some results are then replaced with another element, or with null.
+ * collection at their invocation or their completion. Some results are then replaced with another element, or with
+ * null.
  */
 import fc from 'fast-check'
 import { History } from '../core/history/history.ts'
@@ -43,9 +44,7 @@ export const uniqueElementHistories = (
         maxOperations,
         completes: unknown === 0,
         invoke: ({ inserts, pick }) =>
-          inserts
-            ? { f: insert, value: element(inserted++) }
-            : { f: pick < peeks ? 'peek' : remove, value: null },
+          inserts ? { f: insert, value: element(inserted++) } : { f: pick < peeks ? 'peek' : remove, value: null },
         perform: ({ f, value }) => {
           if (f === 'peek') return items[next(items)] ?? null
           if (value === null) return items.splice(next(items), 1)[0] ?? null

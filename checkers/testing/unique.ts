@@ -1,6 +1,6 @@
 /**
- * Small random test histories of registers in which written values are unique. Compare-and-sets form chains, some operations
- * are indeterminate, and some results are wrong.
+ * Small random test histories of registers in which written values are unique. Compare-and-sets form chains, some
+ * operations are indeterminate, and some results are wrong.
  */
 import fc from 'fast-check'
 import { History } from '../core/history/history.ts'
@@ -60,8 +60,7 @@ export const uniqueWriteHistories = (
           const { type, value } = effect()
           const isWrong = fate >= 100 - wrong
           if (isWrong && call.f === 'read') return { type, value: pick % (installed + 1) || null }
-          if (isWrong && call.f === 'cas')
-            return { type: type === 'ok' ? 'fail' : 'ok', value: call.value }
+          if (isWrong && call.f === 'cas') return { type: type === 'ok' ? 'fail' : 'ok', value: call.value }
           return { type, value: type === 'fail' && !reportsFoundValue ? call.value : value }
         },
       })

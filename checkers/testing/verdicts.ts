@@ -6,8 +6,8 @@ export const listAnomalyTypes = (verdict: Verdict): readonly string[] =>
   verdict.valid === false ? verdict.anomalies.map(({ type }) => type) : []
 
 /**
- * Returns the verdict together with its sorted anomaly types and, as `not`, the weakest consistency levels that it rules
- * out.
+ * Returns the verdict together with its sorted anomaly types and, as `not`, the weakest consistency levels that it
+ * rules out.
  */
 export const summarizeVerdict = (verdict: Verdict) => ({
   verdict,

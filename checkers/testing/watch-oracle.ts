@@ -1,4 +1,7 @@
-/** A brute-force test oracle for the watch checker, written straight from etcd's guarantees (etcd.io, learning/api_guarantees). */
+/**
+ * A brute-force test oracle for the watch checker, written straight from etcd's guarantees (etcd.io,
+ * learning/api_guarantees).
+ */
 import type { History, Operation } from '../core/history/history.ts'
 import type { KeyChange } from '../data-types/watch/events.ts'
 
@@ -10,15 +13,12 @@ interface Call {
   readonly notices: readonly (readonly [revision: number, changes?: readonly KeyChange[]])[]
 }
 
-const isSame = ([key, value]: KeyChange, other: KeyChange): boolean =>
-  key === other[0] && value === other[1]
+const isSame = ([key, value]: KeyChange, other: KeyChange): boolean => key === other[0] && value === other[1]
 
 const getResult = <T>({ completion }: Operation): T => completion!.value as T
 
 const listReports = ({ notices }: Call) =>
-  notices.flatMap(([revision, changes], at) =>
-    changes === undefined ? [] : [{ revision, changes, at }],
-  )
+  notices.flatMap(([revision, changes], at) => (changes === undefined ? [] : [{ revision, changes, at }]))
 
 const findLastRevision = ({ from, notices }: Call): number =>
   Math.max(from - 1, ...notices.map(([revision]) => revision))
@@ -56,14 +56,11 @@ export const findWatchViolations = (history: History): ReadonlySet<string> => {
       reached.push(revision)
     }
     const has = (revision: number, change: KeyChange): boolean =>
-      listReports(call).some(
-        (one) => one.revision === revision && one.changes.some((other) => isSame(other, change)),
-      )
+      listReports(call).some((one) => one.revision === revision && one.changes.some((other) => isSame(other, change)))
     find(
       'missing',
       facts.some(
-        ({ revision, change }) =>
-          from <= revision && revision <= findLastRevision(call) && !has(revision, change),
+        ({ revision, change }) => from <= revision && revision <= findLastRevision(call) && !has(revision, change),
       ),
     )
     const isWritten = (change: KeyChange): boolean =>
@@ -72,17 +69,12 @@ export const findWatchViolations = (history: History): ReadonlySet<string> => {
           invoke.f === 'write' &&
           outcome !== 'fail' &&
           invoke.index < operation.completion!.index &&
-          (invoke.value as { changes: readonly KeyChange[] }).changes.some((one) =>
-            isSame(one, change),
-          ),
+          (invoke.value as { changes: readonly KeyChange[] }).changes.some((one) => isSame(one, change)),
       )
     for (const { revision, changes } of listReports(call)) {
       find('phantom', !changes.every(isWritten))
       for (const read of successful.filter(({ invoke }) => invoke.f === 'read'))
-        find(
-          'unreadable',
-          operation.completion!.index < read.invoke.index && getResult<number>(read) < revision,
-        )
+        find('unreadable', operation.completion!.index < read.invoke.index && getResult<number>(read) < revision)
     }
     find('altered', isAltered(call, all, has))
     // The remaining check applies only to the last call of a watch.
@@ -93,15 +85,16 @@ export const findWatchViolations = (history: History): ReadonlySet<string> => {
       'undelivered',
       writes.some(
         ({ revision, operation: write }) =>
-          write.completion!.index < operation.completion!.index &&
-          revision > findLastRevision(call),
+          write.completion!.index < operation.completion!.index && revision > findLastRevision(call),
       ),
     )
   }
   return found
 }
 
-/** Whether a uniquely written value is reported at the wrong revision, or without the other values of the same write. */
+/**
+ * Whether a uniquely written value is reported at the wrong revision, or without the other values of the same write.
+ */
 const isAltered = (
   call: Call,
   all: readonly Operation[],
@@ -109,11 +102,8 @@ const isAltered = (
 ): boolean => {
   const writes = all.filter(({ invoke, outcome }) => invoke.f === 'write' && outcome !== 'fail')
   const listPuts = ({ invoke }: Operation) =>
-    (invoke.value as { changes: readonly KeyChange[] }).changes.filter(
-      ([, value]) => value !== null,
-    )
-  const isUnique = (put: KeyChange) =>
-    writes.flatMap(listPuts).filter((one) => isSame(one, put)).length === 1
+    (invoke.value as { changes: readonly KeyChange[] }).changes.filter(([, value]) => value !== null)
+  const isUnique = (put: KeyChange) => writes.flatMap(listPuts).filter((one) => isSame(one, put)).length === 1
   return writes.some((write) =>
     call.notices.some(
       ([revision]) =>
@@ -129,13 +119,9 @@ const findOrderViolations = (call: Call): readonly string[] =>
   listReports(call).flatMap(({ revision, changes, at }) => {
     const before = listReports(call).filter((one) => one.at < at)
     const parts = before.filter((one) => one.revision === revision)
-    const repeats = parts.some((part) =>
-      part.changes.some((change) => changes.some((other) => isSame(change, other))),
-    )
+    const repeats = parts.some((part) => part.changes.some((change) => changes.some((other) => isSame(change, other))))
     const isEarly = revision < call.from
-    const isBookmarked = call.notices
-      .slice(0, at)
-      .some(([upTo, some]) => some === undefined && revision <= upTo)
+    const isBookmarked = call.notices.slice(0, at).some(([upTo, some]) => some === undefined && revision <= upTo)
     return [
       ...(isEarly ? [revision < call.start ? 'before-start' : 'out-of-order'] : []),
       ...(!isEarly && before.some((one) => one.revision > revision) ? ['out-of-order'] : []),

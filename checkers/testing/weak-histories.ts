@@ -8,7 +8,10 @@ interface Shape {
   readonly unique: boolean
   /** How many operations in twenty are indeterminate, on average. */
   readonly indeterminate: number
-  /** If true, reads return future writes as freely as past ones, and a failed compare-and-set may omit the value that it found. */
+  /**
+   * If true, reads return future writes as freely as past ones, and a failed compare-and-set may omit the value that it
+   * found.
+   */
   readonly isTimeless?: boolean
 }
 
@@ -16,10 +19,10 @@ const f = fc.constantFrom('read', 'read', 'read', 'read', 'write', 'write', 'cas
 
 export const weakHistories = (shape: Shape): fc.Arbitrary<History> =>
   fc
-    .array(
-      fc.record({ session: fc.nat(2), key: fc.nat(2), f, pick: fc.nat(1000), fate: fc.nat(19) }),
-      { minLength: 2, maxLength: shape.operations },
-    )
+    .array(fc.record({ session: fc.nat(2), key: fc.nat(2), f, pick: fc.nat(1000), fate: fc.nat(19) }), {
+      minLength: 2,
+      maxLength: shape.operations,
+    })
     .map((steps) => History.from(toEvents(steps, shape)))
 
 interface Step {
@@ -30,16 +33,11 @@ interface Step {
   readonly fate: number
 }
 
-const toEvents = (
-  steps: readonly Step[],
-  { unique, indeterminate, isTimeless }: Shape,
-): EventInput[] => {
+const toEvents = (steps: readonly Step[], { unique, indeterminate, isTimeless }: Shape): EventInput[] => {
   const pickKey = ({ key }: Step): string => (key === 0 ? 'y' : 'x')
   const newValue = (at: number): number => (unique ? at + 1 : (steps[at]!.pick % 2) + 1)
   const written = (key: string, until: number): (number | null)[] =>
-    steps
-      .slice(0, until)
-      .flatMap((step, at) => (step.f !== 'read' && pickKey(step) === key ? [newValue(at)] : []))
+    steps.slice(0, until).flatMap((step, at) => (step.f !== 'read' && pickKey(step) === key ? [newValue(at)] : []))
   const processes = [0, 1, 2]
   return steps.flatMap((step, at): EventInput[] => {
     const key = pickKey(step)
@@ -50,8 +48,7 @@ const toEvents = (
     // With unique values, a compare-and-set never expects the value that it writes.
     const observed = unique && step.f === 'cas' && picked === newValue(at) ? null : picked
     const process = processes[step.session]!
-    const value =
-      step.f === 'read' ? null : step.f === 'write' ? newValue(at) : [observed, newValue(at)]
+    const value = step.f === 'read' ? null : step.f === 'write' ? newValue(at) : [observed, newValue(at)]
     const event = { process, key, f: step.f }
     const invoke: EventInput = { ...event, type: 'invoke', value }
     if (step.fate < indeterminate) {
@@ -61,10 +58,7 @@ const toEvents = (
     if (step.f === 'read') return [invoke, { ...event, type: 'ok', value: observed }]
     const reportsFoundValue = !isTimeless || step.fate === 18
     if (step.f === 'cas' && step.fate >= 18)
-      return [
-        invoke,
-        { ...event, type: 'fail', value: reportsFoundValue ? [-1, newValue(at), observed] : value },
-      ]
+      return [invoke, { ...event, type: 'fail', value: reportsFoundValue ? [-1, newValue(at), observed] : value }]
     return [invoke, { ...event, type: 'ok', value }]
   })
 }

@@ -25,10 +25,7 @@ export const writtenOnceHistories: fc.Arbitrary<History> = fc
       const process = open.has(thread) ? thread + 10 * (all.length + 1) : thread
       const fresh = writes.filter((key) => !written.has(key))
       if (type !== 'fail') for (const key of fresh) written.add(key)
-      const text = [
-        ...reads.map((key, at) => `r${key}${seen[at] ? 1 : ''}`),
-        ...fresh.map((key) => `w${key}1`),
-      ]
+      const text = [...reads.map((key, at) => `r${key}${seen[at] ? 1 : ''}`), ...fresh.map((key) => `w${key}1`)]
       const value = parseMicroOperations('rw-register', text.join(' '))
       all.push({ process, type: 'invoke', f: 'txn', value: toInvocationValue(value) })
       const completion: EventInput = { process, type, f: 'txn', value }

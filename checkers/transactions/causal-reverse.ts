@@ -1,6 +1,6 @@
 /**
- * Finds causal reverse (Jepsen's `causal-reverse`, found in CockroachDB): a transaction sees a write but misses one that was
- * acknowledged before that write was invoked. Strict serializability forbids this; serializability allows it.
+ * Finds causal reverse (Jepsen's `causal-reverse`, found in CockroachDB): a transaction sees a write but misses one
+ * that was acknowledged before that write was invoked. Strict serializability forbids this; serializability allows it.
  *
  * Example: w(x, 1) completes, then w(y, 1) is invoked, and a reader gets x = nil, y = 1.
  *
@@ -13,12 +13,7 @@ import { withRules } from '../core/rule.ts'
 import { pickIsolationRules } from '../rules/transactions.ts'
 import { definePerKeyChecker, makeVerdict } from '../shared/define-checker.ts'
 import type { ResourceMeter } from '../shared/limits.ts'
-import {
-  findSingleWriters,
-  listReadWriteSets,
-  type ReadWriteSets,
-  vacuousReason,
-} from './isolation/accesses.ts'
+import { findSingleWriters, listReadWriteSets, type ReadWriteSets, vacuousReason } from './isolation/accesses.ts'
 import { buildTransactionColumns, NULL_CODE, type TransactionColumns } from './isolation/columns.ts'
 import { formatKey, operation, toInvocationIndexes } from './isolation/describe.ts'
 import { precedesInRealTime } from './isolation/orders.ts'
@@ -34,14 +29,16 @@ const MAX_REPORTED = 10
 
 interface CausalReverse {
   readonly reader: number
-  /** Two keys: the reader saw the write of key `seen`, but not the write of key `missed`, which had completed earlier. */
+  /**
+   * Two keys: the reader saw the write of key `seen`, but not the write of key `missed`, which had completed earlier.
+   */
   readonly seen: number
   readonly missed: number
 }
 
 /**
- * Converts plain reads and writes to transactions. A plain read lists only the rows that it saw, so this adds a read of nil
- * for one missing row: the row whose write was acknowledged first. One row is enough to prove a causal reverse.
+ * Converts plain reads and writes to transactions. A plain read lists only the rows that it saw, so this adds a read of
+ * nil for one missing row: the row whose write was acknowledged first. One row is enough to prove a causal reverse.
  */
 const convertWithMissedRows = (history: History, meter: ResourceMeter): History => {
   const written = [...history.operations()]
@@ -80,8 +77,7 @@ const findCausalReverse = (
     if (value[at] !== NULL_CODE) {
       if (seen === undefined || writtenBy > writer.get(seen)!) seen = key
     } else if (outcome[writtenBy] === OK)
-      if (missed === undefined || completed[writtenBy]! < completed[writer.get(missed)!]!)
-        missed = key
+      if (missed === undefined || completed[writtenBy]! < completed[writer.get(missed)!]!) missed = key
   }
   if (seen === undefined || missed === undefined) return undefined
   return precedesInRealTime(transactions, writer.get(missed)!, writer.get(seen)!)
@@ -109,22 +105,17 @@ const describeReverse = (
 export const causalReverseChecker = withRules(
   pickIsolationRules('real-time'),
   definePerKeyChecker('causal-reverse', (history, meter) => {
-    const converted = hasOnlyPlainOperations(history)
-      ? convertWithMissedRows(history, meter)
-      : history
+    const converted = hasOnlyPlainOperations(history) ? convertWithMissedRows(history, meter) : history
     const transactions = buildTransactionColumns(converted, 'rw-register')
     const { writer, unknownReason } = findSingleWriters(transactions)
     const found: CausalReverse[] = []
     for (const access of listReadWriteSets(transactions)) {
       meter.step()
-      const reverse =
-        unknownReason === undefined ? findCausalReverse(transactions, writer, access) : undefined
+      const reverse = unknownReason === undefined ? findCausalReverse(transactions, writer, access) : undefined
       if (reverse !== undefined) found.push(reverse)
     }
     const stats = { transactions: transactions.size, 'causal-reverse': found.length }
-    const shown = found
-      .slice(0, MAX_REPORTED)
-      .map((reverse) => describeReverse(transactions, writer, reverse))
+    const shown = found.slice(0, MAX_REPORTED).map((reverse) => describeReverse(transactions, writer, reverse))
     return makeVerdict(shown, [unknownReason], stats, vacuousReason(transactions))
   }),
 )

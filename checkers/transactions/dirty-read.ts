@@ -13,19 +13,8 @@ import { pickIsolationRules } from '../rules/transactions.ts'
 import { definePerKeyChecker, makeVerdict } from '../shared/define-checker.ts'
 import { listReadWriteSets, type ReadWriteSets, vacuousReason } from './isolation/accesses.ts'
 import { buildTransactionColumns, NULL_CODE, type TransactionColumns } from './isolation/columns.ts'
-import {
-  describeDuplicateWrites,
-  formatKey,
-  formatRead,
-  operation,
-  toInvocationIndexes,
-} from './isolation/describe.ts'
-import {
-  asTransactions,
-  hasOnlyPlainOperations,
-  parseReadRows,
-  unexpectedPlainOperation,
-} from './isolation/plain.ts'
+import { describeDuplicateWrites, formatKey, formatRead, operation, toInvocationIndexes } from './isolation/describe.ts'
+import { asTransactions, hasOnlyPlainOperations, parseReadRows, unexpectedPlainOperation } from './isolation/plain.ts'
 import { WriterIndex } from './isolation/writers.ts'
 
 const MAX_REPORTED = 10
@@ -63,8 +52,8 @@ const makeWriterLookup = (
 }
 
 /**
- * Finds two rows whose values came from different writers, although both writers wrote both rows. The initial state counts
- * as a writer of every row.
+ * Finds two rows whose values came from different writers, although both writers wrote both rows. The initial state
+ * counts as a writer of every row.
  */
 const findInconsistentPair = (
   { key, value }: TransactionColumns,
@@ -85,11 +74,7 @@ const findInconsistentPair = (
 const formatRow = (transactions: TransactionColumns, at: number): string =>
   `${formatKey(transactions, transactions.key[at]!)} = ${formatRead(transactions, at)}`
 
-const describeDirtyRead = (
-  transactions: TransactionColumns,
-  reader: number,
-  { at, writer }: RowRead,
-): Anomaly => ({
+const describeDirtyRead = (transactions: TransactionColumns, reader: number, { at, writer }: RowRead): Anomaly => ({
   type: 'dirty-read',
   summary:
     `${operation(transactions, reader)} read ${formatRow(transactions, at)}, ` +
@@ -126,23 +111,17 @@ export const dirtyReadChecker = withRules(
     for (const access of listReadWriteSets(transactions)) {
       meter.step()
       const seen = [...access.reads.values()].map((at): RowRead => ({ at, writer: writer(at) }))
-      const aborted = seen.find(
-        (one) => one.writer !== NONE && transactions.outcome[one.writer] === FAIL,
-      )
-      if (aborted !== undefined)
-        dirty.push(() => describeDirtyRead(transactions, access.one, aborted))
+      const aborted = seen.find((one) => one.writer !== NONE && transactions.outcome[one.writer] === FAIL)
+      if (aborted !== undefined) dirty.push(() => describeDirtyRead(transactions, access.one, aborted))
       const pair = findInconsistentPair(transactions, wrote, seen)
-      if (pair !== undefined)
-        mixed.push(() => describeInconsistentRead(transactions, access.one, pair))
+      if (pair !== undefined) mixed.push(() => describeInconsistentRead(transactions, access.one, pair))
     }
     const stats = {
       transactions: transactions.size,
       'dirty-read': dirty.length,
       'inconsistent-read': mixed.length,
     }
-    const shown = [...dirty.slice(0, MAX_REPORTED), ...mixed.slice(0, MAX_REPORTED)].map((one) =>
-      one(),
-    )
+    const shown = [...dirty.slice(0, MAX_REPORTED), ...mixed.slice(0, MAX_REPORTED)].map((one) => one())
     const unknownReason = describeDuplicateWrites(transactions, writers, 'write')
     return makeVerdict(shown, [unknownReason], stats, vacuousReason(transactions))
   }),

@@ -36,9 +36,7 @@ const committedTransactions = (one: History): readonly CommittedTransaction[] =>
       {
         start: invoke.index,
         end: completion!.index,
-        reads: new Map(
-          steps.flatMap(([f, key, value]) => (f === 'r' ? [[key, value] as const] : [])),
-        ),
+        reads: new Map(steps.flatMap(([f, key, value]) => (f === 'r' ? [[key, value] as const] : []))),
         writes: steps.flatMap(([f, key]) => (f === 'w' ? [key] : [])),
       },
     ]
@@ -77,9 +75,7 @@ describe('long-fork', () => {
   })
 
   test('accepts reads that see the writes in the same order, and reads of different keys', () => {
-    expect(
-      anomalyTypes(longForkChecker, history('wx1', 'wy1', 'rx1 ry', 'rx1 ry1', 'rx rz', 'ry rz')),
-    ).toEqual([])
+    expect(anomalyTypes(longForkChecker, history('wx1', 'wy1', 'rx1 ry', 'rx1 ry1', 'rx rz', 'ry rz'))).toEqual([])
   })
 
   test('ignores reads of a single key', () => {
@@ -155,21 +151,16 @@ describe('dirty-read', () => {
         {
           type: 'inconsistent-read',
           ops: [0, 2, 4],
-          summary:
-            'operation 4 read y = 2 and x = 1: operation 2 and operation 0 set both rows, each',
+          summary: 'operation 4 read y = 2 and x = 1: operation 2 and operation 0 set both rows, each',
         },
       ],
     })
-    expect(anomalyTypes(dirtyReadChecker, history('wx1 wy1', 'rx1 ry'))).toEqual([
-      'inconsistent-read',
-    ])
+    expect(anomalyTypes(dirtyReadChecker, history('wx1 wy1', 'rx1 ry'))).toEqual(['inconsistent-read'])
   })
 
   test('accepts different values in rows that were not written together', () => {
     expect(anomalyTypes(dirtyReadChecker, history('wx1 wy1', 'wx2', 'rx2 ry1'))).toEqual([])
-    expect(
-      anomalyTypes(dirtyReadChecker, history('wx1 wy1', 'wx2 wy2', 'rx2 ry2', 'rx1 ry1')),
-    ).toEqual([])
+    expect(anomalyTypes(dirtyReadChecker, history('wx1 wy1', 'wx2 wy2', 'rx2 ry2', 'rx1 ry1'))).toEqual([])
   })
 
   test("ignores a transaction's reads of its own writes", () => {
@@ -185,9 +176,7 @@ describe('dirty-read', () => {
     expect(dirtyReadChecker(history('wx1', 'wx1', 'rx1'), unlimited)).toMatchObject({
       reason: 'operation 0 and operation 2 both write 1 to x: expected every value of a key once',
     })
-    expect(anomalyTypes(dirtyReadChecker, history('wx1 wy1', 'wx1', 'wx2 wy2', 'rx1 ry2'))).toEqual(
-      [],
-    )
+    expect(anomalyTypes(dirtyReadChecker, history('wx1 wy1', 'wx1', 'wx2 wy2', 'rx1 ry2'))).toEqual([])
   })
 
   test('reports exactly the dirty and inconsistent reads in random histories where each write sets all rows', () => {
@@ -200,8 +189,7 @@ describe('dirty-read', () => {
         const writes = rounds.map(({ fails }, at) =>
           fails === 0 ? fail(`wx${at + 1} wy${at + 1}`) : `wx${at + 1} wy${at + 1}`,
         )
-        const text = (value: number): string =>
-          value === 0 || value > rounds.length ? '' : String(value)
+        const text = (value: number): string => (value === 0 || value > rounds.length ? '' : String(value))
         const reads = rounds.map(({ shown: [x, y] }) => `rx${text(x!)} ry${text(y!)}`)
         const shown = rounds.map((one) => one.shown.map(text))
         const found = anomalyTypes(dirtyReadChecker, history(...writes, ...reads))
@@ -293,17 +281,14 @@ describe('monotonic', () => {
           return by(process, `rx${x} ry${y} rz${z}`)
         })
         const found = anomalyTypes(monotonicChecker, lists(...text))
-        const shorter = (a: readonly number[], b: readonly number[]) =>
-          a.some((one, at) => one < b[at]!)
+        const shorter = (a: readonly number[], b: readonly number[]) => a.some((one, at) => one < b[at]!)
         const all = reads.map(({ lengths }) => lengths)
-        // All reads cover the same keys, so it is enough to look for cycles of two reads, where each read has one longer
-        // list.
+        // All reads cover the same keys, so it is enough to look for cycles of two reads, where each read has one
+        // longer list.
         const cyclic = pairs(all).some(([a, b]) => shorter(a, b) && shorter(b, a))
         expect(found.includes('cyclic-reads')).toBe(cyclic)
         const back = reads.some(({ process, lengths }, at) =>
-          reads
-            .slice(0, at)
-            .some((other) => other.process === process && shorter(lengths, other.lengths)),
+          reads.slice(0, at).some((other) => other.process === process && shorter(lengths, other.lengths)),
         )
         expect(found.includes('non-monotonic-read')).toBe(back)
       }),

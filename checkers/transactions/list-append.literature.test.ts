@@ -1,4 +1,7 @@
-/** Tests `list-append` on hand-written histories. Each case lists all expected anomalies and the weakest violated levels. */
+/**
+ * Tests `list-append` on hand-written histories. Each case lists all expected anomalies and the weakest violated
+ * levels.
+ */
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
@@ -202,12 +205,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'the TiDB history from the Elle paper (paper-example.edn) is G-single-item',
-    history: oneByOne(
-      'ax1ax3ax4ay2ay3ay4ay5az1az2',
-      'ay8rx134',
-      'az4ry23458rz124rx134',
-      'at1rx134ry2345az3',
-    ),
+    history: oneByOne('ax1ax3ax4ay2ay3ay4ay5az1az2', 'ay8rx134', 'az4ry23458rz124rx134', 'at1rx134ry2345az3'),
     level: 'serializable',
     types: ['G-single-item'],
     not: 'consistent-view, repeatable-read',

@@ -54,8 +54,8 @@ describe('an anomaly report', () => {
 
 /**
  * Elle's search times out on this history (`unfindable-g-single`). It has one long cycle with a single anti-dependency,
- * hidden among many cycles with two. The long cycle is a chain of appends whose last transaction misses an append of the
- * first.
+ * hidden among many cycles with two. The long cycle is a chain of appends whose last transaction misses an append of
+ * the first.
  */
 test('finds a long G-single cycle among many cycles with two anti-dependencies', () => {
   const [length, noise] = [150, 10]
@@ -94,13 +94,9 @@ test('finds a long G-single cycle among many cycles with two anti-dependencies',
   expect(cycle.type).toBe('G-single-item')
   expect(cycle.edges).toHaveLength(length)
   expect(cycle.edges!.filter(({ relation }) => relation === 'rw')).toHaveLength(1)
-  const namedInSummary = [...cycle.summary.matchAll(/T(\d+) is operation/g)].map(([, name]) =>
-    Number(name),
-  )
+  const namedInSummary = [...cycle.summary.matchAll(/T(\d+) is operation/g)].map(([, name]) => Number(name))
   expect(namedInSummary).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, length - 2, length - 1, length])
-  expect(cycle.summary).toMatch(
-    /T8 < T9, because .*; … 139 more …; T148 < T149, .*T150 < T1, because/,
-  )
+  expect(cycle.summary).toMatch(/T8 < T9, because .*; … 139 more …; T148 < T149, .*T150 < T1, because/)
 })
 
 test('an anomaly found before a timeout is still reported', () => {
@@ -115,8 +111,7 @@ test('an anomaly found before a timeout is still reported', () => {
   expect(verdicts[0]).toEqual({ valid: 'unknown', reason: 'out of time (1 s)' })
   expect(judge(history).verdict.stats).not.toHaveProperty('undecided')
   const verdictsWithStats = verdicts.filter(({ stats }) => stats !== undefined)
-  for (const { valid, stats } of verdictsWithStats)
-    expect(valid).toBe(stats!.G1c === undefined ? 'unknown' : false)
+  for (const { valid, stats } of verdictsWithStats) expect(valid).toBe(stats!.G1c === undefined ? 'unknown' : false)
   expect(new Set(verdictsWithStats.map(({ valid }) => valid))).toEqual(new Set([false, 'unknown']))
 })
 
@@ -152,9 +147,7 @@ describe('incomplete or ambiguous histories', () => {
   })
 
   test('an unsupported micro-operation makes the verdict unknown', () => {
-    const history = History.from([
-      { type: 'invoke', process: 0, f: 'txn', value: [['inc', 'x', 1]] },
-    ])
+    const history = History.from([{ type: 'invoke', process: 0, f: 'txn', value: [['inc', 'x', 1]] }])
     expect(judge(history).verdict).toMatchObject({
       valid: 'unknown',
       reason:
@@ -176,10 +169,7 @@ describe('two appends to one key that no read saw', () => {
 
   test('still conflict under snapshot isolation among 400 other transactions', () => {
     const others = Array.from({ length: 400 }, (_, at) => `az${at + 1}`)
-    const { verdict, types } = judge(
-      concurrent('ryay1ax2', 'rxay3', ...others),
-      'snapshot-isolation',
-    )
+    const { verdict, types } = judge(concurrent('ryay1ax2', 'rxay3', ...others), 'snapshot-isolation')
     expect(types).toEqual(['G-single-item'])
     expect(verdict.valid === false && verdict.anomalies[0].ops).toEqual([0, 1])
   })
@@ -194,12 +184,8 @@ test("a fractured read is found even if the list ends with the reader's own appe
 
 test('reads are checked against the initial elements of a list', () => {
   const at = (...txns: readonly string[]) =>
-    summarizeVerdict(
-      createListAppendChecker('serializable', { initials: { x: [8, 9] } })(
-        oneByOne(...txns),
-        unlimited,
-      ),
-    ).types
+    summarizeVerdict(createListAppendChecker('serializable', { initials: { x: [8, 9] } })(oneByOne(...txns), unlimited))
+      .types
   expect(at('rx89ax1ry', 'rx891')).toEqual([])
   expect(at('rx')).toEqual(['garbage-read'])
   expect(at('ax1ay1', 'rx89ry1')).toEqual(['G-single-item'])

@@ -1,7 +1,7 @@
 /**
- * `list-append`: transactions that append unique elements to lists and read whole lists (Kingsbury and Alvaro, Elle, VLDB
- * 2020). A read reveals the order of all appends in the list, so the dependencies between transactions follow from the
- * history alone. Only the order of unread appends is left to the search in `isolation/decide/`.
+ * `list-append`: transactions that append unique elements to lists and read whole lists (Kingsbury and Alvaro, Elle,
+ * VLDB 2020). A read reveals the order of all appends in the list, so the dependencies between transactions follow from
+ * the history alone. Only the order of unread appends is left to the search in `isolation/decide/`.
  */
 import type { Checker, CheckerPlugin, IsolationOptions } from '../core/checker.ts'
 import { buildAppendDependencies } from './isolation/append/dependencies.ts'
@@ -11,11 +11,7 @@ import { provesAppendDependency } from './isolation/append/proof.ts'
 import { findWrongReads } from './isolation/append/reads.ts'
 import { findDirtyUpdates, findLostUpdates } from './isolation/append/updates.ts'
 import { inferListVersionOrders } from './isolation/append/versions.ts'
-import {
-  type AnomalySearch,
-  createIsolationChecker,
-  definePlugInIsolationLevels,
-} from './isolation/check-isolation.ts'
+import { type AnomalySearch, createIsolationChecker, definePlugInIsolationLevels } from './isolation/check-isolation.ts'
 import { findCycles } from './isolation/cycles.ts'
 
 const find: AnomalySearch['find'] = (transactions, tally, meter) => {

@@ -1,11 +1,11 @@
 /**
- * Finds long forks (Jepsen's `long-fork`): two read-only transactions each see a write that the other misses, so no order of
- * the writes explains both. Parallel snapshot isolation allows this; snapshot isolation does not.
+ * Finds long forks (Jepsen's `long-fork`): two read-only transactions each see a write that the other misses, so no
+ * order of the writes explains both. Parallel snapshot isolation allows this; snapshot isolation does not.
  *
  * Example: T1 reads x = 1, y = nil, and T2 reads x = nil, y = 1.
  *
- * Every key must be written at most once. Sort the reads of the same keys by how many writes they saw. Without a fork, each
- * read includes all writes of the previous one. O(reads · (keys + log reads)).
+ * Every key must be written at most once. Sort the reads of the same keys by how many writes they saw. Without a fork,
+ * each read includes all writes of the previous one. O(reads · (keys + log reads)).
  */
 
 import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
@@ -46,8 +46,8 @@ const groupReadsByKeys = (
 type Fork = readonly [one: Read, other: Read]
 
 /**
- * Finds long forks among reads of the same keys. After sorting by the number of writes seen, each read must see every write
- * that the previous read saw.
+ * Finds long forks among reads of the same keys. After sorting by the number of writes seen, each read must see every
+ * write that the previous read saw.
  */
 const findForks = (reads: readonly Read[]): readonly Fork[] => {
   const bySize = reads.toSorted((a, b) => a.seen.size - b.seen.size)
@@ -62,8 +62,7 @@ const describeFork = (
   writer: ReadonlyMap<number, number>,
   [one, other]: Fork,
 ): Anomaly => {
-  const keySeenOnlyBy = (a: Read, b: Read): number =>
-    a.keys.find((key) => a.seen.has(key) && !b.seen.has(key))!
+  const keySeenOnlyBy = (a: Read, b: Read): number => a.keys.find((key) => a.seen.has(key) && !b.seen.has(key))!
   const keys = [keySeenOnlyBy(one, other), keySeenOnlyBy(other, one)]
   const [first, second] = keys.map((key) => formatKey(transactions, key))
   const wrote = keys.flatMap((key) => writer.get(key) ?? [])
@@ -83,9 +82,7 @@ export const longForkChecker = withRules(
     const { writer, unknownReason } = findSingleWriters(transactions)
     const groups = groupReadsByKeys(transactions, meter)
     const forks = unknownReason === undefined ? [...groups.values()].flatMap(findForks) : []
-    const anomalies = forks
-      .slice(0, MAX_REPORTED)
-      .map((fork) => describeFork(transactions, writer, fork))
+    const anomalies = forks.slice(0, MAX_REPORTED).map((fork) => describeFork(transactions, writer, fork))
     const sizes = [...groups.values()].map((group) => group.length)
     const stats = { reads: sizes.reduce((sum, size) => sum + size, 0), forks: forks.length }
     const compared = sizes.some((size) => size > 1)

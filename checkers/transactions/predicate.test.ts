@@ -45,17 +45,12 @@ describe('predicate', () => {
 
   test('names only two of many conflicting inserts', () => {
     const inserts = Array.from({ length: 5 }, (_, at) => `${at} invoke insert@1`)
-    const history = parseHistoryLines(
-      ...inserts,
-      ...inserts.map((one) => one.replace('invoke', 'ok')),
-    )
+    const history = parseHistoryLines(...inserts, ...inserts.map((one) => one.replace('invoke', 'ok')))
     expect(predicateChecker(history, unlimited)).toMatchObject({
       anomalies: [
         {
           ops: [0, 1],
-          summary: expect.stringMatching(
-            /^operation 0 and operation 1 each .* \(and 3 more did\):/,
-          ),
+          summary: expect.stringMatching(/^operation 0 and operation 1 each .* \(and 3 more did\):/),
         },
       ],
     })
@@ -68,8 +63,7 @@ describe('predicate', () => {
         {
           type: 'phantom',
           ops: [0],
-          summary:
-            'the scan of process 0 (operation 0, event 0) found 0 rows at first and 1 later: 2 new',
+          summary: 'the scan of process 0 (operation 0, event 0) found 0 rows at first and 1 later: 2 new',
         },
       ],
     })
@@ -83,8 +77,7 @@ describe('predicate', () => {
       '1 ok insert@1 {"table":"b","row":3}',
     )
     const phantom = parseHistoryLines('0 invoke scan@1', '0 ok scan@1 [[],[2]]')
-    const at = (level: string) =>
-      [skew, phantom].map((one) => createPredicateChecker(level)(one, unlimited))
+    const at = (level: string) => [skew, phantom].map((one) => createPredicateChecker(level)(one, unlimited))
     const [allowed, forbidden] = at('snapshot-isolation')
     expect(allowed).toMatchObject({ valid: true, stats: { G2: 1 } })
     expect(listAnomalyTypes(forbidden!)).toEqual(['phantom'])
@@ -93,9 +86,7 @@ describe('predicate', () => {
   })
 
   test('explains why a malformed scan cannot be checked', () => {
-    expect(
-      predicateChecker(parseHistoryLines('0 invoke scan@1', '0 ok scan@1 [1]'), unlimited),
-    ).toMatchObject({
+    expect(predicateChecker(parseHistoryLines('0 invoke scan@1', '0 ok scan@1 [1]'), unlimited)).toMatchObject({
       reason: expect.stringContaining('value [1]: expected two lists of rows'),
     })
     expect(predicateChecker(parseHistoryLines('0 invoke scan'), unlimited)).toMatchObject({
@@ -126,15 +117,11 @@ describe('predicate', () => {
         const inserts = ok.filter(({ f }) => f === 'insert')
         // Serially, an insert succeeds only if it precedes every insert whose row it would find.
         const precedes = (one: (typeof ok)[number], other: typeof one): boolean =>
-          one !== other &&
-          one.key === other.key &&
-          !(one.otherTableOnly && one.table === other.table)
+          one !== other && one.key === other.key && !(one.otherTableOnly && one.table === other.table)
         const hasSerialOrder = (rest: typeof ok): boolean =>
           rest.length === 0 ||
           rest.some(
-            (next) =>
-              !rest.some((one) => precedes(one, next)) &&
-              hasSerialOrder(rest.filter((one) => one !== next)),
+            (next) => !rest.some((one) => precedes(one, next)) && hasSerialOrder(rest.filter((one) => one !== next)),
           )
         expect(found.includes('G2')).toBe(!hasSerialOrder(inserts))
         expect(found.includes('phantom')).toBe(

@@ -1,8 +1,9 @@
 /**
- * Checks predicate reads (Adya's G2 with predicates; Jepsen's `adya.g2`). `insert` adds a row for a key unless either of two
- * tables already has one; with `otherTableOnly`, it searches only the table that it does not insert into. `scan`
+ * Checks predicate reads (Adya's G2 with predicates; Jepsen's `adya.g2`). `insert` adds a row for a key unless either
+ * of two tables already has one; with `otherTableOnly`, it searches only the table that it does not insert into. `scan`
  * reads the rows of a key twice in one transaction.
- * - `G2`: two inserts for one key succeeded, and each searched the other's table and missed its row. No serial order allows this.
+ * - `G2`: two inserts for one key succeeded, and each searched the other's table and missed its row. No serial order
+ *   allows this.
  * - `phantom`: the two reads of a scan differ. ANSI repeatable read allows this; snapshot isolation does not.
  * - `G1a`: a scan returned the row of a failed insert. Read committed forbids this.
  *
@@ -22,8 +23,8 @@ import { isForbiddenAtLevel } from '../shared/isolation-lattice.ts'
 const MAX_REPORTED = 10
 
 /**
- * Takes the successful inserts of a key, and returns some that each searched the tables of the others. It returns at least
- * two if any two did.
+ * Takes the successful inserts of a key, and returns some that each searched the tables of the others. It returns at
+ * least two if any two did.
  */
 const findRivals = (history: History, positions: readonly number[]): readonly number[] => {
   const insertAt = (position: number): { table?: unknown; otherTableOnly?: unknown } =>
@@ -47,11 +48,7 @@ const describeSkew = (history: History, key: Key, positions: readonly number[]):
   }
 }
 
-const findPhantoms = (
-  history: History,
-  position: number,
-  completion: number,
-): readonly Anomaly[] => {
+const findPhantoms = (history: History, position: number, completion: number): readonly Anomaly[] => {
   const { value, index, process } = history.columns
   const found = value.at(completion)
   if (!isScan(found))
@@ -78,8 +75,8 @@ const isScan = (value: unknown): value is readonly [readonly unknown[], readonly
   Array.isArray(value) && value.length === 2 && value.every(Array.isArray)
 
 /**
- * Finds scans that returned a row whose inserts all failed (G1a). Call `findPhantoms` first, because it validates the scan
- * results.
+ * Finds scans that returned a row whose inserts all failed (G1a). Call `findPhantoms` first, because it validates the
+ * scan results.
  */
 const findAbortedReads = (history: History): readonly Anomaly[] => {
   const operations = [...history.operations()]
@@ -125,9 +122,7 @@ export const createPredicateChecker = (level: string): Checker =>
         if (name !== 'insert' && name !== 'scan')
           throw unexpectedOperationError(history, position, '"insert" or "scan"')
         if (key[position] === NONE)
-          throw new UnsupportedOperationError(
-            `operation ${index[position]}: no key: expected that of the rows`,
-          )
+          throw new UnsupportedOperationError(`operation ${index[position]}: no key: expected that of the rows`)
         const completion = partner[position]!
         if (completion === NONE || type[completion] !== OK) continue
         const rowKey = history.keys[key[position]!]!
@@ -141,32 +136,22 @@ export const createPredicateChecker = (level: string): Checker =>
       const skews = [...inserts]
         .map(([rowKey, positions]) => [rowKey, findRivals(history, positions)] as const)
         .filter(([, positions]) => positions.length > 1)
-      const shown = skews
-        .slice(0, MAX_REPORTED)
-        .map(([rowKey, positions]) => describeSkew(history, rowKey, positions))
+      const shown = skews.slice(0, MAX_REPORTED).map(([rowKey, positions]) => describeSkew(history, rowKey, positions))
       const stats = { keys: inserts.size, scans, G2: skews.length, phantom: phantoms.length }
       // A phantom is a G-single: the first read misses the insert (rw), and the second read sees it (wr).
       const anomalies = [
         ...(isForbiddenAtLevel(level, 'G2') ? shown : []),
         ...(isForbiddenAtLevel(level, 'G-single') ? phantoms.slice(0, MAX_REPORTED) : []),
-        ...(isForbiddenAtLevel(level, 'G1a')
-          ? findAbortedReads(history).slice(0, MAX_REPORTED)
-          : []),
+        ...(isForbiddenAtLevel(level, 'G1a') ? findAbortedReads(history).slice(0, MAX_REPORTED) : []),
       ]
       const done = inserts.size + scans
-      return makeVerdict(
-        anomalies,
-        [],
-        stats,
-        done === 0 ? 'no insert or scan completed' : undefined,
-      )
+      return makeVerdict(anomalies, [], stats, done === 0 ? 'no insert or scan completed' : undefined)
     }),
   )
 
 export const predicateChecker = createPredicateChecker('serializable')
 
 export default {
-  summary:
-    'no phantoms: no two conflicting inserts, no rows that appear or disappear within a transaction',
+  summary: 'no phantoms: no two conflicting inserts, no rows that appear or disappear within a transaction',
   check: predicateChecker,
 } satisfies CheckerPlugin

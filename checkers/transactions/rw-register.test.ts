@@ -167,20 +167,13 @@ const checkAtLevels = (history: History, ...levels: readonly string[]) =>
   })
 
 describe('a stale read', () => {
-  const realTimeLevels = [
-    'strong-read-committed',
-    'strong-snapshot-isolation',
-    'strict-serializable',
-  ]
+  const realTimeLevels = ['strong-read-committed', 'strong-snapshot-isolation', 'strict-serializable']
   const staleReadResults = ['kept', 'G-single-item-realtime', 'G-single-item-realtime']
 
   test('violates strong snapshot isolation and strict serializability, but not serializability', () => {
     const history = oneByOne(by(0, 'wx1'), by(0, 'wx2'), by(1, 'rx1'))
     expect(checkAtLevels(history, ...realTimeLevels)).toEqual(staleReadResults)
-    expect(checkAtLevels(history, 'strong-session-serializable', 'serializable')).toEqual([
-      'kept',
-      'kept',
-    ])
+    expect(checkAtLevels(history, 'strong-session-serializable', 'serializable')).toEqual(['kept', 'kept'])
     expect(linearizable(multiRegister)(history, unlimited).valid).toBe(false)
   })
 
@@ -193,19 +186,13 @@ describe('a stale read', () => {
   test('is found when only later reads reveal the order of two writes', () => {
     const writes = [...concurrent('wx1', 'wx2')]
     const reads = [...oneByOne(by(2, 'rx1'), by(3, 'rx2'), by(4, 'rx1'))]
-    const history = History.from(
-      [...writes, ...reads].map((event, at) => ({ ...event, index: at, time: at })),
-    )
+    const history = History.from([...writes, ...reads].map((event, at) => ({ ...event, index: at, time: at })))
     expect(checkAtLevels(history, ...realTimeLevels)).toEqual(staleReadResults)
   })
 
   test('is found in a long history, with a proof of three transactions', () => {
     const writes = Array.from({ length: 2000 }, (_, at) => by(at % 5, `wx${at + 1}`))
-    expect(checkAtLevels(oneByOne(...writes, by(9, 'rx2000')), ...realTimeLevels)).toEqual([
-      'kept',
-      'kept',
-      'kept',
-    ])
+    expect(checkAtLevels(oneByOne(...writes, by(9, 'rx2000')), ...realTimeLevels)).toEqual(['kept', 'kept', 'kept'])
     const { verdict, types } = judge(oneByOne(...writes, by(9, 'rx1000')))
     expect(types).toEqual(['G-single-item-realtime'])
     expect(verdict.valid === false && verdict.anomalies[0].ops).toHaveLength(3)
@@ -216,9 +203,7 @@ describe('a stale read', () => {
 test('reads are checked against default and per-key initial values', () => {
   const initials = { initial: 0, initials: { y: 7 } }
   const at = (...txns: readonly string[]) =>
-    summarizeVerdict(
-      createRwRegisterChecker('serializable', [], initials)(oneByOne(...txns), unlimited),
-    ).types
+    summarizeVerdict(createRwRegisterChecker('serializable', [], initials)(oneByOne(...txns), unlimited)).types
   expect(at('rx0ry7wx1', 'rx1')).toEqual([])
   expect(at('rx')).toEqual(['garbage-read'])
   expect(at('wx1wy1', 'rx0ry1')).toEqual(['G-single-item'])

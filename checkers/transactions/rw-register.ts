@@ -1,15 +1,11 @@
 /**
- * `rw-register`: transactions that read and write registers (Kingsbury and Alvaro, Elle, VLDB 2020). This file finds cycles
- * among the known dependencies, which come from reads and from the chosen sources of version order. If the version order is
- * still open, `isolation/decide/` searches for one.
+ * `rw-register`: transactions that read and write registers (Kingsbury and Alvaro, Elle, VLDB 2020). This file finds
+ * cycles among the known dependencies, which come from reads and from the chosen sources of version order. If the
+ * version order is still open, `isolation/decide/` searches for one.
  */
 import type { Checker, CheckerPlugin, IsolationOptions } from '../core/checker.ts'
 import type { AnomalyTally } from './isolation/anomaly-tally.ts'
-import {
-  type AnomalySearch,
-  createIsolationChecker,
-  definePlugInIsolationLevels,
-} from './isolation/check-isolation.ts'
+import { type AnomalySearch, createIsolationChecker, definePlugInIsolationLevels } from './isolation/check-isolation.ts'
 import { findCycles } from './isolation/cycles.ts'
 import { formatKey, formatValue, toInvocationIndexes } from './isolation/describe.ts'
 import { buildRegisterDependencies } from './isolation/register/dependencies.ts'
@@ -22,11 +18,7 @@ import {
 } from './isolation/register/order.ts'
 import { provesRegisterDependency } from './isolation/register/proof.ts'
 import { findWrongReads } from './isolation/register/reads.ts'
-import {
-  codeOfVersion,
-  findRegisterVersions,
-  type RegisterVersions,
-} from './isolation/register/versions.ts'
+import { codeOfVersion, findRegisterVersions, type RegisterVersions } from './isolation/register/versions.ts'
 
 const makeSearch =
   (chosen: readonly VersionOrderSource[]): AnomalySearch['find'] =>
@@ -34,8 +26,7 @@ const makeSearch =
     const versions = findRegisterVersions(transactions, meter)
     findWrongReads(versions, tally, meter)
     const order = inferRegisterVersionOrder(versions, chosen, meter)
-    for (const contradiction of order.contradictions)
-      addContradiction(versions, contradiction, tally)
+    for (const contradiction of order.contradictions) addContradiction(versions, contradiction, tally)
     const explainer = {
       reason: explainRegisterDependency.bind(undefined, order),
       proves: provesRegisterDependency.bind(undefined, transactions, chosen),
@@ -74,19 +65,10 @@ export const createRwRegisterChecker = (
   chosen: readonly VersionOrderSource[] = [],
   choice: IsolationOptions = {},
 ): Checker =>
-  createIsolationChecker(
-    'rw-register',
-    { find: makeSearch(chosen), knowsVersions: chosen.length > 0 },
-    level,
-    choice,
-  )
+  createIsolationChecker('rw-register', { find: makeSearch(chosen), knowsVersions: chosen.length > 0 }, level, choice)
 
 export default {
   summary: 'isolation levels for transactions that read and write registers (as Elle)',
   check: createRwRegisterChecker('strict-serializable'),
-  isolation: definePlugInIsolationLevels(
-    'rw-register',
-    versionOrderSources,
-    createRwRegisterChecker,
-  ),
+  isolation: definePlugInIsolationLevels('rw-register', versionOrderSources, createRwRegisterChecker),
 } satisfies CheckerPlugin

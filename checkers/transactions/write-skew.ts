@@ -1,6 +1,6 @@
 /**
- * Finds write skew (A5B in Berenson et al., SIGMOD 1995; Adya's G2-item): two transactions write different keys, and each
- * misses the other's write. Snapshot isolation allows this; serializability does not.
+ * Finds write skew (A5B in Berenson et al., SIGMOD 1995; Adya's G2-item): two transactions write different keys, and
+ * each misses the other's write. Snapshot isolation allows this; serializability does not.
  *
  * Example: T1 reads y = nil and writes x; T2 reads x = nil and writes y.
  *
@@ -12,12 +12,7 @@ import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
 import { withRules } from '../core/rule.ts'
 import { pickIsolationRules } from '../rules/transactions.ts'
 import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
-import {
-  findSingleWriters,
-  listReadWriteSets,
-  type ReadWriteSets,
-  vacuousReason,
-} from './isolation/accesses.ts'
+import { findSingleWriters, listReadWriteSets, type ReadWriteSets, vacuousReason } from './isolation/accesses.ts'
 import { buildTransactionColumns, NULL_CODE, type TransactionColumns } from './isolation/columns.ts'
 import { formatKey, operation, toInvocationIndexes } from './isolation/describe.ts'
 
@@ -27,8 +22,8 @@ interface Skew {
   readonly one: ReadWriteSets
   readonly other: ReadWriteSets
   /**
-   * The two keys of the skew. Transaction `one` wrote key `written` and read key `read` as nil; transaction `other` did the
-   * reverse.
+   * The two keys of the skew. Transaction `one` wrote key `written` and read key `read` as nil; transaction `other` did
+   * the reverse.
    */
   readonly written: number
   readonly read: number
@@ -52,10 +47,7 @@ const findSkews = (
   return skews
 }
 
-const describeSkew = (
-  transactions: TransactionColumns,
-  { one, other, written, read }: Skew,
-): Anomaly => {
+const describeSkew = (transactions: TransactionColumns, { one, other, written, read }: Skew): Anomaly => {
   const [first, second] = [operation(transactions, one.one), operation(transactions, other.one)]
   const [x, y] = [formatKey(transactions, written), formatKey(transactions, read)]
   const edge = (from: ReadWriteSets, to: ReadWriteSets, why: string) => {

@@ -1,8 +1,8 @@
 /**
  * Causal memory (Ahamad, Neiger, Burns, Kohli and Hutto 1995; CM in Bouajjani, Enea, Guerraoui and Hamza, POPL 2017): a
- * causal order extends program order, and each session can serialize its causal past in one order that explains all of its
- * reads. Sessions may disagree on the order of concurrent writes. It is stronger than causal consistency and incomparable
- * with causal convergence.
+ * causal order extends program order, and each session can serialize its causal past in one order that explains all of
+ * its reads. Sessions may disagree on the order of concurrent writes. It is stronger than causal consistency and
+ * incomparable with causal convergence.
  *
  * Decided exactly if each value of a key is written once; see `causality/session-orders.ts` for the cost.
  */

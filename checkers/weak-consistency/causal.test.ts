@@ -3,11 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited } from '../core/checker.ts'
 import { History } from '../core/history/history.ts'
 import casRegister from '../models/cas-register.ts'
-import {
-  bruteForceLinearizable,
-  randomHistories,
-  restrictToOperations,
-} from '../testing/histories.ts'
+import { bruteForceLinearizable, randomHistories, restrictToOperations } from '../testing/histories.ts'
 import { type CheckerWithOracle, type LevelName, weakLevels } from '../testing/levels.ts'
 import { assertWithCoverage, propertyRuns } from '../testing/runs.ts'
 import { casRegisterDataType } from '../testing/subjects.ts'
@@ -43,9 +39,9 @@ describe('with unique values, each level matches its definition and gives minima
 })
 
 /**
- * Asserts that the proof violates the level by itself, and that dropping any operation removes the violation. A write is
- * exempt if another operation in the proof read it, since dropping it would create a thin-air read. A compare-and-set counts
- * as a plain write if the value that it read is not written in the proof.
+ * Asserts that the proof violates the level by itself, and that dropping any operation removes the violation. A write
+ * is exempt if another operation in the proof read it, since dropping it would create a thin-air read. A
+ * compare-and-set counts as a plain write if the value that it read is not written in the proof.
  */
 const expectMinimalProof = (
   history: History,
@@ -59,12 +55,7 @@ const expectMinimalProof = (
   expect(holds(judged)).toBe(false)
   const values = listAccesses(judged)
   for (const { index, left } of values) {
-    if (
-      values.some(
-        ({ index: other, seen }) => other !== index && left !== undefined && seen === left,
-      )
-    )
-      continue
+    if (values.some(({ index: other, seen }) => other !== index && left !== undefined && seen === left)) continue
     const rest = ops.filter((other) => other !== index)
     expect(holds(restrictToOperations(judged, rest))).toBe(true)
   }
@@ -86,21 +77,15 @@ const convertOrphanCasToWrites = (history: History): History => {
   const values = listAccesses(history)
   const orphans = new Set(
     values
-      .filter(
-        ({ seen, left }) => seen !== undefined && left !== undefined && !seen.endsWith('null'),
-      )
-      .filter(
-        ({ seen, index }) => !values.some((other) => other.index !== index && other.left === seen),
-      )
+      .filter(({ seen, left }) => seen !== undefined && left !== undefined && !seen.endsWith('null'))
+      .filter(({ seen, index }) => !values.some((other) => other.index !== index && other.left === seen))
       .map(({ index }) => index),
   )
   return History.from(
     [...history].map((event, position) => {
       const partner = history.columns.partner[position]!
       const begin = event.type === 'invoke' ? event.index : history.columns.index[partner]!
-      return orphans.has(begin)
-        ? { ...event, f: 'write', value: (event.value as number[])[1] }
-        : event
+      return orphans.has(begin) ? { ...event, f: 'write', value: (event.value as number[])[1] } : event
     }),
   )
 }
@@ -111,15 +96,12 @@ describe('with repeated values, each level matches its definition or returns unk
       const { plugin, holds }: CheckerWithOracle = weakLevels[name]
       const seen = { true: 0, false: 0, unknown: 0 }
       assertWithCoverage(
-        fc.property(
-          weakHistories({ operations: 6, unique: false, indeterminate: 3 }),
-          (history) => {
-            const verdict = plugin.check(history, unlimited)
-            seen[`${verdict.valid}`]++
-            if (verdict.valid !== 'unknown') expect(holds(history)).toBe(verdict.valid)
-            else expect(verdict.reason).toMatch(/written more than once|initial value/)
-          },
-        ),
+        fc.property(weakHistories({ operations: 6, unique: false, indeterminate: 3 }), (history) => {
+          const verdict = plugin.check(history, unlimited)
+          seen[`${verdict.valid}`]++
+          if (verdict.valid !== 'unknown') expect(holds(history)).toBe(verdict.valid)
+          else expect(verdict.reason).toMatch(/written more than once|initial value/)
+        }),
         { numRuns: runs },
         () => expect(Math.min(seen.true, seen.false)).toBeGreaterThan(runs / 100),
       )
@@ -137,23 +119,19 @@ const implied: Partial<Record<LevelName, readonly LevelName[]>> = {
 }
 
 describe('implications between levels', () => {
-  const judge = (name: LevelName, history: History) =>
-    weakLevels[name].plugin.check(history, unlimited).valid
+  const judge = (name: LevelName, history: History) => weakLevels[name].plugin.check(history, unlimited).valid
 
   for (const [name, weaker] of Object.entries(implied))
     test(`${name} implies ${weaker.join(', ')}`, () => {
       fc.assert(
-        fc.property(
-          weakHistories({ operations: 12, unique: true, indeterminate: 1 }),
-          (history) => {
-            // Skip histories with a compare-and-set. Consistent prefix treats it as a write only, while monotonic writes
-            // also treats it as a read.
-            const changes = [...history].some(({ f, type }) => f === 'cas' && type !== 'fail')
-            if (name === 'consistent-prefix' && changes) return
-            if (judge(name as LevelName, history) !== true) return
-            for (const one of weaker) expect(judge(one, history)).toBe(true)
-          },
-        ),
+        fc.property(weakHistories({ operations: 12, unique: true, indeterminate: 1 }), (history) => {
+          // Skip histories with a compare-and-set. Consistent prefix treats it as a write only, while monotonic
+          // writes also treats it as a read.
+          const changes = [...history].some(({ f, type }) => f === 'cas' && type !== 'fail')
+          if (name === 'consistent-prefix' && changes) return
+          if (judge(name as LevelName, history) !== true) return
+          for (const one of weaker) expect(judge(one, history)).toBe(true)
+        }),
         { numRuns: runs },
       )
     })

@@ -1,7 +1,8 @@
 /**
- * Causal consistency (CC), the weakest of the three variants in Bouajjani, Enea, Guerraoui and Hamza (POPL 2017): a causal
- * order extends program order, and every read is explained by some serialization of its causal past. Each read may use a
- * different serialization, so even a single session may see two concurrent writes first in one order and then in the other.
+ * Causal consistency (CC), the weakest of the three variants in Bouajjani, Enea, Guerraoui and Hamza (POPL 2017): a
+ * causal order extends program order, and every read is explained by some serialization of its causal past. Each read
+ * may use a different serialization, so even a single session may see two concurrent writes first in one order and then
+ * in the other.
  *
  * Decided exactly in O(n · sessions) if each value of a key is written once, by searching for the bad patterns in
  * `causality/patterns.ts`.

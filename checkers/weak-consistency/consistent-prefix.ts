@@ -1,11 +1,12 @@
 /**
- * Consistent prefix with monotonic reads (Terry, "Replicated data consistency explained through baseball", 2013). All writes
- * to all keys have one order, which respects each session's program order. Every read sees a prefix of that order, and later
- * reads of a session see the same or a longer prefix. A session need not see its own writes. A successful compare-and-set
- * counts as a write and compares against the previous write in the order. A failed one counts as a read.
+ * Consistent prefix with monotonic reads (Terry, "Replicated data consistency explained through baseball", 2013). All
+ * writes to all keys have one order, which respects each session's program order. Every read sees a prefix of that
+ * order, and later reads of a session see the same or a longer prefix. A session need not see its own writes. A
+ * successful compare-and-set counts as a write and compares against the previous write in the order. A failed one
+ * counts as a read.
  *
- * This equals sequential consistency once each session's reads are moved to a separate process, so the checker rewrites the
- * history that way and runs the sequential checker.
+ * This equals sequential consistency once each session's reads are moved to a separate process, so the checker rewrites
+ * the history that way and runs the sequential checker.
  */
 
 import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
@@ -43,8 +44,7 @@ const splitReadersFromWriters = (history: History): History => {
     const event = history.event(position)
     if (event.process === 'nemesis') continue
     const partner = columns.partner[position]!
-    const outcome =
-      partner === NONE ? NONE : Math.max(columns.type[position]!, columns.type[partner]!)
+    const outcome = partner === NONE ? NONE : Math.max(columns.type[position]!, columns.type[partner]!)
     const f = fs[columns.f[position]!]
     const reads = f === 'read' || (f === 'cas' && outcome === FAIL)
     // Renumber first: doubling a large process ID could overflow its column.
@@ -56,30 +56,23 @@ const splitReadersFromWriters = (history: History): History => {
 }
 
 /** Restates a proof in terms of the original history and its process IDs. */
-const describeAnomaly = (
-  history: History,
-  settings: RegisterSettings,
-  anomaly: Anomaly,
-): Anomaly => {
+const describeAnomaly = (history: History, settings: RegisterSettings, anomaly: Anomaly): Anomaly => {
   const all = toRegisterColumns(history, settings)
   const { rows, invented } = collectProofOperations(all, new Set(anomaly.ops))
   const ops = rows.map((row) => history.columns.index[all.start[row]!]!)
-  const actions = rows
-    .map((row) => `${describeProcess(all, row)} ${describeAction(all, row)}`)
-    .join('; ')
+  const actions = rows.map((row) => `${describeProcess(all, row)} ${describeAction(all, row)}`).join('; ')
   if (invented || anomaly.type === 'thin-air-read') {
     const summary = `${actions}: a value that nothing can have left there before`
     return { type: 'thin-air-read', summary, ops }
   }
   const summary =
-    'no one order of the writes has prefixes, growing for every process, that explain all reads: ' +
-    actions
+    'no one order of the writes has prefixes, growing for every process, that explain all reads: ' + actions
   return { type: 'consistent-prefix', summary, ops }
 }
 
 /**
- * Lists the operations of a proof, and adds reads that show that its indeterminate operations took effect. `invented` is
- * true if the proof contains a thin-air read.
+ * Lists the operations of a proof, and adds reads that show that its indeterminate operations took effect. `invented`
+ * is true if the proof contains a thin-air read.
  */
 const collectProofOperations = (
   all: RegisterColumns,

@@ -14,19 +14,14 @@ const run = (process: number, f: string, value: unknown = null): string[] => [
 ]
 
 test('a read of a deleted value is stale, and the proof has the write, the delete and the read', () => {
-  const history = parseHistoryLines(
-    ...run(0, 'write', 1),
-    ...run(1, 'delete'),
-    ...run(2, 'read', 1),
-  )
+  const history = parseHistoryLines(...run(0, 'write', 1), ...run(1, 'delete'), ...run(2, 'read', 1))
   expect(check(history)).toMatchObject({
     valid: false,
     anomalies: [
       {
         type: 'stale-read',
         ops: [0, 2, 4],
-        summary:
-          'process 2 read 1 in a read that began at event 4, although process 1 had deleted it by event 3',
+        summary: 'process 2 read 1 in a read that began at event 4, although process 1 had deleted it by event 3',
       },
     ],
   })
@@ -34,9 +29,7 @@ test('a read of a deleted value is stale, and the proof has the write, the delet
 
 test('reads may disagree on whether an unfinished write has happened', () => {
   const reads = [...run(1, 'read', 2), ...run(1, 'read', 1)]
-  expect(check(parseHistoryLines(...run(0, 'write', 1), '0 invoke write 2', ...reads)).valid).toBe(
-    true,
-  )
+  expect(check(parseHistoryLines(...run(0, 'write', 1), '0 invoke write 2', ...reads)).valid).toBe(true)
 })
 
 test.each([
@@ -60,9 +53,7 @@ test('a slow write that ends last does not excuse a stale read', () => {
 
 test('a failed compare-and-set that reports a stale value is a stale read', () => {
   const cas = ['1 invoke cas [2,3]', '1 fail cas [2,3,1]']
-  expect(check(parseHistoryLines(...run(0, 'write', 1), ...run(0, 'write', 2), ...cas)).valid).toBe(
-    false,
-  )
+  expect(check(parseHistoryLines(...run(0, 'write', 1), ...run(0, 'write', 2), ...cas)).valid).toBe(false)
 })
 
 /** Counts the wrong reads by the definition, in O(n³). */

@@ -1,11 +1,11 @@
 /**
- * Read-after-write consistency, as object stores promise it: a read must not return a value that was overwritten before the
- * read began. A write is overwritten once a write that began after it ended is acknowledged. This is weak regularity for
- * several writers (Shao, Welch, Pierce and Lee 2011). Unlike linearizability, it lets reads disagree on the order of
- * concurrent writes, and on whether an unfinished write has happened.
+ * Read-after-write consistency, as object stores promise it: a read must not return a value that was overwritten before
+ * the read began. A write is overwritten once a write that began after it ended is acknowledged. This is weak
+ * regularity for several writers (Shao, Welch, Pierce and Lee 2011). Unlike linearizability, it lets reads disagree on
+ * the order of concurrent writes, and on whether an unfinished write has happened.
  *
- * A delete is a write of null, and values may repeat. A compare-and-set counts as a write if it may have succeeded, and as a
- * read if it failed and reports the value. Its condition is not checked. O(n).
+ * A delete is a write of null, and values may repeat. A compare-and-set counts as a write if it may have succeeded, and
+ * as a read if it failed and reports the value. Its condition is not checked. O(n).
  */
 
 import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
@@ -62,8 +62,7 @@ const findWrongReads = (registers: RegisterColumns, meter: ResourceMeter) => {
     if (installed[op] !== NONE) {
       const source = sourceByVersion.get(installed[op]!)
       if (!isStart) newest = Math.max(newest, op)
-      else if (source === undefined || end[source]! < end[op]!)
-        sourceByVersion.set(installed[op]!, op)
+      else if (source === undefined || end[source]! < end[op]!) sourceByVersion.set(installed[op]!, op)
     } else if (isStart) newestAtStart[op] = newest
     else if (observed[op] !== NONE) {
       reads++
@@ -85,12 +84,9 @@ const describeRead = (registers: RegisterColumns, { read, source, newest }: Wron
   const value = versions.value(observed[read]!)
   const reading = `process ${process[read]} read ${show(value)} in a read that began at ${history.moment(start[read]!)}`
   if (source === NONE && value !== null)
-    return makeAnomaly(history, 'phantom', `${reading}, but no client had written it`, [
-      start[read]!,
-    ])
+    return makeAnomaly(history, 'phantom', `${reading}, but no client had written it`, [start[read]!])
   const replacement = versions.value(installed[newest]!)
-  const overwriting =
-    replacement === null ? 'deleted it' : `overwritten it with ${show(replacement)}`
+  const overwriting = replacement === null ? 'deleted it' : `overwritten it with ${show(replacement)}`
   const summary = `${reading}, although process ${process[newest]} had ${overwriting} by ${history.moment(end[newest]!)}`
   const proof = [source, newest, read].filter((op) => op !== NONE).map((op) => start[op]!)
   return makeAnomaly(history, 'stale-read', summary, proof)

@@ -1,6 +1,6 @@
 /**
- * Guards against vacuous passes. A history without successful reads satisfies every consistency level, so it is reported as
- * unknown rather than valid.
+ * Guards against vacuous passes. A history without successful reads satisfies every consistency level, so it is
+ * reported as unknown rather than valid.
  */
 import type { Checker } from '../core/checker.ts'
 import { type History, INFO, INVOKE, NEMESIS, NONE } from '../core/history/history.ts'
@@ -33,12 +33,7 @@ const observesState = (history: History, model: Model): boolean => {
  * Whether a completed operation could reveal a violation. It can if it returns information about the state, or if it is
  * legal only in some states.
  */
-const constrainsState = (
-  history: History,
-  model: Model,
-  position: number,
-  op: unknown,
-): boolean => {
+const constrainsState = (history: History, model: Model, position: number, op: unknown): boolean => {
   if (model.pure(op)) return true
   const silent = {
     ...getRecordedOperation(history, position),

@@ -1,6 +1,7 @@
 /**
- * What every backend implements. A backend runs the nodes of a system: in containers, in the simulation, on virtual time, as
- * plain processes, or not at all because they already run. `choose.ts` picks one, and `cluster.ts` describes what it starts.
+ * What every backend implements. A backend runs the nodes of a system: in containers, in the simulation, on virtual
+ * time, as plain processes, or not at all because they already run. `choose.ts` picks one, and `cluster.ts` describes
+ * what it starts.
  */
 import type { BackendName, BackendTraits } from '../../results/backends.ts'
 import type { RunRecord, RunSpec, SystemSpec } from '../../results/run.ts'
@@ -23,8 +24,8 @@ import type { BackendCache } from './memory.ts'
 import type { ProgramRun } from './shared/maelstrom/processes.ts'
 
 /**
- * Tells another process how to load a system. Without `data`, the system is the default export of `file`. With `data`, that
- * export is a function, which is called with `data` and the catalog.
+ * Tells another process how to load a system. Without `data`, the system is the default export of `file`. With `data`,
+ * that export is a function, which is called with `data` and the catalog.
  */
 export interface SystemSource {
   readonly file: string
@@ -85,9 +86,7 @@ export interface RemoteHost {
   open(request: WorkspaceRequest): Promise<RemoteWorkspace>
 }
 
-export interface WorkspaceRequest
-  extends Pick<ClusterRequest, 'progress' | 'signal'>,
-    Pick<OpenOptions, 'advise'> {
+export interface WorkspaceRequest extends Pick<ClusterRequest, 'progress' | 'signal'>, Pick<OpenOptions, 'advise'> {
   readonly target: Target
   /** One of the runs. */
   readonly run: RunSpec

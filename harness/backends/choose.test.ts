@@ -12,20 +12,14 @@ import { buildTopology } from '../run/schedule/topology.ts'
 import { drawRun } from '../search/hunt/draw.ts'
 import { resolveSystem } from '../targets/resolve.ts'
 import type { RunRequirements, Target } from './backend.ts'
-import {
-  chooseBackend,
-  listCompatibleBackends,
-  requireCompatibleBackend,
-  toRunRequirements,
-} from './choose.ts'
+import { chooseBackend, listCompatibleBackends, requireCompatibleBackend, toRunRequirements } from './choose.ts'
 import { backends } from './index.ts'
 
 const catalog = await loadCatalog()
 const folder = mkdtempSync(join(tmpdir(), 'schism-choose-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-const resolve = (system: Parameters<typeof resolveSystem>[0]) =>
-  resolveSystem(system, { catalog, folder })
+const resolve = (system: Parameters<typeof resolveSystem>[0]) => resolveSystem(system, { catalog, folder })
 
 const compose = (name: string, settings: object, client = 'redis') => {
   const file = join(folder, `${name}.json`)
@@ -46,16 +40,14 @@ const named = (name: string) => builtIn.find(({ spec }) => spec.system === name)
 /** Each fault alone: once by its name, as in a hunt, and once with a plan, as in a test. */
 const listDemands = (target: Target): readonly RunRequirements[] => {
   const topology = buildTopology(target.system, target.system.sizes.default)
-  const ofFaults = [...target.catalog.faults].flatMap(
-    ([name, fault]): readonly RunRequirements[] => {
-      if (!hasPossiblePlan(fault, topology)) return [{ target, faults: [name] }]
-      const episodes = [{ at: 0, for: 1, fault: name, plan: fault.plan(topology, random(1), 0) }]
-      return [
-        { target, faults: [name] },
-        { target, schedule: { episodes } as Schedule },
-      ]
-    },
-  )
+  const ofFaults = [...target.catalog.faults].flatMap(([name, fault]): readonly RunRequirements[] => {
+    if (!hasPossiblePlan(fault, topology)) return [{ target, faults: [name] }]
+    const episodes = [{ at: 0, for: 1, fault: name, plan: fault.plan(topology, random(1), 0) }]
+    return [
+      { target, faults: [name] },
+      { target, schedule: { episodes } as Schedule },
+    ]
+  })
   return [{ target }, ...ofFaults]
 }
 
@@ -84,8 +76,7 @@ describe.each(targets.map((target) => [target.spec.system, target] as const))('%
   test('the default backend accepts whatever any backend accepts', async () => {
     for (const demand of demands) {
       const chosen = chooseBackend(demand)
-      if (listCompatibleBackends(demand).length === 0)
-        await expect(chosen).rejects.toThrow(UsageError)
+      if (listCompatibleBackends(demand).length === 0) await expect(chosen).rejects.toThrow(UsageError)
       else expect(findRefusal(demand, await chosen)).toBeUndefined()
     }
   })
@@ -106,8 +97,7 @@ test.each([
   }
 })
 
-const partitionAfter = (when: object) =>
-  ({ episodes: [{ when, for: 1, fault: 'partition', plan: {} }] }) as Schedule
+const partitionAfter = (when: object) => ({ episodes: [{ when, for: 1, fault: 'partition', plan: {} }] }) as Schedule
 
 test.each<readonly [RunRequirements, BackendName, string]>([
   [
@@ -130,26 +120,10 @@ test.each<readonly [RunRequirements, BackendName, string]>([
     'docker',
     'cannot trigger a fault on messages of raft; use --backend sim',
   ],
-  [
-    { target: named('mysql-group') },
-    'virtual-time',
-    'cannot run mysql-group; use --backend docker',
-  ],
-  [
-    { target: own.fixed },
-    'virtual-time',
-    'cannot give nodes fixed addresses; use --backend docker',
-  ],
-  [
-    { target: own.program, nodes: 201 },
-    'virtual-time',
-    'runs at most 200 nodes; use --backend programs',
-  ],
-  [
-    { target: own.program },
-    'docker',
-    'cannot be combined with --program; use --backend virtual-time',
-  ],
+  [{ target: named('mysql-group') }, 'virtual-time', 'cannot run mysql-group; use --backend docker'],
+  [{ target: own.fixed }, 'virtual-time', 'cannot give nodes fixed addresses; use --backend docker'],
+  [{ target: own.program, nodes: 201 }, 'virtual-time', 'runs at most 200 nodes; use --backend programs'],
+  [{ target: own.program }, 'docker', 'cannot be combined with --program; use --backend virtual-time'],
   [{ target: own.hosts }, 'sim', 'cannot be combined with --hosts; leave --backend out'],
 ])('refusal %# says why, and where to go', (demand, backend, message) => {
   expect(findRefusal(demand, backend)).toBe(`--backend ${backend}: ${message}`)
@@ -159,9 +133,7 @@ test('a fault that the usual backend lacks moves the run, and a remark says so',
   const remarks: string[] = []
   const demand = { target: named('etcd'), faults: ['syscall:crash'] }
   expect(await chooseBackend(demand, { remark: (line) => remarks.push(line) })).toBe('virtual-time')
-  expect(remarks).toEqual([
-    'using --backend virtual-time: docker cannot inject the fault syscall:crash into etcd',
-  ])
+  expect(remarks).toEqual(['using --backend virtual-time: docker cannot inject the fault syscall:crash into etcd'])
 })
 
 test('each backend refuses every other kind of target', () => {

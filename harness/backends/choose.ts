@@ -27,10 +27,7 @@ export const listCompatibleBackends = (demand: RunRequirements): readonly Backen
   Object.values(backends).filter((backend) => backend.refuse(demand) === undefined)
 
 /** The best other backend that accepts a demand. */
-export const findAlternative = (
-  demand: RunRequirements,
-  backend: BackendName,
-): BackendName | undefined =>
+export const findAlternative = (demand: RunRequirements, backend: BackendName): BackendName | undefined =>
   listCompatibleBackends(demand).find(({ name }) => name !== backend)?.name
 
 /** Returns the end of an error message that names another backend for a run; empty if there is none. */
@@ -78,22 +75,16 @@ export const chooseBackend = async (
   }
   const { target } = demand
   const isSimulated = backends.sim.refuse({ target }) === undefined && (await prefersSimulation?.())
-  const isVirtual =
-    prefersVirtualTime && !isSimulated && (await canRunServersOnVirtualTime(target, preferences))
-  const preferred = [
-    ...(isSimulated ? [backends.sim] : []),
-    ...(isVirtual ? [backends['virtual-time']] : []),
-  ]
+  const isVirtual = prefersVirtualTime && !isSimulated && (await canRunServersOnVirtualTime(target, preferences))
+  const preferred = [...(isSimulated ? [backends.sim] : []), ...(isVirtual ? [backends['virtual-time']] : [])]
   const order = new Set([...preferred, ...Object.values(backends)])
-  const findFirst = (wanted: RunRequirements) =>
-    [...order].find((one) => one.refuse(wanted) === undefined)
+  const findFirst = (wanted: RunRequirements) => [...order].find((one) => one.refuse(wanted) === undefined)
   const usual = findFirst({ target })!
   const first = findFirst(demand)
-  if (first === undefined)
-    throw new UsageError(`no backend accepts this run: ${usual.name} ${usual.refuse(demand)}`)
-  if (first !== usual)
-    remark?.(`using --backend ${first.name}: ${usual.name} ${usual.refuse(demand)}`)
-  // Servers need the container engine on every backend, so only a program can move to one that needs less from the host.
+  if (first === undefined) throw new UsageError(`no backend accepts this run: ${usual.name} ${usual.refuse(demand)}`)
+  if (first !== usual) remark?.(`using --backend ${first.name}: ${usual.name} ${usual.refuse(demand)}`)
+  // Servers need the container engine on every backend, so only a program can move to one that needs less from the
+  // host.
   const second = target.program && findAlternative(demand, first.name)
   const obstacle = second && (await findObstacle(first, { hasServers: false, target, building }))
   if (second === undefined || obstacle === undefined) return first.name
@@ -102,18 +93,15 @@ export const chooseBackend = async (
 }
 
 /** The demand of a planned run. */
-export const toRunRequirements = (
-  { nodes, schedule }: RunRecord,
-  target: Target,
-): RunRequirements => ({
+export const toRunRequirements = ({ nodes, schedule }: RunRecord, target: Target): RunRequirements => ({
   target,
   nodes,
   schedule,
 })
 
 /**
- * Chooses a backend, and plans a run for it. Only the plan shows what a schedule file or a template needs, so the choice is
- * made again if the first backend refuses the planned run.
+ * Chooses a backend, and plans a run for it. Only the plan shows what a schedule file or a template needs, so the
+ * choice is made again if the first backend refuses the planned run.
  * @throws UsageError as `chooseBackend` and `plan` do
  */
 export const planOnBackend = async <Planned extends { readonly run: RunRecord }>(
@@ -125,13 +113,15 @@ export const planOnBackend = async <Planned extends { readonly run: RunRecord }>
   const remark = (line: string): void => void remarks.push(line)
   const planned = plan(await chooseBackend(demand, { ...preferences, remark }))
   const whole = toRunRequirements(planned.run, demand.target)
-  if (backends[planned.run.backend].refuse(whole) !== undefined)
-    return plan(await chooseBackend(whole, preferences))
+  if (backends[planned.run.backend].refuse(whole) !== undefined) return plan(await chooseBackend(whole, preferences))
   for (const line of remarks) preferences.remark?.(line)
   return planned
 }
 
-/** Prepares a run on its backend. @throws UsageError if the backend refuses; EnvironmentError if this host cannot run it */
+/**
+ * Prepares a run on its backend.
+ * @throws UsageError if the backend refuses; EnvironmentError if this host cannot run it
+ */
 export const openBackend = async (
   run: RunRecord,
   target: Target,

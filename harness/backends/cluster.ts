@@ -1,6 +1,6 @@
 /**
- * The interface between a run and its cluster: start it, wait until it is ready, save its logs, remove it. Every backend
- * implements it.
+ * The interface between a run and its cluster: start it, wait until it is ready, save its logs, remove it. Every
+ * backend implements it.
  */
 
 import type { Observation } from '../../checkers/shared/fault-events.ts'
@@ -28,7 +28,10 @@ export interface ClusterRequest {
   readonly version?: string
   readonly nodes: number
   readonly options: OptionValues
-  /** Maps each planned fault to the abilities that it needs. If this machine lacks one, `up` fails before any node starts. */
+  /**
+   * Maps each planned fault to the abilities that it needs. If this machine lacks one, `up` fails before any node
+   * starts.
+   */
   readonly needs?: Readonly<Record<string, readonly Ability[]>>
   /** Whether to read the assertions that real processes report through an Antithesis SDK. */
   readonly hasAssertions?: boolean
@@ -74,7 +77,9 @@ export interface TunnelRoute {
 /** For users who drive a cluster from their own code. Covers helpers too. */
 export interface ContainerAccess {
   list(): Promise<readonly ContainerAddress[]>
-  /** Returns the route for `redirectSockets` in another process, or undefined if the containers are directly reachable. */
+  /**
+   * Returns the route for `redirectSockets` in another process, or undefined if the containers are directly reachable.
+   */
   findRoute(): TunnelRoute | undefined
   /** The last lines that a container has printed, across restarts. */
   readLog(name: string, lines: number): Promise<readonly string[]>
@@ -119,7 +124,9 @@ export interface RunningCluster extends Cluster {
    * @throws NotReady with the last log lines, after `deadlineMs` or when a node's process exits
    */
   awaitReady(deadlineMs: number, signal: AbortSignal): Promise<void>
-  /** Starts to report crashes and protocol violations of nodes to `observe`. Absent if schism does not run the nodes. */
+  /**
+   * Starts to report crashes and protocol violations of nodes to `observe`. Absent if schism does not run the nodes.
+   */
   watchNodes?(observe: (observation: Observation) => void): ExitSubscription
   /** The last lines that a node's current process has printed. */
   readOutput?(node: string): Promise<readonly string[]>
@@ -140,7 +147,10 @@ export interface RunningCluster extends Cluster {
   saveLogs(folder: string): Promise<void>
   /** Restarts all nodes as a new cluster, with empty data. Absent if nodes have state outside their data folders. */
   reset?(): Promise<void>
-  /** Leaves the nodes running until `schism clean`; call it instead of `down`. Absent if nodes cannot outlive this process. */
+  /**
+   * Leaves the nodes running until `schism clean`; call it instead of `down`. Absent if nodes cannot outlive this
+   * process.
+   */
   keep?(): Promise<readonly KeptNode[]>
   /** Removes everything that this run created. Idempotent. @throws EnvironmentError naming what could not be removed */
   down(): Promise<void>
@@ -204,10 +214,7 @@ export const listServingNodes = ({ nodes, helpers = [] }: Cluster): readonly Clu
   [...nodes, ...helpers].filter(({ serves }) => serves)
 
 /** @throws EnvironmentError when there is no such node */
-export const findNode = <N extends { readonly name: string }>(
-  nodes: readonly N[],
-  name: string,
-): N => {
+export const findNode = <N extends { readonly name: string }>(nodes: readonly N[], name: string): N => {
   const node = nodes.find((candidate) => candidate.name === name)
   if (node === undefined) throw new EnvironmentError(`no node is called ${name}`)
   return node

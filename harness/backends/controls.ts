@@ -12,11 +12,13 @@ export interface RunControls {
   readonly record?: (event: RecordedEvent, time: number) => void
   /** Gets what code the nodes have run, when the cluster is removed. Such a run takes the same steps as any other. */
   readonly onCode?: (code: ExecutedCodeInfo) => void
-  /** `onCode` also gets the functions of Node programs. Unlike the other controls, this changes the run from its start. */
+  /**
+   * `onCode` also gets the functions of Node programs. Unlike the other controls, this changes the run from its start.
+   */
   readonly coversNode?: boolean
   /**
-   * Stops all nodes at this time, and calls `visit`. The run then goes on, as if the visit had changed nothing. `visit` may return
-   * the time of the next stop.
+   * Stops all nodes at this time, and calls `visit`. The run then goes on, as if the visit had changed nothing. `visit`
+   * may return the time of the next stop.
    */
   readonly stop?: { readonly atNs: number; visit(run: StoppedRun): Promise<number | undefined> }
 }

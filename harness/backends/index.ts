@@ -18,10 +18,7 @@ export const backends: Readonly<Record<BackendName, Backend>> = {
 }
 
 /** Says why this host cannot use a backend at all; undefined if it can. */
-export const findObstacle = async (
-  backend: Backend,
-  request: ProbeRequest,
-): Promise<string | undefined> =>
+export const findObstacle = async (backend: Backend, request: ProbeRequest): Promise<string | undefined> =>
   (await backend.probe(request)).find(({ state }) => state === 'missing')?.says
 
 /** The default number of concurrent runs. A real-time run gets the host to itself. */

@@ -8,10 +8,7 @@ import type { RunRequirements, Target } from './backend.ts'
 type Needs = Readonly<Record<string, readonly Ability[]>>
 
 /** Maps each fault of a schedule to the abilities that its episodes need. */
-export const listRequiredAbilities = (
-  { episodes }: Schedule,
-  faults: ReadonlyMap<string, Fault>,
-): Needs => {
+export const listRequiredAbilities = ({ episodes }: Schedule, faults: ReadonlyMap<string, Fault>): Needs => {
   const needs: Record<string, readonly Ability[]> = {}
   for (const { fault: name, plan } of episodes) {
     const fault = faults.get(name)!
@@ -43,8 +40,7 @@ const SIGHTS = ['nothing', 'log lines', 'messages', 'unsynced writes'] as const
 type Sight = (typeof SIGHTS)[number]
 
 const findNeededSight = (schedule: Schedule): Sight => {
-  if (!hasTriggerOfKind(schedule, 'send', 'receive'))
-    return hasTriggerOfKind(schedule, 'log') ? 'log lines' : 'nothing'
+  if (!hasTriggerOfKind(schedule, 'send', 'receive')) return hasTriggerOfKind(schedule, 'log') ? 'log lines' : 'nothing'
   const triggers = schedule.episodes.flatMap(({ when, until, aim }) => [when, until, aim])
   return triggers.some((one) => one && 'unsynced' in one) ? 'unsynced writes' : 'messages'
 }
@@ -56,8 +52,7 @@ export const whyFaultsUnsupported = (
   sight: Sight,
 ): string | undefined => {
   const fault = findImpossibleFault(demand, abilities)
-  if (fault !== undefined)
-    return `cannot inject the fault ${fault} into ${demand.target.spec.system}`
+  if (fault !== undefined) return `cannot inject the fault ${fault} into ${demand.target.spec.system}`
   const needed = demand.schedule ? findNeededSight(demand.schedule) : 'nothing'
   return SIGHTS.indexOf(needed) > SIGHTS.indexOf(sight)
     ? `cannot trigger a fault on ${needed} of ${demand.target.spec.system}`
@@ -65,8 +60,7 @@ export const whyFaultsUnsupported = (
 }
 
 /** The first command-line argument that selects the system, such as `--program`. */
-export const findSystemArgument = ({ spec }: Target): string =>
-  formatSystem(spec.userSystem ?? spec.system)[0]!
+export const findSystemArgument = ({ spec }: Target): string => formatSystem(spec.userSystem ?? spec.system)[0]!
 
 /** The refusal of a kind of system that the backend never runs. */
 export const describeUnsupportedTarget = (target: Target): string =>

@@ -24,5 +24,4 @@ export const parseIpv4 = (address: string): number | undefined => {
 export const formatIpv4 = (value: number): string =>
   [24, 16, 8, 0].map((bits) => Math.floor(value / 2 ** bits) % 256).join('.')
 
-export const rangesOverlap = (a: AddressRange, b: AddressRange): boolean =>
-  a.first <= b.last && b.first <= a.last
+export const rangesOverlap = (a: AddressRange, b: AddressRange): boolean => a.first <= b.last && b.first <= a.last

@@ -18,7 +18,10 @@ export interface BundleRequest {
   readonly onFile?: (path: string) => void
   /** Packages that the bundle imports by name at run time. */
   readonly external?: readonly string[]
-  /** Returns the file to bundle for an imported package, or undefined to let the bundler find it. Same arguments as `outside`. */
+  /**
+   * Returns the file to bundle for an imported package, or undefined to let the bundler find it. Same arguments as
+   * `outside`.
+   */
   readonly inside?: BundleRequest['outside']
   /**
    * Decides whether a package stays outside the bundle: returns its file, or undefined to bundle it.
@@ -65,7 +68,8 @@ export const bundle = async (request: BundleRequest): Promise<string> => {
     const built = await rolldown({
       input: file,
       platform: 'node',
-      // The bundler itself is left out. Reference systems import it through this file, but never call it in a container.
+      // The bundler itself is left out. Reference systems import it through this file, but never call it in a
+      // container.
       external: ['rolldown'],
       plugins: [given],
       ...(define === undefined ? {} : { transform: { define: { ...define } } }),
@@ -81,9 +85,7 @@ export const bundle = async (request: BundleRequest): Promise<string> => {
     })
     const missing = logs.find(({ code }) => code === 'UNRESOLVED_IMPORT')
     if (missing === undefined) return output[0].code
-    throw new BundleError(
-      `${formatLocation(missing)}package "${missing.exporter}" is not installed`,
-    )
+    throw new BundleError(`${formatLocation(missing)}package "${missing.exporter}" is not installed`)
   } catch (error) {
     const [first] = (error as { readonly errors?: readonly RolldownLog[] }).errors ?? []
     if (first === undefined) throw error
@@ -93,11 +95,11 @@ export const bundle = async (request: BundleRequest): Promise<string> => {
   }
 }
 
-/** Formats the location of a bundler message as `file:line:column: `, with the path relative to the working directory. */
+/**
+ * Formats the location of a bundler message as `file:line:column: `, with the path relative to the working directory.
+ */
 const formatLocation = ({ loc }: RolldownLog): string =>
-  loc === undefined
-    ? ''
-    : `${relativePath(process.cwd(), loc.file ?? '')}:${loc.line}:${loc.column + 1}: `
+  loc === undefined ? '' : `${relativePath(process.cwd(), loc.file ?? '')}:${loc.line}:${loc.column + 1}: `
 
 /** Returns the first line of a bundler message, without colours and without the leading error code. */
 const firstPlainLine = (message: string): string =>

@@ -51,16 +51,14 @@ const FAULT_GROUPS = ['network', 'process', 'clock', 'disk', 'resources', 'clust
 
 /** Folders of each kind of plug-in, relative to the project. */
 const folders: Readonly<Record<keyof Catalog, readonly string[]>> = {
-  systems: ['', 'mongodb', 'redis', 's3', 'sql', 'workers', 'reference'].map((group) =>
-    join('systems', group),
-  ),
+  systems: ['', 'mongodb', 'redis', 's3', 'sql', 'workers', 'reference'].map((group) => join('systems', group)),
   protocols: [join('systems', 'protocols')],
   workloads: ['workloads'],
   programWorkloads: [join('workloads', 'maelstrom')],
   faults: FAULT_GROUPS.map((group) => join('nemesis', group)),
   templates: [join('nemesis', 'templates')],
-  checkers: ['run', 'strong-consistency', 'weak-consistency', 'transactions', 'data-types'].map(
-    (group) => join('checkers', group),
+  checkers: ['run', 'strong-consistency', 'weak-consistency', 'transactions', 'data-types'].map((group) =>
+    join('checkers', group),
   ),
   models: [join('checkers', 'models')],
 }
@@ -68,17 +66,11 @@ const folders: Readonly<Record<keyof Catalog, readonly string[]>> = {
 type PlugIn<K extends keyof Catalog> = Catalog[K] extends ReadonlyMap<string, infer P> ? P : never
 
 /** Loads every plug-in. `from` is the folder that contains `systems/`, `workloads/`, …; by default this project. */
-export const loadCatalog = async (
-  from = root,
-  without: readonly (keyof Catalog)[] = [],
-): Promise<Catalog> => {
+export const loadCatalog = async (from = root, without: readonly (keyof Catalog)[] = []): Promise<Catalog> => {
   const kinds = Object.keys(folders) as readonly (keyof Catalog)[]
   return Object.fromEntries(
     await Promise.all(
-      kinds.map(async (kind) => [
-        kind,
-        without.includes(kind) ? new Map() : await loadPlugIns(kind, from),
-      ]),
+      kinds.map(async (kind) => [kind, without.includes(kind) ? new Map() : await loadPlugIns(kind, from)]),
     ),
   )
 }
@@ -99,9 +91,7 @@ export const loadPlugIns = async <K extends keyof Catalog>(
 
 /** The kinds of a fault under their full names, or else the fault itself. */
 export const listKinds = (name: string, fault: Fault | FaultFamily): [string, Fault][] =>
-  'kinds' in fault
-    ? Object.entries(fault.kinds).map(([kind, one]) => [`${name}:${kind}`, one])
-    : [[name, fault]]
+  'kinds' in fault ? Object.entries(fault.kinds).map(([kind, one]) => [`${name}:${kind}`, one]) : [[name, fault]]
 
 /** Loads schism's own faults as users see them: by group, and with one entry for each family. */
 export const loadFaultGroups = async () => {
@@ -114,11 +104,11 @@ export const loadFaultGroups = async () => {
   return (await Promise.all(faults)).flat()
 }
 
-/** Loads one plug-in by name, without loading the database drivers of the others. Returns undefined if it does not exist. */
-export const loadPlugIn = async <K extends keyof Catalog>(
-  kind: K,
-  name: string,
-): Promise<PlugIn<K> | undefined> => {
+/**
+ * Loads one plug-in by name, without loading the database drivers of the others. Returns undefined if it does not
+ * exist.
+ */
+export const loadPlugIn = async <K extends keyof Catalog>(kind: K, name: string): Promise<PlugIn<K> | undefined> => {
   const file = findPlugInFile(kind, name)
   return file === undefined ? undefined : load<PlugIn<K>>(file)
 }
@@ -144,8 +134,8 @@ const load = async <T>(path: string): Promise<T | undefined> => {
 }
 
 /**
- * Caches the files of the built-in plug-ins. Without the cache, scanning the folders would take longer than checking a small
- * history.
+ * Caches the files of the built-in plug-ins. Without the cache, scanning the folders would take longer than checking a
+ * small history.
  */
 const ownFiles = new Map<keyof Catalog, ReturnType<typeof scan>>()
 
@@ -165,9 +155,7 @@ const filesOf = (kind: keyof Catalog, from: string): ReturnType<typeof scan> => 
 const scan = (folder: string): readonly { readonly name: string; readonly path: string }[] => {
   // Another project's folder need not contain every kind of plug-in.
   if (!existsSync(folder)) return []
-  const entries = readdirSync(folder, { withFileTypes: true }).toSorted((a, b) =>
-    a.name < b.name ? -1 : 1,
-  )
+  const entries = readdirSync(folder, { withFileTypes: true }).toSorted((a, b) => (a.name < b.name ? -1 : 1))
   return entries.flatMap((entry) => {
     const path = join(folder, entry.name)
     if (entry.isDirectory()) {
@@ -180,14 +168,8 @@ const scan = (folder: string): readonly { readonly name: string; readonly path: 
 }
 
 /** Finds a plug-in by name. @throws UsageError with a suggestion */
-export const requirePlugIn = <T>(
-  kind: string,
-  plugins: ReadonlyMap<string, T>,
-  name: string,
-): T => {
+export const requirePlugIn = <T>(kind: string, plugins: ReadonlyMap<string, T>, name: string): T => {
   const plugin = plugins.get(name)
   if (plugin !== undefined) return plugin
-  throw new UsageError(
-    `unknown ${kind} ${JSON.stringify(name)}${formatDidYouMean(name, [...plugins.keys()])}`,
-  )
+  throw new UsageError(`unknown ${kind} ${JSON.stringify(name)}${formatDidYouMean(name, [...plugins.keys()])}`)
 }

@@ -19,8 +19,8 @@ export interface RealClock extends Clock {
 }
 
 /**
- * Creates a monotonic real-time clock that starts at zero. An `exact` clock busy-polls for the last millisecond of a wait. A
- * clock `without polling` uses no CPU while it waits, but its timers fire up to 1 ms late.
+ * Creates a monotonic real-time clock that starts at zero. An `exact` clock busy-polls for the last millisecond of a
+ * wait. A clock `without polling` uses no CPU while it waits, but its timers fire up to 1 ms late.
  */
 export const realClock = (waiting: 'exact' | 'without polling' = 'exact'): RealClock => {
   const round = waiting === 'exact' ? Math.floor : Math.ceil

@@ -1,7 +1,7 @@
 /**
- * Identifies a schism process as `<pid>:<start time>:<scope>`, so that another one can tell whether it is still running. The
- * start time guards against PID reuse. Both values are meaningful only within their scope: one boot of one machine, and one
- * PID namespace.
+ * Identifies a schism process as `<pid>:<start time>:<scope>`, so that another one can tell whether it is still
+ * running. The start time guards against PID reuse. Both values are meaningful only within their scope: one boot of one
+ * machine, and one PID namespace.
  */
 import { createHash } from 'node:crypto'
 import { readFileSync, readlinkSync } from 'node:fs'
@@ -39,7 +39,8 @@ const findScope = (): string => {
     readOrEmpty(() => readlinkSync('/proc/self/ns/pid')),
     // Start times are relative to the time namespace.
     readOrEmpty(() => readlinkSync('/proc/self/ns/time')),
-    // If /proc belongs to another PID namespace, we cannot look up other processes in it, so each process gets its own scope.
+    // If /proc belongs to another PID namespace, we cannot look up other processes in it, so each process gets its own
+    // scope.
     ownPid === String(process.pid) ? '' : ownPid,
   ]
   return createHash('sha256').update(parts.join('\n')).digest('hex').slice(0, 12)

@@ -16,8 +16,8 @@ import type { Workload } from '../plugin/workload.ts'
 type DefinitionKind = 'simulation' | 'workload' | 'fault' | 'template' | 'checker' | 'test'
 
 /**
- * The property that marks a plug-in with its kind. It uses `Symbol.for`, because a user's file may load another copy of this
- * module.
+ * The property that marks a plug-in with its kind. It uses `Symbol.for`, because a user's file may load another copy of
+ * this module.
  */
 const KIND = Symbol.for('schism.definition')
 
@@ -56,9 +56,8 @@ export const kindOfDefinition = (found: unknown): DefinitionKind | undefined =>
  * assert.equal(web.sizes.default, 1)
  * ```
  */
-export const defineSystem = <const O extends Options>(
-  system: System<NoInfer<O>> & { readonly options: O },
-): System => system as unknown as System
+export const defineSystem = <const O extends Options>(system: System<NoInfer<O>> & { readonly options: O }): System =>
+  system as unknown as System
 
 /**
  * Declares a workload: the calls that clients make on one data type, and the checkers that judge them. As the default
@@ -149,6 +148,4 @@ export const defineTemplate = <const O extends Options>(template: Template<O>): 
 
 /** The default value of each option. */
 export const collectDefaults = <O extends Options>(options: O): OptionValues<O> =>
-  Object.fromEntries(
-    Object.entries(options).map(([name, option]) => [name, option.default]),
-  ) as OptionValues<O>
+  Object.fromEntries(Object.entries(options).map(([name, option]) => [name, option.default])) as OptionValues<O>

@@ -31,7 +31,8 @@ export class MalformedAnswer extends Error {
   }
 }
 
-// A user's client may load another copy of schism. Its errors must keep their meaning, or the run would lose their evidence.
+// A user's client may load another copy of schism. Its errors must keep their meaning, or the run would lose their
+// evidence.
 for (const [name, type] of Object.entries({ DefiniteError, Refused, MalformedAnswer })) {
   const mark = Symbol.for(`schism.${name}`)
   Object.defineProperty(type.prototype, mark, { value: true })
@@ -49,9 +50,7 @@ const quoteAnswer = (answer: unknown): string => {
   // NaN, infinities and BigInts become strings, because `JSON.stringify` would write null for them or throw.
   const json =
     JSON.stringify(answer, (_, value) =>
-      typeof value === 'bigint' || (typeof value === 'number' && !Number.isFinite(value))
-        ? String(value)
-        : value,
+      typeof value === 'bigint' || (typeof value === 'number' && !Number.isFinite(value)) ? String(value) : value,
     ) ?? 'nothing'
   // Mask before truncating, because a truncated secret would no longer be recognized.
   const text = maskSecrets(json)
@@ -127,8 +126,8 @@ export const messageOf = (error: unknown): string =>
   (error instanceof Error ? error.message : String(error)).replaceAll(/\s*\n\s*/g, '; ')
 
 /**
- * Returns an error's message, including its code (such as `ECONNREFUSED`). The code shows whether the operation may have
- * happened.
+ * Returns an error's message, including its code (such as `ECONNREFUSED`). The code shows whether the operation may
+ * have happened.
  */
 export const codedMessageOf = (error: unknown): string => {
   const message = messageOf(error)

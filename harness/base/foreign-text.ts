@@ -1,7 +1,9 @@
 /** Makes text from a tested system or a received file safe to store and to show: no secrets, no terminal escapes. */
 import { maskSecrets } from './secrets.ts'
 
-/** What may follow ESC: CSI sequences (colours, cursor movements), control strings (titles, links), and short sequences. */
+/**
+ * What may follow ESC: CSI sequences (colours, cursor movements), control strings (titles, links), and short sequences.
+ */
 const SEQUENCES = String.raw`\[[0-?]*[ -/]*[@-~]|[\]PX^_][^\x07\x1b\n]{0,4096}(?:\x07|\x1b\\)|[ -/]*[0-~]`
 
 /** All other control characters of ASCII, except tabs and ends of lines. */
@@ -14,8 +16,8 @@ const CONTROLS = String.raw`[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]|\r(?!\n)`
 const ESCAPES = new RegExp(String.raw`\x1b(?:${SEQUENCES})|${CONTROLS}`, 'g')
 
 /**
- * Masks secrets both before and after it strips the escapes. Stripping can join a secret that a colour code had split. It
- * can also remove a secret's first letter as part of a broken escape sequence.
+ * Masks secrets both before and after it strips the escapes. Stripping can join a secret that a colour code had split.
+ * It can also remove a secret's first letter as part of a broken escape sequence.
  */
 const clean = (text: string, upperControls: RegExp): string => {
   const masked = maskSecrets(text)
@@ -26,7 +28,9 @@ const clean = (text: string, upperControls: RegExp): string => {
 /** Masks secrets and removes terminal escapes. */
 export const sanitizeText = (text: string): string => clean(text, /[\x80-\x9f]/g)
 
-/** Like `sanitizeText`, for bytes that were read as Latin-1 and may be UTF-8. The result is never longer than the input. */
+/**
+ * Like `sanitizeText`, for bytes that were read as Latin-1 and may be UTF-8. The result is never longer than the input.
+ */
 export const sanitizeBytes = (bytes: string): string => clean(bytes, /\xc2[\x80-\x9f]/g)
 
 /** `mapStrings` leaves more deeply nested data unchanged, to avoid a stack overflow. */

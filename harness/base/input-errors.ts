@@ -26,6 +26,4 @@ export const runAllValidations = <T>(checks: readonly (() => T)[]): T[] => {
 
 /** Says why a file cannot be read, without the name of the system call. */
 export const describeUnreadable = (path: string, error: unknown): string =>
-  Object(error).code === 'ENOENT'
-    ? `${path}: no such file`
-    : `${path}: cannot be read: ${messageOf(error)}`
+  Object(error).code === 'ENOENT' ? `${path}: no such file` : `${path}: cannot be read: ${messageOf(error)}`

@@ -31,8 +31,7 @@ const describePackage = (name: string, version: string) => ({
 const packTarball = async (name: string, version: string): Promise<Buffer> => {
   const archive = pack()
   // A fixed time gives the same bytes for each request.
-  const add = (file: string, text: string) =>
-    archive.entry({ name: `package/${file}`, mtime: new Date(0) }, text)
+  const add = (file: string, text: string) => archive.entry({ name: `package/${file}`, mtime: new Date(0) }, text)
   const codec = name === 'driver' ? `, codec: require('codec').version` : ''
   add('package.json', JSON.stringify(describePackage(name, version)))
   add('index.js', `module.exports = { version: '${version}'${codec} }`)
@@ -71,8 +70,7 @@ afterAll(() => {
 
 test('a driver is installed once, without its scripts, with the dependencies of its day', async () => {
   const lines: string[] = []
-  const load = () =>
-    defineDriver('driver', '1.0.0', '2020-06-01').load({ progress: (line) => lines.push(line) })
+  const load = () => defineDriver('driver', '1.0.0', '2020-06-01').load({ progress: (line) => lines.push(line) })
   expect(await load()).toEqual({ version: '1.0.0', codec: '1.0.0' })
   await load()
   expect(lines).toEqual(['installing driver@1.0.0 from npm (not pinned by a digest)'])

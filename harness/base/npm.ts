@@ -1,9 +1,9 @@
 /**
- * Installs npm packages on first use. The drivers and libraries of tested systems are large, and most users need none of them,
- * so they are no dependencies of schism.
+ * Installs npm packages on first use. The drivers and libraries of tested systems are large, and most users need none
+ * of them, so they are no dependencies of schism.
  *
- * Each set of packages that a built-in system needs has a lock file of npm in `locks/npm/`, with the digests of all direct and
- * indirect dependencies. `scripts/release/pin-downloads.ts` writes these files.
+ * Each set of packages that a built-in system needs has a lock file of npm in `locks/npm/`, with the digests of all
+ * direct and indirect dependencies. `scripts/release/pin-downloads.ts` writes these files.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
@@ -18,7 +18,10 @@ export const NPM_LOCKS = join(import.meta.dirname, '../../locks/npm')
 
 export const NOT_PINNED = '(not pinned by a digest)'
 
-/** The part of npm's `package-lock.json` that schism reads. The keys of `packages` are paths such as `node_modules/aws4`. */
+/**
+ * The part of npm's `package-lock.json` that schism reads. The keys of `packages` are paths such as
+ * `node_modules/aws4`.
+ */
 export interface NpmLock {
   readonly packages: Readonly<Record<string, { version?: string; integrity?: string }>>
 }
@@ -57,11 +60,11 @@ export const runNpm = async (
   // The packages may be for an image, which has its own version of Node.
   const settings = ['--ignore-scripts', '--global=false', '--engine-strict=false']
   const quiet = ['--loglevel=error', '--no-audit', '--no-fund', '--no-update-notifier']
-  const { failed, stderr, shortMessage } = await execa(
-    program,
-    [...script, command, ...settings, ...quiet, ...words],
-    { cwd: folder, reject: false, ...(signal && { cancelSignal: signal }) },
-  )
+  const { failed, stderr, shortMessage } = await execa(program, [...script, command, ...settings, ...quiet, ...words], {
+    cwd: folder,
+    reject: false,
+    ...(signal && { cancelSignal: signal }),
+  })
   signal?.throwIfAborted()
   if (!failed) return
   const reason =
@@ -78,26 +81,29 @@ export const listPinnedPackages = ({ versions }: NpmPackages): readonly string[]
     throw new UsageError(`npm package: found ${pinned}, expected a name and an exact version`)
   })
 
-/** Names a set of packages, such as `aws4@1.13.2-0b1c2d3e4f5a`. Its lock file and its folder in the cache have this name. */
+/**
+ * Names a set of packages, such as `aws4@1.13.2-0b1c2d3e4f5a`. Its lock file and its folder in the cache have this
+ * name.
+ */
 export const npmLockName = (packages: NpmPackages): string => {
   const pinned = listPinnedPackages(packages)
   const digest = createHash('sha256').update(JSON.stringify([pinned, packages.asOf]))
   return `${(pinned[0] ?? 'none').replace('/', '+')}-${digest.digest('hex').slice(0, 12)}`
 }
 
-/** Makes `folder` a project that depends on the packages. @returns the flags with which `npm install` chooses versions */
-export const writeNpmProject = async (
-  { versions, asOf }: NpmPackages,
-  folder: string,
-): Promise<readonly string[]> => {
+/**
+ * Makes `folder` a project that depends on the packages.
+ * @returns the flags with which `npm install` chooses versions
+ */
+export const writeNpmProject = async ({ versions, asOf }: NpmPackages, folder: string): Promise<readonly string[]> => {
   const manifest = { name: 'schism-packages', private: true, dependencies: versions }
   await writeFile(join(folder, 'package.json'), JSON.stringify(manifest))
   return asOf === undefined ? [] : [`--before=${asOf}`]
 }
 
 /**
- * Returns a folder of the cache whose `node_modules` contains the packages. Installs them if they are missing. The folder appears
- * only when it is complete, so concurrent runs and an interrupted installation do no harm.
+ * Returns a folder of the cache whose `node_modules` contains the packages. Installs them if they are missing. The
+ * folder appears only when it is complete, so concurrent runs and an interrupted installation do no harm.
  * @param locks the folder of the lock files
  * @throws EnvironmentError if npm fails or a download differs from the lock file; UsageError if a version is not exact
  */
@@ -130,8 +136,8 @@ export const installNpmPackages = async (
 }
 
 /**
- * Declares a driver that schism installs from npm on first use. List it in the `drivers` of a system or protocol, so that the
- * run installs it before the cluster starts. `T` is the type of the module.
+ * Declares a driver that schism installs from npm on first use. List it in the `drivers` of a system or protocol, so
+ * that the run installs it before the cluster starts. `T` is the type of the module.
  * @param asOf the day whose versions the driver's own dependencies get
  * @example
  * ```ts

@@ -114,22 +114,14 @@ describe("a user's file", () => {
     [{ keys: 3 }, 'keys: expected an object with type, summary and default, found 3'],
     [{ keys: { summary: 'keys', default: '3' } }, 'keys.type: expected one of choice, integer, '],
     [{ keys: { ...keys, max: undefined } }, 'keys.max: expected a finite number of at least 1'],
-    [
-      { keys: { ...keys, default: '3' } },
-      'keys.default: expected an integer from 1 to 9, found "3"',
-    ],
+    [{ keys: { ...keys, default: '3' } }, 'keys.default: expected an integer from 1 to 9, found "3"'],
     [{ keys: { ...keys, drawn: [3, 10] } }, 'keys.drawn: expected a list in which each value is'],
-    [
-      { keys: { ...keys, type: 'choice' } },
-      'keys.choices: expected a list of texts, found nothing',
-    ],
+    [{ keys: { ...keys, type: 'choice' } }, 'keys.choices: expected a list of texts, found nothing'],
     [{ keys: { ...keys, type: 'duration' } }, 'keys.unit: expected ms or s, found nothing'],
   ])('is rejected if it declares %j', async (options, problem) => {
     const file = join(folder, 'mine.mjs')
     const fields = JSON.stringify({ summary: 'mine', client: 'set', safe: [], options })
     writeFileSync(file, `export default { ...${fields}, plan() {} }`)
-    await expect(loadNamedFiles({ ownFiles: { workloadFiles: [file] } })).rejects.toThrow(
-      `${file}: options.${problem}`,
-    )
+    await expect(loadNamedFiles({ ownFiles: { workloadFiles: [file] } })).rejects.toThrow(`${file}: options.${problem}`)
   })
 })

@@ -20,16 +20,8 @@ import { formatDidYouMean } from './suggestion.ts'
  * @example parseOptions(workload.options, { 'ops-per-key': '20' }) // { 'ops-per-key': 20, values: 'unique', … }
  */
 export function parseOptions(declared: Options, given: OptionTexts, place?: string): OptionValues
-export function parseOptions(
-  declared: OptionDeclarations,
-  given: OptionTexts,
-  place?: string,
-): DeclaredValues
-export function parseOptions(
-  declared: OptionDeclarations,
-  given: OptionTexts,
-  place = '--option',
-): DeclaredValues {
+export function parseOptions(declared: OptionDeclarations, given: OptionTexts, place?: string): DeclaredValues
+export function parseOptions(declared: OptionDeclarations, given: OptionTexts, place = '--option'): DeclaredValues {
   const names = Object.keys(declared)
   const unknown = Object.keys(given).find((name) => !names.includes(name))
   if (unknown !== undefined) {
@@ -51,10 +43,7 @@ export function parseOptions(
  * The values that one plug-in receives from the options of a run. It sees only the options that it declares.
  * @throws UsageError for a value that is not allowed, which an edited `run.json` may contain
  */
-export const readDeclaredOptions = (
-  { options }: { readonly options: Options },
-  texts: OptionTexts,
-): OptionValues => {
+export const readDeclaredOptions = ({ options }: { readonly options: Options }, texts: OptionTexts): OptionValues => {
   const own = Object.entries(texts).filter(([name]) => Object.hasOwn(options, name))
   return parseOptions(options, Object.fromEntries(own))
 }
@@ -62,9 +51,7 @@ export const readDeclaredOptions = (
 /** Checks the given options, and returns the text of every declared one, as a run stores it. @throws UsageError */
 export const completeOptions = (declared: Options, given: OptionTexts): OptionTexts => {
   const values = Object.entries(parseOptions(declared, given))
-  return Object.fromEntries(
-    values.map(([name, value]) => [name, formatOption(declared[name]!, value)]),
-  )
+  return Object.fromEntries(values.map(([name, value]) => [name, formatOption(declared[name]!, value)]))
 }
 
 /** The options of a system and a workload together. @throws UsageError if both declare the same name */
@@ -74,11 +61,8 @@ export const mergeOptions = (
 ): Options => {
   const shared = Object.keys(workload.options).find((name) => Object.hasOwn(system.options, name))
   if (shared === undefined) return { ...system.options, ...workload.options }
-  const workloadName =
-    workload.file === undefined ? 'the workload' : `the workload ${workload.file}`
-  throw new UsageError(
-    `the system and ${workloadName} both declare the option ${shared}: rename one of them`,
-  )
+  const workloadName = workload.file === undefined ? 'the workload' : `the workload ${workload.file}`
+  throw new UsageError(`the system and ${workloadName} both declare the option ${shared}: rename one of them`)
 }
 
 /**
@@ -112,8 +96,7 @@ const findWrongField = (fields: Readonly<Record<string, unknown>>): WrongField |
     return ['choices', 'a list of texts']
   if (!boundedTypes.includes(type)) return undefined
   if (!Number.isFinite(min)) return ['min', 'a finite number']
-  if (!Number.isFinite(max) || Number(max) < Number(min))
-    return ['max', `a finite number of at least ${min}`]
+  if (!Number.isFinite(max) || Number(max) < Number(min)) return ['max', `a finite number of at least ${min}`]
   return type === 'duration' && unit !== 'ms' && unit !== 's' ? ['unit', 'ms or s'] : undefined
 }
 
@@ -121,19 +104,17 @@ const findWrongValue = (declaration: OptionDeclaration): WrongField | undefined 
   const expected = describeValues(declaration)
   const { drawn } = declaration
   if (!isValidOptionValue(declaration, declaration.default)) return ['default', expected]
-  if (drawn === undefined || isListOf(drawn, (value) => isValidOptionValue(declaration, value)))
-    return undefined
+  if (drawn === undefined || isListOf(drawn, (value) => isValidOptionValue(declaration, value))) return undefined
   return ['drawn', `a list in which each value is ${expected}`]
 }
 
 /**
- * Describes the values allowed in a declaration, such as for its default. These are parsed values: a duration is a number,
- * not `5s`.
+ * Describes the values allowed in a declaration, such as for its default. These are parsed values: a duration is a
+ * number, not `5s`.
  */
 const describeValues = (declaration: OptionDeclaration): string => {
   if (declaration.type === 'flag') return 'true or false'
-  if (declaration.type === 'duration')
-    return describeValidValues({ ...declaration, type: 'number' })
+  if (declaration.type === 'duration') return describeValidValues({ ...declaration, type: 'number' })
   if (declaration.type !== 'size') return describeValidValues(declaration)
   return describeValidValues({ ...declaration, type: 'integer', unit: 'bytes' })
 }
@@ -143,9 +124,7 @@ const isListOf = (list: unknown, isItem: (item: unknown) => boolean): boolean =>
 
 const quote = (value: unknown): string => {
   if (value === undefined) return 'nothing'
-  return typeof value === 'string' || typeof value === 'object'
-    ? JSON.stringify(value)
-    : String(value)
+  return typeof value === 'string' || typeof value === 'object' ? JSON.stringify(value) : String(value)
 }
 
 const toKebabCase = (name: string): string =>

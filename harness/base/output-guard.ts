@@ -1,6 +1,6 @@
 /**
- * Filters everything that the process prints, whether it comes from schism, a library, a worker thread or a user's file.
- * Secrets are masked, and only the colour codes that schism uses reach the terminal.
+ * Filters everything that the process prints, whether it comes from schism, a library, a worker thread or a user's
+ * file. Secrets are masked, and only the colour codes that schism uses reach the terminal.
  */
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import chalk, { type ColorSupportLevel } from 'chalk'
@@ -23,12 +23,16 @@ const unguarded = new WeakMap<Write, Write>()
 
 const COLOUR_LEVEL = 'the colours of the main thread'
 
-/** A thread has no terminal, so its reports would have no colours. This gives it those of the thread that prints them. */
+/**
+ * A thread has no terminal, so its reports would have no colours. This gives it those of the thread that prints them.
+ */
 export const inheritColours = (): void => {
   chalk.level = (getEnvironmentData(COLOUR_LEVEL) as ColorSupportLevel | undefined) ?? chalk.level
 }
 
-/** Sets the colours of this process and of its future threads. A helper process has no terminal, and takes its parent's. */
+/**
+ * Sets the colours of this process and of its future threads. A helper process has no terminal, and takes its parent's.
+ */
 export const setColours = (level: ColorSupportLevel): void => {
   chalk.level = level
   setEnvironmentData(COLOUR_LEVEL, level)

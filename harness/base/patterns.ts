@@ -1,4 +1,7 @@
-/** Compiles regular expressions from plans without backtracking. On V8's default engine, `(.+)+x` takes exponential time. */
+/**
+ * Compiles regular expressions from plans without backtracking. On V8's default engine, `(.+)+x` takes exponential
+ * time.
+ */
 import { setFlagsFromString } from 'node:v8'
 import { collectErrorMessages } from './errors.ts'
 

@@ -25,9 +25,7 @@ test.skipIf(!hasNamespaces)(
     const program = ['--program', join(root, 'examples/program/node.mjs')]
     const rest = '-w broadcast --nodes 1 --time-limit 1 --faults none -o settle-ms=1'.split(' ')
     const argv = [...hide, ...schism, 'test', ...program, ...rest]
-    expect((await execa('unshare', argv, { cwd, env: WITHOUT_ISOLATION })).stdout).toMatch(
-      /^VALID/m,
-    )
+    expect((await execa('unshare', argv, { cwd, env: WITHOUT_ISOLATION })).stdout).toMatch(/^VALID/m)
   },
 )
 

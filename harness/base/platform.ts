@@ -6,13 +6,7 @@
  * descendants. Windows has neither groups nor signals. There a child gets its own hidden console, `taskkill` kills its
  * process tree, and Node kills it when its parent dies.
  */
-import {
-  type ChildProcess,
-  type ChildProcessWithoutNullStreams,
-  execFile,
-  fork,
-  spawn,
-} from 'node:child_process'
+import { type ChildProcess, type ChildProcessWithoutNullStreams, execFile, fork, spawn } from 'node:child_process'
 import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { basename, delimiter, join } from 'node:path'
@@ -101,7 +95,10 @@ export interface HelperProcess {
   readonly ended: Promise<string>
 }
 
-/** Whether this process's Node also runs on another Linux with glibc. Node's own builds do; those of distributions do not. */
+/**
+ * Whether this process's Node also runs on another Linux with glibc. Node's own builds do; those of distributions do
+ * not.
+ */
 export const isNodePortable = (): boolean => {
   const settings = Object.entries(process.config.variables)
   const usesLibraries = settings.some(([name, value]) => name.startsWith('node_shared') && value)
@@ -114,26 +111,27 @@ export const isNodePortable = (): boolean => {
 const DEBIAN_GLIBC = 36
 
 /** Called in a helper from `forkHelper`: kills it and its children, except those that are helpers themselves. */
-export const killOwnTree = (): void =>
-  void process.kill(isWindows ? process.pid : -process.pid, 'SIGKILL')
+export const killOwnTree = (): void => void process.kill(isWindows ? process.pid : -process.pid, 'SIGKILL')
 
 /** Starts a user's program with pipes. `killTree` ends it. */
-export const spawnProgram = (
-  argv: readonly string[],
-  env: NodeJS.ProcessEnv,
-): ChildProcessWithoutNullStreams =>
+export const spawnProgram = (argv: readonly string[], env: NodeJS.ProcessEnv): ChildProcessWithoutNullStreams =>
   // Only a shell can start a batch file, such as `npx.cmd`.
   isWindows && /\.(cmd|bat)$/i.test(argv[0]!)
     ? spawn(argv.map((word) => `"${word}"`).join(' '), { ...processGroupOptions, env, shell: true })
     : spawn(argv[0]!, argv.slice(1), { ...processGroupOptions, env })
 
-/** Whether a shell exited because it could not start its command. cmd.exe may exit with 1, so its message is checked too. */
+/**
+ * Whether a shell exited because it could not start its command. cmd.exe may exit with 1, so its message is checked
+ * too.
+ */
 export const isNotStarted = (exitCode: number | null | undefined, errors = ''): boolean =>
   isWindows
     ? exitCode === 9009 || (exitCode === 1 && /^'.*' is not recognized as an/.test(errors))
     : exitCode === 126 || exitCode === 127
 
-/** Shell script: when its input closes, it kills the process groups listed on the last line and removes the folder `$0`. */
+/**
+ * Shell script: when its input closes, it kills the process groups listed on the last line and removes the folder `$0`.
+ */
 const WATCHDOG =
   'while read -r line; do groups=$line; done; for group in $groups; do kill -s KILL -- "-$group"; done; rm -rf "$0"'
 
@@ -144,8 +142,8 @@ export interface Watchdog {
 }
 
 /**
- * Starts a watchdog process that kills schism's children and removes their folder when schism exits, even by SIGKILL. Does
- * nothing on Windows, where children die with their parent.
+ * Starts a watchdog process that kills schism's children and removes their folder when schism exits, even by SIGKILL.
+ * Does nothing on Windows, where children die with their parent.
  */
 export const startWatchdog = (folder: string): Watchdog => {
   if (isWindows) return { watch: () => {}, stop: () => {} }
@@ -192,9 +190,7 @@ export const isFile = (path: string): boolean => {
  */
 export const toContainerPath = (path: string, hasDrives = isWindows): string =>
   hasDrives
-    ? path
-        .replaceAll('\\', '/')
-        .replace(/^([a-z]):(?=\/)/i, (_, drive: string) => `/mnt/${drive.toLowerCase()}`)
+    ? path.replaceAll('\\', '/').replace(/^([a-z]):(?=\/)/i, (_, drive: string) => `/mnt/${drive.toLowerCase()}`)
     : path
 
 /** Rewrites a path of Windows so that it names the same file in such a container. Any other text stays as it is. */
@@ -221,8 +217,7 @@ export const findOnPath = (command: string): string | undefined => {
   const paths = (process.env.PATH ?? '').split(delimiter).map((folder) => join(folder, command))
   if (!isWindows) return paths.some(isFile) ? command : undefined
   // This uses `access`, because `stat` fails for the aliases of apps from the Microsoft Store.
-  const exists = (file: string): boolean =>
-    collectErrorMessages(() => accessSync(file)).length === 0
+  const exists = (file: string): boolean => collectErrorMessages(() => accessSync(file)).length === 0
   return paths
     .flatMap((path) => ['', ...WINDOWS_ENDINGS].map((ending) => path + ending))
     .find((file) => isExecutable(file) && exists(file))

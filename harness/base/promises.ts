@@ -1,8 +1,8 @@
 /** Helpers for concurrent promises. */
 
 /**
- * Like Promise.all, but rejects only after all promises have settled, so that clean-up does not miss resources still being
- * created.
+ * Like Promise.all, but rejects only after all promises have settled, so that clean-up does not miss resources still
+ * being created.
  */
 export const settleAll = async <T extends readonly Promise<unknown>[]>(work: T) => {
   await Promise.allSettled(work)

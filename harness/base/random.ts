@@ -26,8 +26,7 @@ export const random = (seed: number): Random => {
     int,
     float: () => uniformFloat64(generator),
     ...deriveFromInt(int),
-    fork: (label) =>
-      random(createHash('sha256').update(`${seed}/${label}`).digest().readInt32LE(0)),
+    fork: (label) => random(createHash('sha256').update(`${seed}/${label}`).digest().readInt32LE(0)),
   }
 }
 
@@ -51,7 +50,8 @@ export const deriveFromInt = (int: Random['int']): Pick<Random, 'pick' | 'shuffl
 }
 
 /**
- * The immutable random stream of a seed, for generators. In a workload, the seed is `random.seed` of the plan's context.
+ * The immutable random stream of a seed, for generators. In a workload, the seed is `random.seed` of the plan's
+ * context.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'

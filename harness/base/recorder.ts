@@ -60,12 +60,7 @@ export class Recorder {
   }
 
   /** Records a step of a fault episode. */
-  recordFault(
-    name: string,
-    type: 'invoke' | 'ok' | 'fail' | 'info',
-    value: FaultRecord,
-    error?: string,
-  ): HistoryEvent {
+  recordFault(name: string, type: 'invoke' | 'ok' | 'fail' | 'info', value: FaultRecord, error?: string): HistoryEvent {
     return this.record({
       process: 'nemesis',
       type,

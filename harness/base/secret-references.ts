@@ -1,21 +1,16 @@
 /**
- * Run specifications contain `{env:NAME}` in place of each secret. So `run.json`, findings, queue jobs and repeat commands
- * store only the name, and the process that executes the run reads the value from its own environment.
+ * Run specifications contain `{env:NAME}` in place of each secret. So `run.json`, findings, queue jobs and repeat
+ * commands store only the name, and the process that executes the run reads the value from its own environment.
  */
 import { getOwnValue } from '../../checkers/core/maps.ts'
 import { UsageError } from './errors.ts'
-import {
-  addPasswordsIn,
-  addSecret,
-  isCommonText,
-  isKnownSecret,
-  isSecretName,
-  replacePasswords,
-} from './secrets.ts'
+import { addPasswordsIn, addSecret, isCommonText, isKnownSecret, isSecretName, replacePasswords } from './secrets.ts'
 
 const REFERENCE = /\{env:([A-Za-z_]\w*)\}/g
 
-/** The variable that schism creates for a password that no existing variable holds. Further ones get a numeric suffix. */
+/**
+ * The variable that schism creates for a password that no existing variable holds. Further ones get a numeric suffix.
+ */
 const OWN_VARIABLE = 'SCHISM_PASSWORD'
 
 export const hasReference = (text: string): boolean => text.search(REFERENCE) >= 0
@@ -67,7 +62,10 @@ export const hideSecrets = (text: string): string => {
   return replacePasswords(hidden, toSecretReference)
 }
 
-/** Names a variable in a message. A variable that schism created gets an explanation, because the user has never seen its name. */
+/**
+ * Names a variable in a message. A variable that schism created gets an explanation, because the user has never seen
+ * its name.
+ */
 export const explainVariable = (name: string): string =>
   name.startsWith(OWN_VARIABLE)
     ? `variable ${name} (for a password that was written in the command or the configuration)`
@@ -94,13 +92,13 @@ export const revealSecrets = (text: string): string =>
     return secret
   })
 
-/** Matches values that are clearly not secret, such as `yes`, `1000` or `7.2-alpine`. Any other value may be a password. */
+/**
+ * Matches values that are clearly not secret, such as `yes`, `1000` or `7.2-alpine`. Any other value may be a password.
+ */
 const PLAIN_VALUE = /^(.{0,7}|v?\d{1,4}(\.\d{1,4}){1,3}(-[a-z]+)?)$/
 
 /** Prepares variables for storage: replaces each value that may be secret with null. */
-export const hideVariables = (
-  variables: Readonly<Record<string, string>>,
-): Record<string, string | null> =>
+export const hideVariables = (variables: Readonly<Record<string, string>>): Record<string, string | null> =>
   Object.fromEntries(
     Object.entries(variables).map(([name, value]) => {
       const isPlain = PLAIN_VALUE.test(value) && !isSecretName(name) && !isKnownSecret(value)
@@ -109,9 +107,5 @@ export const hideVariables = (
   )
 
 /** The stored variables, with the missing values from the environment. @throws UsageError if one is not set */
-export const revealVariables = (
-  stored: Readonly<Record<string, string | null>> = {},
-): Record<string, string> =>
-  Object.fromEntries(
-    Object.entries(stored).map(([name, value]) => [name, value ?? requireVariable(name)]),
-  )
+export const revealVariables = (stored: Readonly<Record<string, string | null>> = {}): Record<string, string> =>
+  Object.fromEntries(Object.entries(stored).map(([name, value]) => [name, value ?? requireVariable(name)]))

@@ -103,14 +103,9 @@ test('every secret of a compose project is masked', async () => {
   expect(printed.map(maskSecrets)).toEqual(Array(7).fill('***'))
 })
 
-test.each([
-  'redis://pw1@h',
-  'redis://:pw1@h',
-  'redis://u:a@pw1@h',
-  ':pw1@h',
-  'redis://h?password=pw1',
-])('the address %s of a queue is shown without its password', (address) =>
-  expect(hidePassword(address)).not.toContain('pw1'),
+test.each(['redis://pw1@h', 'redis://:pw1@h', 'redis://u:a@pw1@h', ':pw1@h', 'redis://h?password=pw1'])(
+  'the address %s of a queue is shown without its password',
+  (address) => expect(hidePassword(address)).not.toContain('pw1'),
 )
 
 test('cleaning a log removes secrets and escapes, even across chunks, and keeps all other bytes', async () => {
@@ -118,14 +113,11 @@ test('cleaning a log removes secrets and escapes, even across chunks, and keeps 
   const logs = mkdtempSync(join(folder, 'logs-'))
   const filler = Buffer.alloc(2 ** 20 - 5, 'x')
   const other = Buffer.concat([Buffer.from('\tÛ…\r\n'), Buffer.from([0xff, 0x9b])])
-  const write = (...parts: readonly (string | Buffer)[]) =>
-    Buffer.concat(parts.map((part) => Buffer.from(part)))
+  const write = (...parts: readonly (string | Buffer)[]) => Buffer.concat(parts.map((part) => Buffer.from(part)))
   const escapes = '\x1b]0;title\x07\x1b[31mred\x1b[0m\b\u009b'
   writeFileSync(join(logs, 'a.log'), write(filler, 'canary-ü-log', other, filler, escapes))
   writeFileSync(join(logs, 'b.log'), write(filler, other, filler))
   await sanitizeLogs(logs)
-  expect(
-    readFileSync(join(logs, 'a.log')).equals(write(filler, '***', other, filler, 'red?')),
-  ).toBe(true)
+  expect(readFileSync(join(logs, 'a.log')).equals(write(filler, '***', other, filler, 'red?'))).toBe(true)
   expect(readFileSync(join(logs, 'b.log')).equals(write(filler, other, filler))).toBe(true)
 })

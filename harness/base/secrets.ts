@@ -1,14 +1,13 @@
 /**
- * Collects secrets and masks them in text. Each process learns them from its environment and from the system that it loads,
- * so child processes and queue workers know the same secrets, and jobs need not carry them.
+ * Collects secrets and masks them in text. Each process learns them from its environment and from the system that it
+ * loads, so child processes and queue workers know the same secrets, and jobs need not carry them.
  */
 
 type Variables = Readonly<Record<string, string | null | undefined>>
 
 export const MASK = '***'
 
-const SECRET_NAME =
-  /PASSWORD|PASSWD|PASSPHRASE|SECRET|(TOKEN|PASS|CREDENTIALS?)(_|$)|(KEY|AUTH|COOKIE|[^D]PWD|PW)$/i
+const SECRET_NAME = /PASSWORD|PASSWD|PASSPHRASE|SECRET|(TOKEN|PASS|CREDENTIALS?)(_|$)|(KEY|AUTH|COOKIE|[^D]PWD|PW)$/i
 /** A name such as `POSTGRES_PASSWORD_FILE` holds the path of a secret, not the secret itself. */
 const PATH_VARIABLE_NAME = /_(FILE|PATH|DIR)$/i
 
@@ -32,7 +31,8 @@ const BEFORE_VALUE = String.raw`(?<![\w-])(?:${SETTING}=|--${SETTING}\s+)`
 
 /** Patterns for passwords in addresses and commands. Group 1 is the text before the password, group 2 the password. */
 const PASSWORD_PATTERNS = [
-  // `postgres://app:PASSWORD@host`, `redis://PASSWORD@host`, and `https://TOKEN@host` if it is too long for a user's name.
+  // `postgres://app:PASSWORD@host`, `redis://PASSWORD@host`, and `https://TOKEN@host` if it is too long for a user's
+  // name.
   /(:\/\/[^\s:/@{]{0,256}:)([^\s@][^\s]{0,1024})(?=@)/g,
   /(rediss?:\/\/)([^\s:/]{1,1024})(?=@)/g,
   /(https?:\/\/)([^\s:/@]{20,1024})(?=@)/g,
@@ -45,8 +45,7 @@ const PASSWORD_PATTERNS = [
 /** Replaces the passwords in an address or a command. */
 export const replacePasswords = (text: string, replace: (password: string) => string): string =>
   PASSWORD_PATTERNS.reduce(
-    (done, place) =>
-      done.replace(place, (_, before: string, password: string) => before + replace(password)),
+    (done, place) => done.replace(place, (_, before: string, password: string) => before + replace(password)),
     text,
   )
 
@@ -54,8 +53,7 @@ export const replacePasswords = (text: string, replace: (password: string) => st
  * Whether a value is likely to occur in ordinary text, such as `test`, `postgres` or `123456`. Masking it would garble
  * commands, paths and numbers, and the gaps would give it away.
  */
-export const isCommonText = (value: string): boolean =>
-  value.length < 6 || /^([a-z]{1,8}|[\d.]{1,15})$/.test(value)
+export const isCommonText = (value: string): boolean => value.length < 6 || /^([a-z]{1,8}|[\d.]{1,15})$/.test(value)
 
 const known = new Set<string>()
 /** The known secrets in the encodings that programs commonly print: plain, JSON, URL and base64. */
@@ -100,7 +98,10 @@ export const forgetSecrets = (): void => {
   spellings.clear()
 }
 
-/** Whether this is a word of a known secret. The summary of a request keeps only words, so it could leak a secret in parts. */
+/**
+ * Whether this is a word of a known secret. The summary of a request keeps only words, so it could leak a secret in
+ * parts.
+ */
 export const isPartOfSecret = (word: string): boolean =>
   [...spellings].some((spelling) => spelling.split(/[^\w-]+/).includes(word))
 
@@ -126,7 +127,10 @@ export const addSecretVariables = (variables: Variables): void => {
   }
 }
 
-/** Builds a pattern that matches every known secret. Longer secrets come first, because one secret may be a prefix of another. */
+/**
+ * Builds a pattern that matches every known secret. Longer secrets come first, because one secret may be a prefix of
+ * another.
+ */
 const makePattern = (): RegExp =>
   new RegExp(
     [...spellings]

@@ -1,4 +1,7 @@
-/** Finds the place in a user's file where an error was thrown. schism runs that file as a bundle, so its stack names another one. */
+/**
+ * Finds the place in a user's file where an error was thrown. schism runs that file as a bundle, so its stack names
+ * another one.
+ */
 import { SourceMap } from 'node:module'
 import { relativePath } from '../../results/platform.ts'
 
@@ -8,7 +11,10 @@ const bundles = new Map<string, string>()
 /** @param text with an inline source map, whose sources are absolute paths */
 export const registerSourceMap = (url: string, text: string): void => void bundles.set(url, text)
 
-/** The bundle that runs the clients on virtual time. It has no source map, because that would make it differ from host to host. */
+/**
+ * The bundle that runs the clients on virtual time. It has no source map, because that would make it differ from host
+ * to host.
+ */
 export const GUEST_PROGRAM = '/schism/clients.mjs'
 
 /** @param folder the path of the result is relative to it */
@@ -19,8 +25,8 @@ const toSource = (map: SourceMap, line: number, column: number, folder: string) 
 }
 
 /**
- * Returns the innermost place of the stack that is in a user's file, as in ` (at shop.schism.js:12:30)`, or else an empty string.
- * On virtual time it returns places in the bundle, which `resolveGuestPlaces` translates outside.
+ * Returns the innermost place of the stack that is in a user's file, as in ` (at shop.schism.js:12:30)`, or else an
+ * empty string. On virtual time it returns places in the bundle, which `resolveGuestPlaces` translates outside.
  */
 export const describeErrorLocation = (error: unknown): string => {
   const frames = [...String(Object(error).stack).matchAll(/(file:\/\/\S+?):(\d+):(\d+)/g)]
@@ -45,11 +51,7 @@ export const describeErrorOrigin = (error: Error): string =>
  * @param readMap returns the bundle's source map, whose sources are absolute paths
  * @param folder of the test file. A path relative to it keeps the history the same in every working folder.
  */
-export const resolveGuestPlaces = (
-  message: string,
-  readMap: () => SourceMap,
-  folder: string,
-): string =>
+export const resolveGuestPlaces = (message: string, readMap: () => SourceMap, folder: string): string =>
   message.replaceAll(/ \(at bundle ([\d: ]+)\)/g, (_, frames: string) => {
     const source = frames
       .split(' ')

@@ -1,7 +1,10 @@
 /** Suggests a correction for a misspelled name. */
 import { distance } from 'fastest-levenshtein'
 
-/** For each of schism's names, what other tools call the same thing. A word counts only where that name is among the known ones. */
+/**
+ * For each of schism's names, what other tools call the same thing. A word counts only where that name is among the
+ * known ones.
+ */
 const SYNONYMS: Readonly<Record<string, string>> = {
   // Commands
   test: 'run start exec up',
@@ -48,9 +51,7 @@ const SYNONYMS: Readonly<Record<string, string>> = {
 export const findClosestName = (given: string, known: readonly string[]): string | undefined => {
   const word = given.toLowerCase()
   const [synonym] =
-    Object.entries(SYNONYMS).find(
-      ([name, others]) => known.includes(name) && others.split(' ').includes(word),
-    ) ?? []
+    Object.entries(SYNONYMS).find(([name, others]) => known.includes(name) && others.split(' ').includes(word)) ?? []
   const near = known
     .map((name) => ({ name, off: name.startsWith(given) ? 1 : distance(word, name.toLowerCase()) }))
     .toSorted((a, b) => a.off - b.off || a.name.length - b.name.length)[0]
@@ -62,8 +63,8 @@ export const findClosestName = (given: string, known: readonly string[]): string
 }
 
 /**
- * Returns the end of an error message about an unknown name: "; did you mean …?" if a known name is similar, otherwise ";
- * known: …".
+ * Returns the end of an error message about an unknown name: "; did you mean …?" if a known name is similar, otherwise
+ * "; known: …".
  */
 export const formatDidYouMean = (given: string, known: readonly string[]): string => {
   const meant = findClosestName(given, known)

@@ -19,10 +19,7 @@ describe('a temporary folder', () => {
 
   it('is removed if its process is dead, and kept if it may be alive', async () => {
     await withTempFolder(async (own) => {
-      const left = join(
-        tmpdir(),
-        `schism-4194304-1-${identifyOwnController().split(':')[2]}-${process.pid}`,
-      )
+      const left = join(tmpdir(), `schism-4194304-1-${identifyOwnController().split(':')[2]}-${process.pid}`)
       const foreign = join(tmpdir(), `schism-4194304-1-0123456789ab-${process.pid}`)
       await mkdir(foreign)
       await mkdir(join(left, 'a/b'), { recursive: true })

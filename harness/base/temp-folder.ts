@@ -35,12 +35,16 @@ export const cleanTempFolders = async (all: boolean): Promise<readonly string[]>
   return removed
 }
 
-/** If we cannot see a folder's process (another container, or an earlier boot), the folder counts as abandoned at this age. */
+/**
+ * If we cannot see a folder's process (another container, or an earlier boot), the folder counts as abandoned at this
+ * age.
+ */
 const WEEK_MS = 7 * 86_400_000
 
 const isAbandoned = async (folder: string, controller: string, all: boolean): Promise<boolean> => {
   const found = await lstat(folder).catch(() => undefined)
-  // Touch only real folders of this user. Anyone could create a symlink with this name to a place that we must not unmount.
+  // Touch only real folders of this user. Anyone could create a symlink with this name to a place that we must not
+  // unmount.
   if (!found?.isDirectory() || found.uid !== (process.getuid?.() ?? found.uid)) return false
   const liveness = findLiveness(controller)
   if (liveness === 'unknown') return wallTime().getTime() - found.mtimeMs > WEEK_MS

@@ -61,11 +61,7 @@ test('an unhandled rejection in a process of a hunt fails its run', async () => 
 
 test.each([
   ['own code', `at run (${toRunningFile(findPlugInFile('faults', 'kill')!)}:1:2)`, 'bug'],
-  [
-    'a package',
-    `at parse (${import.meta.dirname}/../../node_modules/pg/a.js:1:2)`,
-    'infrastructure',
-  ],
+  ['a package', `at parse (${import.meta.dirname}/../../node_modules/pg/a.js:1:2)`, 'infrastructure'],
   ["a user's file", 'at file:///project/system.mjs:1:2', 'infrastructure'],
   ['an unknown place', '', 'bug'],
 ])('an error from %s is classified by its innermost frame outside Node', (_, frame, code) => {

@@ -1,6 +1,7 @@
 /**
- * Uncaught exceptions and unhandled rejections during a run. A driver may throw in the handler of its socket when a node
- * answers garbage. Ending the process there would leave faults and containers behind, so the error aborts the run instead.
+ * Uncaught exceptions and unhandled rejections during a run. A driver may throw in the handler of its socket when a
+ * node answers garbage. Ending the process there would leave faults and containers behind, so the error aborts the run
+ * instead.
  */
 import { join, sep } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
@@ -67,9 +68,7 @@ export interface UncaughtErrors {
 }
 
 /** Passes uncaught errors to `run` while it is active. `run` must add the result of `takeReasons` to its verdict. */
-export const withUncaughtErrors = async <T>(
-  run: (uncaught: UncaughtErrors) => Promise<T>,
-): Promise<T> => {
+export const withUncaughtErrors = async <T>(run: (uncaught: UncaughtErrors) => Promise<T>): Promise<T> => {
   const watch = new UncaughtWatch()
   watches.add(watch)
   try {

@@ -6,10 +6,7 @@ const TOKEN = 'marker-0123456789abcdef'
 
 test('a token is masked in its field, and from then on wherever it occurs', () => {
   const masker = new ValueMasker()
-  const values = [
-    { user: { access_token: TOKEN }, key: `other-${'0'.repeat(20)}` },
-    [`Bearer ${TOKEN}`],
-  ]
+  const values = [{ user: { access_token: TOKEN }, key: `other-${'0'.repeat(20)}` }, [`Bearer ${TOKEN}`]]
   expect(values.map((value) => masker.mask(value))).toEqual([
     { user: { access_token: '***' }, key: `other-${'0'.repeat(20)}` },
     ['Bearer ***'],
@@ -22,9 +19,7 @@ test('two texts are equal after masking only if they were before, and stay so', 
     const masker = new ValueMasker()
     const texts = fields.map(({ nth }) => `${TOKEN}-${nth}.`)
     const masked = fields.map(({ name }, at) => masker.mask({ [name]: texts[at] })[name])
-    expect(masked.map((text) => masked.indexOf(text))).toEqual(
-      texts.map((text) => texts.indexOf(text)),
-    )
+    expect(masked.map((text) => masked.indexOf(text))).toEqual(texts.map((text) => texts.indexOf(text)))
   })
   fc.assert(property)
 })

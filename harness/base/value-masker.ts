@@ -1,4 +1,7 @@
-/** Masks the secrets in the inputs and answers of one run. Equal secrets get equal masks, so checkers can still compare them. */
+/**
+ * Masks the secrets in the inputs and answers of one run. Equal secrets get equal masks, so checkers can still compare
+ * them.
+ */
 import { mapStrings } from './foreign-text.ts'
 import { MASK, replaceSecrets, SECRET_FIELD } from './secrets.ts'
 
@@ -33,8 +36,7 @@ export class ValueMasker {
   /** The first secret becomes `***`, the second `***2***`, and so on. */
   private readonly findMask = (secret: string): string => {
     const { masks } = this
-    if (!masks.has(secret))
-      masks.set(secret, masks.size === 0 ? MASK : `${MASK}${masks.size + 1}${MASK}`)
+    if (!masks.has(secret)) masks.set(secret, masks.size === 0 ? MASK : `${MASK}${masks.size + 1}${MASK}`)
     return masks.get(secret)!
   }
 
@@ -46,8 +48,7 @@ export class ValueMasker {
     else if (typeof value === 'string' && value.length >= MIN_LENGTH && !this.seen.has(value)) {
       this.seen.add(value)
       const start = value.slice(0, MIN_LENGTH)
-      if (SECRET_NAME.test(field))
-        this.learned.set(start, [value, ...(this.learned.get(start) ?? [])])
+      if (SECRET_NAME.test(field)) this.learned.set(start, [value, ...(this.learned.get(start) ?? [])])
     }
   }
 }

@@ -15,10 +15,7 @@ const isOurs = (folder: string): boolean => {
 const folder = ['../..', '../../..'].map((path) => join(import.meta.dirname, path)).find(isOurs)
 
 export const version: string =
-  folder === undefined
-    ? '0.0.0'
-    : JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')).version
+  folder === undefined ? '0.0.0' : JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')).version
 
 /** Path of a package file relative to the working directory, as a user would type it. */
-export const pathInPackage = (path: string): string =>
-  relativePath(process.cwd(), join(folder ?? '.', path))
+export const pathInPackage = (path: string): string => relativePath(process.cwd(), join(folder ?? '.', path))

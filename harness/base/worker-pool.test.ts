@@ -10,10 +10,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 
 test('a thread that cannot start fails the waiting tasks', async () => {
   const file = join(folder, 'broken.mjs')
-  writeFileSync(
-    file,
-    'process.nextTick(() => { throw new Error("no start") }); await new Promise(() => {})',
-  )
+  writeFileSync(file, 'process.nextTick(() => { throw new Error("no start") }); await new Promise(() => {})')
   const pool = workerPool(pathToFileURL(file), { threads: 1 })
   onTestFinished(() => pool.destroy())
   const { signal } = new AbortController()

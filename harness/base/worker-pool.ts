@@ -13,14 +13,13 @@ export interface WorkerPoolOptions {
 
 export interface WorkerPool<Task, Result> {
   /** @throws the error of the task, or of a thread that failed to start while the task was waiting */
-  run(
-    task: Task,
-    options?: { name?: string; transferList?: MessagePort[]; signal?: AbortSignal },
-  ): Promise<Result>
+  run(task: Task, options?: { name?: string; transferList?: MessagePort[]; signal?: AbortSignal }): Promise<Result>
   destroy(): Promise<void>
 }
 
-/** Runs tasks in this thread. They are copied as for another thread, so that no code comes to rely on shared objects. */
+/**
+ * Runs tasks in this thread. They are copied as for another thread, so that no code comes to rely on shared objects.
+ */
 const createInlinePool = <Task, Result>(file: URL): WorkerPool<Task, Result> => ({
   run: async (task, { name = 'default', transferList = [] } = {}) => {
     const copy = structuredClone(task, { transfer: transferList })

@@ -8,12 +8,7 @@ import { storeFolders } from '../../results/store.ts'
 import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
 import { withExecutors } from '../commands/execution.ts'
-import {
-  type Bisection,
-  type BisectionStep,
-  bisect,
-  concludeBisection,
-} from '../search/campaign/bisect.ts'
+import { type Bisection, type BisectionStep, bisect, concludeBisection } from '../search/campaign/bisect.ts'
 import { type Build, listCommits, listVersions, measureBuilds } from '../search/campaign/builds.ts'
 import type { RecordedRun } from '../search/replay/recorded.ts'
 import { type Arguments, defineCommand, printJson, splitLists } from './command.ts'
@@ -58,9 +53,7 @@ export const bisectCommand = defineCommand({
     const recorded = await openRecordedRun('bisect', args)
     const { run: spec, anomaly } = recorded
     if (anomaly === undefined)
-      throw new UsageError(
-        `${recorded.folder}: this run has no violation; expected one that has, or a finding`,
-      )
+      throw new UsageError(`${recorded.folder}: this run has no violation; expected one that has, or a finding`)
     const builds = await listBuilds(args, recorded)
     // These runs get their own folder, so that they do not change what `latest` refers to.
     const context = createContext(args, join(resolveStore(args), storeFolders.bisect), signal)
@@ -86,19 +79,14 @@ export const bisectCommand = defineCommand({
       if (!signal.aborted) throw error
     })
     const text = bisection && describeBisection(bisection, anomaly)
-    const conclusion = bisection
-      ? concludeBisection(bisection, text!)
-      : deriveConclusion([INTERRUPTION])
+    const conclusion = bisection ? concludeBisection(bisection, text!) : deriveConclusion([INTERRUPTION])
     if (args.json) printJson({ ...conclusion, anomaly, steps, ...bisection })
     else if (text) console.log(text)
     return [conclusion]
   },
 })
 
-const listBuilds = async (
-  args: Arguments<typeof options>,
-  { found, run }: RecordedRun,
-): Promise<readonly Build[]> => {
+const listBuilds = async (args: Arguments<typeof options>, { found, run }: RecordedRun): Promise<readonly Build[]> => {
   const ways = ['versions', 'images', 'commits'] as const
   const [way = 'versions', other] = ways.filter((name) => args[name] !== undefined)
   if (other !== undefined) throw new UsageError(`--${way}: cannot be combined with --${other}`)

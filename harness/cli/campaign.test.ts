@@ -14,20 +14,12 @@ import { commandIn } from '../testing/command.ts'
 const cwd = mkdtempSync(join(tmpdir(), 'schism-campaign-'))
 afterAll(() => rmSync(cwd, { recursive: true }))
 const schism = commandIn({ cwd })
-const readExample = (path: string): string =>
-  readFileSync(join(import.meta.dirname, '../../examples', path), 'utf8')
+const readExample = (path: string): string => readFileSync(join(import.meta.dirname, '../../examples', path), 'utf8')
 
 test('a campaign counts one bug as one finding, and the next session closes it when the bug is gone', async () => {
   const play = async (...more: readonly string[]) => {
     const options = ['-w', 'register', '-f', 'partition', '--nodes', '3', '--time-limit', '3']
-    const { exitCode, stdout, stderr } = await schism(
-      'hunt',
-      'raft',
-      '--all',
-      ...options,
-      '--json',
-      ...more,
-    )
+    const { exitCode, stdout, stderr } = await schism('hunt', 'raft', '--all', ...options, '--json', ...more)
     const document = JSON.parse(stdout)
     expect(jsonOutputSchemas.hunt!.parse(document)).toEqual(document)
     return { exitCode, stderr, ...(document.campaign as CampaignRecord) }
@@ -39,15 +31,16 @@ test('a campaign counts one bug as one finding, and the next session closes it w
   expect(second.stderr).toBe(
     'schism: the configuration of campaign raft has changed (bug RA4 -> not set); it continues, and tests its open findings again',
   )
-  expect(second.findings[0]!.says).toMatch(
-    /^not seen in \d+ runs where .* used to fail: fixed with 99 % confidence$/,
-  )
+  expect(second.findings[0]!.says).toMatch(/^not seen in \d+ runs where .* used to fail: fixed with 99 % confidence$/)
   expect(second.outcomes).toEqual({ ...first.outcomes, valid: first.outcomes.valid + 2 })
   expect(second.exitCode).toBe(0)
   expect((await schism('hunt', 'chain', '--campaign', 'raft')).exitCode).toBe(254)
 })
 
-/** Returns the source of a Maelstrom program that generates ids. The ids are unique only if `id` includes the node's name. */
+/**
+ * Returns the source of a Maelstrom program that generates ids. The ids are unique only if `id` includes the node's
+ * name.
+ */
 const makeProgram = (id: string): string => `let next = 0
 require('node:readline').createInterface({ input: process.stdin }).on('line', (line) => {
   const { src, dest, body } = JSON.parse(line)
@@ -91,9 +84,7 @@ test('bisect finds the commit, skips one that does not build, and leaves the che
 })
 
 test('the example campaign deployments for Kubernetes and GitHub match their schemas', () => {
-  const manifests = parseAllDocuments(readExample('campaigns/kubernetes.yml')).map((one) =>
-    one.toJS(),
-  )
+  const manifests = parseAllDocuments(readExample('campaigns/kubernetes.yml')).map((one) => one.toJS())
   expect(manifests).toHaveLength(3)
   for (const one of manifests) new (one.kind === 'Service' ? Service : Deployment)(one).validate()
   expect(() => new Deployment({ ...manifests[1], spec: {} }).validate()).toThrow()

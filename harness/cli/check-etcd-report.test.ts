@@ -15,7 +15,10 @@ const root = mkdtempSync(join(tmpdir(), 'schism-etcd-'))
 afterAll(() => rmSync(root, { recursive: true }))
 const schism = commandIn({ cwd: root })
 
-/** Writes a report folder in the format of etcd's Go code: a sequence of indented JSON objects, with lease IDs as numbers. */
+/**
+ * Writes a report folder in the format of etcd's Go code: a sequence of indented JSON objects, with lease IDs as
+ * numbers.
+ */
 const write = ({ operations, watches }: EtcdRecords): string => {
   const folder = mkdtempSync(join(root, 'report-'))
   const files = {
@@ -43,9 +46,7 @@ const changed = (change: (records: EtcdRecords) => unknown, seed = 1): EtcdRecor
 /** Finds a watch response that reports an acknowledged put to an existing key. Returns the response and its index. */
 const findUpdate = ({ operations, watches: [{ Responses }] }: EtcdRecords) => {
   const isAcknowledged = ({ Value }: Json): boolean =>
-    operations.some(
-      ({ Input, Output }) => !Output.Error && JSON.stringify(Input).includes(`"${Value?.Value}"`),
-    )
+    operations.some(({ Input, Output }) => !Output.Error && JSON.stringify(Input).includes(`"${Value?.Value}"`))
   const at = Responses.findIndex(
     ({ Events }: Json) => Events?.length === 1 && Events[0].PrevValue && isAcknowledged(Events[0]),
   )
@@ -53,9 +54,7 @@ const findUpdate = ({ operations, watches: [{ Responses }] }: EtcdRecords) => {
 }
 
 const findRead = ({ operations }: EtcdRecords, isPast: boolean): Json =>
-  operations.findLast(
-    ({ Input, Output }) => Output.Range?.Count > 0 && Input.Range.Revision > 0 === isPast,
-  )
+  operations.findLast(({ Input, Output }) => Output.Range?.Count > 0 && Input.Range.Revision > 0 === isPast)
 
 const dropEvent = (records: EtcdRecords): void => {
   const { Responses, at } = findUpdate(records)
@@ -81,52 +80,20 @@ const mistakes: readonly (readonly [string, string, (records: EtcdRecords) => un
   ['a dropped event', 'missing', dropEvent],
   ['a wrong value', 'altered', (all) => Object.assign(findUpdate(all).event.Value, { Value: 'x' })],
   ['a wrong previous value', 'altered', (all) => findUpdate(all).event.PrevValue.ModRevision++],
-  [
-    'an update marked as new',
-    'altered',
-    (all) => Object.assign(findUpdate(all).event, { IsCreate: true }),
-  ],
-  [
-    'an event sent twice',
-    'duplicated',
-    ({ watches: [{ Responses }] }) => Responses.unshift(Responses[0]),
-  ],
-  [
-    'swapped events',
-    'out-of-order',
-    ({ watches: [{ Responses }] }) => Responses.unshift(...Responses.splice(1, 1)),
-  ],
-  [
-    'early progress',
-    'after-progress',
-    ({ watches: [{ Responses }] }) => Responses.unshift(Responses.at(-1)),
-  ],
-  [
-    'an event before the start',
-    'before-start',
-    ({ watches }) => Object.assign(watches[0].Request, { Revision: 3 }),
-  ],
-  [
-    'an event of another key',
-    'phantom',
-    ({ watches }) => Object.assign(watches[0].Request, { Key: 'z' }),
-  ],
+  ['an update marked as new', 'altered', (all) => Object.assign(findUpdate(all).event, { IsCreate: true })],
+  ['an event sent twice', 'duplicated', ({ watches: [{ Responses }] }) => Responses.unshift(Responses[0])],
+  ['swapped events', 'out-of-order', ({ watches: [{ Responses }] }) => Responses.unshift(...Responses.splice(1, 1))],
+  ['early progress', 'after-progress', ({ watches: [{ Responses }] }) => Responses.unshift(Responses.at(-1))],
+  ['an event before the start', 'before-start', ({ watches }) => Object.assign(watches[0].Request, { Revision: 3 })],
+  ['an event of another key', 'phantom', ({ watches }) => Object.assign(watches[0].Request, { Key: 'z' })],
   [
     'progress that no write explains',
     'inconsistent-revisions',
     ({ watches }) => Object.assign(watches[0].Responses.at(-1), { Revision: 999 }),
   ],
-  [
-    'a wrong read of the past',
-    'wrong-past-read',
-    (all) => findRead(all, true).Output.Range.KVs[0].Version++,
-  ],
+  ['a wrong read of the past', 'wrong-past-read', (all) => findRead(all, true).Output.Range.KVs[0].Version++],
   ['a wrong read', 'nonlinearizable', (all) => findRead(all, false).Output.Range.Count++],
-  [
-    'a stale read',
-    'nonlinearizable',
-    (all) => Object.assign(findRead(all, false), { Output: { Revision: 1 } }),
-  ],
+  ['a stale read', 'nonlinearizable', (all) => Object.assign(findRead(all, false), { Output: { Revision: 1 } })],
 ]
 
 test.each(mistakes)('%s is a violation', (_, type, change) => {
@@ -145,9 +112,7 @@ test('a check that hits its limit is unknown, unless it has already found the vi
 })
 
 test('the verdict is unknown if a request has a field from a newer etcd version', () => {
-  const verdict = check(
-    changed(({ operations }) => Object.assign(operations[0].Input.Range, { CountOnly: true })),
-  )
+  const verdict = check(changed(({ operations }) => Object.assign(operations[0].Input.Range, { CountOnly: true })))
   expect(verdict).toMatchObject({ valid: 'unknown', reason: expect.stringContaining('CountOnly') })
 })
 
@@ -172,9 +137,7 @@ test('a watch event may report a long value by its hash', () => {
     watches: [
       {
         Request: { Key: 'k' },
-        Responses: [
-          { Events: [{ Type: 'put-operation', Key: 'k', Value: { Hash }, Revision: 2 }] },
-        ],
+        Responses: [{ Events: [{ Type: 'put-operation', Key: 'k', Value: { Hash }, Revision: 2 }] }],
       },
     ],
   })
@@ -182,11 +145,7 @@ test('a watch event may report a long value by its hash', () => {
 })
 
 test('schism check accepts a report folder, but rejects a single report file or a damaged report', async () => {
-  const [good, bad, broken] = [
-    write(recordEtcd(1, 80)),
-    write(changed(dropEvent)),
-    write(recordEtcd(1, 9)),
-  ]
+  const [good, bad, broken] = [write(recordEtcd(1, 80)), write(changed(dropEvent)), write(recordEtcd(1, 9))]
   writeFileSync(join(broken, 'client-3/watch.json'), '{}\n{"Request": ')
   const file = join(good, 'client-1/operations.json')
   const { stdout, stderr } = await schism('check', good, bad, broken, file)

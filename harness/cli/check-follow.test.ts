@@ -1,13 +1,5 @@
 /** `schism check --follow` and `schism test --stop-on-violation`, from the command line. */
-import {
-  appendFileSync,
-  cpSync,
-  existsSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { appendFileSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -18,10 +10,12 @@ const schism = commandIn({ cwd })
 
 const operation = (f: string, value: unknown, result = value): string =>
   `${JSON.stringify({ process: 0, type: 'invoke', f, value })}\n${JSON.stringify({ process: 0, type: 'ok', f, value: result })}\n`
-const END =
-  '{"process":"nemesis","type":"info","f":"observe","value":{"kind":"phase","phase":"end"}}\n'
+const END = '{"process":"nemesis","type":"info","f":"observe","value":{"kind":"phase","phase":"end"}}\n'
 
-/** Runs `check --follow` on a file that starts with `first`, and appends `second` once the command has reported on `first`. */
+/**
+ * Runs `check --follow` on a file that starts with `first`, and appends `second` once the command has reported on
+ * `first`.
+ */
 const followPieces = async (first: string, second: string) => {
   const file = join(cwd, 'history')
   writeFileSync(file, first)
@@ -43,10 +37,7 @@ test('a file that is empty at first is followed until its first violation', asyn
 })
 
 test('at the end marker, the full check finds anomalies that a prefix cannot prove', async () => {
-  const { exitCode, stdout } = await followPieces(
-    operation('add', 1) + operation('read', null, []),
-    END,
-  )
+  const { exitCode, stdout } = await followPieces(operation('add', 1) + operation('read', null, []), END)
   expect(stdout).toMatch(/^VIOLATION .*lost/)
   expect(exitCode).toBe(1)
 })

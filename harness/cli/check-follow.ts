@@ -27,10 +27,7 @@ const LAST_CHECK_MS = 5000
 const PROGRESS_MS = 10_000
 
 /** @returns the first definite violation, the verdict of the complete history, or the partial result at Ctrl-C */
-export const followHistory = async (
-  inputs: readonly JudgeInput[],
-  options: FollowOptions,
-): Promise<JudgeResult> => {
+export const followHistory = async (inputs: readonly JudgeInput[], options: FollowOptions): Promise<JudgeResult> => {
   const input = chooseInput(inputs)
   const { limits, output, budgetMs } = options
   const reportMode: ReportMode = output === 'json' ? 'verdict' : 'report'
@@ -52,10 +49,7 @@ export const followHistory = async (
   const checkWhole = () => pool.judge({ ...input, isReadOnly: true })
   try {
     if (result === 'ended') return await checkWhole()
-    const last = await pool.judge(
-      { ...input, isGrowing: true },
-      Math.min(limits.timeoutMs, LAST_CHECK_MS),
-    )
+    const last = await pool.judge({ ...input, isGrowing: true }, Math.min(limits.timeoutMs, LAST_CHECK_MS))
     if (last.hasEnded) return await checkWhole()
     if (last.verdict.valid === false || listErrorReasons(last.verdict).length > 0) return last
     const best = hasReason(last.verdict, 'out-of-time') ? (known ?? last) : last
@@ -81,12 +75,9 @@ const sayWhatIsKnown = async (known: JudgeResult, code: Reason['code']): Promise
 const chooseInput = (inputs: readonly JudgeInput[]): JudgeInput => {
   const input = inputs[0]!
   const { path, sortByTime } = input
-  if (inputs.length > 1)
-    throw new UsageError(`--follow: found ${inputs.length} histories: expected one`)
+  if (inputs.length > 1) throw new UsageError(`--follow: found ${inputs.length} histories: expected one`)
   if (sortByTime)
-    throw new UsageError(
-      '--follow: cannot be combined with --sort-by-time, because a later line may come first',
-    )
+    throw new UsageError('--follow: cannot be combined with --sort-by-time, because a later line may come first')
   const stats = existsSync(path) ? statSync(path) : undefined
   if (path === '-' || (stats !== undefined && !stats.isFile() && !stats.isDirectory()))
     throw new UsageError(`--follow: ${path} can be read only once: expected a file or a run`)

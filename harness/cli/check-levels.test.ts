@@ -65,12 +65,8 @@ describe('transactions', () => {
   })
 
   test('on registers are checked at an isolation level if one is chosen', async () => {
-    const path = file('levels.edn', [
-      event(0, 'invoke', 'txn', '[[:w 1 1]]'),
-      event(0, 'ok', 'txn', '[[:w 1 1]]'),
-    ])
-    const checkers = async (...args: string[]) =>
-      Object.keys((await judged(path, ...args)).results[0].checkers)
+    const path = file('levels.edn', [event(0, 'invoke', 'txn', '[[:w 1 1]]'), event(0, 'ok', 'txn', '[[:w 1 1]]')])
+    const checkers = async (...args: string[]) => Object.keys((await judged(path, ...args)).results[0].checkers)
     expect(await checkers('-c', 'serializable,PL-2')).toEqual(['serializable', 'PL-2'])
     expect(await checkers('-c', 'all')).toEqual(['spectrum'])
     expect(await checkers('-c', 'sequential')).toEqual(['sequential'])

@@ -13,19 +13,14 @@ const POLL_MS = 200
  * Gives small files to one thread at first. Each thread loads and compiles the checkers again, which costs more than
  * checking its share. A small history may still be hard, so the other threads join after a moment.
  */
-export const delayMoreThreads = (
-  slots: CoreSemaphore,
-  threads: number,
-  paths: readonly string[],
-): void => {
+export const delayMoreThreads = (slots: CoreSemaphore, threads: number, paths: readonly string[]): void => {
   const bytes = paths.reduce((sum, path) => sum + sizeOf(path), 0)
   if (threads > 1 && bytes <= SMALL_BYTES) void slots.use(threads - 1, waitForDelay)
 }
 
 const waitForDelay = async (): Promise<void> => {
   const before = process.cpuUsage()
-  while (process.cpuUsage(before).user < DELAY_MS * 1000)
-    await setTimeout(POLL_MS, undefined, { ref: false })
+  while (process.cpuUsage(before).user < DELAY_MS * 1000) await setTimeout(POLL_MS, undefined, { ref: false })
 }
 
 const sizeOf = (path: string): number => {

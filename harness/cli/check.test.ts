@@ -233,18 +233,13 @@ describe('a violation that depends on assumptions', () => {
     ])
     const { results, exitCode } = await judged(path)
     expect(exitCode).toBe(2)
-    expect(results[0].reasons[0].message).toMatch(
-      /--model queue finds a violation .*, --model total-queue finds none$/,
-    )
+    expect(results[0].reasons[0].message).toMatch(/--model queue finds a violation .*, --model total-queue finds none$/)
     expect((await judged(path, '--model', 'queue')).exitCode).toBe(1)
   })
 })
 
 describe('an option of a checker', () => {
-  const overdrawn = file('overdrawn.edn', [
-    event(0, 'invoke', 'read', 'nil'),
-    event(0, 'ok', 'read', '{0 12, 1 -2}'),
-  ])
+  const overdrawn = file('overdrawn.edn', [event(0, 'invoke', 'read', 'nil'), event(0, 'ok', 'read', '{0 12, 1 -2}')])
   const bank = ['--model', 'bank', overdrawn]
 
   test('can change the verdict', async () => {
@@ -255,10 +250,7 @@ describe('an option of a checker', () => {
   test.each([
     [['--option', 'negative=yes', ...bank], /--option negative=yes: expected refused or allowed/],
     [['--option', 'a=1', '--model', 'stats', overdrawn], /--option a: stats has no options/],
-    [
-      ['--option', 'a=1', stale],
-      /--option a: cas-register is a model, and only checkers have options/,
-    ],
+    [['--option', 'a=1', stale], /--option a: cas-register is a model, and only checkers have options/],
   ])('%s is refused', async (args, message) => {
     const { exitCode, stderr } = await schism('check', ...args)
     expect(stderr).toMatch(message)
@@ -300,11 +292,7 @@ describe('schism check on several files', () => {
       ['--promise', 'linearisable'],
       /unknown consistency "linearisable"; did you mean "linearizable"\?/,
     ],
-    [
-      'a checker as a level',
-      ['--promise', 'stats'],
-      /--promise stats: stats is a checker, not a consistency level/,
-    ],
+    ['a checker as a level', ['--promise', 'stats'], /--promise stats: stats is a checker, not a consistency level/],
     [
       'a level of a checker',
       ['--model', 'stats', '--promise', 'sequential'],
@@ -321,11 +309,7 @@ describe('schism check on several files', () => {
       ['--initial', 'x=9007199254740993'],
       /the number 9007199254740993 is beyond 2\^53, .*: expected a string/,
     ],
-    [
-      'an unknown model',
-      ['--model', 'regster'],
-      /unknown model "regster"; did you mean "register"\?/,
-    ],
+    ['an unknown model', ['--model', 'regster'], /unknown model "regster"; did you mean "register"\?/],
   ])('exits with 254 and one error line for %s', async (_, args, message) => {
     const { exitCode, stderr, stdout } = await schism('check', refused, stale, ...args)
     expect(stderr).toMatch(message)
@@ -349,11 +333,7 @@ describe('many files', () => {
     const paths = Array.from({ length: 12 }, (_, at) => [refused, stale, set][at % 3]!)
     const { results } = await judged(...paths)
     expect(results.map(({ input }: { input: string }) => input)).toEqual(paths)
-    expect(results.map(({ valid }: { valid: unknown }) => valid).slice(0, 3)).toEqual([
-      true,
-      false,
-      true,
-    ])
+    expect(results.map(({ valid }: { valid: unknown }) => valid).slice(0, 3)).toEqual([true, false, true])
   })
 
   test('are still checked if one file exceeds the memory limit', async () => {
@@ -364,12 +344,7 @@ describe('many files', () => {
     const words = ['check', '--json', set, large, stale, set, '--memory', '32MB']
     const { stdout, exitCode } = await commandIn({ cwd: folder, isIsolated: true })(...words)
     const { results } = JSON.parse(stdout)
-    expect(results.map(({ valid }: { valid: unknown }) => valid)).toEqual([
-      true,
-      'unknown',
-      false,
-      true,
-    ])
+    expect(results.map(({ valid }: { valid: unknown }) => valid)).toEqual([true, 'unknown', false, true])
     expect(results[1].reasons[0].message).toMatch(/out of memory: the limit is 32 MiB/)
     expect(exitCode).toBe(1)
   })
@@ -382,9 +357,7 @@ test('checking a run folder also checks availability and adds notes about the lo
   const run = join(store, 'latest')
   appendFileSync(join(run, 'logs', 'n1.log'), '0.1 panic: index out of range\n')
   const [result] = (await judged(run)).results
-  expect(Object.keys(result.checkers).toSorted()).toEqual(
-    expect.arrayContaining(['availability', 'linearizable']),
-  )
+  expect(Object.keys(result.checkers).toSorted()).toEqual(expect.arrayContaining(['availability', 'linearizable']))
   expect(result.checkers.availability.stats).toBeDefined()
   expect(result.notes).toContainEqual(expect.stringMatching(/^panic: 1 line.*n1\.log/))
 

@@ -59,8 +59,7 @@ const options = {
   },
   'version-order': {
     ...several,
-    summary:
-      'what rw-register may use to infer the order of writes: wfr-keys, sequential-keys, linearizable-keys',
+    summary: 'what rw-register may use to infer the order of writes: wfr-keys, sequential-keys, linearizable-keys',
   },
   tolerate: {
     ...several,
@@ -96,23 +95,14 @@ export const checkCommand = defineCommand({
   examples: [
     ['check latest', 'the last run again, with the current checkers'],
     ['check history.edn --model cas-register --initial 0', 'a history from Jepsen'],
-    [
-      'check history.jsonl --promise sequential,causal --json',
-      'two consistency levels, output for programs',
-    ],
-    [
-      'check txns.edn --model list-append --promise snapshot-isolation',
-      'list-append transactions, as in Elle',
-    ],
+    ['check history.jsonl --promise sequential,causal --json', 'two consistency levels, output for programs'],
+    ['check txns.edn --model list-append --promise snapshot-isolation', 'list-append transactions, as in Elle'],
   ],
   interrupted: 'interrupted (press Ctrl-C again to quit now)',
   run: checkHistories,
 })
 
-async function checkHistories(
-  args: CheckArguments,
-  signal: AbortSignal,
-): Promise<readonly Conclusion[]> {
+async function checkHistories(args: CheckArguments, signal: AbortSignal): Promise<readonly Conclusion[]> {
   const choice = parseChoice(args)
   const ownFiles = await readOwnFiles(args)
   if (args.witness && !args.json) throw new UsageError('--witness: only works with --json')
@@ -174,7 +164,10 @@ const printVerdicts = async (
   return results
 }
 
-/** Loads the user's workload and plug-in files, to report their errors before any history is read. @throws UsageError */
+/**
+ * Loads the user's workload and plug-in files, to report their errors before any history is read.
+ * @throws UsageError
+ */
 const readOwnFiles = async (args: CheckArguments): Promise<JudgeInput['ownFiles']> => {
   const { workload, 'plug-in': plugIns } = args
   if (workload === undefined && plugIns.length === 0) return undefined
@@ -202,9 +195,7 @@ const parseChoice = (args: CheckArguments): CheckerChoice | undefined => {
 }
 
 /** Parses `--initial`: a JSON value for all keys, or KEY=JSON for one key. */
-const parseInitialStates = (
-  texts: readonly string[],
-): Pick<CheckerChoice, 'initial' | 'initials'> => {
+const parseInitialStates = (texts: readonly string[]): Pick<CheckerChoice, 'initial' | 'initials'> => {
   const all = texts.filter((text) => tryParseJson(text) !== undefined)
   const own = texts
     .filter((text) => !all.includes(text))
@@ -212,16 +203,10 @@ const parseInitialStates = (
       const at = text.indexOf('=')
       const [key, state] = [text.slice(0, at), tryParseJson(text.slice(at + 1))]
       if (at > 0 && state !== undefined)
-        return [
-          String(keyNames.of((tryParseJson(key) ?? { value: key }).value)),
-          state.value,
-        ] as const
-      throw new UsageError(
-        `--initial ${text}: expected a JSON value such as 0, null or "text", or KEY=JSON`,
-      )
+        return [String(keyNames.of((tryParseJson(key) ?? { value: key }).value)), state.value] as const
+      throw new UsageError(`--initial ${text}: expected a JSON value such as 0, null or "text", or KEY=JSON`)
     })
-  if (all.length > 1)
-    throw new UsageError(`--initial ${all[1]}: there is already an initial state for all keys`)
+  if (all.length > 1) throw new UsageError(`--initial ${all[1]}: there is already an initial state for all keys`)
   const [initial] = all.map(tryParseJson)
   return {
     ...(initial === undefined ? {} : { initial }),

@@ -1,15 +1,8 @@
 /**
- * `schism ci` on containers: an interrupt during a run keeps the run's files, writes the reports and removes the containers.
+ * `schism ci` on containers: an interrupt during a run keeps the run's files, writes the reports and removes the
+ * containers.
  */
-import {
-  existsSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -92,9 +92,7 @@ describe('a matrix with one case of each outcome', () => {
     const [, violation, unknown, environment, lost, unexpected, known, long] = cases
     expect(violation).toMatchObject({ again: { violations: 2, runs: 2 }, seed: 4 })
     expect(violation!.detail).toContain('the operations that prove it')
-    expect(violation!.command).toMatch(
-      /^npx schism test raft --plan .*RA3.plan\.json .*--seed 4 --option bug=RA3/,
-    )
+    expect(violation!.command).toMatch(/^npx schism test raft --plan .*RA3.plan\.json .*--seed 4 --option bug=RA3/)
     expect(unknown!.says).toMatch(/ok operation/)
     expect(environment!.retried).toHaveLength(1)
     expect(environment!.says).toMatch(/n1 is not well/)
@@ -128,9 +126,7 @@ describe('a matrix with one case of each outcome', () => {
     for (const name of ['junit.xml', 'summary.md'])
       expect(readFileSync(join(folder, 'all', name), 'utf8')).toContain('raft register')
     const page = readFileSync(stepSummary, 'utf8')
-    expect(page).toMatch(
-      /^what others wrote\n## schism: 1 violation, 3 errors, 1 unknown, 1 not run/,
-    )
+    expect(page).toMatch(/^what others wrote\n## schism: 1 violation, 3 errors, 1 unknown, 1 not run/)
     const commands = ended.stderr.split('\n').filter((line) => line.startsWith('::'))
     const kinds = commands.map((line) => line.split(' ')[0])
     expect(kinds).toEqual(['::error', '::error', '::error', '::error', '::warning', '::warning'])
@@ -172,8 +168,7 @@ test('shards are merged, and a missing one is an error', async () => {
   expect(whole.exitCode).toBe(0)
   const record = JSON.parse(whole.stdout) as CiRecord
   expect(record.cases.map(({ name }) => name).toSorted()).toEqual(names.toSorted())
-  for (const { run } of record.cases)
-    expect(existsSync(join(folder, 'whole', run!, 'verdict.json'))).toBe(true)
+  for (const { run } of record.cases) expect(existsSync(join(folder, 'whole', run!, 'verdict.json'))).toBe(true)
   const half = await start(['merge', 'parts/2', '--output', 'half'])
   expect(half.exitCode).toBe(253)
   expect(half.stdout).toContain('shard 1 of 2 is missing')
@@ -208,9 +203,7 @@ test('test and hunt also write a JUnit file, and reject an unwritable path befor
   const sim = ['test', 'raft', '--backend', 'sim', '--quiet']
   const found = await start([...sim, '--plan', plan, '--junit', 'test.xml'])
   expect(found.exitCode).toBe(1)
-  expect(fileOf('test.xml')).toMatch(
-    /<failure type="violation" message="raft answered a read with a stale value /,
-  )
+  expect(fileOf('test.xml')).toMatch(/<failure type="violation" message="raft answered a read with a stale value /)
   const hunt = ['hunt', 'raft', '--seeds', '1..1', '--time-limit', '2', '--jobs', '1', '--quiet']
   const hunted = await start([...hunt, '--junit', 'hunt.xml'])
   expect(hunted.exitCode).toBe(0)

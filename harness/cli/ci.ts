@@ -44,10 +44,7 @@ export const ciCommand = defineCommand({
   examples: [
     ['ci', 'all tests of ./schism.config.ts'],
     ['ci gate.config.json --budget 10m', 'a gate for pull requests'],
-    [
-      'ci --shard 1/3 --output results/runs/ci-1',
-      'the first of three shards; "schism merge" combines them',
-    ],
+    ['ci --shard 1/3 --output results/runs/ci-1', 'the first of three shards; "schism merge" combines them'],
     ['ci --queue redis://queue.internal', 'on all machines that run "schism worker"'],
   ],
   async run(args, signal) {

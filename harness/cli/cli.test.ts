@@ -15,8 +15,7 @@ const file = (name: string, text: string): string => {
   writeFileSync(path, text)
   return path
 }
-const lines = (...events: object[]): string =>
-  events.map((event) => `${JSON.stringify(event)}\n`).join('')
+const lines = (...events: object[]): string => events.map((event) => `${JSON.stringify(event)}\n`).join('')
 const write = (process: number, type: string, value: number) => ({
   process,
   type,
@@ -65,16 +64,8 @@ describe('schism exits with 254 and a one-line error when given', () => {
       /unknown option --worklaod; did you mean "--workload"\?/,
     ],
     ['an unknown system', ['test', 'etdc'], /unknown system "etdc"; did you mean "etcd"\?/],
-    [
-      'an unknown workload',
-      ['test', 'etcd', '--workload', 'sets'],
-      /unknown workload "sets"; did you mean "set"\?/,
-    ],
-    [
-      'an unknown fault',
-      ['test', 'etcd', '--faults', 'partition,kil'],
-      /unknown fault "kil"; did you mean "kill"\?/,
-    ],
+    ['an unknown workload', ['test', 'etcd', '--workload', 'sets'], /unknown workload "sets"; did you mean "set"\?/],
+    ['an unknown fault', ['test', 'etcd', '--faults', 'partition,kil'], /unknown fault "kil"; did you mean "kill"\?/],
     [
       'an unknown system option',
       ['test', 'etcd', '-o', 'raeds=serializable'],
@@ -86,17 +77,9 @@ describe('schism exits with 254 and a one-line error when given', () => {
       /--option reads=fast: expected linearizable or serializable/,
     ],
     ['a size that is none', ['test', 'etcd', '--nodes', '4'], /--nodes 4: etcd runs with /],
-    [
-      'a seed that is no number',
-      ['test', 'etcd', '--seed', 'abc'],
-      /--seed abc: expected an integer/,
-    ],
+    ['a seed that is no number', ['test', 'etcd', '--seed', 'abc'], /--seed abc: expected an integer/],
     ['a time that is none', ['test', 'etcd', '--time-limit', '-3'], /--time-limit/],
-    [
-      'a plan that is not there',
-      ['test', 'etcd', '--plan', 'none.json'],
-      /none\.json: no such file/,
-    ],
+    ['a plan that is not there', ['test', 'etcd', '--plan', 'none.json'], /none\.json: no such file/],
     [
       'a plan and faults',
       ['test', 'raft', '--plan', finding, '--faults', 'kill'],
@@ -137,16 +120,8 @@ describe('schism exits with 254 and a one-line error when given', () => {
       ['check', valid, '--model', 'cas-regster'],
       /unknown model "cas-regster"; did you mean "cas-register"\?/,
     ],
-    [
-      'a budget that is none',
-      ['check', valid, '--budget', 'soon'],
-      /--budget soon: expected a duration/,
-    ],
-    [
-      'a memory that is none',
-      ['check', valid, '--memory', 'much'],
-      /--memory much: expected a size/,
-    ],
+    ['a budget that is none', ['check', valid, '--budget', 'soon'], /--budget soon: expected a duration/],
+    ['a memory that is none', ['check', valid, '--memory', 'much'], /--memory much: expected a size/],
   ])('%s', async (_, args, message) => {
     const { exitCode, stderr } = await schism(...args)
     expect(stderr).toMatch(message)
@@ -158,21 +133,9 @@ describe('schism exits with 254 and a one-line error when given', () => {
 
 describe('a malformed history', () => {
   test.each([
-    [
-      'missing invocation',
-      lines(write(0, 'invoke', 1), write(1, 'ok', 1)),
-      /:2: .*without an invocation/,
-    ],
-    [
-      'double completion',
-      lines(write(0, 'invoke', 1), write(0, 'ok', 1), write(0, 'ok', 1)),
-      /:3: .*twice/,
-    ],
-    [
-      'two open operations',
-      lines(write(0, 'invoke', 1), write(0, 'invoke', 2)),
-      /:2: .*still open/,
-    ],
+    ['missing invocation', lines(write(0, 'invoke', 1), write(1, 'ok', 1)), /:2: .*without an invocation/],
+    ['double completion', lines(write(0, 'invoke', 1), write(0, 'ok', 1), write(0, 'ok', 1)), /:3: .*twice/],
+    ['two open operations', lines(write(0, 'invoke', 1), write(0, 'invoke', 2)), /:2: .*still open/],
     [
       'time backwards',
       lines({ ...write(0, 'invoke', 1), time: 9 }, { ...write(0, 'ok', 1), time: 3 }),
@@ -218,13 +181,7 @@ describe('check', () => {
   })
 
   test('prints one document for several files, and exits with the worst code', async () => {
-    const { exitCode, stdout } = await schism(
-      'check',
-      valid,
-      stale,
-      file('bad.jsonl', 'x'),
-      '--json',
-    )
+    const { exitCode, stdout } = await schism('check', valid, stale, file('bad.jsonl', 'x'), '--json')
     const { results } = JSON.parse(stdout)
     expect(results.map(({ valid }: { valid: unknown }) => valid)).toEqual([true, false, 'unknown'])
     expect(exitCode).toBe(1)
@@ -236,10 +193,7 @@ describe('check', () => {
       read(1000 + at, 'invoke', null),
       read(1000 + at, 'ok', (at * 7) % 3),
     ])
-    const path = file(
-      'hard.jsonl',
-      lines(...hard, ...reads.flat(), read(5000, 'invoke', null), read(5000, 'ok', 77)),
-    )
+    const path = file('hard.jsonl', lines(...hard, ...reads.flat(), read(5000, 'invoke', null), read(5000, 'ok', 77)))
     const { exitCode } = await schism('check', path, '--budget', '1s')
     expect([1, 2]).toContain(exitCode)
   })
@@ -255,9 +209,7 @@ describe('without a container engine', () => {
   test('schism list still works, and marks what this machine cannot run', async () => {
     const { exitCode, stdout } = await schism('list', '--json')
     const list = JSON.parse(stdout)
-    expect(Object.keys(list)).toEqual(
-      expect.arrayContaining(['systems', 'workloads', 'faults', 'checkers']),
-    )
+    expect(Object.keys(list)).toEqual(expect.arrayContaining(['systems', 'workloads', 'faults', 'checkers']))
     expect(list.systems[0].unavailable).toMatch(/no Docker engine/)
     expect(exitCode).toBe(0)
   })

@@ -45,7 +45,9 @@ export const clusterCommand = defineCommand({
   run: runCluster,
 })
 
-/** Aborts when the caller has gone: it has closed the pipe to standard input, or this process has got another parent. */
+/**
+ * Aborts when the caller has gone: it has closed the pipe to standard input, or this process has got another parent.
+ */
 const watchCaller = (): { readonly signal: AbortSignal; stop(): void } => {
   const gone = new AbortController()
   const parent = process.ppid

@@ -1,6 +1,6 @@
 /**
- * The command line. A command ends with conclusions or with an error, and `exitCodeOf` maps both to the exit code. No error
- * may escape: Node would exit with 1, which means "violation found".
+ * The command line. A command ends with conclusions or with an error, and `exitCodeOf` maps both to the exit code. No
+ * error may escape: Node would exit with 1, which means "violation found".
  */
 import { aliases, findAlias } from '../../results/aliases.ts'
 import {
@@ -24,10 +24,7 @@ import { parsePlainArguments } from './plain-arguments.ts'
  * Runs a command, prints its output, and returns the exit code of the process. Never throws.
  * @param giveUp ends the process at the second Ctrl-C
  */
-export const runCommandLine = async (
-  argv: readonly string[],
-  giveUp: (code: ExitCode) => void,
-): Promise<ExitCode> => {
+export const runCommandLine = async (argv: readonly string[], giveUp: (code: ExitCode) => void): Promise<ExitCode> => {
   const interrupts = new Interrupts(giveUp)
   try {
     return exitCodeOf(await carryOut(toStandardWords(argv), interrupts))
@@ -41,8 +38,7 @@ export const runCommandLine = async (
 /** Replaces other spellings: `help test`, `version`, `-v`, and the aliases of commands, options and backends. */
 const toStandardWords = ([first, ...rest]: readonly string[]): readonly string[] => {
   if (first === undefined) return []
-  if (first === 'help' && rest[0]?.startsWith('-') === false)
-    return toStandardWords([rest[0], '--help'])
+  if (first === 'help' && rest[0]?.startsWith('-') === false) return toStandardWords([rest[0], '--help'])
   if (rest.length === 0 && ['version', '-v', '-V'].includes(first)) return ['--version']
   const words: string[] = [...(findAlias(aliases.commands, first) ?? [first])]
   for (let at = 0; at < rest.length; at++) {
@@ -59,10 +55,7 @@ const toStandardWords = ([first, ...rest]: readonly string[]): readonly string[]
 const resolveBackendNames = (list: string): string =>
   list.replaceAll(/[^,]+/g, (name) => findAlias(aliases.backends, name) ?? name)
 
-const carryOut = async (
-  argv: readonly string[],
-  interrupts: Interrupts,
-): Promise<readonly Conclusion[]> => {
+const carryOut = async (argv: readonly string[], interrupts: Interrupts): Promise<readonly Conclusion[]> => {
   const force = chooseForceColor(argv, process.env)
   if (force !== undefined) process.env.FORCE_COLOR = force
   if (process.stdout.isTTY) process.env.COLUMNS = String(process.stdout.columns)
@@ -86,8 +79,7 @@ const carryOut = async (
     return [VALID]
   }
   // `check` has no Maelstrom options, and its start-up time matters most, so it skips this import.
-  const words =
-    name === 'check' ? argv : (await import('./maelstrom-options.ts')).replaceMaelstromOptions(argv)
+  const words = name === 'check' ? argv : (await import('./maelstrom-options.ts')).replaceMaelstromOptions(argv)
   const signal = interrupts.listen(command?.interrupted)
   const plain = command && parsePlainArguments(command, words)
   if (command && plain) return command.run(plain, signal)
@@ -131,7 +123,9 @@ class Interrupts {
     process.off('SIGHUP', this.hangUp)
   }
 
-  /** The terminal has closed, but faults must still be healed. SIGHUP often arrives twice, so it never forces an exit. */
+  /**
+   * The terminal has closed, but faults must still be healed. SIGHUP often arrives twice, so it never forces an exit.
+   */
   private readonly hangUp = (): void => {
     for (const output of [process.stdout, process.stderr]) output.on('error', () => {})
     this.controller.abort(new Interrupted())
@@ -151,12 +145,8 @@ class Interrupts {
 const reportError = (error: unknown, isVerbose: boolean): Conclusion => {
   const reason = classifyError(error)
   const what = reason.code === 'bug' ? 'internal error (a bug in schism): ' : ''
-  const lines =
-    error instanceof UsageErrors
-      ? error.lines.map((line) => classifyError(line).message)
-      : [reason.message]
-  if (reason.code !== 'interrupted')
-    for (const line of lines) console.error(`schism: ${what}${line}`)
+  const lines = error instanceof UsageErrors ? error.lines.map((line) => classifyError(line).message) : [reason.message]
+  if (reason.code !== 'interrupted') for (const line of lines) console.error(`schism: ${what}${line}`)
   if (isVerbose && error instanceof Error) console.error(error)
   return deriveConclusion([reason])
 }

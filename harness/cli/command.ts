@@ -1,11 +1,6 @@
 /** Defines commands and parses their options. Every invalid option gives a one-line error. */
 import type { CommandModule, Options } from 'yargs'
-import {
-  describeDefault,
-  type OptionDeclaration,
-  type OptionValue,
-  parseOption,
-} from '../../checkers/core/options.ts'
+import { describeDefault, type OptionDeclaration, type OptionValue, parseOption } from '../../checkers/core/options.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import type { Conclusion } from '../../results/outcome.ts'
 import {
@@ -86,7 +81,9 @@ export interface CommandDefinition<
 > {
   readonly positional?: P
   readonly options?: O
-  /** The run parameters that the command accepts. A string replaces the default that `--help` shows for the parameter. */
+  /**
+   * The run parameters that the command accepts. A string replaces the default that `--help` shows for the parameter.
+   */
   readonly parameters?: { readonly [Name in ParameterName]?: string | undefined }
   /** At most ten options, which the help lists first. A command with few options needs none. */
   readonly common?: readonly string[]
@@ -161,10 +158,7 @@ interface YargsModuleOptions {
 }
 
 /** Converts a command for yargs; `done` receives its conclusions. */
-export const toYargsModule = (
-  command: Command,
-  { signal, done, showsHelp }: YargsModuleOptions,
-): CommandModule => ({
+export const toYargsModule = (command: Command, { signal, done, showsHelp }: YargsModuleOptions): CommandModule => ({
   command: command.command,
   describe: command.describe,
   builder: (yargs) => {
@@ -181,9 +175,7 @@ export const toYargsModule = (
       const names =
         group === 'common'
           ? [...common]
-          : options.flatMap(([name, one]) =>
-              (one.group ?? 'own') === group && !common.includes(name) ? [name] : [],
-            )
+          : options.flatMap(([name, one]) => ((one.group ?? 'own') === group && !common.includes(name) ? [name] : []))
       yargs.group(group === 'output' ? [...names, 'help'] : names, heading)
     }
     // Print the examples in the epilogue. yargs would wrap long example commands, and then they could not be copied.
@@ -194,7 +186,8 @@ export const toYargsModule = (
 })
 
 /**
- * Parses raw option values into a command's arguments. @throws UsageError naming the option, the value and what was expected
+ * Parses raw option values into a command's arguments. @throws UsageError naming the option, the value and what was
+ * expected
  */
 export const parseArguments = (command: Command, given: Readonly<Record<string, unknown>>) => {
   const declared = { ...command.positional, ...command.options, ...commonOptions }
@@ -215,9 +208,7 @@ export const parseArguments = (command: Command, given: Readonly<Record<string, 
 }
 
 const readTexts = (value: unknown): readonly string[] =>
-  value === undefined
-    ? []
-    : [value].flat().map((one) => (one === DASH_PLACEHOLDER ? '-' : String(one)))
+  value === undefined ? [] : [value].flat().map((one) => (one === DASH_PLACEHOLDER ? '-' : String(one)))
 
 const parseOnce = (
   name: string,
@@ -236,8 +227,7 @@ export const splitLists = (texts: readonly string[]): readonly string[] =>
   texts.flatMap((text) => text.split(',').filter((part) => part !== ''))
 
 /** Prints the versioned document for `--json`. */
-export const printJson = (document: object): void =>
-  console.log(JSON.stringify({ version: 1, ...document }, null, 2))
+export const printJson = (document: object): void => console.log(JSON.stringify({ version: 1, ...document }, null, 2))
 
 /** Prints a line that the user must see, also with `--quiet` or `--json`. */
 export const warn = (line: string): void => console.error(`schism: ${sanitizeText(line)}`)

@@ -78,10 +78,7 @@ describe('--json prints a document that matches its schema', () => {
     expect(jsonOutputSchemas[command]!.parse(document)).toEqual(document)
   }
   test.each([
-    [
-      'test',
-      ['test', 'raft', '--backend', 'sim', '-o', 'bug=RA3', '--time-limit', '1', '--runs', '2'],
-    ],
+    ['test', ['test', 'raft', '--backend', 'sim', '-o', 'bug=RA3', '--time-limit', '1', '--runs', '2']],
     ['hunt', ['hunt', 'raft', '--seeds', '1..2', '--time-limit', '2', '--jobs', '1']],
     ['check', ['check', 'history.jsonl', 'history.edn', '--witness']],
     ['check', ['check', `results/runs/${SAMPLE_ID}`]],
@@ -105,10 +102,7 @@ describe('--json prints a document that matches its schema', () => {
       )
     const { exitCode, stdout } = await schism('hunt', 'raft', ...args, '--json')
     fits('hunt', stdout)
-    expect([exitCode, Object.keys(JSON.parse(stdout))]).toEqual([
-      1,
-      expect.arrayContaining(['hunt', 'finding']),
-    ])
+    expect([exitCode, Object.keys(JSON.parse(stdout))]).toEqual([1, expect.arrayContaining(['hunt', 'finding'])])
   })
 
   test('for ci and merge', async () => {
@@ -145,9 +139,7 @@ describe('--json prints a document that matches its schema', () => {
 
   test('for every command except node', () => {
     // The output of a node is its messages.
-    expect([...Object.keys(jsonOutputSchemas), 'node'].toSorted()).toEqual(
-      Object.keys(commands).toSorted(),
-    )
+    expect([...Object.keys(jsonOutputSchemas), 'node'].toSorted()).toEqual(Object.keys(commands).toSorted())
   })
 })
 
@@ -207,9 +199,7 @@ describe('the examples of --help', () => {
     writeFileSync(join(folder, 'gate.config.json'), text)
     const examples = (await commands.ci!()).examples.map(([example]) => example)
     const third = examples.find((example) => example.includes('--shard 1/3'))!
-    const others = [2, 3].map((nth) =>
-      third.replace('1/3', `${nth}/3`).replace('ci-1', `ci-${nth}`),
-    )
+    const others = [2, 3].map((nth) => third.replace('1/3', `${nth}/3`).replace('ci-1', `ci-${nth}`))
     const gate = examples.filter((example) => example.includes('gate'))
     for (const example of [...gate, third, ...others]) {
       const { exitCode, stderr } = await schism(...splitWords(example))
@@ -226,9 +216,7 @@ describe('the examples of --help', () => {
     const simple = command.examples.filter(([example]) => /^test [a-z]/.test(example))
     const real = simple.filter(([example]) => !example.includes('--backend sim'))
     expect(real.length).toBeGreaterThan(2)
-    const ended = await Promise.all(
-      real.map(([example]) => schism(...splitWords(example), '--quiet')),
-    )
+    const ended = await Promise.all(real.map(([example]) => schism(...splitWords(example), '--quiet')))
     for (const { exitCode, stderr } of ended)
       expect([exitCode, stderr]).toEqual([253, expect.stringMatching(/no Docker engine answers/)])
   })
@@ -242,10 +230,7 @@ describe('the CLI', () => {
       return stdout.includes('\u001b[')
     }
     expect(
-      await Promise.all([
-        coloured({ NO_COLOR: '1', FORCE_COLOR: '1' }),
-        coloured({ FORCE_COLOR: '1' }, '--no-color'),
-      ]),
+      await Promise.all([coloured({ NO_COLOR: '1', FORCE_COLOR: '1' }), coloured({ FORCE_COLOR: '1' }, '--no-color')]),
     ).toEqual([true, false])
   })
 

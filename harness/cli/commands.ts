@@ -12,14 +12,12 @@ export const commandGroups: Readonly<Record<string, Readonly<Record<string, Entr
   'Test a system': {
     test: {
       command: 'test [system]',
-      describe:
-        'run clients against an application or a system, inject faults, and check the history',
+      describe: 'run clients against an application or a system, inject faults, and check the history',
       load: async () => (await import('./test.ts')).testCommand,
     },
     hunt: {
       command: 'hunt [system]',
-      describe:
-        'search for bugs: execute many runs and minimize the first violation, or with --all each cause',
+      describe: 'search for bugs: execute many runs and minimize the first violation, or with --all each cause',
       load: async () => (await import('./hunt.ts')).huntCommand,
     },
     ci: {
@@ -41,8 +39,7 @@ export const commandGroups: Readonly<Record<string, Readonly<Record<string, Entr
   'Investigate a violation': {
     replay: {
       command: 'replay <run>',
-      describe:
-        'execute a run, a finding or a known bug again; exits with 1 if it breaks the promise',
+      describe: 'execute a run, a finding or a known bug again; exits with 1 if it breaks the promise',
       load: async () => (await import('./replay.ts')).replayCommand,
     },
     shrink: {
@@ -59,8 +56,7 @@ export const commandGroups: Readonly<Record<string, Readonly<Record<string, Entr
   'Look at runs': {
     show: {
       command: 'show [run] [other]',
-      describe:
-        'list the runs, print the report of one (with the exit code of its verdict), or compare two',
+      describe: 'list the runs, print the report of one (with the exit code of its verdict), or compare two',
       load: async () => (await import('./show.ts')).showCommand,
     },
     serve: {

@@ -40,22 +40,16 @@ export const convertCommand = defineCommand({
   run: convert,
 })
 
-async function convert(
-  args: Arguments<typeof positional & typeof options>,
-): Promise<readonly Conclusion[]> {
+async function convert(args: Arguments<typeof positional & typeof options>): Promise<readonly Conclusion[]> {
   const path = await findHistory(args, args.input)
   const file = args.output
   const output = file === '-' ? undefined : file
   if (args.json && output === undefined)
-    throw new UsageError(
-      '--json: needs --output, because the history is written to standard output',
-    )
+    throw new UsageError('--json: needs --output, because the history is written to standard output')
   const { history, notes } = await loadHistory({ path, ...parseReadOptions(args) })
   if (!args.quiet) for (const note of notes) console.error(`schism: ${note}`)
   if (!history.hasRealTime)
-    console.error(
-      'schism: the order of the sessions is a guess: check the result with --no-real-time',
-    )
+    console.error('schism: the order of the sessions is a guess: check the result with --no-real-time')
   const to = args.to as WriterName
   const text = historyWriters[to](history)
   try {

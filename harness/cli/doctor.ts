@@ -20,8 +20,7 @@ async function doctor(args: Arguments, signal: AbortSignal): Promise<readonly Co
   if (args.json) printJson({ support })
   else {
     const width = Math.max(...support.map(({ name }) => name.length))
-    for (const { name, state, says } of support)
-      console.log(`${marks[state]}  ${name.padEnd(width)}  ${says}`)
+    for (const { name, state, says } of support) console.log(`${marks[state]}  ${name.padEnd(width)}  ${says}`)
     const { systems, workloads, faults, checkers } = catalog
     console.log(
       `\n${systems.size} systems, ${workloads.size} workloads, ${faults.size} faults, ${checkers.size} checkers: "schism list"`,

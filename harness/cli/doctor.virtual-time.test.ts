@@ -16,8 +16,6 @@ test('doctor says so if only programs can run on virtual time', async () => {
   expect(JSON.parse(stdout).support).toContainEqual({
     name: 'virtual-time',
     state: 'limited',
-    says: expect.stringMatching(
-      /^runs programs .* cannot run real systems here .*only in containers/,
-    ),
+    says: expect.stringMatching(/^runs programs .* cannot run real systems here .*only in containers/),
   })
 })

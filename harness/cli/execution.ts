@@ -2,18 +2,11 @@
 import type { CommandContext } from '../commands/execution.ts'
 import { Progress } from '../run/progress.ts'
 import { type Arguments, warn } from './command.ts'
-import {
-  checkOptions,
-  jobsOption,
-  parseCheckLimits,
-  queueOption,
-  resolveQueueAddress,
-} from './shared-options.ts'
+import { checkOptions, jobsOption, parseCheckLimits, queueOption, resolveQueueAddress } from './shared-options.ts'
 
 export const executionOptions = { ...jobsOption, ...queueOption, ...checkOptions }
 
-export const createProgress = ({ quiet, json }: Arguments): Progress =>
-  new Progress(quiet || json ? 'quiet' : 'loud')
+export const createProgress = ({ quiet, json }: Arguments): Progress => new Progress(quiet || json ? 'quiet' : 'loud')
 
 /** Builds what a command needs to execute runs and show their progress. @param store the folder of all runs */
 export const createContext = (

@@ -1,4 +1,7 @@
-/** Former names, such as `--cluster` for `--backend`, and the common names of faults. Scripts and stored files may use them. */
+/**
+ * Former names, such as `--cluster` for `--backend`, and the common names of faults. Scripts and stored files may use
+ * them.
+ */
 
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -63,12 +66,7 @@ test.each(['--promise', '--consistency'])('test and check both take %s', async (
 
 test('network-partition and clock-skew name faults in --faults, in short forms and in plans', async () => {
   const readFaults = () => readRun(join(store, 'latest')).faults.toSorted()
-  await schism(
-    'test',
-    ...SIMULATED,
-    '--faults=network-partition,clock-skew:n1',
-    '--fault-interval=0.2',
-  )
+  await schism('test', ...SIMULATED, '--faults=network-partition,clock-skew:n1', '--fault-interval=0.2')
   expect(readFaults()).toEqual(['clock-jump', 'partition'])
   const episodes = [{ at: 0.1, for: 0.5, fault: 'clock-skew', plan: { targets: 'one', ms: 500 } }]
   writeFileSync(join(store, 'plan.json'), JSON.stringify({ episodes }))
@@ -85,11 +83,9 @@ test('the former commands, --bug and the backend lockstep still work', async () 
   expect((await schism('diff', 'latest', 'latest', '--store', store)).exitCode).toBe(0)
   const refusal = await schism('test', 'raft', '--cluster', 'lockstep')
   expect(refusal.stderr).toContain('--backend virtual-time')
-  expect(readConfig('config', { runs: [{ system: 'etcd', backend: ['lockstep'] }] })).toMatchObject(
-    {
-      runs: [{ backend: ['virtual-time'] }],
-    },
-  )
+  expect(readConfig('config', { runs: [{ system: 'etcd', backend: ['lockstep'] }] })).toMatchObject({
+    runs: [{ backend: ['virtual-time'] }],
+  })
 })
 
 test('a finding with the former name of a fault is replayed and minimized', async () => {
@@ -100,12 +96,7 @@ test('a finding with the former name of a fault is replayed and minimized', asyn
     expect(text).toContain('"membership:shrink"')
     writeFileSync(join(folder, name), text.replaceAll('"membership:shrink"', '"shrink"'))
   }
-  for (const words of [
-    ['replay'],
-    ['shrink', '--shrink-runs=2', '--jobs=1'],
-    ['check'],
-    ['show'],
-  ]) {
+  for (const words of [['replay'], ['shrink', '--shrink-runs=2', '--jobs=1'], ['check'], ['show']]) {
     const { exitCode, stderr } = await schism(...words, folder, '--store', store)
     expect(exitCode, `${words}: ${stderr}`).toBe(1)
   }

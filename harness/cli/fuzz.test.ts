@@ -1,6 +1,6 @@
 /**
- * 20,000 mutated inputs go through the readers of options, plans, configurations, compose files and histories, up to the
- * point where a run would start. Each must be accepted or refused, and soon: exit code 255 and hangs are bugs.
+ * 20,000 mutated inputs go through the readers of options, plans, configurations, compose files and histories, up to
+ * the point where a run would start. Each must be accepted or refused, and soon: exit code 255 and hangs are bugs.
  */
 
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -116,9 +116,7 @@ test('mutated option values are accepted or refused, without a crash or a hang',
     expectLatency: 'p50=4ms,max=1s',
   } as const
   const names = Object.keys(samples) as readonly (keyof typeof samples)[]
-  const inputs = fc.oneof(
-    ...names.map((name) => fc.tuple(fc.constant(name), mutatedText(samples[name]))),
-  )
+  const inputs = fc.oneof(...names.map((name) => fc.tuple(fc.constant(name), mutatedText(samples[name]))))
   await fuzz(1500, inputs, ([name, text]) => {
     const parsed = parseParameter(name, text)
     if ('problem' in parsed) throw new UsageError(parsed.problem)
@@ -197,11 +195,7 @@ test('mutated compose files are accepted or refused, without a crash or a hang',
   }
   const more = ['.', 'c.yml', 'more.env/x', '/dev/zero', '/run:/x:ro', '${', '1-99999', 'a', 'b']
   await fuzz(160, mutatedData(project, more, stringify), (text) => {
-    createComposeSystem(
-      { compose: [write('c.yml', text)], services: ['a'], client: 'redis' },
-      catalog,
-      {},
-    )
+    createComposeSystem({ compose: [write('c.yml', text)], services: ['a'], client: 'redis' }, catalog, {})
   })
 })
 
@@ -209,8 +203,7 @@ test('mutated histories are accepted or refused, without a crash or a hang', asy
   const lines = readSample('history.jsonl').trimEnd().split('\n').slice(0, 12)
   const events = lines.map((line) => JSON.parse(line))
   const { history } = readHistoryFrom(lines.join('\n'), 'sample')
-  const toLines = (data: unknown) =>
-    (data as unknown[]).map((one) => JSON.stringify(one)).join('\n')
+  const toLines = (data: unknown) => (data as unknown[]).map((one) => JSON.stringify(one)).join('\n')
   const inputs = fc.oneof(
     mutatedData(events, ['ok', 'info', 'nemesis'], toLines),
     mutatedData(events, ['ok', 'info', 'nemesis']),

@@ -10,11 +10,11 @@ export const historyArgument = {
   summary: 'history file, - for standard input, or a run: its ID, latest, its folder, or a finding',
 } as const
 
-/** Resolves the argument to a file or a folder. A path that does not exist is returned unchanged, and fails when it is read. */
-export const findHistory = async (
-  args: ParsedOptionValues<typeof storeOption>,
-  text: string,
-): Promise<string> => {
+/**
+ * Resolves the argument to a file or a folder. A path that does not exist is returned unchanged, and fails when it is
+ * read.
+ */
+export const findHistory = async (args: ParsedOptionValues<typeof storeOption>, text: string): Promise<string> => {
   const isPath = text === '-' || existsSync(text) || looksLikePath(text)
   if (isPath && !(isBesideHistory(basename(text)) && existsSync(text))) return text
   // Import this module on demand, because it loads the schemas of all stored files.
@@ -22,9 +22,10 @@ export const findHistory = async (
   return findRunFolder(resolveStore(args), text)
 }
 
-/** Whether an argument is a file path. `CAMPAIGN/F1` and `STORE/latest` contain a slash, but name a finding and a run. */
-const looksLikePath = (text: string): boolean =>
-  basename(text) !== LATEST && /[./\\]/.test(text.replace(/\/F\d+$/, ''))
+/**
+ * Whether an argument is a file path. `CAMPAIGN/F1` and `STORE/latest` contain a slash, but name a finding and a run.
+ */
+const looksLikePath = (text: string): boolean => basename(text) !== LATEST && /[./\\]/.test(text.replace(/\/F\d+$/, ''))
 
 const isBesideHistory = (name: string): boolean =>
   name === FINDING_PLAN_FILE || (isFileOfRun(name) && name !== files.history)

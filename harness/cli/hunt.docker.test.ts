@@ -15,15 +15,7 @@ test('finds a violation, and stores its run as a finding', async () => {
     '--nodes 3 --time-limit 10 --backend docker --shrink-runs 3'
   const { stdout, stderr, exitCode } = await execa(
     'node',
-    [
-      join(root, 'bin/schism.mjs'),
-      ...asked.split(' '),
-      '--seeds',
-      '1..10',
-      '--json',
-      '--store',
-      store,
-    ],
+    [join(root, 'bin/schism.mjs'), ...asked.split(' '), '--seeds', '1..10', '--json', '--store', store],
     { reject: false },
   )
   expect([exitCode, stderr]).toEqual([1, ''])

@@ -76,8 +76,7 @@ describe('a hunt', () => {
   })
 
   test('counts a fault that its short form has named', async () => {
-    const asked =
-      '--runs 50 --jobs 1 --time-limit 2 --rate 20 --faults kill:n1 --fault-interval 0.5'.split(' ')
+    const asked = '--runs 50 --jobs 1 --time-limit 2 --rate 20 --faults kill:n1 --fault-interval 0.5'.split(' ')
     const { exitCode, stdout } = await schism('hunt', 'raft', ...asked)
     expect(exitCode, stdout).toBe(0)
   })
@@ -97,8 +96,7 @@ describe('a hunt', () => {
 })
 
 describe('a finding', () => {
-  const replay = (...args: string[]) =>
-    schism('test', 'raft', '--backend', 'sim', '--json', ...args)
+  const replay = (...args: string[]) => schism('test', 'raft', '--backend', 'sim', '--json', ...args)
 
   test('is replayed byte for byte from its plan', async () => {
     const { exitCode, stdout, stderr } = await replay('--plan', planFile)
@@ -124,10 +122,7 @@ describe('a finding', () => {
 
   test('from another schism version still runs, with a warning for each difference', async () => {
     const options = { bug: 'RA3', colour: 'blue' }
-    const { exitCode, stderr } = await replay(
-      '--plan',
-      changed('old', { schism: '0.0.1', options }),
-    )
+    const { exitCode, stderr } = await replay('--plan', changed('old', { schism: '0.0.1', options }))
     // With other options, the run may not show the violation.
     expect([0, 1, 2]).toContain(exitCode)
     expect(stderr).toMatch(/old\.json: found by schism 0\.0\.1; in version /)
@@ -159,11 +154,7 @@ describe('a one-line error is printed', () => {
   ])('for the invalid arguments %j', (args, says) => line(args, 254, says))
 
   test('for a damaged finding, or a finding of another system', async () => {
-    await line(
-      ['test', 'chain', '--plan', planFile],
-      254,
-      /plan\.json: made for the system raft, not for chain/,
-    )
+    await line(['test', 'chain', '--plan', planFile], 254, /plan\.json: made for the system raft, not for chain/)
     const older = changed('older', { version: 7 })
     await line(['test', 'raft', '--plan', older], 254, /older\.json: version: /)
     const bug = changed('bug', { options: { ...optionsOf(planFile), bug: 'RA99' } })

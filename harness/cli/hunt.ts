@@ -63,16 +63,14 @@ const options = {
   },
   budget: {
     ...budgetOption,
-    usually:
-      '60s; on virtual time and for programs 5m, in containers 10m; none if the number of runs is given',
+    usually: '60s; on virtual time and for programs 5m, in containers 10m; none if the number of runs is given',
   },
   ...executionOptions,
   ...storeOption,
   seeds: seedsOption,
   all: {
     type: 'flag',
-    summary:
-      'go on after a violation, group them by cause, and notice when a cause of an earlier hunt is fixed',
+    summary: 'go on after a violation, group them by cause, and notice when a cause of an earlier hunt is fixed',
     group: 'search',
   },
   campaign: {
@@ -88,23 +86,9 @@ export const huntCommand = defineCommand({
   positional: systemArgument,
   parameters: huntParameters,
   options,
-  common: [
-    'budget',
-    'faults',
-    'workload',
-    'backend',
-    'seed',
-    'jobs',
-    'all',
-    'keep',
-    'compose',
-    'program',
-  ],
+  common: ['budget', 'faults', 'workload', 'backend', 'seed', 'jobs', 'all', 'keep', 'compose', 'program'],
   examples: [
-    [
-      'hunt raft --option bug=RA3 --budget 60s',
-      'a stale read, minimized to a few operations and faults',
-    ],
+    ['hunt raft --option bug=RA3 --budget 60s', 'a stale read, minimized to a few operations and faults'],
     ['hunt raft --seeds 1..1000', 'a thousand runs of the correct build'],
     ['hunt raft --option bug=RA3 --keep findings', 'save it as a finding, as a regression test'],
     ['hunt etcd --all --queue redis://queue.internal --budget 8h', 'a night on all workers'],
@@ -147,7 +131,10 @@ const printDocument = ({ coverage, summary, minimized, campaign }: HuntReport): 
     trials: coverage.runs.toSorted((a, b) => a.seed - b.seed),
   })
 
-/** The command that repeats a hunt. The system and its options come from `hunt`, because the command line may contain secrets. */
+/**
+ * The command that repeats a hunt. The system and its options come from `hunt`, because the command line may contain
+ * secrets.
+ */
 const formatHuntCommand = (hunt: Hunt, args: Arguments<typeof options>): string => {
   const { parameters, plan, seeds, runs, campaign } = args
   const budget = args.budget && `${args.budget / 1000}s`
@@ -165,10 +152,7 @@ const formatHuntCommand = (hunt: Hunt, args: Arguments<typeof options>): string 
 }
 
 /** Describes a hunt as one test case: its minimized run, or the totals of all runs. */
-const recordHunt = (
-  { hunt, coverage, summary, minimized }: HuntReport,
-  place: string,
-): CaseRecord => {
+const recordHunt = ({ hunt, coverage, summary, minimized }: HuntReport, place: string): CaseRecord => {
   const name = `hunt ${hunt.system}`
   const { tookMs, runs } = coverage
   if (minimized !== undefined) {

@@ -3,12 +3,7 @@
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { UsageError } from '../base/errors.ts'
 import { findComposeFiles, scaffoldTest } from '../targets/first-test.ts'
-import {
-  starterLanguages,
-  starterTemplates,
-  type TemplateName,
-  writeTemplate,
-} from '../targets/starts.ts'
+import { starterLanguages, starterTemplates, type TemplateName, writeTemplate } from '../targets/starts.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 
 const kinds = Object.entries(starterTemplates).map(([name, { summary }]) => `${name}: ${summary}`)
@@ -51,17 +46,13 @@ export const initCommand = defineCommand({
   run: init,
 })
 
-async function init(
-  args: Arguments<typeof positional & typeof options>,
-): Promise<readonly Conclusion[]> {
+async function init(args: Arguments<typeof positional & typeof options>): Promise<readonly Conclusion[]> {
   const start = (args.start ?? 'compose') as TemplateName
   const asked = args.language as keyof typeof starterLanguages | undefined
-  if (asked !== undefined && start !== 'program')
-    throw new UsageError('--language: only works with "init program"')
+  if (asked !== undefined && start !== 'program') throw new UsageError('--language: only works with "init program"')
   if (args.compose.length > 0 && args.start !== undefined)
     throw new UsageError(`--compose: found "init ${start}", expected plain "init"`)
-  const composeFiles =
-    args.compose.length > 0 || args.start ? args.compose : findComposeFiles(process.cwd())
+  const composeFiles = args.compose.length > 0 || args.start ? args.compose : findComposeFiles(process.cwd())
   if (composeFiles.length > 0) return initTest(composeFiles, args)
   const language = start === 'program' ? starterLanguages[asked ?? 'javascript'] : undefined
   const names = writeTemplate(start, process.cwd(), language?.file)
@@ -84,9 +75,7 @@ const initTest = (
   const advice = [
     `  applications, which take faults: ${applications.join(', ')}`,
     `  databases, whose links take faults: ${databases.join(', ') || 'none'}`,
-    ...(jobs.length > 0
-      ? [`  jobs, which must end before the clients begin: ${jobs.join(', ')}`]
-      : []),
+    ...(jobs.length > 0 ? [`  jobs, which must end before the clients begin: ${jobs.join(', ')}`] : []),
     '',
     'Try it:',
     ...next.map((line) => `  ${line}`),

@@ -4,11 +4,7 @@
  */
 
 import chalk from 'chalk'
-import {
-  describeDefault,
-  describeValidValues,
-  type OptionDeclarations,
-} from '../../checkers/core/options.ts'
+import { describeDefault, describeValidValues, type OptionDeclarations } from '../../checkers/core/options.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { backends, findObstacle } from '../backends/index.ts'
@@ -58,9 +54,7 @@ async function list(args: Arguments<typeof positional>): Promise<readonly Conclu
   const reason = await findObstacle(backends.docker, { hasServers: true })
   const processor = reason === undefined ? await findArchitecture(openEngine()) : undefined
   const all = Object.entries(await describeCatalog(catalog, reason, processor))
-  const contents = Object.fromEntries(
-    all.filter(([kind]) => kind.toLowerCase().endsWith(args.kind ?? '')),
-  )
+  const contents = Object.fromEntries(all.filter(([kind]) => kind.toLowerCase().endsWith(args.kind ?? '')))
   if (args.json) printJson(contents)
   else for (const [kind, entries] of Object.entries(contents)) print(kind, entries)
   return [VALID]
@@ -71,11 +65,7 @@ async function list(args: Arguments<typeof positional>): Promise<readonly Conclu
  * @param reason why containers cannot run on this machine, if they cannot
  * @param processor the CPU architecture of the container engine
  */
-export const describeCatalog = async (
-  catalog: Catalog,
-  reason: string | undefined,
-  processor?: string,
-) => {
+export const describeCatalog = async (catalog: Catalog, reason: string | undefined, processor?: string) => {
   const unavailable = reason === undefined ? {} : { unavailable: reason }
   return {
     systems: entriesOf(catalog.systems, (system) => ({
@@ -104,9 +94,7 @@ export const describeCatalog = async (
       }),
     })),
     templates: entriesOf(catalog.templates, ({ source, parameters }) => ({ source, parameters })),
-    checkers: entriesOf(catalog.checkers, (checker) =>
-      omitUndefined({ options: checker.configurable?.options }),
-    ),
+    checkers: entriesOf(catalog.checkers, (checker) => omitUndefined({ options: checker.configurable?.options })),
     models: entriesOf(catalog.models, () => ({})),
   }
 }

@@ -1,13 +1,9 @@
 /**
- * Translates Maelstrom's options to schism's, so that a Maelstrom command line runs unchanged. A test with `--bin` also gets
- * Maelstrom's defaults (jepsen-io/maelstrom, src/maelstrom/core.clj).
+ * Translates Maelstrom's options to schism's, so that a Maelstrom command line runs unchanged. A test with `--bin` also
+ * gets Maelstrom's defaults (jepsen-io/maelstrom, src/maelstrom/core.clj).
  */
 import { existsSync, readFileSync } from 'node:fs'
-import {
-  isolationLevels,
-  listImpliedLevels,
-  resolveIsolationLevel,
-} from '../../checkers/shared/isolation-lattice.ts'
+import { isolationLevels, listImpliedLevels, resolveIsolationLevel } from '../../checkers/shared/isolation-lattice.ts'
 import { consistencyModels } from '../../checkers/shared/promises.ts'
 import { quote } from '../../results/command-line.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
@@ -30,9 +26,7 @@ const replaceModels: Replacement = (value) => {
     const hint = formatDidYouMean(name, isolationLevels)
     throw new UsageError(`--consistency-models: unknown model ${JSON.stringify(name)}${hint}`)
   })
-  const promise = consistencyModels.find((one) =>
-    levels.some((at) => listImpliedLevels(at).has(one)),
-  )!
+  const promise = consistencyModels.find((one) => levels.some((at) => listImpliedLevels(at).has(one)))!
   const others = levels.filter((level) => !listImpliedLevels(promise).has(level))
   return [`--promise=${promise}`, ...(others.length > 0 ? option('also')(others.join()) : [])]
 }
@@ -75,8 +69,8 @@ const usedBy: Readonly<Record<string, readonly string[]>> = {
 }
 
 /**
- * Maelstrom flags that schism accepts and ignores. schism always keeps logs, and the other flags do nothing in Maelstrom
- * either.
+ * Maelstrom flags that schism accepts and ignores. schism always keeps logs, and the other flags do nothing in
+ * Maelstrom either.
  */
 const IGNORED_FLAGS = [
   '--log-stderr',
@@ -89,8 +83,8 @@ const IGNORED_FLAGS = [
 ]
 
 /**
- * Options that both tools have, and options that name nodes. This file reads them because Maelstrom's defaults depend on
- * them.
+ * Options that both tools have, and options that name nodes. This file reads them because Maelstrom's defaults depend
+ * on them.
  */
 const SHARED = ['program', 'workload', 'concurrency', 'nodes', 'node', 'nodes-file']
 const SHORT: Readonly<Record<string, string>> = { '-w': '--workload', '-n': '--node' }
@@ -118,8 +112,7 @@ const splitWords = (words: readonly string[]): SplitArguments => {
     const isOption = word.startsWith('-')
     if (isKnown) {
       const value = words[++at]
-      if (value === undefined || value.startsWith('--'))
-        throw new UsageError(`${word}: expected a value`)
+      if (value === undefined || value.startsWith('--')) throw new UsageError(`${word}: expected a value`)
       found.given.set(name, [...(found.given.get(name) ?? []), value])
     } else if (hasBareArguments && !isOption && !mayBeValue) found.programArguments.push(word)
     else if (!IGNORED_FLAGS.includes(word)) found.others.push(word)
@@ -140,9 +133,7 @@ const readNodesFile = (file: string): string => {
  * Finds the node count and the node names. `--nodes` takes names in Maelstrom and a number in schism; a number takes
  * precedence.
  */
-const findNodes = ({
-  given,
-}: SplitArguments): { count: string | undefined; names: readonly string[] } => {
+const findNodes = ({ given }: SplitArguments): { count: string | undefined; names: readonly string[] } => {
   const nodes = given.get('nodes') ?? []
   const isNumber = (text: string): boolean => /^[-\d.]*$/.test(text)
   const count = given.get('node-count')?.at(-1) ?? nodes.findLast(isNumber)
@@ -168,37 +159,30 @@ const listDefaults = (words: SplitArguments, workload: string): readonly string[
     !others.some((word) => word.includes('writes-per-key='))
   const usual = { '--rate': 5, '--time-limit': 60, '--operation-timeout': timeoutS }
   return [
-    ...Object.entries(usual).flatMap(([name, value]) =>
-      hasOption(words, name) ? [] : [`${name}=${value}`],
-    ),
+    ...Object.entries(usual).flatMap(([name, value]) => (hasOption(words, name) ? [] : [`${name}=${value}`])),
     ...(hasFaults && !hasInterval ? ['--fault-interval=10'] : []),
     ...(needsWrites ? option('writes-per-key')('16') : []),
   ]
 }
 
 const addArguments = (program: string, words: readonly string[]): string =>
-  words.length === 0
-    ? program
-    : [existsSync(program) ? quote(program) : program, ...words.map(quote)].join(' ')
+  words.length === 0 ? program : [existsSync(program) ? quote(program) : program, ...words.map(quote)].join(' ')
 
 /** Translates a command line; one without `--bin` or `--program` is returned unchanged. @throws UsageError */
 export const replaceMaelstromOptions = (argv: readonly string[]): readonly string[] => {
   const plain = argv.flatMap((word, at) =>
-    argv.lastIndexOf('--', at) >= 0
-      ? word
-      : (/^(--[\w-]+)=([^-].*)$/s.exec(word)?.slice(1) ?? word),
+    argv.lastIndexOf('--', at) >= 0 ? word : (/^(--[\w-]+)=([^-].*)$/s.exec(word)?.slice(1) ?? word),
   )
   if (!plain.includes('--bin') && !plain.includes('--program')) return argv
   const words = splitWords(plain)
   const { given, others, programArguments } = words
-  // Apply Maelstrom's defaults only to a plain test. A plan may have its own parameters, and a hunt chooses them at random.
+  // Apply Maelstrom's defaults only to a plain test. A plan may have its own parameters, and a hunt chooses them at
+  // random.
   const hasDefaults = given.has('bin') && others[0] === 'test' && !hasOption(words, '--plan')
   const isNewRun = ['test', 'hunt'].includes(others[0] ?? '')
-  const workload =
-    given.get('workload')?.at(-1) ?? (given.has('bin') && isNewRun ? 'lin-kv' : undefined)
+  const workload = given.get('workload')?.at(-1) ?? (given.has('bin') && isNewRun ? 'lin-kv' : undefined)
   const { count, names: listed } = findNodes(words)
-  const names =
-    hasDefaults && count === undefined && listed.length === 0 ? DEFAULT_NODE_NAMES : listed
+  const names = hasDefaults && count === undefined && listed.length === 0 ? DEFAULT_NODE_NAMES : listed
   const nodes = Number(count ?? (names.length || DEFAULT_NODE_NAMES.length))
   const concurrency = (given.get('concurrency')?.at(-1) ?? (hasDefaults ? '1n' : undefined))
     // An invalid node count is reported elsewhere.

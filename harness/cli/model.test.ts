@@ -1,4 +1,6 @@
-/** The commands are consistent: an option means the same in each of them, and each of them accepts every kind of run. */
+/**
+ * The commands are consistent: an option means the same in each of them, and each of them accepts every kind of run.
+ */
 import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -88,15 +90,7 @@ describe('the run argument of a command', () => {
     cpSync(join(import.meta.dirname, '../testing/lin-kv-node.mjs'), join(cwd, 'node.mjs'))
     const program = ['--program', 'node node.mjs lose-writes', '-w', 'lin-kv', '--nodes', '1']
     await schism('test', ...program, '--rate', '100', '--time-limit', '2')
-    const shrunk = await schism(
-      'shrink',
-      'latest',
-      '--shrink-runs',
-      '3',
-      '--keep',
-      'kept',
-      '--json',
-    )
+    const shrunk = await schism('shrink', 'latest', '--shrink-runs', '3', '--keep', 'kept', '--json')
     const { finding } = JSON.parse(shrunk.stdout)
     expect(readFileSync(join(finding, 'plan.json'), 'utf8')).toContain('node.mjs lose-writes')
     expect([shrunk.exitCode, (await schism('replay', finding)).exitCode]).toEqual([1, 1])

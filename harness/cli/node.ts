@@ -41,16 +41,11 @@ async function serve(
 ): Promise<readonly Conclusion[]> {
   const name = args.system
   const system = await loadPlugIn('systems', name)
-  if (system?.program === undefined)
-    throw new UsageError(`${name}: expected a reference system from "schism list"`)
-  const supported = Object.keys(maelstromTypes).filter(
-    (one) => maelstromTypes[one]! in system.clients,
-  )
+  if (system?.program === undefined) throw new UsageError(`${name}: expected a reference system from "schism list"`)
+  const supported = Object.keys(maelstromTypes).filter((one) => maelstromTypes[one]! in system.clients)
   const workload = args.workload ?? supported[0] ?? ''
   if (!supported.includes(workload))
-    throw new UsageError(
-      `of Maelstrom's workloads, ${name} supports ${supported.join(', ') || 'none'}`,
-    )
+    throw new UsageError(`of Maelstrom's workloads, ${name} supports ${supported.join(', ') || 'none'}`)
   const node = new ReferenceNode({
     system,
     dataType: maelstromTypes[workload]!,

@@ -26,10 +26,7 @@ export interface ParserOptions {
 }
 
 /** Creates a parser that runs the command named in the arguments. @throws UsageError while parsing */
-export const createParser = (
-  argv: readonly string[],
-  { known, signal, done }: ParserOptions,
-): Argv => {
+export const createParser = (argv: readonly string[], { known, signal, done }: ParserOptions): Argv => {
   // yargs lays out the help for every command line, which takes far longer than parsing it.
   const showsHelp = argv.some((word) => word.includes('help'))
   const cli = yargs(argv.map((word) => (word === '-' ? DASH_PLACEHOLDER : word)))
@@ -58,11 +55,7 @@ export const createParser = (
 }
 
 /** Improves yargs' message with a suggestion. yargs would treat the word after an unknown option as its value. */
-const explainParseError = (
-  message: string,
-  argv: readonly string[],
-  known: readonly Command[],
-): string => {
+const explainParseError = (message: string, argv: readonly string[], known: readonly Command[]): string => {
   const word = argv.find((one) => !one.startsWith('-')) ?? ''
   const command = known.find(({ command }) => command.split(' ')[0] === word)
   if (command === undefined && word !== '')
@@ -77,9 +70,7 @@ const explainParseError = (
       names.filter(({ length }) => length > 1),
     )
     const hint =
-      meant === undefined
-        ? `"${`schism ${word}`.trim()} --help" lists the options`
-        : `did you mean "--${meant}"?`
+      meant === undefined ? `"${`schism ${word}`.trim()} --help" lists the options` : `did you mean "--${meant}"?`
     return `unknown option ${stranger}; ${hint}`
   }
   if (command !== undefined && message.startsWith('Not enough non-option arguments')) {
@@ -92,10 +83,7 @@ const explainParseError = (
   const chosen = name && (command?.positional?.[name] ?? Object.fromEntries(options)[name])
   if (chosen && chosen.type === 'choice') {
     const place = command?.positional?.[name] ? word : `--${name}`
-    const more =
-      place === 'init'
-        ? '; for your own application, run "schism init" beside its compose file'
-        : ''
+    const more = place === 'init' ? '; for your own application, run "schism init" beside its compose file' : ''
     return `${place} ${value}: unknown${formatDidYouMean(value, chosen.choices)}${more}`
   }
   const [, bare] = /^Not enough arguments following: (\S+)/.exec(message) ?? []
@@ -118,7 +106,9 @@ const explainStrayWord = (given: string, argv: readonly string[]): string => {
     : ''
 }
 
-/** `--no-color` is the option `color`, and `-wset` is `-w set`. A long name with one dash, such as `-seed`, is unknown. */
+/**
+ * `--no-color` is the option `color`, and `-wset` is `-w set`. A long name with one dash, such as `-seed`, is unknown.
+ */
 const isUnknownOption = (word: string, names: readonly string[]): boolean => {
   const [, long, short] = /^--(?:no-)?(.+)|^-([a-z])[\w-]*$/i.exec(word) ?? []
   const name = long ?? (short && names.includes(word.slice(1)) && word.length > 2 ? word : short)

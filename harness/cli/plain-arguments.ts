@@ -3,13 +3,7 @@
  * a mistake, `--help` or an unusual spelling, is left to yargs. A test compares the two.
  */
 import { parseArgs } from 'node:util'
-import {
-  type Command,
-  type CommandOption,
-  type CommandOptions,
-  listOptions,
-  parseArguments,
-} from './command.ts'
+import { type Command, type CommandOption, type CommandOptions, listOptions, parseArguments } from './command.ts'
 
 type Given = Readonly<Record<string, readonly (string | boolean)[] | undefined>>
 
@@ -29,9 +23,7 @@ export const parsePlainArguments = (command: Command, [name, ...words]: readonly
   if (read === undefined || placed === undefined) return undefined
   const isPlain =
     Object.entries(options).every(([key, option]) => fits(option, read.values[key])) &&
-    Object.entries(placed).every(
-      ([key, values]) => !(key in options) && hasChoices(command.positional?.[key], values),
-    )
+    Object.entries(placed).every(([key, values]) => !(key in options) && hasChoices(command.positional?.[key], values))
   return isPlain ? parseArguments(command, { ...read.values, ...placed }) : undefined
 }
 
@@ -60,10 +52,7 @@ const readWords = (
  * Assigns words to positional arguments. Returns undefined if there are too few or too many words.
  * @param slots such as `<run>`, `[system]` and `<input..>`
  */
-const placePositionals = (
-  slots: readonly string[],
-  words: readonly string[],
-): Given | undefined => {
+const placePositionals = (slots: readonly string[], words: readonly string[]): Given | undefined => {
   const left = [...words]
   const placed: Record<string, readonly string[]> = {}
   for (const slot of slots) {

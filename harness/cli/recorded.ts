@@ -13,18 +13,15 @@ import {
 } from '../search/replay/recorded.ts'
 import { type Arguments, warn } from './command.ts'
 import { executionOptions } from './execution.ts'
-import {
-  parsePairs,
-  plugInOptions,
-  resolveStore,
-  runArgument,
-  storeOption,
-} from './shared-options.ts'
+import { parsePairs, plugInOptions, resolveStore, runArgument, storeOption } from './shared-options.ts'
 import { parseSystem, systemOptions } from './system-options.ts'
 
 export const recordedRunArgument = { run: runArgument }
 
-/** Options that name the user's own system again. A stored run may be untrusted, so its code runs only if the user names it. */
+/**
+ * Options that name the user's own system again. A stored run may be untrusted, so its code runs only if the user names
+ * it.
+ */
 const ownSystemOptions = {
   system: {
     type: 'text',
@@ -70,10 +67,7 @@ export const openRecordedRun = async (
   const isChosen = changes.backend !== undefined || args.queue !== undefined
   const { run, found: target } = recorded
   const backend = backends[run.backend]
-  const other =
-    !isChosen &&
-    backend.dependsOnMachine &&
-    findAlternative(toRunRequirements(run, target), backend.name)
+  const other = !isChosen && backend.dependsOnMachine && findAlternative(toRunRequirements(run, target), backend.name)
   const obstacle = other && (await findObstacle(backend, { hasServers: !target.program, target }))
   if (other && obstacle) {
     warn(`${args.run}: ${obstacle}; using --backend ${other}, which does not repeat a run exactly`)

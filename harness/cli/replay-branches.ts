@@ -26,14 +26,11 @@ export const inspectionOptions = {
   exec: { type: 'text', summary: 'with --stop-at: run this command instead of a shell' },
   branch: {
     type: 'flag',
-    summary:
-      'on virtual time: find when the violation became inevitable, and plot it in the report',
+    summary: 'on virtual time: find when the violation became inevitable, and plot it in the report',
   },
 } as const satisfies CommandOptions
 
-export type InspectionArguments = Arguments<
-  typeof inspectionOptions & typeof checkOptions & typeof repetitionOptions
->
+export type InspectionArguments = Arguments<typeof inspectionOptions & typeof checkOptions & typeof repetitionOptions>
 
 export interface Replay {
   readonly recorded: RecordedRun
@@ -53,19 +50,14 @@ export const runToEnd = async (executor: Executor, { recorded, signal }: Replay)
 const BRANCHES_MS = 600_000
 
 /** Finds when the violation became inevitable, and adds that to the report of a new replay. */
-export const replayWithBranches = async (
-  args: InspectionArguments,
-  replay: Replay,
-): Promise<Conclusion> => {
+export const replayWithBranches = async (args: InspectionArguments, replay: Replay): Promise<Conclusion> => {
   const { recorded, progress, signal } = replay
   const { executor } = replay.execution
   progress.printLine('executing the run itself')
   const { folder, verdict } = await runToEnd(executor, replay)
   const anomaly = verdict.anomalies.find(({ type }) => type === (recorded.anomaly ?? type))?.type
   if (anomaly === undefined)
-    throw new UsageError(
-      `--branch: expected a run with a violation, but its outcome is "${verdict.outcome}"`,
-    )
+    throw new UsageError(`--branch: expected a run with a violation, but its outcome is "${verdict.outcome}"`)
   const over = AbortSignal.any([signal, AbortSignal.timeout(args.budget ?? BRANCHES_MS)])
   const moments = await exploreBranches({
     endS: Math.ceil(JSON.parse(readHistoryLines(folder).at(-1)!).time / 1e6) / 1000,
@@ -81,8 +73,7 @@ export const replayWithBranches = async (
         anomaly,
         onResult: (result) => {
           const isShown = reproduces(result.verdict, anomaly)
-          const says =
-            isShown === undefined ? describeResult(result) : `${isShown ? '' : 'no '}${anomaly}`
+          const says = isShown === undefined ? describeResult(result) : `${isShown ? '' : 'no '}${anomaly}`
           progress.printLine(`branch at ${atS} s: ${says}`)
         },
         signal: over,

@@ -3,12 +3,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import {
-  type Conclusion,
-  conclusionFromReason,
-  listErrorReasons,
-  VALID,
-} from '../../results/outcome.ts'
+import { type Conclusion, conclusionFromReason, listErrorReasons, VALID } from '../../results/outcome.ts'
 import { files } from '../../results/store.ts'
 import { collectErrorMessages, EnvironmentError, UsageError } from '../base/errors.ts'
 import { withTempFolder } from '../base/temp-folder.ts'
@@ -95,17 +90,13 @@ const goForward = async (executor: Executor, tour: Tour): Promise<void> => {
   replay.signal.throwIfAborted()
   if (problem !== undefined) throw new UsageError(problem)
   if (!ended.signal.aborted)
-    throw new EnvironmentError(
-      listErrorReasons(verdict)[0]?.message ?? `the run ended before ${instants[0]?.says}`,
-    )
+    throw new EnvironmentError(listErrorReasons(verdict)[0]?.message ?? `the run ended before ${instants[0]?.says}`)
 }
 
 /** Adds the instant that a shell has asked for. Returns the problem if a command has named none that exists. */
 const addInstant = (wanted: string, current: Instant, tour: Tour): string | undefined => {
   const { command, whole, instants } = tour
-  const [problem] = collectErrorMessages(() =>
-    instants.unshift(findStop(parseStopAt(wanted), whole)),
-  )
+  const [problem] = collectErrorMessages(() => instants.unshift(findStop(parseStopAt(wanted), whole)))
   if (problem === undefined || command !== undefined) return problem
   // A typing error must not end the session.
   warn(problem)

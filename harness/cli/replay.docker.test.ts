@@ -12,11 +12,9 @@ afterAll(() => rmSync(store, { recursive: true }))
 test('a simulated finding replays twice in containers, and reproduces its dirty read without faults', async () => {
   const finding = join(root, 'corpus/findings/raft/RA4')
   const asked = ['replay', finding, '--backend', 'docker', '--runs', '2', '--json']
-  const { stdout, stderr } = await execa(
-    'node',
-    [join(root, 'bin/schism.mjs'), ...asked, '--store', store],
-    { reject: false },
-  )
+  const { stdout, stderr } = await execa('node', [join(root, 'bin/schism.mjs'), ...asked, '--store', store], {
+    reject: false,
+  })
   expect(stderr).toBe('')
   const { repeated, results } = JSON.parse(stdout)
   expect([results.length, repeated.runs]).toEqual([2, 2])

@@ -45,14 +45,8 @@ export const replayCommand = defineCommand({
   examples: [
     ['replay latest', 'on virtual time, the same history byte for byte'],
     ['replay valkey-torn-log', 'a known bug: acknowledged writes are lost after a power failure'],
-    [
-      'replay corpus/findings/raft/RA3 --backend docker --runs 5',
-      'a simulated finding in containers',
-    ],
-    [
-      'replay corpus/findings/raft/RA3 --option bug=none --seeds 1..100',
-      'is it gone in the correct build?',
-    ],
+    ['replay corpus/findings/raft/RA3 --backend docker --runs 5', 'a simulated finding in containers'],
+    ['replay corpus/findings/raft/RA3 --option bug=none --seeds 1..100', 'is it gone in the correct build?'],
     ['replay latest --stop-at 8.06s', 'a shell, with all nodes stopped (on virtual time)'],
     ['replay latest --branch --budget 10m', 'the moment after which every branch fails'],
   ],
@@ -72,36 +66,29 @@ export const replayCommand = defineCommand({
     }
     const { run } = recorded
     if (!backends[run.backend].isInspectable) {
-      const able = listCompatibleBackends(toRunRequirements(run, recorded.found)).find(
-        (one) => one.isInspectable,
-      )
-      const advice =
-        able && `; "schism shrink ${args.run} --backend ${able.name}" looks for the violation there`
+      const able = listCompatibleBackends(toRunRequirements(run, recorded.found)).find((one) => one.isInspectable)
+      const advice = able && `; "schism shrink ${args.run} --backend ${able.name}" looks for the violation there`
       throw new UsageError(`--${mode}: only works with processes on virtual time${advice ?? ''}`)
     }
     const session = { title: `schism replay ${run.system}`, runs: [run] }
     return withExecutors(context, session, async (execution) => {
       const replay = { recorded, execution, progress: context.progress, signal }
-      return [
-        await (stops.length === 0
-          ? replayWithBranches(args, replay)
-          : replayWithStops(args, replay, stops)),
-      ]
+      return [await (stops.length === 0 ? replayWithBranches(args, replay) : replayWithStops(args, replay, stops))]
     })
   },
 })
 
-/** Returns the mode option that the user gave, such as `--stop-at` or `--branch`. @throws UsageError if options conflict */
+/**
+ * Returns the mode option that the user gave, such as `--stop-at` or `--branch`.
+ * @throws UsageError if options conflict
+ */
 const checkMode = (args: Arguments<typeof options>) => {
   const modes = ['stop-at', 'branch', 'runs', 'seeds'] as const
   const [mode, other] = modes.filter((name) => [args[name] ?? []].flat().length > 0)
   const clash =
     other ??
-    (mode === 'stop-at'
-      ? (['json', 'queue', 'junit'] as const).find((name) => args[name] !== undefined)
-      : undefined)
+    (mode === 'stop-at' ? (['json', 'queue', 'junit'] as const).find((name) => args[name] !== undefined) : undefined)
   if (clash !== undefined) throw new UsageError(`--${mode}: cannot be combined with --${clash}`)
-  if (args.exec !== undefined && mode !== 'stop-at')
-    throw new UsageError('--exec: only works with --stop-at')
+  if (args.exec !== undefined && mode !== 'stop-at') throw new UsageError('--exec: only works with --stop-at')
   return mode
 }

@@ -15,7 +15,10 @@ const schism = commandIn({ cwd })
 const finding = ['findings/once.mjs/divergence', '--program', './once.mjs']
 const read = (file: string): string => readFileSync(join(cwd, file), 'utf8')
 
-/** Writes a shell script that runs `first`, and then answers every request with the same ID. It starts much faster than Node. */
+/**
+ * Writes a shell script that runs `first`, and then answers every request with the same ID. It starts much faster than
+ * Node.
+ */
 const writeScript = (first = ''): readonly string[] => {
   const answer = `{"src":"\\2","dest":"\\1","body":{"type":"\\4_ok","in_reply_to":\\3,"id":'$id'}}`
   const request = '.*"src":"(\\w+)".*"dest":"(\\w+)".*"msg_id":(\\w+).*"type":"(\\w+)".*'
@@ -45,8 +48,7 @@ test("CI replays a finding on virtual time, and runs entries on the configuratio
 
 test('a hunt calls its finding exact only if the replays agree', async () => {
   const hunt = async (first: string) =>
-    (await schism('hunt', ...writeScript(first), '-f', 'none', '--shrink-runs', '0', '--jobs', '1'))
-      .stdout
+    (await schism('hunt', ...writeScript(first), '-f', 'none', '--shrink-runs', '0', '--jobs', '1')).stdout
   expect(await hunt('')).toMatch(/^exact: 2 of 2 replays.*\nconfirmed in real time: run 1 /m)
   // The project's folder keeps its files from one run to the next.
   expect(await hunt('echo >> starts; id=$(wc -l < starts)')).toMatch(
@@ -86,16 +88,7 @@ test('on another machine, a replay searches near a finding instead of calling it
 
 test('a hunt says why it could not try its finding in real time', async () => {
   const program = writeScript('[ $(date +%Y) = 2030 ] || exit')
-  const { stdout } = await schism(
-    'hunt',
-    ...program,
-    '-f',
-    'none',
-    '--shrink-runs',
-    '0',
-    '--jobs',
-    '1',
-  )
+  const { stdout } = await schism('hunt', ...program, '-f', 'none', '--shrink-runs', '0', '--jobs', '1')
   expect(stdout).toMatch(/^not tried in real time: .*n0/m)
 })
 
@@ -104,9 +97,7 @@ const REFUSED = "perl -e 'exit(syscall(278, 0, 0, 0, 0) < 0)'"
 test('a program that gives up after a refused call is unknown', async () => {
   const first = `${REFUSED} || exit 9`
   const { stdout, exitCode } = await schism('test', ...writeScript(first))
-  expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(
-    /n0 met vmsplice\(0, 0, 0, 0\).* use --backend programs/,
-  )
+  expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(/n0 met vmsplice\(0, 0, 0, 0\).* use --backend programs/)
   expect(exitCode).toBe(2)
 })
 
@@ -132,17 +123,8 @@ test('--stop-at goes on and back, and a visit does not change the run', async ()
 
 test('--stop-at masks secrets in the logs and in the list of processes', async () => {
   const withSecret = commandIn({ cwd, env: { DB_PASSWORD: 'hunter2-horse' } })
-  await withSecret(
-    'test',
-    ...writeScript('echo login hunter2-horse >&2; sh -c "sleep 5; true" hunter2-horse &'),
-  )
-  await withSecret(
-    'replay',
-    'latest',
-    '--stop-at=0.5s',
-    '--exec',
-    'cat logs/n0.log processes > $SCHISM_CWD/seen',
-  )
+  await withSecret('test', ...writeScript('echo login hunter2-horse >&2; sh -c "sleep 5; true" hunter2-horse &'))
+  await withSecret('replay', 'latest', '--stop-at=0.5s', '--exec', 'cat logs/n0.log processes > $SCHISM_CWD/seen')
   expect(read('seen')).toMatch(/login .*sleep 5; true/s)
   expect(read('seen')).not.toContain('hunter2-horse')
 })
@@ -166,15 +148,8 @@ test('a run of a search starts again by itself if its remembered beginning does 
 })
 
 test('a branch repeats the run up to its moment, and then gives messages other delays', async () => {
-  const words =
-    '-w broadcast --nodes 2 --time-limit 1 -o settle-ms=99 --latency 9 --latency-dist uniform'
-  await schism(
-    'test',
-    '--program',
-    join(cwd, 'once.mjs'),
-    '--backend=virtual-time',
-    ...words.split(' '),
-  )
+  const words = '-w broadcast --nodes 2 --time-limit 1 -o settle-ms=99 --latency 9 --latency-dist uniform'
+  await schism('test', '--program', join(cwd, 'once.mjs'), '--backend=virtual-time', ...words.split(' '))
   const spec = JSON.parse(read('results/runs/latest/run.json'))
   const job = { spec, keep: 'always', branch: { atNs: 6e8, seed: 2 } } as const
   const context = { store: join(cwd, 'branches'), limits: DEFAULT_CHECK_LIMITS }
@@ -197,17 +172,13 @@ test('the words in its log do not excuse the crash of a program, and a note says
     'test',
     ...writeScript(`(sleep 0.1; ${command}; kill $$) &`),
   )
-  expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(
-    /^VIOLATION ids.sh crashed.*note .*no network.*use --backend programs/,
-  )
+  expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(/^VIOLATION ids.sh crashed.*note .*no network.*use --backend programs/)
   expect(exitCode).toBe(1)
 })
 
 test('more nodes than the supervisor has are refused', async () => {
   const words = ['--program=./once.mjs', '-w', 'echo', '--nodes=300', '--backend=virtual-time']
-  expect((await schism('test', ...words)).stderr).toContain(
-    'at most 200 nodes; use --backend programs',
-  )
+  expect((await schism('test', ...words)).stderr).toContain('at most 200 nodes; use --backend programs')
 })
 
 test('a program can be a relative link out of its project', async () => {
@@ -240,8 +211,6 @@ test('without the supervisor, a test and a replay say that they use real time', 
       reject: false,
     })
   await schism('test', ...writeScript())
-  expect((await onMac('replay', 'latest')).stderr).toMatch(
-    /needs Linux.*; using --backend programs/,
-  )
+  expect((await onMac('replay', 'latest')).stderr).toMatch(/needs Linux.*; using --backend programs/)
   expect((await onMac('test', ...writeScript())).stderr).toMatch(/running in real time: .*Linux/)
 })

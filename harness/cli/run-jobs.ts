@@ -23,10 +23,7 @@ export const runAndReport = async (
   context: CommandContext,
 ): Promise<CombinedConclusion> => {
   const junit = args.junit === undefined ? undefined : new JUnitFile(args.junit)
-  const { summary, results, worst, repeated, text, problems, json } = await executeBatch(
-    batch,
-    context,
-  )
+  const { summary, results, worst, repeated, text, problems, json } = await executeBatch(batch, context)
   await junit?.write(results.map((result) => recordRun(result, batch.run, summary)))
   for (const line of problems) warn(line)
   const verdicts = results.map(({ verdict }) => verdict)

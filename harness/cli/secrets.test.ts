@@ -1,4 +1,6 @@
-/** Passes a canary secret, in every supported way, to systems that print it. It must not appear in any file or output. */
+/**
+ * Passes a canary secret, in every supported way, to systems that print it. It must not appear in any file or output.
+ */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -20,10 +22,7 @@ const write = (name: string, content: string | object): void =>
 const read = (path: string): string => readFileSync(join(cwd, 'results', path), 'utf8')
 
 // On virtual time, a program does not see this repository if it is in /tmp.
-write(
-  'lin-kv-node.mjs',
-  readFileSync(join(import.meta.dirname, '../testing/lin-kv-node.mjs'), 'utf8'),
-)
+write('lin-kv-node.mjs', readFileSync(join(import.meta.dirname, '../testing/lin-kv-node.mjs'), 'utf8'))
 // Both systems work only with the right password, and print it.
 write(
   'node.mjs',
@@ -113,18 +112,11 @@ test('a hunt, its child processes and its finding show no secret, and neither do
   const server = startSchism(['serve', '--port', '0', '--quiet'], { cwd })
   try {
     await server.awaitText(/^http.*\n/)
-    const paths = [
-      'api/runs',
-      `api/runs/${id}`,
-      `runs/${id}/report`,
-      `runs/${id}/files/history.jsonl`,
-    ]
+    const paths = ['api/runs', `api/runs/${id}`, `runs/${id}/report`, `runs/${id}/files/history.jsonl`]
     const url = server.printed().trim()
     const welcome = await fetch(url, { redirect: 'manual' })
     const headers = { cookie: welcome.headers.get('set-cookie')!.split(';')[0]! }
-    const pages = await Promise.all(
-      paths.map(async (path) => (await fetch(new URL(path, url), { headers })).text()),
-    )
+    const pages = await Promise.all(paths.map(async (path) => (await fetch(new URL(path, url), { headers })).text()))
     expect(pages.at(-1)).toContain('"error":"refused ***"')
     expect(pages.filter(isLeak)).toEqual([])
   } finally {

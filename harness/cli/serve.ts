@@ -39,10 +39,7 @@ export const serveCommand = defineCommand({
   run: serveRuns,
 })
 
-async function serveRuns(
-  args: Arguments<typeof options>,
-  signal: AbortSignal,
-): Promise<readonly Conclusion[]> {
+async function serveRuns(args: Arguments<typeof options>, signal: AbortSignal): Promise<readonly Conclusion[]> {
   const store = resolveStore(args)
   const { host, port } = args
   const changes = args['allow-changes'] ? 'allowed' : 'refused'
@@ -56,17 +53,14 @@ async function serveRuns(
     failed: (error) => console.error(`schism: ${messageOf(error)}`),
   })
   const { url } = served
-  if (args.json)
-    console.log(JSON.stringify({ version: 1, url, host, port: served.port, store, changes }))
+  if (args.json) console.log(JSON.stringify({ version: 1, url, host, port: served.port, store, changes }))
   else console.log(url)
   if (!args.quiet && !args.json) {
     console.error(
       `schism: serving ${store} (${changes === 'allowed' ? 'changes allowed' : 'read-only'}); press Ctrl-C to stop`,
     )
     if (!isLoopback(host))
-      console.error(
-        'schism: warning: other machines can connect, and anyone with the address can see all runs',
-      )
+      console.error('schism: warning: other machines can connect, and anyone with the address can see all runs')
   }
   await new Promise<void>((end) => signal.addEventListener('abort', () => end(), { once: true }))
   await served.close()

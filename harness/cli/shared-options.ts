@@ -12,8 +12,7 @@ export const storeOption = {
   store: { type: 'text', summary: 'folder with all runs', default: DEFAULT_STORE, group: 'output' },
 } as const satisfies CommandOptions
 
-export const resolveStore = ({ store }: ParsedOptionValues<typeof storeOption>): string =>
-  resolve(store)
+export const resolveStore = ({ store }: ParsedOptionValues<typeof storeOption>): string => resolve(store)
 
 export const runArgument = {
   type: 'text',
@@ -99,10 +98,11 @@ export const queueOption = {
   },
 } as const satisfies CommandOptions
 
-/** Returns the queue's address: undefined without `--queue`, and empty if neither `--queue` nor `SCHISM_QUEUE` gives one. */
-export const resolveQueueAddress = ({
-  queue,
-}: ParsedOptionValues<typeof queueOption>): string | undefined =>
+/**
+ * Returns the queue's address: undefined without `--queue`, and empty if neither `--queue` nor `SCHISM_QUEUE` gives
+ * one.
+ */
+export const resolveQueueAddress = ({ queue }: ParsedOptionValues<typeof queueOption>): string | undefined =>
   queue === '' ? (process.env.SCHISM_QUEUE ?? '') : queue
 
 export const jobsOption = {
@@ -168,8 +168,7 @@ export const parseReadOptions = (args: ParsedOptionValues<typeof readOptions>): 
 export const planOption = {
   plan: {
     type: 'text',
-    summary:
-      'file with the schedule: handwritten, or of a run (run.json, executed.json) or a finding (plan.json)',
+    summary: 'file with the schedule: handwritten, or of a run (run.json, executed.json) or a finding (plan.json)',
     group: 'faults',
   },
 } as const satisfies CommandOptions

@@ -1,4 +1,7 @@
-/** `schism show`: lists stored runs, prints the report of one without checking it again, or compares two. Tolerates damaged files. */
+/**
+ * `schism show`: lists stored runs, prints the report of one without checking it again, or compares two. Tolerates
+ * damaged files.
+ */
 
 import { existsSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
@@ -57,16 +60,12 @@ const listRuns = (args: ShowArguments): void => {
   else {
     if (shown.length > 0) console.log(formatRunList(shown, findWidth()).join('\n'))
     const more = shown.length < runs.length ? '; "schism serve" lists and filters them all' : ''
-    console.log(
-      `${pluralize(runs.length, 'run')} in ${relative(process.cwd(), store) || '.'}${more}`,
-    )
+    console.log(`${pluralize(runs.length, 'run')} in ${relative(process.cwd(), store) || '.'}${more}`)
   }
 }
 
 const compareRuns = (args: ShowArguments, names: readonly [string, string]): void => {
-  const [one, other] = names.map((name) =>
-    loadComparisonSide(findRunFolder(resolveStore(args), name)),
-  )
+  const [one, other] = names.map((name) => loadComparisonSide(findRunFolder(resolveStore(args), name)))
   const found = diffRuns(one!, other!)
   if (args.json) printJson(found)
   else console.log(formatRunDifference(found, findWidth()))

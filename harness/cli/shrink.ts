@@ -17,10 +17,7 @@ export const shrinkCommand = defineCommand({
   common: ['budget', 'keep', 'backend', 'jobs', 'json'],
   examples: [
     ['shrink latest --keep findings', 'the last run, saved as a regression test'],
-    [
-      'shrink latest --backend virtual-time',
-      'a violation in containers becomes a small finding that replays exactly',
-    ],
+    ['shrink latest --backend virtual-time', 'a violation in containers becomes a small finding that replays exactly'],
   ],
   interrupted: 'interrupted: keeping the smallest run so far',
   async run(args, signal) {
@@ -31,14 +28,9 @@ export const shrinkCommand = defineCommand({
       shrinkRuns: args['shrink-runs'],
       keep: args.keep,
     }
-    const shrunk = await executeShrink(
-      recorded,
-      request,
-      createContext(args, resolveStore(args), signal),
-    )
+    const shrunk = await executeShrink(recorded, request, createContext(args, resolveStore(args), signal))
     const { conclusion, runs, minimized } = shrunk
-    if (args.json)
-      printJson({ ...conclusion, runs, ...(minimized && minimizedRunToJson(minimized)) })
+    if (args.json) printJson({ ...conclusion, runs, ...(minimized && minimizedRunToJson(minimized)) })
     else console.log(describeShrinkResult(shrunk))
     return [conclusion]
   },

@@ -12,7 +12,10 @@ const root = join(import.meta.dirname, '../..')
 const folder = mkdtempSync(join(tmpdir(), 'schism-start-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** Runs a command and lists the modules that it loaded. V8's coverage data names every script, whether imported or required. */
+/**
+ * Runs a command and lists the modules that it loaded. V8's coverage data names every script, whether imported or
+ * required.
+ */
 const listLoaded = (...args: readonly string[]) => {
   const coverage = mkdtempSync(join(folder, 'coverage-'))
   execFileSync(process.execPath, [join(root, 'bin/schism.mjs'), ...args], {
@@ -38,8 +41,7 @@ const writeHistory = (name: string): string => {
 }
 
 /** Drops Piscina's optional dependency, which is installed only on some platforms. */
-const withoutOptional = (packages: readonly string[]) =>
-  packages.filter((name) => name !== '@napi-rs')
+const withoutOptional = (packages: readonly string[]) => packages.filter((name) => name !== '@napi-rs')
 
 test('--help loads no command', () => {
   const { packages, own } = listLoaded('--help')

@@ -10,10 +10,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 
 const schism = commandIn({ cwd: folder })
 
-writeFileSync(
-  join(folder, 'compose.yml'),
-  'services:\n  redis: {image: redis, ports: ["6379"]}\n  web: {image: web}\n',
-)
+writeFileSync(join(folder, 'compose.yml'), 'services:\n  redis: {image: redis, ports: ["6379"]}\n  web: {image: web}\n')
 writeFileSync(join(folder, 'bad.yml'), 'services:\n  redis:\n    image: "redis\n')
 writeFileSync(join(folder, 'broken.ts'), 'export default {\n')
 
@@ -44,17 +41,9 @@ describe('a user-defined system is rejected with a one-line error for', () => {
       [...of('compose.yml', 'redis', 'redis'), '--env-file', 'missing.env'],
       /^schism: .*missing\.env/,
     ],
-    [
-      'YAML that is none',
-      of('bad.yml', 'redis', 'redis'),
-      /^schism: bad\.yml:4:1: Missing closing "quote$/,
-    ],
+    ['YAML that is none', of('bad.yml', 'redis', 'redis'), /^schism: bad\.yml:4:1: Missing closing "quote$/],
     ['a program with a mistake', ['test', './broken.ts'], /^schism: broken\.ts:2:1: Expected /],
-    [
-      'none at all',
-      ['test', '--faults', 'kill'],
-      /^schism: expected a test file .*, a system from "schism list", /,
-    ],
+    ['none at all', ['test', '--faults', 'kill'], /^schism: expected a test file .*, a system from "schism list", /],
   ])('%s', async (_, args, message) => {
     const { exitCode, stderr, stdout } = await schism(...args)
     expect(stderr.split('\n')).toHaveLength(1)
@@ -89,10 +78,7 @@ describe('conflicting or incomplete system options', () => {
 })
 
 test('a valid compose file fails only for lack of an engine, and its ignored settings are listed', async () => {
-  writeFileSync(
-    join(folder, 'extra.yml'),
-    'services:\n  redis: {image: redis, ports: ["6379"], privileged: true}\n',
-  )
+  writeFileSync(join(folder, 'extra.yml'), 'services:\n  redis: {image: redis, ports: ["6379"], privileged: true}\n')
   const { exitCode, stderr } = await schism(...of('extra.yml', 'redis', 'redis'))
   expect(stderr).toMatch(/extra\.yml: service redis: privileged is ignored: /)
   expect(stderr).toMatch(/schism: .*[Ee]ngine/)

@@ -6,13 +6,7 @@ import { listPlugInNames } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
 import type { SystemRequest } from '../commands/system.ts'
 import { findTestFile, suggestTestFile } from '../targets/test-file.ts'
-import {
-  type Arguments,
-  type CommandOptions,
-  DURATION_HINT,
-  splitLists,
-  TIME_UNIT,
-} from './command.ts'
+import { type Arguments, type CommandOptions, DURATION_HINT, splitLists, TIME_UNIT } from './command.ts'
 import { parsePairs, type planOption, type plugInOptions } from './shared-options.ts'
 
 export const systemArgument = {
@@ -38,8 +32,7 @@ export const systemOptions = {
   },
   service: {
     ...text,
-    summary:
-      "with --compose: services that take faults, as names or globs ('node*'); default: the only one",
+    summary: "with --compose: services that take faults, as names or globs ('node*'); default: the only one",
     repeats: 'words',
   },
   'client-service': {
@@ -81,8 +74,7 @@ export const systemOptions = {
   },
   program: {
     ...text,
-    summary:
-      "test a Maelstrom program: a file or a command; --bin and Maelstrom's other options work too",
+    summary: "test a Maelstrom program: a file or a command; --bin and Maelstrom's other options work too",
   },
   'node-names': {
     ...text,
@@ -163,9 +155,7 @@ export const parseSystem = (args: SystemArguments): UserSystem => {
     throw new UsageError(
       `${place}: cannot be combined with ${other === undefined ? `the system ${system}` : `--${other}`}`,
     )
-  const astray = given.find(
-    (option) => option !== way && !(way && companions[way]!.includes(option)),
-  )
+  const astray = given.find((option) => option !== way && !(way && companions[way]!.includes(option)))
   if (astray !== undefined) {
     const ways = all.filter((one) => companions[one]?.includes(astray))
     throw new UsageError(`--${astray}: only works with --${ways.join(' or --')}`)
@@ -179,8 +169,7 @@ export const parseSystem = (args: SystemArguments): UserSystem => {
   if (name !== undefined && !/^[a-z0-9][a-z0-9_-]*$/.test(name))
     throw new UsageError(`--name ${name}: expected lowercase letters, digits, - and _`)
   const demand = <T extends string | readonly string[]>(value: T | undefined, what: string): T => {
-    if (value === undefined || value.length === 0)
-      throw new UsageError(`${place}: expected ${what}`)
+    if (value === undefined || value.length === 0) throw new UsageError(`${place}: expected ${what}`)
     return value
   }
   if (way === 'program') {
@@ -223,14 +212,14 @@ export const parseSystem = (args: SystemArguments): UserSystem => {
   }
 }
 
-/** A second word after an option is taken for the system. @throws UsageError if it looks like a part of that option's value */
+/**
+ * A second word after an option is taken for the system.
+ * @throws UsageError if it looks like a part of that option's value
+ */
 const refuseStrayValue = (system: string, { parameters: { faults } }: SystemArguments): string => {
   if (faults !== undefined && listPlugInNames('faults').includes(system))
-    throw new UsageError(
-      `${system} is a fault; separate faults by commas: --faults ${faults.join()},${system}`,
-    )
-  if (TIME_UNIT.test(system))
-    throw new UsageError(`unexpected argument "${system}"; ${DURATION_HINT}`)
+    throw new UsageError(`${system} is a fault; separate faults by commas: --faults ${faults.join()},${system}`)
+  if (TIME_UNIT.test(system)) throw new UsageError(`unexpected argument "${system}"; ${DURATION_HINT}`)
   return system
 }
 

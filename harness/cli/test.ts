@@ -31,18 +31,7 @@ export const testCommand = defineCommand({
     ...executionOptions,
     ...storeOption,
   },
-  common: [
-    'faults',
-    'workload',
-    'time-limit',
-    'backend',
-    'seed',
-    'runs',
-    'nodes',
-    'rate',
-    'compose',
-    'program',
-  ],
+  common: ['faults', 'workload', 'time-limit', 'backend', 'seed', 'runs', 'nodes', 'rate', 'compose', 'program'],
   examples: [
     ['test --faults slow:api-db:100ms', 'the test file in this folder ("schism init" writes one)'],
     ['test redis-sentinel --workload set --faults partition', 'acknowledged writes are lost'],
@@ -52,10 +41,7 @@ export const testCommand = defineCommand({
       'test etcd --option reads=serializable --faults partition --promise linearizable',
       'stale reads break a promise that etcd does not make',
     ],
-    [
-      'test raft --backend sim --option bug=RA3 --faults partition --runs 20',
-      'how often a bug shows',
-    ],
+    ['test raft --backend sim --option bug=RA3 --faults partition --runs 20', 'how often a bug shows'],
     [
       'test --compose docker-compose.yml --service redis --client redis --faults kill',
       'your own services, without code ("schism init compose" writes an example)',
@@ -64,14 +50,8 @@ export const testCommand = defineCommand({
       'test --program ./my-node --workload broadcast --nodes 5 --faults partition',
       'a Maelstrom program ("schism init program" writes one)',
     ],
-    [
-      'test --hosts a:5432,b:5432 --client postgres --workload list-append',
-      'servers that already run',
-    ],
-    [
-      'test ./my-system.ts --faults partition',
-      'your own system ("schism init system" writes an example)',
-    ],
+    ['test --hosts a:5432,b:5432 --client postgres --workload list-append', 'servers that already run'],
+    ['test ./my-system.ts --faults partition', 'your own system ("schism init system" writes an example)'],
   ],
   async run(args, signal) {
     const context = createContext(args, resolveStore(args), signal)

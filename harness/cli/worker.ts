@@ -23,13 +23,11 @@ const options = {
   },
   'allow-code': {
     type: 'flag',
-    summary:
-      'also run your programs, files and images; anyone with the secret can then run any command here',
+    summary: 'also run your programs, files and images; anyone with the secret can then run any command here',
   },
   backend: {
     type: 'text',
-    summary:
-      'backends whose runs to take, separated by commas: sim, docker, virtual-time, programs',
+    summary: 'backends whose runs to take, separated by commas: sim, docker, virtual-time, programs',
     usually: 'all that work here',
     repeats: 'option',
   },
@@ -47,20 +45,14 @@ const options = {
 export const workerCommand = defineCommand({
   options,
   examples: [
-    [
-      'worker --queue redis://queue.internal:6379 --allow-code',
-      'on each machine, in a checkout of your project',
-    ],
+    ['worker --queue redis://queue.internal:6379 --allow-code', 'on each machine, in a checkout of your project'],
     ['worker --queue redis://queue.internal --backend sim --jobs 4', 'four simulations at a time'],
   ],
   interrupted: 'stopping: unfinished runs go back to the queue',
   run: work,
 })
 
-async function work(
-  args: Arguments<typeof options>,
-  interrupt: AbortSignal,
-): Promise<readonly Conclusion[]> {
+async function work(args: Arguments<typeof options>, interrupt: AbortSignal): Promise<readonly Conclusion[]> {
   const address = args.queue ?? process.env.SCHISM_QUEUE
   if (!address) throw new UsageError('expected --queue redis://HOST:PORT')
   checkAddress(address)
@@ -78,9 +70,7 @@ async function work(
   for (const line of missing) printLine(line)
   // Clean up first: an earlier worker on this machine may have been killed in the middle of its runs.
   for (const name of wanted.filter((one) => one in host.capacity))
-    await backends[name]
-      .clean({ all: false })
-      .catch((error: unknown) => printLine(`warning: ${messageOf(error)}`))
+    await backends[name].clean({ all: false }).catch((error: unknown) => printLine(`warning: ${messageOf(error)}`))
   const redis = await awaitRedis(address, signal, printLine)
   if (redis === undefined) return [conclusionFromReason('infrastructure', 'no Redis has answered')]
   const worker = new QueueWorker({
@@ -114,8 +104,7 @@ const parseBackends = (words: readonly string[], allowsCode: boolean): readonly 
   if (words.length === 0) return takeable.filter(isAllowed)
   return words.map((word) => {
     const name = takeable.find((one) => one === word)
-    if (name === undefined)
-      throw new UsageError(`--backend ${word}: expected ${takeable.join(', ')}`)
+    if (name === undefined) throw new UsageError(`--backend ${word}: expected ${takeable.join(', ')}`)
     if (!isAllowed(name)) throw new UsageError(`--backend ${word}: expected --allow-code, too`)
     return name
   })

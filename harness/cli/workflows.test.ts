@@ -1,6 +1,6 @@
 /**
- * Tests the examples in docs/guides/ci.md: the workflows parse and use only existing inputs and options, the configuration is
- * valid, and the action's script passes its inputs to the command.
+ * Tests the examples in docs/guides/ci.md: the workflows parse and use only existing inputs and options, the
+ * configuration is valid, and the action's script passes its inputs to the command.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -22,9 +22,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 const textOf = (path: string): string => readFileSync(join(root, path), 'utf8')
 const page = textOf('docs/guides/ci.md')
 const blocksOf = (language: string): readonly string[] =>
-  [...page.matchAll(new RegExp(`^\`\`\`${language}\\n([\\s\\S]*?)^\`\`\``, 'gm'))].map(
-    ([, text]) => text!,
-  )
+  [...page.matchAll(new RegExp(`^\`\`\`${language}\\n([\\s\\S]*?)^\`\`\``, 'gm'))].map(([, text]) => text!)
 
 interface Step {
   readonly id?: string
@@ -54,9 +52,7 @@ const gitHub = workflows.filter((workflow) => 'jobs' in workflow)
 const gitLab = workflows.filter((workflow) => !('jobs' in workflow))
 
 describe('the example GitHub workflows', () => {
-  const steps = gitHub.flatMap(({ jobs }) =>
-    Object.values(jobs as Record<string, Job>).flatMap((job) => job.steps),
-  )
+  const steps = gitHub.flatMap(({ jobs }) => Object.values(jobs as Record<string, Job>).flatMap((job) => job.steps))
 
   test('are named schism and nightly, and have read-only access to the repository', () => {
     expect(gitHub.map(({ name }) => name)).toEqual(['schism', 'nightly'])
@@ -84,10 +80,7 @@ describe('the GitHub action', () => {
     const env = Object.entries(step.env!).map(([name, text]) => {
       const value = text
         .replace(/\$\{\{ github\.action_path \}\}/, root)
-        .replace(
-          /\$\{\{ inputs\.(\w+) \}\}/,
-          (_, input: string) => inputs[input] ?? action.inputs[input]!.default,
-        )
+        .replace(/\$\{\{ inputs\.(\w+) \}\}/, (_, input: string) => inputs[input] ?? action.inputs[input]!.default)
       return [name, value] as const
     })
     const outputs = join(folder, 'outputs')
@@ -139,9 +132,7 @@ describe('the GitLab template', () => {
 
   test('defines the job that the example extends, with reports and artifacts', () => {
     const [example] = gitLab
-    const extended = Object.values(example!).flatMap(
-      (job) => (job as { extends?: string }).extends ?? [],
-    )
+    const extended = Object.values(example!).flatMap((job) => (job as { extends?: string }).extends ?? [])
     expect(extended).toEqual(['.schism', '.schism-shard', '.schism-merge'])
     for (const name of extended) {
       expect(jobs[name].script.every((line: unknown) => typeof line === 'string')).toBe(true)
@@ -151,9 +142,7 @@ describe('the GitLab template', () => {
   })
 
   test('uses only options that schism has', () => {
-    const options = [
-      ...`${textOf('examples/gitlab-ci.yml')}${blocksOf('yaml').at(-1)}`.matchAll(/ (--\w+)/g),
-    ]
+    const options = [...`${textOf('examples/gitlab-ci.yml')}${blocksOf('yaml').at(-1)}`.matchAll(/ (--\w+)/g)]
       .map(([, name]) => name!.slice(2))
       .filter((name) => !['depth', 'branch', 'no'].includes(name))
     for (const name of options) expect(Object.keys(ciCommand.options!)).toContain(name)

@@ -1,11 +1,7 @@
 /** Shared by `test` and `replay`: executes a batch of runs and reports the worst one. */
 import { outcomes, type Reason } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'
-import {
-  describeViolationRate,
-  type ViolationRate,
-  withConfidenceInterval,
-} from '../../results/violation-share.ts'
+import { describeViolationRate, type ViolationRate, withConfidenceInterval } from '../../results/violation-share.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { describeResult, type Executor, type Job, type RunResult } from '../executor/executor.ts'
 import { measureReproduction } from '../executor/reproduction.ts'
@@ -23,11 +19,7 @@ export interface Batch {
   /** True if all runs are deterministic copies of each other. A violation rate is then meaningless. */
   readonly isExact?: boolean
   /** For a batch of one run: executes further runs if needed, and returns the result to report in its place. */
-  readonly followUp?: (
-    result: RunResult,
-    executor: Executor,
-    context: CommandContext,
-  ) => Promise<RunResult>
+  readonly followUp?: (result: RunResult, executor: Executor, context: CommandContext) => Promise<RunResult>
   /** Examines all results, and adds output lines, JSON fields and reasons. */
   readonly review?: (results: readonly RunResult[]) => BatchReview
 }
@@ -58,9 +50,7 @@ export const executeBatch = async (batch: Batch, context: CommandContext): Promi
   const { command, run, count } = batch
   const { signal } = context
   const session = { title: `schism ${command} ${run.system}`, runs: [run] }
-  const { results, share } = await withExecutors(context, session, (execution) =>
-    execute(batch, execution, context),
-  )
+  const { results, share } = await withExecutors(context, session, (execution) => execute(batch, execution, context))
   const { lines = [], json = {}, reasons = [] } = batch.review?.(results) ?? {}
   const message = `ran ${results.length} of ${count} runs${signal.aborted ? '' : ' before the time limit (--budget)'}`
   const missing: Reason[] =
@@ -69,9 +59,7 @@ export const executeBatch = async (batch: Batch, context: CommandContext): Promi
       : []
   const verdicts = results.map(({ verdict }) => verdict)
   const summary = concludeRuns(verdicts, run.expect, [...reasons, ...missing])
-  const worst = outcomes.flatMap((one) =>
-    results.filter(({ verdict }) => verdict.outcome === one),
-  )[0]
+  const worst = outcomes.flatMap((one) => results.filter(({ verdict }) => verdict.outcome === one))[0]
   const repeated = count > 1 && !batch.isExact ? withConfidenceInterval(share) : undefined
   const unjudged = share.unjudged > 0 ? `; ${share.unjudged} more have no verdict` : ''
   const more = [...(repeated ? [describeViolationRate(repeated) + unjudged] : []), ...lines]
@@ -114,8 +102,7 @@ const execute = async (
     isEnough: () => monotonicMs() >= end || ended.some((result) => result.run === undefined),
     onResult: (result, { spec: { seed } }) => {
       ended.push({ ...result, seed })
-      if (count > 1)
-        printLine(`run ${ended.length} of ${count}, seed ${seed}: ${result.verdict.outcome}`)
+      if (count > 1) printLine(`run ${ended.length} of ${count}, seed ${seed}: ${result.verdict.outcome}`)
     },
     signal,
   })

@@ -21,11 +21,7 @@ export interface OpenedCampaign {
 }
 
 /** Starts or continues a campaign. @throws UsageError if it still runs, or has tested something else */
-export const openCampaign = (
-  opened: OpenedHunt,
-  name: string,
-  warn: (line: string) => void,
-): OpenedCampaign => {
+export const openCampaign = (opened: OpenedHunt, name: string, warn: (line: string) => void): OpenedCampaign => {
   const { hunt, store, queue } = opened
   const folder = join(getCampaignsFolder(store), name)
   const configuration = describeConfiguration(hunt, readInputs(listUserFiles(hunt)))

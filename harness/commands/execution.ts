@@ -1,6 +1,6 @@
 /**
- * The commands in this folder take parsed values, print nothing and return data. The command line and `library/run/` call
- * them. This file opens their executor: on this machine, or on the workers of a queue.
+ * The commands in this folder take parsed values, print nothing and return data. The command line and `library/run/`
+ * call them. This file opens their executor: on this machine, or on the workers of a queue.
  */
 
 import type { BackendName } from '../../results/backends.ts'
@@ -16,8 +16,7 @@ import { markCodeTrusted } from '../run/trust.ts'
 import type { Violation } from '../search/minimize/violation.ts'
 
 /** Where a command executes its runs, and where it reports progress. */
-export interface CommandContext
-  extends Pick<LocalExecutorOptions, 'store' | 'limits' | 'jobs' | 'observer'> {
+export interface CommandContext extends Pick<LocalExecutorOptions, 'store' | 'limits' | 'jobs' | 'observer'> {
   /** The address of the job queue. An empty string starts a new queue on this machine; undefined uses no queue. */
   readonly queueAddress?: string | undefined
   /** Displays the live progress of a single run. If it is set, that run executes in this process. */
@@ -50,7 +49,10 @@ export interface Executors {
 export const hasContainerEngine = async (queueAddress: string | undefined): Promise<boolean> =>
   Boolean(queueAddress) || (await findObstacle(backends.docker, { hasServers: true })) === undefined
 
-/** Passes the executor to `use`, and closes it afterwards. @throws StoreError before any run if the store is unusable */
+/**
+ * Passes the executor to `use`, and closes it afterwards.
+ * @throws StoreError before any run if the store is unusable
+ */
 export const withExecutors = <T>(
   context: CommandContext,
   { title, runs }: ExecutionRequest,
@@ -69,8 +71,7 @@ export const withExecutors = <T>(
   return withLocalExecutor({ ...options, observer }, async (local) => {
     if (address === undefined) {
       // A remote host decides how many runs take place at once.
-      for (const run of runs)
-        await local.remote.findHost(run, { progress: printLine, signal: context.signal })
+      for (const run of runs) await local.remote.findHost(run, { progress: printLine, signal: context.signal })
       return use({ executor: local, local })
     }
     // Import the queue lazily, because BullMQ is slow to load.

@@ -6,11 +6,7 @@ import { classifyError } from '../base/classify-error.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
 import { createSeedOrderChooser } from '../search/hunt/choosers.ts'
-import {
-  describeCounts,
-  describeCoverage,
-  describeHuntSaturation,
-} from '../search/hunt/coverage.ts'
+import { describeCounts, describeCoverage, describeHuntSaturation } from '../search/hunt/coverage.ts'
 import type { Hunt } from '../search/hunt/draw.ts'
 import { type HuntResult, runHunt } from '../search/hunt/hunt.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
@@ -42,10 +38,7 @@ export interface HuntReport extends HuntResult {
 }
 
 /** Searches for a violation and minimizes it. @throws UsageError, StoreError, EnvironmentError before any run starts */
-export const executeHunt = async (
-  request: SingleHuntRequest,
-  context: CommandContext,
-): Promise<HuntReport> => {
+export const executeHunt = async (request: SingleHuntRequest, context: CommandContext): Promise<HuntReport> => {
   const seeds = request.seeds === undefined ? undefined : parseSeeds(request.seeds)
   const { seed, expect } = request.parameters
   if (seeds && (request.runs ?? seed) !== undefined)
@@ -65,9 +58,7 @@ export const executeHunt = async (
     let printedAt = monotonicMs()
     const hunted = await runHunt({
       ...opened,
-      chooser: seeds
-        ? createSeedOrderChooser(hunt, { nextSeed: seeds.first }, catalog)
-        : opened.createChooser(state),
+      chooser: seeds ? createSeedOrderChooser(hunt, { nextSeed: seeds.first }, catalog) : opened.createChooser(state),
       campaign: campaign?.session,
       expect,
       onProgress: (coverage) => {
@@ -77,14 +68,15 @@ export const executeHunt = async (
       },
     })
     const summary = await measureNode(hunted, opened)
-    const minimized = campaign
-      ? campaign.minimized[0]
-      : await minimizeFound(hunted, opened, context)
+    const minimized = campaign ? campaign.minimized[0] : await minimizeFound(hunted, opened, context)
     return { ...hunted, summary, hunt, replicaAdvice, campaign, minimized }
   })
 }
 
-/** Measures which functions of Node a valid hunt has reached. Returns the hunt's outcome, which a violation in these runs changes. */
+/**
+ * Measures which functions of Node a valid hunt has reached. Returns the hunt's outcome, which a violation in these
+ * runs changes.
+ */
 const measureNode = async (
   { coverage, summary }: HuntResult,
   { executor, queue, signal }: OpenedHunt,
@@ -115,13 +107,7 @@ const minimizeFound = async (
 }
 
 /** Describes the minimized run, if any, the hunt's coverage, and any reasons why its outcome is not valid. */
-export const describeHuntReport = ({
-  coverage,
-  summary,
-  minimized,
-  replicaAdvice,
-  campaign,
-}: HuntReport): string =>
+export const describeHuntReport = ({ coverage, summary, minimized, replicaAdvice, campaign }: HuntReport): string =>
   [
     ...(campaign?.describe() ?? [
       ...(minimized === undefined ? [] : [describeMinimizedRun(minimized)]),
@@ -130,8 +116,6 @@ export const describeHuntReport = ({
     ...describeCoverage(coverage),
     ...(summary.outcome === 'valid' ? [describeHuntSaturation(coverage)] : []),
     ...(summary.outcome === 'valid' && replicaAdvice !== undefined ? [replicaAdvice] : []),
-    ...summary.reasons
-      .filter(({ code }) => code !== 'not-reproduced')
-      .map(({ message }) => chalk.yellow(message)),
+    ...summary.reasons.filter(({ code }) => code !== 'not-reproduced').map(({ message }) => chalk.yellow(message)),
     ...(summary.expected === undefined ? [] : [summary.expected]),
   ].join('\n')

@@ -34,12 +34,9 @@ const planHunt = async (replicas: number, given: { readonly nodes?: number } = {
   return { sizes: [...sizes], advice: found.suggestReplicas!(hunt.nodes!) }
 }
 
-test.each([1, 3, 5])(
-  'each run of a hunt has the %i replicas of the compose file',
-  async (replicas) => {
-    expect((await planHunt(replicas)).sizes).toEqual([replicas])
-  },
-)
+test.each([1, 3, 5])('each run of a hunt has the %i replicas of the compose file', async (replicas) => {
+  expect((await planHunt(replicas)).sizes).toEqual([replicas])
+})
 
 test('a hunt of one replica suggests a second one, and --nodes starts it', async () => {
   expect((await planHunt(1)).advice).toMatch(/^api ran as one replica.* add --nodes 2 /)

@@ -111,7 +111,10 @@ export const withHunt = async <T>(
   })
 }
 
-/** Hunts use virtual time by default. The user's own servers, and scripts in the engine, move to real time if they fail a trial. */
+/**
+ * Hunts use virtual time by default. The user's own servers, and scripts in the engine, move to real time if they fail
+ * a trial.
+ */
 const specifyWorkingHunt = async (
   request: HuntRequest,
   found: ResolvedSystem,
@@ -123,9 +126,7 @@ const specifyWorkingHunt = async (
   if (parameters.backend !== undefined || context.queueAddress) return hunt
   const { runsImages, isDeterministic } = backends[hunt.backend]
   const hasOwnServers = hunt.userSystem !== undefined && found.source !== undefined
-  const needsTrial =
-    (hasOwnServers && runsImages && isDeterministic) ||
-    (await isScriptInEngine(found, hunt.backend))
+  const needsTrial = (hasOwnServers && runsImages && isDeterministic) || (await isScriptInEngine(found, hunt.backend))
   if (!needsTrial) return hunt
   const demand = deriveRunRequirements(found, parameters)
   const backend = await findFallback(drawRun(hunt, 1, found.catalog), demand, context)
@@ -144,9 +145,7 @@ export const specifyHunt = async (
   const parse = (texts: readonly string[]) => parseFaults(texts, found.catalog.faults)
   const withoutFaults = parse(request.withoutFaults ?? []).map(({ name }) => name)
   if (withoutFaults.length > 0 && findScheduleSource(planFile, given) !== undefined)
-    throw new UsageError(
-      '--without-faults: found it together with faults or a plan, expected only one of them',
-    )
+    throw new UsageError('--without-faults: found it together with faults or a plan, expected only one of them')
   const { faults, ...own } = found.parameters?.(given) ?? {}
   const hasSchedule = findScheduleSource(planFile, given) !== undefined
   const { faults: texts, ...parameters } = resolveFileNames(
@@ -180,8 +179,7 @@ export const specifyHunt = async (
     building: { progress: remark, signal },
   }
   // A hunt that draws its own schedules keeps to the abilities of its backend.
-  if ((planFile ?? parameters.template) === undefined)
-    return specify(await chooseBackend(demand, preferences))
+  if ((planFile ?? parameters.template) === undefined) return specify(await chooseBackend(demand, preferences))
   const plan = (backend: BackendName) => ({ run: drawRun(specify(backend), 1, found.catalog) })
   return specify((await planOnBackend(demand, preferences, plan)).run.backend)
 }
@@ -198,9 +196,7 @@ const findHuntAbilities = async (
 ): Promise<readonly string[] | undefined> => {
   const backend = backends[hunt.backend]
   if (backend.isInMemory) return undefined
-  const ofWorkers = backend.hasContainers
-    ? await queue?.awaitAbilities(backend.name, signal)
-    : undefined
+  const ofWorkers = backend.hasContainers ? await queue?.awaitAbilities(backend.name, signal) : undefined
   signal.throwIfAborted()
   if (ofWorkers?.length === 0)
     throw new EnvironmentError('no worker that can run containers has joined within the budget')

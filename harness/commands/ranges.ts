@@ -17,7 +17,6 @@ export const parseSeeds = (text: string): { readonly first: number; readonly cou
   const [, from, to = from] = /^(\d+)(?:\.\.(\d+))?$/.exec(text) ?? []
   if (from === undefined || Number(to) >= 2 ** 31)
     throw new UsageError(`--seeds ${text}: expected FROM..TO, such as 1..1000`)
-  if (Number(to) < Number(from))
-    throw new UsageError(`--seeds ${text}: the end is smaller than the start`)
+  if (Number(to) < Number(from)) throw new UsageError(`--seeds ${text}: the end is smaller than the start`)
   return { first: Number(from), count: Number(to) - Number(from) + 1 }
 }

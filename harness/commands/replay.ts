@@ -12,11 +12,7 @@ import type { Job, RunResult } from '../executor/executor.ts'
 import { reproduces, withSeeds } from '../executor/reproduction.ts'
 import { describeDivergence } from '../search/minimize/divergence.ts'
 import { compareTraces } from '../search/minimize/traces.ts'
-import {
-  findNearbySeed,
-  needsNearbySearch,
-  SEEDS_ON_OTHER_MACHINE,
-} from '../search/replay/nearby.ts'
+import { findNearbySeed, needsNearbySearch, SEEDS_ON_OTHER_MACHINE } from '../search/replay/nearby.ts'
 import type { RecordedRun } from '../search/replay/recorded.ts'
 import type { Batch, BatchReview } from './batch.ts'
 import { parseSeeds } from './ranges.ts'
@@ -44,9 +40,7 @@ export const planReplay = (recorded: RecordedRun, request: ReplayRequest): Batch
   return {
     command: 'replay',
     run,
-    jobs: seeds
-      ? withSeeds({ ...job, spec: { ...run, seed: seeds.first } }, count)
-      : Array<Job>(count).fill(job),
+    jobs: seeds ? withSeeds({ ...job, spec: { ...run, seed: seeds.first } }, count) : Array<Job>(count).fill(job),
     count,
     budgetMs,
     isExact,
@@ -54,7 +48,10 @@ export const planReplay = (recorded: RecordedRun, request: ReplayRequest): Batch
   }
 }
 
-/** Compares the histories. On another machine the seed gives another run, so if that misses the violation, other seeds are tried. */
+/**
+ * Compares the histories. On another machine the seed gives another run, so if that misses the violation, other seeds
+ * are tried.
+ */
 const reviewExactReplays = (
   recorded: RecordedRun,
   run: RunRecord,
@@ -70,16 +67,11 @@ const reviewExactReplays = (
     printLine(`${difference}; trying other seeds`)
     const outcomes = [own.verdict.outcome]
     const onResult = ({ verdict: { outcome } }: RunResult, seed: number): void =>
-      printLine(
-        `run ${outcomes.push(outcome)} of ${SEEDS_ON_OTHER_MACHINE}, seed ${seed}: ${outcome}`,
-      )
+      printLine(`run ${outcomes.push(outcome)} of ${SEEDS_ON_OTHER_MACHINE}, seed ${seed}: ${outcome}`)
     const over = AbortSignal.any([signal, ...(budgetMs ? [AbortSignal.timeout(budgetMs)] : [])])
     const search = { run, own, isShown, executor, onResult, seeds: SEEDS_ON_OTHER_MACHINE }
     const seed = await findNearbySeed({ ...search, signal: over })
-    const result =
-      seed === undefined
-        ? own
-        : await executor.run({ spec: { ...run, seed }, keep: 'always' }, signal)
+    const result = seed === undefined ? own : await executor.run({ spec: { ...run, seed }, keep: 'always' }, signal)
     const valid = outcomes.filter((one) => one === 'valid').length
     const isCut = over.aborted && !isShown(result)
     const outcome = isShown(result)
@@ -100,26 +92,25 @@ const reviewExactReplays = (
 }
 
 /**
- * Compares the histories of deterministic replays. They must all be equal. They also equal the recorded history, unless the
- * code has changed.
+ * Compares the histories of deterministic replays. They must all be equal. They also equal the recorded history, unless
+ * the code has changed.
  */
 const compareHistories = (recorded: RecordedRun, results: readonly RunResult[]): BatchReview => {
   // A replay that failed or was interrupted has no history to compare.
   const ended = results.filter(
-    ({ verdict, folder }) =>
-      folder !== undefined && verdict.reasons.every((one) => outcomeOfReason(one) === 'unknown'),
+    ({ verdict, folder }) => folder !== undefined && verdict.reasons.every((one) => outcomeOfReason(one) === 'unknown'),
   )
   const { folder, isChanged, anomaly } = recorded
   const hasHistory = folder !== undefined && !isChanged && existsSync(join(folder, files.history))
-  const findDifferences = (from: string | undefined) =>
-    ended.flatMap((one) => describeDivergence(from!, one) ?? [])
+  const findDifferences = (from: string | undefined) => ended.flatMap((one) => describeDivergence(from!, one) ?? [])
   const differences = findDifferences(hasHistory ? folder : ended[0]?.folder)
   const identical = ended.length - differences.length
   const total = `${identical} of ${ended.length} replays gave the ${hasHistory ? 'recorded' : 'same'} history, byte for byte`
   const call = compareTraces(ended.map((one) => one.folder!))
   const message = `the replays differ from each other${call === undefined ? '' : `: ${call}`}`
   const inexact: Reason = { code: 'infrastructure', message }
-  // If the anomaly is gone, the history is bound to differ. Omit the count of identical histories, which would look like a failure.
+  // If the anomaly is gone, the history is bound to differ. Omit the count of identical histories, which would look
+  // like a failure.
   const isGone =
     hasHistory &&
     anomaly !== undefined &&
@@ -127,9 +118,7 @@ const compareHistories = (recorded: RecordedRun, results: readonly RunResult[]):
     ended.every(({ verdict }) => verdict.outcome === 'valid')
   const { run } = ended[0] ?? {}
   const isElsewhere = differences.length > 0 && run && backends[run.backend].dependsOnMachine
-  const elsewhere = isElsewhere
-    ? compareMachines(recorded.machine ?? {}, run.environment)
-    : undefined
+  const elsewhere = isElsewhere ? compareMachines(recorded.machine ?? {}, run.environment) : undefined
   const gone = `the recorded violation (${anomaly}) no longer reproduces`
   const headline = elsewhere === undefined ? (isGone ? gone : total) : `${total}; ${elsewhere}`
   return {

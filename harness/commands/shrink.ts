@@ -20,11 +20,7 @@ import { UsageError } from '../base/errors.ts'
 import { describeResult, type RunResult } from '../executor/executor.ts'
 import { judgeRun } from '../judge/judge.ts'
 import type { CheckLimits } from '../judge/limits.ts'
-import {
-  ExecutorCandidateRunner,
-  type MinimizedFinding,
-  minimize,
-} from '../search/minimize/minimize.ts'
+import { ExecutorCandidateRunner, type MinimizedFinding, minimize } from '../search/minimize/minimize.ts'
 import { withNextSeeds } from '../search/minimize/minimizer.ts'
 import { findViolation, type Violation } from '../search/minimize/violation.ts'
 import type { RecordedRun } from '../search/replay/recorded.ts'
@@ -46,20 +42,13 @@ export interface ShrinkResult {
  */
 export const executeShrink = async (
   recorded: RecordedRun,
-  {
-    budgetMs,
-    shrinkMs,
-    shrinkRuns,
-    keep,
-  }: Pick<HuntRequest, 'budgetMs' | 'shrinkMs' | 'shrinkRuns' | 'keep'>,
+  { budgetMs, shrinkMs, shrinkRuns, keep }: Pick<HuntRequest, 'budgetMs' | 'shrinkMs' | 'shrinkRuns' | 'keep'>,
   context: CommandContext,
 ): Promise<ShrinkResult> => {
   const { run, found, anomaly } = recorded
   const { limits, printLine, signal } = context
   if (anomaly === undefined)
-    throw new UsageError(
-      `${recorded.folder}: this run has no violation; expected one that has, or a finding`,
-    )
+    throw new UsageError(`${recorded.folder}: this run has no violation; expected one that has, or a finding`)
   const { hunt, isInMemory } = backends[run.backend]
   const session = { title: `schism shrink ${run.system}`, runs: [run] }
   return withExecutors(context, session, async (execution) => {
@@ -72,8 +61,7 @@ export const executeShrink = async (
       stored && !recorded.isChanged
         ? { first: stored, runs: 0, last: undefined }
         : await searchViolation(recorded, stored, { ...options, anomaly, end })
-    if (first === undefined)
-      return { conclusion: concludeMissing(anomaly, runs, last, signal), runs }
+    if (first === undefined) return { conclusion: concludeMissing(anomaly, runs, last, signal), runs }
     context.onMinimize?.(first)
     const minimized = await minimize(first, {
       ...options,
@@ -89,15 +77,17 @@ export const executeShrink = async (
 export const describeShrinkResult = ({ conclusion, minimized }: ShrinkResult): string =>
   minimized === undefined ? conclusion.reasons[0]!.message : describeMinimizedRun(minimized)
 
-/** Reads the violation from the stored files. A simulation is rerun instead, which is faster and shows that it still fails. */
+/**
+ * Reads the violation from the stored files. A simulation is rerun instead, which is faster and shows that it still
+ * fails.
+ */
 const readViolation = async (
   { folder, backend, run: trusted }: RecordedRun,
   anomaly: string,
   limits: CheckLimits,
 ): Promise<Violation | undefined> => {
   if (folder === undefined || backends[backend].isInMemory) return undefined
-  if (![files.run, files.history, EXECUTED_FILE].every((name) => existsSync(join(folder, name))))
-    return undefined
+  if (![files.run, files.history, EXECUTED_FILE].every((name) => existsSync(join(folder, name)))) return undefined
   const judged = await judgeRun({ path: folder, withActivity: true }, limits, 'report')
   const executed = readJson(join(folder, EXECUTED_FILE), executedSchedule)
   // The minimizer executes variants of this run, so use the trusted spec: a finding's run.json may name unvetted code.
@@ -113,11 +103,7 @@ type SearchOptions = ConstructorParameters<typeof ExecutorCandidateRunner>[1] & 
 }
 
 /** Repeats the run until it shows the anomaly. */
-const searchViolation = async (
-  { run }: RecordedRun,
-  stored: Violation | undefined,
-  options: SearchOptions,
-) => {
+const searchViolation = async ({ run }: RecordedRun, stored: Violation | undefined, options: SearchOptions) => {
   const { anomaly, end } = options
   const candidates = new ExecutorCandidateRunner(anomaly, options)
   const attempts = backends[run.backend].seeds.shrink
@@ -141,7 +127,6 @@ const concludeMissing = (
 ): Conclusion => {
   if (signal.aborted) return deriveConclusion([INTERRUPTION])
   if (last?.verdict.outcome === 'error') return deriveConclusion(last.verdict.reasons)
-  const why =
-    last && last.verdict.outcome !== 'valid' ? `; the last one: ${describeResult(last)}` : ''
+  const why = last && last.verdict.outcome !== 'valid' ? `; the last one: ${describeResult(last)}` : ''
   return conclusionFromReason('not-reproduced', `no ${anomaly} in ${pluralize(runs, 'run')}${why}`)
 }

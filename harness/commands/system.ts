@@ -36,8 +36,6 @@ export const loadGivenSystem = async (request: SystemRequest): Promise<ResolvedS
     )
   const hasVersion = ![undefined, found.system.version].includes(systemVersion)
   if (found.source === undefined && (image !== undefined || hasVersion))
-    throw new UsageError(
-      `--${hasVersion ? 'version' : 'image'}: cannot be combined with ${findSystemArgument(found)}`,
-    )
+    throw new UsageError(`--${hasVersion ? 'version' : 'image'}: cannot be combined with ${findSystemArgument(found)}`)
   return found
 }

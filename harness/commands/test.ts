@@ -42,16 +42,11 @@ export const planTest = async (asked: TestRequest, context: CommandContext): Pro
   }
   const first = await planOnBackend(demand, preferences, plan)
   const needsTrial =
-    parameters.backend === undefined &&
-    !queueAddress &&
-    (await isScriptInEngine(system, first.run.backend))
-  const fallback = needsTrial
-    ? await findFallback(first.run, toRunRequirements(first.run, system), context)
-    : undefined
+    parameters.backend === undefined && !queueAddress && (await isScriptInEngine(system, first.run.backend))
+  const fallback = needsTrial ? await findFallback(first.run, toRunRequirements(first.run, system), context) : undefined
   const { request, run } = fallback === undefined ? first : plan(fallback, () => {})
   const onViolation = chooseOnViolation(asked, run.backend, context)
-  const planNth = (nth: number) =>
-    planRun({ ...request, seed: (request.seed + nth) % (MAX_SEED + 1) }, system.catalog)
+  const planNth = (nth: number) => planRun({ ...request, seed: (request.seed + nth) % (MAX_SEED + 1) }, system.catalog)
   const named = testsProgram(run) && parameters.faults ? (request.faults ?? []) : []
   for (const { name } of parseFaults(named, system.catalog.faults))
     if (run.nodes === 1 && !run.faults.includes(name))
@@ -81,17 +76,11 @@ const chooseOnViolation = (
   const { stopOnViolation: stops = false, keepCluster: keepsCluster = false, runs = 1 } = request
   if (!stops && !keepsCluster) return undefined
   if (queueAddress !== undefined)
-    throw new UsageError(
-      `--${stops ? 'stop-on-violation' : 'keep-cluster'}: cannot be combined with --queue`,
-    )
+    throw new UsageError(`--${stops ? 'stop-on-violation' : 'keep-cluster'}: cannot be combined with --queue`)
   if (keepsCluster && !backends[backend].hasContainers)
-    throw new UsageError(
-      `--keep-cluster: only works with containers, and the backend is ${backend}`,
-    )
+    throw new UsageError(`--keep-cluster: only works with containers, and the backend is ${backend}`)
   if (keepsCluster && runs > 1)
-    throw new UsageError(
-      '--keep-cluster: cannot be combined with --runs, because each run would leave a cluster',
-    )
+    throw new UsageError('--keep-cluster: cannot be combined with --runs, because each run would leave a cluster')
   return { stops, keepsCluster }
 }
 

@@ -1,4 +1,7 @@
-/** Tries the user's own system on virtual time if only a run can show whether it works there, and finds another backend if not. */
+/**
+ * Tries the user's own system on virtual time if only a run can show whether it works there, and finds another backend
+ * if not.
+ */
 import type { BackendName } from '../../results/backends.ts'
 import { isLimitOfBackend } from '../../results/outcome.ts'
 import type { RunSpec, VerdictRecord } from '../../results/run.ts'
@@ -29,8 +32,7 @@ const findMissingDependency = ({
   anomalies,
 }: Pick<VerdictRecord, 'reasons' | 'anomalies'>): string | undefined =>
   reasons.find(({ code }) => code === 'not-ready')?.message ??
-  anomalies.find(({ type, summary }) => type === 'crash' && MISSING_DEPENDENCY.test(summary))
-    ?.summary
+  anomalies.find(({ type, summary }) => type === 'crash' && MISSING_DEPENDENCY.test(summary))?.summary
 
 /**
  * Executes a short version of a run, without faults.
@@ -49,9 +51,7 @@ export const findFallback = async (
   const { verdict } = await withLocalExecutor({ store, limits, printLine }, (local) =>
     local.run({ spec, keep: 'never' }, signal),
   )
-  const obstacle = isProgram
-    ? findMissingDependency(verdict)
-    : verdict.reasons.find(isLimitOfBackend)?.message
+  const obstacle = isProgram ? findMissingDependency(verdict) : verdict.reasons.find(isLimitOfBackend)?.message
   const fallback = findAlternative(demand, run.backend)
   if (obstacle === undefined || fallback === undefined) return undefined
   printLine(`running in ${isProgram ? 'real time' : 'containers'}: ${obstacle.split('\n')[0]}`)

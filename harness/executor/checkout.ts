@@ -15,7 +15,9 @@ export const git = async (...args: readonly string[]): Promise<string> => {
   throw new UsageError(`--commits: ${(stderr || shortMessage)!.split('\n')[0]}`)
 }
 
-/** A temporary clone for building commits. All commits share it, so that a build can reuse the previous build's output. */
+/**
+ * A temporary clone for building commits. All commits share it, so that a build can reuse the previous build's output.
+ */
 export class Checkout {
   private folder: string | undefined
 

@@ -20,8 +20,8 @@ export const needsControl = ({ backend, schedule }: RunRecord, verdict: VerdictR
   schedule.episodes.length > 0
 
 /**
- * Returns the run in `folder` without its faults. Its clients go on at the full rate until that run's last query. So a stock that has
- * sold out there does so here too, and a session that has expired.
+ * Returns the run in `folder` without its faults. Its clients go on at the full rate until that run's last query. So a
+ * stock that has sold out there does so here too, and a session that has expired.
  */
 export const planControl = async (run: RunRecord, folder: string): Promise<RunRecord> => {
   const { history } = await loadHistory({ path: folder })

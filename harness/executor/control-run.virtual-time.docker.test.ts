@@ -1,4 +1,7 @@
-/** The same run without its faults tells a leaked lock from a stock that sells out, and a job from a server that cannot restart. */
+/**
+ * The same run without its faults tells a leaked lock from a stock that sells out, and a job from a server that cannot
+ * restart.
+ */
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,13 +11,7 @@ import { expect, onTestFinished, test } from 'vitest'
 const root = join(import.meta.dirname, '../..')
 
 /** Runs the text of a test, and then checks its run again. */
-const expectVerdict = async (
-  project: object,
-  plan: object,
-  text: string,
-  exitCode: number,
-  says: RegExp,
-) => {
+const expectVerdict = async (project: object, plan: object, text: string, exitCode: number, says: RegExp) => {
   const cwd = mkdtempSync(join(tmpdir(), 'schism-control-'))
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }))
   writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify(project))
@@ -92,11 +89,5 @@ test.each([
     loader: { ...common, command: ['sh', '-c', script] },
   }
   const episodes = [{ at: 0.3, for: 0.3, fault: 'kill', plan: { targets: 'loader' } }]
-  await expectVerdict(
-    { services, volumes: { data: {} } },
-    { episodes },
-    SEEDED_ONCE,
-    exitCode,
-    says,
-  )
+  await expectVerdict({ services, volumes: { data: {} } }, { episodes }, SEEDED_ONCE, exitCode, says)
 })

@@ -1,7 +1,7 @@
 /**
  * All runs go through an executor. It takes a specification and returns a result, on this host (`local.ts`) or on the
- * workers of a queue (`queue/coordinator.ts`). Tests, hunts, campaigns, CI, the minimizer and bisection differ only in which
- * specifications they send, and in what they conclude from the results.
+ * workers of a queue (`queue/coordinator.ts`). Tests, hunts, campaigns, CI, the minimizer and bisection differ only in
+ * which specifications they send, and in what they conclude from the results.
  */
 
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
@@ -62,8 +62,8 @@ export interface RunObserver {
 export interface Job {
   readonly spec: RunSpec
   /**
-   * Whether `spec` is a record from `planRun`, with at most another seed. It then runs as it is. The runner plans any other
-   * specification, such as a variant from the minimizer, so that each run is planned once.
+   * Whether `spec` is a record from `planRun`, with at most another seed. It then runs as it is. The runner plans any
+   * other specification, such as a variant from the minimizer, so that each run is planned once.
    */
   readonly isPlanned?: boolean
   /**
@@ -74,8 +74,8 @@ export interface Job {
   /** The command that repeats the run; absent: `schism replay` with its folder. */
   readonly command?: string
   /**
-   * Marks a run of a search: the result includes `activity`, containers are reused where that is safe, and runs on virtual time
-   * share their beginning.
+   * Marks a run of a search: the result includes `activity`, containers are reused where that is safe, and runs on
+   * virtual time share their beginning.
    */
   readonly isSearch?: boolean
   /** Under the supervisor: the run uses no snapshot of an earlier run, and leaves none. */
@@ -137,7 +137,9 @@ export interface ExecutorOptions {
   readonly limits: CheckLimits
 }
 
-/** Creates the job for one run of a hunt or campaign. A simulated run keeps no files, because its seed reproduces it. */
+/**
+ * Creates the job for one run of a hunt or campaign. A simulated run keeps no files, because its seed reproduces it.
+ */
 export const makeSearchJob = (spec: RunSpec): Job => ({
   spec,
   keep: backends[spec.backend].isInMemory ? 'never' : 'unless-valid',

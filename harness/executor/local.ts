@@ -1,4 +1,7 @@
-/** The executor for this host: a pool of child processes that are reused between jobs. Some may be in the container engine. */
+/**
+ * The executor for this host: a pool of child processes that are reused between jobs. Some may be in the container
+ * engine.
+ */
 import { setMaxListeners } from 'node:events'
 import { setImmediate } from 'node:timers/promises'
 import type { BackendName } from '../../results/backends.ts'
@@ -31,7 +34,9 @@ export interface LocalExecutorOptions extends ExecutorOptions {
   readonly jobs?: number | undefined
   /** A run that takes longer counts as lost, ms; absent: the backend's generous default. */
   readonly deadlineMs?: number | undefined
-  /** Receives the events of every run. If set, even a job with a watcher gets a child process, so that it can be killed. */
+  /**
+   * Receives the events of every run. If set, even a job with a watcher gets a child process, so that it can be killed.
+   */
   readonly observer?: RunObserver | undefined
 }
 
@@ -59,8 +64,8 @@ export class LocalExecutor implements Executor {
   }
 
   /**
-   * Executes a job in a child process. A job with a watcher executes in this process instead, because it needs the terminal,
-   * unless this host cannot run it.
+   * Executes a job in a child process. A job with a watcher executes in this process instead, because it needs the
+   * terminal, unless this host cannot run it.
    */
   run(job: Job, signal: AbortSignal, watcher?: RunWatcher): Promise<RunResult> {
     return this.remote.findHost(job.spec, { progress: this.printLine, signal }).then(
@@ -79,8 +84,7 @@ export class LocalExecutor implements Executor {
   ): Promise<RunResult> {
     const { backend } = job.spec
     const options = { store: this.options.store, limits: { ...this.options.limits, ...job.limits } }
-    if (!this.slots.has(backend))
-      this.slots.set(backend, new CoreSemaphore(this.concurrency(backend)))
+    if (!this.slots.has(backend)) this.slots.set(backend, new CoreSemaphore(this.concurrency(backend)))
     // Lift the listener limit, because every running job listens to this signal.
     setMaxListeners(0, signal)
     return this.slots.get(backend)!.use(1, async () => {
@@ -140,7 +144,10 @@ export class LocalExecutor implements Executor {
     await this.remote.close()
   }
 
-  /** Checks out and builds a commit. Restarts the child processes, because each process caches the user's TypeScript files. */
+  /**
+   * Checks out and builds a commit. Restarts the child processes, because each process caches the user's TypeScript
+   * files.
+   */
   private checkOut(commit: Commit, signal: AbortSignal): Promise<string> {
     const { hash, build } = commit
     if (this.current?.hash !== hash) {
@@ -157,8 +164,7 @@ export class LocalExecutor implements Executor {
     signal: AbortSignal,
     remote: { readonly host: RemoteHost; readonly watcher: RunWatcher | undefined } | undefined,
   ): Promise<RunResult> {
-    const { deadlineMs = estimateMs(job.spec, 'deadline') + options.limits.timeoutMs } =
-      this.options
+    const { deadlineMs = estimateMs(job.spec, 'deadline') + options.limits.timeoutMs } = this.options
     const cwd = job.commit && (await this.checkOut(job.commit, signal))
     const workspace = await (remote &&
       this.remote.ensure(remote.host, job, {
@@ -170,8 +176,7 @@ export class LocalExecutor implements Executor {
       }))
     signal.throwIfAborted()
     const { printLine, observer } = this.options
-    const runner =
-      this.takeIdle(workspace) ?? new RunnerProcess({ cwd, workspace, printLine, observer })
+    const runner = this.takeIdle(workspace) ?? new RunnerProcess({ cwd, workspace, printLine, observer })
     this.runners.add(runner)
     const result = await runner.run(job, options, signal, deadlineMs, remote?.watcher)
     if (runner.isUsable) this.idle.push(runner)

@@ -1,4 +1,7 @@
-/** Measures how often a run reproduces a violation. Repeated tests, CI, the minimizer, campaigns and bisection all use it. */
+/**
+ * Measures how often a run reproduces a violation. Repeated tests, CI, the minimizer, campaigns and bisection all use
+ * it.
+ */
 import type { VerdictRecord } from '../../results/run.ts'
 import { MAX_SEED } from '../../results/run-parameters.ts'
 import type { ViolationCount } from '../../results/sequential-test.ts'
@@ -7,8 +10,8 @@ import { runConcurrently } from '../base/promises.ts'
 import type { Executor, Job, RunResult } from './executor.ts'
 
 /**
- * Whether a run shows an anomaly. Only a valid run counts as evidence against it: a system that is down, or that crashes
- * first, cannot show the anomaly even if it has the bug.
+ * Whether a run shows an anomaly. Only a valid run counts as evidence against it: a system that is down, or that
+ * crashes first, cannot show the anomaly even if it has the bug.
  * @param anomaly its type; undefined: any
  * @returns undefined if the run is inconclusive
  */

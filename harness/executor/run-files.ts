@@ -1,13 +1,5 @@
 /** Carries the files of a run from the store of another machine into this one's. */
-import {
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { isInside, relativePath } from '../../results/platform.ts'
 import { updateLatestLink, withFileError } from '../../results/store.ts'
@@ -55,24 +47,28 @@ export const collectFiles = (result: RunResult, from: string, to: string): Resul
   return { result: JSON.parse(moved), files }
 }
 
-/** A search later removes a result's folder. @throws EnvironmentError unless that is a new one in the store, and has all the files */
+/**
+ * A search later removes a result's folder.
+ * @throws EnvironmentError unless that is a new one in the store, and has all the files
+ */
 export const requireOwnFolder = (
   { result: { folder }, files = {} }: Pick<ResultWithFiles, 'result'> & Partial<ResultWithFiles>,
   store: string,
 ): void => {
-  const isNew =
-    folder === undefined || (resolve(folder, '..') === resolve(store) && !existsSync(folder))
+  const isNew = folder === undefined || (resolve(folder, '..') === resolve(store) && !existsSync(folder))
   const isOwn = (name: string) => folder !== undefined && isInside(folder, resolve(store, name))
   if (!isNew || !Object.keys(files).every(isOwn))
     throw new EnvironmentError(`a runner sent files that are not those of a new run in ${store}`)
 }
 
-/** Writes the files of a run into the coordinator's store. @throws StoreError, EnvironmentError for a path outside the store */
+/**
+ * Writes the files of a run into the coordinator's store.
+ * @throws StoreError, EnvironmentError for a path outside the store
+ */
 export const writeFiles = (files: Readonly<Record<string, string>>, store: string): void => {
   for (const [name, content] of Object.entries(files)) {
     const path = resolve(store, name)
-    if (!isInside(store, path))
-      throw new EnvironmentError(`a worker sent the file ${name}, which is outside its run`)
+    if (!isInside(store, path)) throw new EnvironmentError(`a worker sent the file ${name}, which is outside its run`)
     withFileError(path, 'cannot be written', () => {
       mkdirSync(dirname(path), { recursive: true })
       writeFileSync(path, Buffer.from(content, 'base64'))

@@ -36,16 +36,15 @@ export interface JobMessage extends ExecutorOptions {
   readonly parentStore?: string
 }
 
-/** A message from the parent: a job, the answer to `shellEnd`, `interrupt` to end the current run, or `close` to end the process too. */
-export type MessageToRunner =
-  | JobMessage
-  | { readonly nextNs: number | null }
-  | 'interrupt'
-  | 'close'
+/**
+ * A message from the parent: a job, the answer to `shellEnd`, `interrupt` to end the current run, or `close` to end the
+ * process too.
+ */
+export type MessageToRunner = JobMessage | { readonly nextNs: number | null } | 'interrupt' | 'close'
 
 /**
- * A message to the parent. `isExecuted` means that only the check and the teardown of the run remain. `isLast` means that this
- * process will exit after an uncaught error.
+ * A message to the parent. `isExecuted` means that only the check and the teardown of the run remain. `isLast` means
+ * that this process will exit after an uncaught error.
  */
 export type MessageFromRunner =
   | { readonly line: string }
@@ -66,8 +65,7 @@ const inTurn = createSerialQueue()
 let current: { readonly job: Job; readonly interrupt: AbortController } | undefined
 
 /** Sends a message to the parent. Never rejects, even if the parent has died. */
-const send = (message: MessageFromRunner): Promise<unknown> =>
-  new Promise((sent) => process.send!(message, sent))
+const send = (message: MessageFromRunner): Promise<unknown> => new Promise((sent) => process.send!(message, sent))
 
 /** Forwards progress to the parent's observer, except client operations, which are too frequent. */
 const progress: RunProgress = {

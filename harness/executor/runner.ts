@@ -1,4 +1,7 @@
-/** The parent's handle on a child process that executes jobs. Unlike a thread, a process can be killed with its children. */
+/**
+ * The parent's handle on a child process that executes jobs. Unlike a thread, a process can be killed with its
+ * children.
+ */
 
 import { resolve } from 'node:path'
 import chalk from 'chalk'
@@ -31,8 +34,8 @@ import { requireOwnFolder, writeFiles } from './run-files.ts'
 import type { JobMessage, MessageFromRunner, MessageToRunner } from './runner-main.ts'
 
 /**
- * Time for healing faults and removing containers, ms. A simulation has nothing to clean up, so it only has to stop. Once it has
- * stopped, it gets the same time as a real run, because a kill during the check would lose its violation.
+ * Time for healing faults and removing containers, ms. A simulation has nothing to clean up, so it only has to stop.
+ * Once it has stopped, it gets the same time as a real run, because a kill during the check would lose its violation.
  */
 const GRACE_MS = { real: 90_000, simulated: 3000 }
 
@@ -45,10 +48,7 @@ export interface RunnerOptions {
   readonly observer?: RunObserver | undefined
 }
 
-const forkHere = (
-  cwd: string | undefined,
-  onMessage: (message: MessageFromRunner) => void,
-): HelperProcess => {
+const forkHere = (cwd: string | undefined, onMessage: (message: MessageFromRunner) => void): HelperProcess => {
   const child = forkHelper(new URL('./runner-main.js', import.meta.url), { cwd, stderr: 'inherit' })
   child.on('message', onMessage)
   return {
@@ -97,9 +97,7 @@ export class RunnerProcess {
 
   constructor(readonly options: RunnerOptions) {
     const receive = (message: MessageFromRunner): void => void this.receive(message)
-    this.child =
-      options.workspace?.fork('harness/executor/runner-main.js', receive) ??
-      forkHere(options.cwd, receive)
+    this.child = options.workspace?.fork('harness/executor/runner-main.js', receive) ?? forkHere(options.cwd, receive)
     void this.child.ended.then((how) => {
       this.isUsable = false
       this.current?.settle(how)
@@ -195,13 +193,11 @@ export class RunnerProcess {
   private async receive(message: MessageFromRunner): Promise<void> {
     const { job, store, settle, watcher: { progress, stop } = {} } = this.current!
     const { printLine, observer } = this.options
-    if ('line' in message)
-      return progress ? progress.printLine(message.line) : printLine?.(message.line)
+    if ('line' in message) return progress ? progress.printLine(message.line) : printLine?.(message.line)
     if ('status' in message) return progress?.[message.status]()
     if ('isExecuted' in message) return this.onExecuted?.()
     if ('isStopped' in message) return stop?.onStop()
-    if ('shellEnd' in message)
-      return this.send({ nextNs: (await stop?.onShellEnd(message.shellEnd)) ?? null })
+    if ('shellEnd' in message) return this.send({ nextNs: (await stop?.onShellEnd(message.shellEnd)) ?? null })
     if ('events' in message) {
       for (const event of message.events) {
         progress?.handleEvent(event)

@@ -46,7 +46,10 @@ export interface Activity {
   readonly calls: readonly RecordedCall[]
   /** Absent for a simulation. */
   readonly reactions?: Reactions
-  /** The executed schedule rounds its times to 10 ms, which is too coarse to repeat a race. Absent if there is no violation. */
+  /**
+   * The executed schedule rounds its times to 10 ms, which is too coarse to repeat a race. Absent if there is no
+   * violation.
+   */
   readonly episodeTimes?: readonly EpisodeTimes[]
   /** When the main phase began in the history, ns. Absent if there is no violation. */
   readonly mainStartNs?: number
@@ -65,10 +68,7 @@ export const measureActivity = (
 ): Activity => {
   const installed = readEpisodes(history).filter(({ installedAt }) => installedAt !== undefined)
   // In containers, episodes that the system cannot have noticed are left out, such as a partition of idle links.
-  const unnoticed = readUnnoticedEpisodes(
-    history,
-    backendTraits[run.backend].hasContainers ? 'all' : 'unfired',
-  )
+  const unnoticed = readUnnoticedEpisodes(history, backendTraits[run.backend].hasContainers ? 'all' : 'unfired')
   const noticed = installed.filter(({ episode }) => !unnoticed.has(episode))
   const { leaders, leaderChanges, isLeaderInferred } = readRunEvents(history)
   return {
@@ -117,9 +117,7 @@ const listEpisodeTimes = (history: History): readonly EpisodeTimes[] => {
 const listCalls = ({ concurrency }: RunRecord, history: History): readonly RecordedCall[] => {
   const begun = findStartOf(history, 'main') ?? 0
   const over = findStartOf(history, 'recovery') ?? Number.POSITIVE_INFINITY
-  const choices = new Map(
-    findObservations(history, 'choices').map((one) => [one.operation, one.choices]),
-  )
+  const choices = new Map(findObservations(history, 'choices').map((one) => [one.operation, one.choices]))
   return [...history.operations()]
     .map(({ invoke }) => invoke)
     .filter(({ time }) => time >= begun && time < over)

@@ -54,8 +54,8 @@ export const noteAssumptions = async (
 }
 
 /**
- * Returns a weaker model with the same operations as the inferred model. Undefined if there is none, or if the user chose
- * the model.
+ * Returns a weaker model with the same operations as the inferred model. Undefined if there is none, or if the user
+ * chose the model.
  */
 export const findWeakerModel = (
   asked: CheckerChoice | undefined,
@@ -65,9 +65,7 @@ export const findWeakerModel = (
 
 /** Formats a choice as command-line options. */
 const describeChoice = ({ model, options = {} }: CheckerChoice): string =>
-  [`--model ${model}`, ...Object.entries(options).map((pair) => `--option ${pair.join('=')}`)].join(
-    ' ',
-  )
+  [`--model ${model}`, ...Object.entries(options).map((pair) => `--option ${pair.join('=')}`)].join(' ')
 
 type JudgedBy = (choice: CheckerChoice) => Promise<Verdict['valid']>
 

@@ -33,10 +33,9 @@ const histories = updates.flatMap(([f, value]) =>
   ),
 )
 
-const names = [
-  ...(await loadPlugIns('checkers')).keys(),
-  ...(await loadPlugIns('models')).keys(),
-].filter((name) => !measuring.includes(name))
+const names = [...(await loadPlugIns('checkers')).keys(), ...(await loadPlugIns('models')).keys()].filter(
+  (name) => !measuring.includes(name),
+)
 
 test.each([...new Set(names)])('%s does not pass a history without reads', async (name) => {
   for (const consistency of [undefined, ['linearizable'], ['sequential'], ['all']]) {
@@ -44,7 +43,6 @@ test.each([...new Set(names)])('%s does not pass a history without reads', async
     const checkers = await selectCheckers({ path: 'any', choice: by }).catch(() => ({}))
     for (const [level, check] of Object.entries(checkers))
       for (const history of histories)
-        if (check(history, unlimited).valid === true)
-          expect.fail(`${level} passes ${JSON.stringify([...history])}`)
+        if (check(history, unlimited).valid === true) expect.fail(`${level} passes ${JSON.stringify([...history])}`)
   }
 })

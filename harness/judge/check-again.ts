@@ -1,6 +1,6 @@
 /**
- * Rules for checking a stored run a second time. A truncated history or a check that hits its limits must not overwrite a
- * stored verdict.
+ * Rules for checking a stored run a second time. A truncated history or a check that hits its limits must not overwrite
+ * a stored verdict.
  */
 import { hasReason, outcomeOfReason } from '../../results/outcome.ts'
 import type { VerdictRecord } from '../../results/run.ts'

@@ -1,6 +1,6 @@
 /**
- * Turns the choice of a model, a checker or consistency levels into checkers. The command line and the library share it, so
- * it uses no Node APIs.
+ * Turns the choice of a model, a checker or consistency levels into checkers. The command line and the library share
+ * it, so it uses no Node APIs.
  */
 import type { Checker, CheckerPlugin } from '../../checkers/core/checker.ts'
 import { getOwnValue } from '../../checkers/core/maps.ts'
@@ -36,16 +36,12 @@ export const chooseCheckers = async (
   // Some names, such as `set`, are both a model and a checker. The checker is used unless a consistency level was
   // chosen.
   const chosen =
-    plugIn === undefined || choice.consistency !== undefined
-      ? undefined
-      : configureChecker(name, plugIn, choice)
+    plugIn === undefined || choice.consistency !== undefined ? undefined : configureChecker(name, plugIn, choice)
   if (chosen !== undefined) {
     if (plugIn?.against === undefined) return { [name]: chosen }
     const isPlain = chosen === plugIn.check
     return {
-      [name]: isPlain
-        ? await withFallbackLevels(name, chosen)
-        : unknownIfVacuous(chosen, defaultModel),
+      [name]: isPlain ? await withFallbackLevels(name, chosen) : unknownIfVacuous(chosen, defaultModel),
     }
   }
   const model = own ?? (await loadModel(name))
@@ -68,8 +64,7 @@ const configureChecker = (
   if (begins && !configurable?.acceptsInitialValues) throw checkerWithoutOption(name, 'initial')
   const [option] = Object.keys(options)
   if (option === undefined && !begins) return check
-  if (configurable === undefined)
-    throw new OptionError(`--option ${option}: ${name} has no options`)
+  if (configurable === undefined) throw new OptionError(`--option ${option}: ${name} has no options`)
   const values = parseCheckerOptions(configurable.options, options)
   return applyOption('initial', () => configurable.configure(values, start))
 }
@@ -105,9 +100,7 @@ const selectIsolationCheckers = async (
         ? `--version-order: not needed, because the reads of ${name} contain the version order`
         : `unknown version order ${JSON.stringify(wrong)}${formatDidYouMean(wrong, isolation.sources)}`,
     )
-  const unknown = tolerate?.find(
-    (type) => !isolation.anomalies.includes(type.replace(/-(process|realtime)$/, '')),
-  )
+  const unknown = tolerate?.find((type) => !isolation.anomalies.includes(type.replace(/-(process|realtime)$/, '')))
   if (unknown !== undefined)
     throw new OptionError(
       `--tolerate: unknown anomaly ${JSON.stringify(unknown)}${formatDidYouMean(unknown, isolation.anomalies)}`,
@@ -129,10 +122,7 @@ const selectIsolationCheckers = async (
 }
 
 /** The error for a name that is not a model. */
-export const notAModelError = async (
-  name: string,
-  option: string | undefined,
-): Promise<OptionError> => {
+export const notAModelError = async (name: string, option: string | undefined): Promise<OptionError> => {
   const checkers = await loadAllCheckers()
   if (checkers.has(name)) return checkerWithoutOption(name, option)
   if (/serializable|linearizable|snapshot-isolation|read-committed|repeatable-read/.test(name))
@@ -152,19 +142,14 @@ const modelOption = ({
   failedCas,
   initial,
   initials,
-}: { readonly [option in keyof CheckerChoice]: CheckerChoice[option] | undefined }):
-  | string
-  | undefined => {
+}: { readonly [option in keyof CheckerChoice]: CheckerChoice[option] | undefined }): string | undefined => {
   if (consistency !== undefined) return 'promise'
   if (failedCas !== undefined) return 'failed-cas'
   return (initial ?? initials) === undefined ? undefined : 'initial'
 }
 
 /** Applies the chosen settings to a model. */
-export const applyModelSettings = (
-  model: Model,
-  { failedCas, initial, initials }: CheckerChoice,
-): Model => {
+export const applyModelSettings = (model: Model, { failedCas, initial, initials }: CheckerChoice): Model => {
   if (failedCas === undefined && initial === undefined && initials === undefined) return model
   return applyOption(failedCas === undefined ? 'initial' : 'failed-cas', () =>
     configureModel(model, {
@@ -196,10 +181,7 @@ const applyOption = <T>(option: string, make: () => T): T => {
 }
 
 /** Creates a checker for each named consistency level. The name `all` selects every level. */
-const levels = async (
-  names: readonly string[],
-  model: Model,
-): Promise<Readonly<Record<string, Checker>>> => {
+const levels = async (names: readonly string[], model: Model): Promise<Readonly<Record<string, Checker>>> => {
   if (names.includes(ALL_LEVELS)) return everyLevel(model)
   const checkers = await Promise.all(
     names.map(async (name) => {
@@ -231,8 +213,8 @@ const everyLevel = async (model: Model): Promise<Readonly<Record<string, Checker
 }
 
 /**
- * Creates the checker of a consistency level for a model. Returns an error message if the level does not support the model,
- * and undefined if `name` is not a level.
+ * Creates the checker of a consistency level for a model. Returns an error message if the level does not support the
+ * model, and undefined if `name` is not a level.
  */
 const against = async (name: string, model: Model): Promise<Checker | string | undefined> => {
   const level = (await loadChecker(name))?.against?.(model)
@@ -241,20 +223,14 @@ const against = async (name: string, model: Model): Promise<Checker | string | u
 }
 
 /**
- * Wraps the checker of a consistency level. If it cannot decide a history, the checkers of other levels are tried. A history
- * with too few operations to judge is reported as unknown.
+ * Wraps the checker of a consistency level. If it cannot decide a history, the checkers of other levels are tried. A
+ * history with too few operations to judge is reported as unknown.
  */
-const withFallbackLevels = async (
-  name: string,
-  level: Checker,
-  model = defaultModel,
-): Promise<Checker> => {
+const withFallbackLevels = async (name: string, level: Checker, model = defaultModel): Promise<Checker> => {
   // `linearizable` and `spectrum` need no help from other levels. They are the common case, so they skip loading those
   // checkers.
   if (name === DEFAULT || name === SPECTRUM) return unknownIfVacuous(level, model)
-  const { withLevelFallback: atLevel } = await import(
-    '../../checkers/weak-consistency/spectrum/at-level.ts'
-  )
+  const { withLevelFallback: atLevel } = await import('../../checkers/weak-consistency/spectrum/at-level.ts')
   return unknownIfVacuous(atLevel(name, level, model), model)
 }
 

@@ -1,4 +1,6 @@
-/** Combines the verdicts of several runs into the result of a test or a search, with or without an expected violation. */
+/**
+ * Combines the verdicts of several runs into the result of a test or a search, with or without an expected violation.
+ */
 
 import {
   type Conclusion,
@@ -21,8 +23,8 @@ export interface CombinedConclusion extends Conclusion {
 }
 
 /**
- * Combines verdicts: every run must be valid. If a violation is expected, at least one run must show it instead, and no run
- * may show an unexpected anomaly.
+ * Combines verdicts: every run must be valid. If a violation is expected, at least one run must show it instead, and no
+ * run may show an unexpected anomaly.
  * @param expect the types of the expected anomalies, separated by commas; '' for any
  * @param more further reasons why the runs together are not valid
  */
@@ -49,11 +51,11 @@ const applyExpectation = (
     const expected = `${wanted}, found none`
     return { ...deriveConclusion([{ code: 'not-reproduced', message: expected }]), expected }
   }
-  if (plain.outcome !== 'violation')
-    return { ...plain, expected: `${wanted}, but there is no verdict` }
+  if (plain.outcome !== 'violation') return { ...plain, expected: `${wanted}, but there is no verdict` }
   const others = [...new Set(found)].filter((type) => !types.includes(type))
   if (others.length === 0) {
-    // The expected violation was found, so unknown verdicts of other runs are ignored. Errors and interrupts still count.
+    // The expected violation was found, so unknown verdicts of other runs are ignored. Errors and interrupts still
+    // count.
     const failures = plain.reasons.filter((reason) => outcomeOfReason(reason) !== 'unknown')
     return { ...deriveConclusion(failures), expected: `${wanted}: found it` }
   }
@@ -86,16 +88,12 @@ export class OutcomeTally {
   }
 
   /**
-   * Some random runs prove nothing, for example because their faults leave no node up. So a search is valid if most of its
-   * runs are, and none has a violation or an error, or shows that something is wrong.
+   * Some random runs prove nothing, for example because their faults leave no node up. So a search is valid if most of
+   * its runs are, and none has a violation or an error, or shows that something is wrong.
    * @param more further reasons why the search is not valid
    * @param voters the runs of which most must have a verdict; default: all
    */
-  conclude(
-    more: readonly Reason[],
-    expect?: string,
-    voters: OutcomeTally = this,
-  ): CombinedConclusion {
+  conclude(more: readonly Reason[], expect?: string, voters: OutcomeTally = this): CombinedConclusion {
     const { examples, anomalies, suspicion } = this
     const { counts, runs } = anomalies.size > 0 ? this : voters
     const reasons = [...more, ...[examples.error, suspicion].filter((one) => one !== undefined)]

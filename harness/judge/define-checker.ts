@@ -1,4 +1,6 @@
-/** User-defined checkers. If one throws or returns a malformed result, the verdict is unknown and schism keeps running. */
+/**
+ * User-defined checkers. If one throws or returns a malformed result, the verdict is unknown and schism keeps running.
+ */
 
 import type { CheckerPlugin, Limits, Verdict } from '../../checkers/core/checker.ts'
 import type { Call, History } from '../../checkers/core/history/history.ts'
@@ -18,8 +20,8 @@ export interface CheckerDeclaration<T extends DataType | undefined> {
 }
 
 /**
- * Declares a checker. If one of a run's files exports it, it checks that run along with the workload's checkers. If `check`
- * throws or returns no verdict, the result is unknown.
+ * Declares a checker. If one of a run's files exports it, it checks that run along with the workload's checkers. If
+ * `check` throws or returns no verdict, the result is unknown.
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -84,10 +86,7 @@ const findProblem = (verdict: Verdict | undefined): string | undefined => {
     verdict.anomalies.length > 0 &&
     verdict.anomalies.every(
       ({ type, summary, ops }) =>
-        typeof type === 'string' &&
-        typeof summary === 'string' &&
-        Array.isArray(ops) &&
-        ops.every(Number.isInteger),
+        typeof type === 'string' && typeof summary === 'string' && Array.isArray(ops) && ops.every(Number.isInteger),
     )
   return hasProof
     ? undefined

@@ -18,11 +18,7 @@ const explain = (check: Checker, events: readonly EventInput[], limits = unlimit
   return explainViolation(verdict, { checker: check }, history, limits)
 }
 
-const stale = [
-  ...operation(0, 'write', 1),
-  ...operation(0, 'write', 2),
-  ...operation(1, 'read', null, 1),
-]
+const stale = [...operation(0, 'write', 1), ...operation(0, 'write', 2), ...operation(1, 'read', null, 1)]
 
 describe('explaining violations', () => {
   test('a linearizability violation gets a partial linearization and the strongest satisfied level', async () => {
@@ -35,10 +31,7 @@ describe('explaining violations', () => {
   })
 
   test('a violation from a checker without a model gets no explanation', async () => {
-    const verdict = await explain(setChecker, [
-      ...operation(0, 'add', 1),
-      ...operation(0, 'read', null, []),
-    ])
+    const verdict = await explain(setChecker, [...operation(0, 'add', 1), ...operation(0, 'read', null, [])])
     expect(verdict.valid).toBe(false)
     expect(verdict).not.toHaveProperty('witness')
     expect(verdict).not.toHaveProperty('placement')

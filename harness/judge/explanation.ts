@@ -23,8 +23,7 @@ export const explainViolation = async (
     verdict.checkers[name]?.valid === false && model !== undefined ? [{ name, model }] : [],
   )
   if (found === undefined) return verdict
-  const partial =
-    verdict.witness === undefined ? await findPartialOrder(found.model, history, limits) : {}
+  const partial = verdict.witness === undefined ? await findPartialOrder(found.model, history, limits) : {}
   return { ...verdict, ...partial, ...(await findPlacement(found.model, history, limits)) }
 }
 

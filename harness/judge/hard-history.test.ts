@@ -18,18 +18,11 @@ const schism = commandIn({ cwd: folder })
 const keys = 6
 
 /**
- * Writes a history of a correct key-value store in which many clients concurrently append letters from a small alphabet. It
- * is hard to check, because many orders of the appends give the same string.
+ * Writes a history of a correct key-value store in which many clients concurrently append letters from a small
+ * alphabet. It is hard to check, because many orders of the appends give the same string.
  * @param wrong whether to corrupt the last read
  */
-const file = (
-  name: string,
-  operations: number,
-  clients: number,
-  letters: string,
-  wrong = false,
-  seed = 7,
-) => {
+const file = (name: string, operations: number, clients: number, letters: string, wrong = false, seed = 7) => {
   const below = (most: number): number => {
     seed = (Math.imul(seed, 1_664_525) + 1_013_904_223) >>> 0
     return Math.floor((seed / 2 ** 32) * most)
@@ -52,8 +45,7 @@ const file = (
         const value = f === 'get' ? null : letters[below(letters.length)]!
         lines.push(JSON.stringify({ ...shared, type: 'invoke', f, value }))
         open[client] = { f, value }
-      } else if (pending.answer === undefined && below(2) === 0)
-        pending.answer = perform(pending.f, pending.value)
+      } else if (pending.answer === undefined && below(2) === 0) pending.answer = perform(pending.f, pending.value)
       else {
         const { f, answer = perform(f, pending.value) } = pending
         lines.push(JSON.stringify({ ...shared, type: 'ok', f, value: answer }))

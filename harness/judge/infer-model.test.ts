@@ -4,9 +4,7 @@ import { type EventInput, History } from '../../checkers/core/history/history.ts
 import { inferModel } from './infer-model.ts'
 
 /** A history of successful operations by one process, each with its argument and result. */
-const history = (
-  ...operations: readonly (readonly [f: string, asked: unknown, told?: unknown])[]
-) =>
+const history = (...operations: readonly (readonly [f: string, asked: unknown, told?: unknown])[]) =>
   History.from(
     operations.flatMap(([f, asked, told = asked]): EventInput[] => [
       { type: 'invoke', process: 0, f, value: asked },
@@ -18,33 +16,13 @@ describe('the model is inferred from the operations and their values', () => {
   test.each([
     ['a register', history(['write', 3], ['read', null, 3]), 'cas-register'],
     ['a register that lost its value', history(['write', 3], ['read', null]), 'cas-register'],
-    [
-      'a register whose read invocations repeat the result',
-      history(['write', 3], ['read', 3]),
-      'cas-register',
-    ],
+    ['a register whose read invocations repeat the result', history(['write', 3], ['read', 3]), 'cas-register'],
     ['a corrupt register', history(['write', 3], ['read', null, 77]), 'cas-register'],
     ['a register of maps', history(['write', { a: 1 }], ['read', null, { a: 1 }]), 'cas-register'],
-    [
-      'a register with only compare-and-set',
-      history(['cas', [0, 1]], ['read', null, 1]),
-      'cas-register',
-    ],
-    [
-      'a register whose writes return a result',
-      history(['write', 3, 'OK'], ['read', null, 3]),
-      'cas-register',
-    ],
-    [
-      'a store whose reads list all written values',
-      history(['write', 1], ['read', null, [1]]),
-      'causal-reverse',
-    ],
-    [
-      'a table whose rows are all written together',
-      history(['write', 1], ['read', null, [1, 1]]),
-      'dirty-read',
-    ],
+    ['a register with only compare-and-set', history(['cas', [0, 1]], ['read', null, 1]), 'cas-register'],
+    ['a register whose writes return a result', history(['write', 3, 'OK'], ['read', null, 3]), 'cas-register'],
+    ['a store whose reads list all written values', history(['write', 1], ['read', null, [1]]), 'causal-reverse'],
+    ['a table whose rows are all written together', history(['write', 1], ['read', null, [1, 1]]), 'dirty-read'],
     [
       'transactions with other operation names',
       history(['pay', [['append', 1, 2]]], ['peek', [['r', 1, null]], [['r', 1, [2]]]]),
@@ -61,11 +39,7 @@ describe('the model is inferred from the operations and their values', () => {
     ['a queue with peeks', history(['enqueue', 'a'], ['peek', null, 'a']), 'queue'],
     ['a stack with peeks', history(['push', 'a'], ['peek', null, 'a']), 'stack'],
     ['a heap with peeks', history(['insert', 1], ['peek', null, 1]), 'priority-queue'],
-    [
-      'a log with transactions',
-      history(['assign', [1]], ['txn', [['send', 1, 2], ['poll']]]),
-      'log',
-    ],
+    ['a log with transactions', history(['assign', [1]], ['txn', [['send', 1, 2], ['poll']]]), 'log'],
     ['strings', history(['append', 'a'], ['get', null, 'a']), 'kv'],
     ['a mutex', history(['acquire', null], ['release', null]), 'mutex'],
     ['a mutex that says OK', history(['acquire', null, 'OK'], ['release', null]), 'mutex'],
@@ -92,10 +66,7 @@ describe('inference fails unless both the operation names and the values fit a m
   test.each([
     ['values with versions', history(['write', [null, 9], [1, 9]], ['read', [null, null], [1, 9]])],
     ['reads that return only a version', history(['write', 'a', 1], ['read', null, 1])],
-    [
-      'reads that return strings after writes of numbers',
-      history(['write', 3], ['read', null, '3']),
-    ],
+    ['reads that return strings after writes of numbers', history(['write', 3], ['read', null, '3'])],
     ['reads that test for a value', history(['write', 1], ['read', 1, true])],
     ['reads that name their key', history(['write', ['x', 1]], ['read', 'x', 1])],
     ['rows of several tables', history(['write', 5], ['read', null, [5, ['5_1', null]]])],
@@ -114,9 +85,7 @@ describe('inference fails unless both the operation names and the values fit a m
   test('the error names the closest models', () => {
     const recorded = history(['read-init', null, 0], ['write', 1])
     expect(() => inferModel('h', recorded)).toThrow(/fit no model \(closest: cas-register, /)
-    expect(() => inferModel('h', history(['ship', 1]))).toThrow(
-      /\(ship\) fit no model\. Choose one with --model/,
-    )
+    expect(() => inferModel('h', history(['ship', 1]))).toThrow(/\(ship\) fit no model\. Choose one with --model/)
     expect(() => inferModel('h', history(['add', 1], ['read', null, 'x']))).toThrow(
       '(add, read) fit set, counter, but the values do not',
     )

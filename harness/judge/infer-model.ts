@@ -29,8 +29,7 @@ const isNumber = (value: unknown): boolean => typeof value === 'number'
 const isText = (value: unknown): boolean => typeof value === 'string'
 const isMap = (value: unknown): boolean => typeof value === 'object' && !Array.isArray(value)
 const isLogCalls = (value: unknown): boolean =>
-  Array.isArray(value) &&
-  value.every((call) => Array.isArray(call) && ['send', 'poll', 'rebalance'].includes(call[0]))
+  Array.isArray(value) && value.every((call) => Array.isArray(call) && ['send', 'poll', 'rebalance'].includes(call[0]))
 
 const ETCD_FS = ['range', 'txn', 'leaseGrant', 'leaseRevoke', 'compact', 'defragment', 'watch']
 
@@ -49,15 +48,13 @@ const signatures: readonly Signature[] = [
   {
     name: 'rw-register',
     fs: ['txn', 'init'],
-    fits: (history) =>
-      hasOnlyMicroOperations(history, ['r', 'w', 'rp', 'insert', 'delete'], 'init'),
+    fits: (history) => hasOnlyMicroOperations(history, ['r', 'w', 'rp', 'insert', 'delete'], 'init'),
   },
   { name: 'cas-register', fs: ['read', 'write', 'cas', 'delete'], fits: isRegister },
   {
     name: 'file-contents',
     fs: ['read', 'write', 'append'],
-    fits: (history) =>
-      everyArgumentMatches(history, ['write', 'append'], (value) => 'record' in Object(value)),
+    fits: (history) => everyArgumentMatches(history, ['write', 'append'], (value) => 'record' in Object(value)),
   },
   {
     name: 'dirty-read',
@@ -105,8 +102,7 @@ const signatures: readonly Signature[] = [
   {
     name: 'predicate',
     fs: ['insert', 'scan'],
-    fits: (history) =>
-      history.keys.length > 0 && everyResultMatches(history, ['insert'], Array.isArray),
+    fits: (history) => history.keys.length > 0 && everyResultMatches(history, ['insert'], Array.isArray),
   },
   {
     name: 'priority-queue',
@@ -116,8 +112,7 @@ const signatures: readonly Signature[] = [
   {
     name: 'queue',
     fs: ['enqueue', 'dequeue', 'enq', 'deq', 'peek'],
-    fits: (history) =>
-      returnsWrittenValues(history, ['dequeue', 'deq', 'peek'], ['enqueue', 'enq']),
+    fits: (history) => returnsWrittenValues(history, ['dequeue', 'deq', 'peek'], ['enqueue', 'enq']),
   },
   {
     name: 'total-queue',
@@ -156,11 +151,7 @@ const signatures: readonly Signature[] = [
     name: 'etcd-report',
     fs: ETCD_FS,
     fits: (history) =>
-      everyArgumentMatches(
-        history,
-        ETCD_FS,
-        (value) => 'Type' in Object(value) || 'Request' in Object(value),
-      ),
+      everyArgumentMatches(history, ETCD_FS, (value) => 'Type' in Object(value) || 'Request' in Object(value)),
   },
 ]
 
@@ -175,9 +166,7 @@ export const inferModel = (path: string, history: History): ModelChoice | undefi
   if (fs.length === 0) return undefined
   // Reads, peeks and deletes occur in many models, so a history needs some other operation to identify its model.
   const isDistinctive = fs.some((f) => !['read', 'peek', 'delete'].includes(f))
-  const candidates = signatures.filter(
-    ({ fs: own }) => isDistinctive && fs.every((f) => own.includes(f)),
-  )
+  const candidates = signatures.filter(({ fs: own }) => isDistinctive && fs.every((f) => own.includes(f)))
   // Transactions are recognized by their values, whatever their operation names.
   const found =
     candidates.find(({ fits }) => fits === undefined || fits(history)) ??
@@ -186,11 +175,7 @@ export const inferModel = (path: string, history: History): ModelChoice | undefi
     const { name, consistency } = found
     return { model: name, ...(consistency === undefined ? {} : { consistency }) }
   }
-  const names = [
-    ...new Set(
-      (candidates.length > 0 ? candidates : listSimilarModels(fs)).map(({ name }) => name),
-    ),
-  ]
+  const names = [...new Set((candidates.length > 0 ? candidates : listSimilarModels(fs)).map(({ name }) => name))]
   const some = names.slice(0, 3).join(', ')
   const why =
     candidates.length > 0
@@ -208,8 +193,9 @@ const listSimilarModels = (fs: readonly string[]): readonly Signature[] => {
 }
 
 /**
- * Maps an inferred model to a weaker model with the same operations. A history that violates only the inferred model may be
- * correct. For example, most queues guarantee no order, many locks are reentrant, and replicated counters may lag.
+ * Maps an inferred model to a weaker model with the same operations. A history that violates only the inferred model
+ * may be correct. For example, most queues guarantee no order, many locks are reentrant, and replicated counters may
+ * lag.
  */
 export const weakerModels: Readonly<Record<string, ModelChoice>> = {
   queue: { model: 'total-queue' },

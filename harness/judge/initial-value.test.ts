@@ -2,13 +2,7 @@ import { expect, test } from 'vitest'
 import { type EventInput, History } from '../../checkers/core/history/history.ts'
 import { inferInitialValue } from './initial-value.ts'
 
-type Event = readonly [
-  EventInput['type'],
-  process: number,
-  f: string,
-  value: unknown,
-  key?: string | undefined,
-]
+type Event = readonly [EventInput['type'], process: number, f: string, value: unknown, key?: string | undefined]
 
 const opening = (...events: readonly Event[]): unknown =>
   inferInitialValue(

@@ -103,18 +103,13 @@ export const loadHistory = async (
 ): Promise<{ readonly history: History; readonly notes: readonly string[] }> => {
   const reading = { ...input, ...input.choice }
   if ((await findRun(input.path)) === undefined) return readForeignHistory(input.path, reading)
-  if (input.realTime === false)
-    throw new UsageError(`${input.path}: --no-real-time: a run of schism has real time`)
+  if (input.realTime === false) throw new UsageError(`${input.path}: --no-real-time: a run of schism has real time`)
   const file = isFolder(input.path) ? join(input.path, files.history) : input.path
-  if (isMissingOrEmpty(file))
-    return { history: History.from([]), notes: ['the run ended before its first event'] }
+  if (isMissingOrEmpty(file)) return { history: History.from([]), notes: ['the run ended before its first event'] }
   return readRunHistory(file, reading)
 }
 
-const readForeignHistory = (
-  path: string,
-  options: ReadOptions & Pick<CheckerChoice, 'initial' | 'initials'>,
-) => {
+const readForeignHistory = (path: string, options: ReadOptions & Pick<CheckerChoice, 'initial' | 'initials'>) => {
   const read =
     path === STANDARD_INPUT
       ? readStandardInput(options)

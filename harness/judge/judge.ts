@@ -32,7 +32,10 @@ type CheckerThread = Pick<JudgePool, 'judge' | 'close'>
 const startCheckerThread = (limits: CheckLimits, reportMode: ReportMode): CheckerThread =>
   new JudgePool(limits, reportMode, 1)
 
-/** Checks runs as `judgeRun` does, and keeps its thread for the next run. Starting a thread costs more than checking a short run. */
+/**
+ * Checks runs as `judgeRun` does, and keeps its thread for the next run. Starting a thread costs more than checking a
+ * short run.
+ */
 export class RunJudge {
   private idle: { readonly pool: CheckerThread; readonly settings: string } | undefined
 
@@ -41,11 +44,7 @@ export class RunJudge {
     private readonly hasUserFiles = hasLoadedUserFiles,
   ) {}
 
-  async judge(
-    input: JudgeInput,
-    limits: CheckLimits,
-    reportMode: ReportMode,
-  ): Promise<ReportedVerdict> {
+  async judge(input: JudgeInput, limits: CheckLimits, reportMode: ReportMode): Promise<ReportedVerdict> {
     // A thread learns the secrets that it must mask from its copy of the environment.
     const settings = JSON.stringify([limits, reportMode, process.env])
     // A user's checker may keep state in its module, and a thread may load only the files that were known at its start.
@@ -70,8 +69,8 @@ export class RunJudge {
 }
 
 /**
- * Ensures that a result has a report. If the worker was terminated first, the report is made from the verdict alone, without
- * the history.
+ * Ensures that a result has a report. If the worker was terminated first, the report is made from the verdict alone,
+ * without the history.
  */
 export const withReport = async (judged: JudgeResult): Promise<ReportedVerdict> => {
   if (judged.report !== undefined) return { ...judged, report: judged.report }

@@ -43,9 +43,7 @@ const countPolls = (check: Checker, history: History): number => {
 const flipFlop = ['0 write x 1', '2 write x 2', '1 read x 1', '1 read x 2', '1 read x 1']
 const goingBack = ['0 write x 1', '0 write x 2', '1 read x 2', '1 read x 1']
 const harmless = (first: string, second: string): string[] =>
-  Array.from({ length: 30 }, (_, nth) =>
-    [first, second].map((f) => `${nth + 9} ${f} k${nth} 1`),
-  ).flat()
+  Array.from({ length: 30 }, (_, nth) => [first, second].map((f) => `${nth + 9} ${f} k${nth} 1`)).flat()
 
 test('no checker reports a violation as valid when it runs out of time', async () => {
   let violated = 0
@@ -60,27 +58,19 @@ test('no checker reports a violation as valid when it runs out of time', async (
 })
 
 test.each([
-  [
-    'linearizable',
-    linearizable(stack),
-    ['0 push x 1', '0 push x 2', '0 pop x 1'],
-    harmless('push', 'pop'),
-  ],
+  ['linearizable', linearizable(stack), ['0 push x 1', '0 push x 2', '0 pop x 1'], harmless('push', 'pop')],
   ['pram', pram.check, goingBack, harmless('write', 'read')],
   ['causal-memory', causalMemory.check, flipFlop, harmless('write', 'read')],
   ['monotonic-writes', monotonicWrites.check, goingBack, harmless('write', 'read')],
   ['bounded-staleness', boundedStaleness({ versions: 1 }), goingBack, harmless('write', 'read')],
-])(
-  '%s still reports a violation if it times out on the remaining keys and sessions',
-  (_, check, wrong, rest) => {
-    const needed = (history: History): number => {
-      let polls = 0
-      while (polls < 1000 && check(history, endingAfter(polls)).valid !== false) polls++
-      return polls
-    }
-    expect(needed(serial([...wrong, ...rest]))).toBeLessThan(needed(serial(wrong)) + 5)
-  },
-)
+])('%s still reports a violation if it times out on the remaining keys and sessions', (_, check, wrong, rest) => {
+  const needed = (history: History): number => {
+    let polls = 0
+    while (polls < 1000 && check(history, endingAfter(polls)).valid !== false) polls++
+    return polls
+  }
+  expect(needed(serial([...wrong, ...rest]))).toBeLessThan(needed(serial(wrong)) + 5)
+})
 
 test('a proof that was not minimized is described without a long search', () => {
   const pairs = Array.from({ length: 3000 }, (_, nth) => [`0 write x ${nth}`, `0 read x ${nth}`])
@@ -96,12 +86,8 @@ test('a violation is reported before the next checker starts', () => {
   }
   const checkers = { first: linearizable(casRegister), terminated }
   const judge = () =>
-    judgeHistory(
-      'h',
-      serial(goingBack),
-      checkers,
-      startLimits(DEFAULT_CHECK_LIMITS),
-      ({ outcome }) => handed.push(outcome),
+    judgeHistory('h', serial(goingBack), checkers, startLimits(DEFAULT_CHECK_LIMITS), ({ outcome }) =>
+      handed.push(outcome),
     )
   expect(judge).toThrow('terminated')
   expect(handed).toEqual(['violation'])

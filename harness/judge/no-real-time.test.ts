@@ -24,9 +24,7 @@ const registers = (sessions: readonly (readonly string[])[]): string =>
     .flatMap((all, process) =>
       all.flatMap((one) => {
         const [f, value] = one.split(' ')
-        return ['invoke', 'ok'].map((type) =>
-          JSON.stringify({ type, process, f, value: JSON.parse(value!) }),
-        )
+        return ['invoke', 'ok'].map((type) => JSON.stringify({ type, process, f, value: JSON.parse(value!) }))
       }),
     )
     .join('\n')
@@ -36,18 +34,15 @@ test.each([
   ['a read from a later session', ['[x==1]', '[x:=1]'], true],
   ['a session that misses its own write', ['[x:=1] [x==?]', '[y:=1]'], false],
   ['a write skew', ['[x==? y:=1]', '[y==? x:=1]'], false],
-])(
-  '%s gets the same verdict in either session order, with no mention of real time',
-  async (_, sessions, valid) => {
-    for (const choice of [{}, { consistency: ['all'] }]) {
-      const [one] = await check(sessions.join('\n---\n'), choice)
-      const [other] = await check(sessions.toReversed().join('\n---\n'), choice)
-      expect(one!.valid).toBe(valid)
-      expect([other!.valid, other!.stats]).toEqual([valid, one!.stats])
-      expect(JSON.stringify(one)).not.toMatch(/realtime|strict|strong-(?!session)/)
-    }
-  },
-)
+])('%s gets the same verdict in either session order, with no mention of real time', async (_, sessions, valid) => {
+  for (const choice of [{}, { consistency: ['all'] }]) {
+    const [one] = await check(sessions.join('\n---\n'), choice)
+    const [other] = await check(sessions.toReversed().join('\n---\n'), choice)
+    expect(one!.valid).toBe(valid)
+    expect([other!.valid, other!.stats]).toEqual([valid, one!.stats])
+    expect(JSON.stringify(one)).not.toMatch(/realtime|strict|strong-(?!session)/)
+  }
+})
 
 test('without real time, every register level accepts a read whose write comes later in the file', async () => {
   const text = registers([
@@ -70,9 +65,7 @@ test.each<CheckerChoice>([
   { model: 'causal-reverse' },
   { versionOrder: ['linearizable-keys'] },
 ])('%j is rejected because it needs real time', (choice) =>
-  expect(check('[x:=1]', choice)).rejects.toThrow(
-    /^h: --.* needs real time, which this history lacks/,
-  ),
+  expect(check('[x:=1]', choice)).rejects.toThrow(/^h: --.* needs real time, which this history lacks/),
 )
 
 test('--initial is rejected if the format defines the initial state', async () => {

@@ -1,6 +1,6 @@
 /**
- * Checks histories that have no real-time order. Only the order within each process is known; the interleaving is a guess.
- * So only levels that ignore real time apply, and the verdict must not mention levels that depend on the guess.
+ * Checks histories that have no real-time order. Only the order within each process is known; the interleaving is a
+ * guess. So only levels that ignore real time apply, and the verdict must not mention levels that depend on the guess.
  */
 
 import type { Checker, Stats } from '../../checkers/core/checker.ts'
@@ -20,8 +20,8 @@ const STRONGEST_CONSISTENCY = 'sequential'
 
 export const TRANSACTION_CHECKERS = ['rw-register', 'list-append']
 /**
- * The consistency levels that ignore real time. A new level is rejected for histories without real time until it is listed
- * here.
+ * The consistency levels that ignore real time. A new level is rejected for histories without real time until it is
+ * listed here.
  */
 export const CONSISTENCY_LEVELS = [
   'sequential',
@@ -36,8 +36,7 @@ export const CONSISTENCY_LEVELS = [
   'read-your-writes',
 ]
 
-const isAllowedIsolation = (level: string): boolean =>
-  listImpliedLevels(STRONGEST_ISOLATION).has(level)
+const isAllowedIsolation = (level: string): boolean => listImpliedLevels(STRONGEST_ISOLATION).has(level)
 
 /**
  * Completes the user's choice for a history without real time.
@@ -61,19 +60,14 @@ export const chooseWithoutRealTime = async (
     const { consistency = [STRONGEST_ISOLATION] } = choice
     // Find a level that needs real time. Unknown level names pass here, and are reported later.
     const wrong = consistency.find(
-      (name) =>
-        name === 'linearizable' ||
-        !isAllowedIsolation(resolveIsolationLevel(name) ?? STRONGEST_ISOLATION),
+      (name) => name === 'linearizable' || !isAllowedIsolation(resolveIsolationLevel(name) ?? STRONGEST_ISOLATION),
     )
     if (wrong === undefined) return { ...choice, model, consistency, hasRealTime: false }
     throw refuse(`--promise ${wrong}`, `use ${STRONGEST_ISOLATION} or a weaker level`)
   }
   if (CONSISTENCY_LEVELS.includes(model)) return { ...choice, model }
   if (!(await isModel(model)))
-    throw refuse(
-      `--model ${model}`,
-      `use ${TRANSACTION_CHECKERS.join(', ')} or a model such as register`,
-    )
+    throw refuse(`--model ${model}`, `use ${TRANSACTION_CHECKERS.join(', ')} or a model such as register`)
   const { consistency = [STRONGEST_CONSISTENCY] } = choice
   const wrong = consistency.find((name) => !CONSISTENCY_LEVELS.includes(name))
   if (wrong === undefined) return { ...choice, model, consistency }
@@ -97,18 +91,13 @@ const restrict = ({ undecided, ...stats }: Stats): Stats => {
     isolationLevels.filter((level) => String(text).split(', ').includes(level))
   const implied = (levels: readonly string[]): string[] =>
     isolationLevels.filter(
-      (level) =>
-        isAllowedIsolation(level) && levels.some((one) => listImpliedLevels(one).has(level)),
+      (level) => isAllowedIsolation(level) && levels.some((one) => listImpliedLevels(one).has(level)),
     )
   const strongest = (levels: readonly string[]): string[] =>
-    levels.filter(
-      (level) => !levels.some((one) => one !== level && listImpliedLevels(one).has(level)),
-    )
+    levels.filter((level) => !levels.some((one) => one !== level && listImpliedLevels(one).has(level)))
   const words = (levels: readonly string[]): string => levels.join(', ') || 'none'
   const kept = implied(listed(stats.strongest))
-  const open = implied(listed(undecided)).filter(
-    (level) => !kept.includes(level) && !unsearchedLevels.has(level),
-  )
+  const open = implied(listed(undecided)).filter((level) => !kept.includes(level) && !unsearchedLevels.has(level))
   return {
     ...Object.fromEntries(Object.entries(stats).filter(([name]) => !name.endsWith('-realtime'))),
     not: words(listed(stats.not).filter(isAllowedIsolation)),

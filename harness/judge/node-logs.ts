@@ -14,10 +14,7 @@ import { findRun, type JudgeInput } from './input.ts'
 const MAX_SCANNED_BYTES = 64 * 2 ** 20
 
 /** Returns notes about suspicious lines in a run's logs. A history from another tool has no logs, and gets no notes. */
-export const findLogNotes = async (
-  input: JudgeInput,
-  limits: Limits,
-): Promise<readonly string[]> => {
+export const findLogNotes = async (input: JudgeInput, limits: Limits): Promise<readonly string[]> => {
   const found = input.choice === undefined ? await findRun(input.path) : undefined
   return found === undefined ? [] : scanLogFolder(join(found.folder, files.logs), limits)
 }
@@ -30,9 +27,7 @@ function* linesIn(folder: string): Generator<LogLine> {
   for (const file of listRegularFiles(folder)) {
     if (!file.endsWith(LOG)) continue
     const node = file.slice(0, -LOG.length)
-    for (const [at, line] of readTail(join(folder, file), MAX_SCANNED_BYTES)
-      .text.split('\n')
-      .entries())
+    for (const [at, line] of readTail(join(folder, file), MAX_SCANNED_BYTES).text.split('\n').entries())
       if (line !== '') yield { node, file, number: at + 1, text: withoutTime(line) }
   }
 }

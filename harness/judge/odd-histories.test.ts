@@ -9,21 +9,12 @@ import { createCrashChecker } from '../../checkers/run/processes.ts'
 import { createRecoveryChecker } from '../../checkers/run/recovery.ts'
 import { readEpisodes } from '../../checkers/shared/fault-events.ts'
 import { parseHistoryLines } from '../../checkers/testing/histories.ts'
-import {
-  edgeCaseEdits,
-  inheritedNames,
-  type JsonEdit,
-  withEdits,
-} from '../../checkers/testing/odd-values.ts'
+import { edgeCaseEdits, inheritedNames, type JsonEdit, withEdits } from '../../checkers/testing/odd-values.ts'
 import { assertWithCoverage, propertyRuns } from '../../checkers/testing/runs.ts'
 import { FormatError, readHistoryFrom } from '../../results/formats/read.ts'
 import { historyWriters } from '../../results/formats/write.ts'
 import { UsageError } from '../base/errors.ts'
-import {
-  historyWithAllNemesisEvents,
-  loadAllCheckers,
-  sampleHistories,
-} from '../testing/sample-histories.ts'
+import { historyWithAllNemesisEvents, loadAllCheckers, sampleHistories } from '../testing/sample-histories.ts'
 import { inferModel } from './infer-model.ts'
 import { makeVerdictRecord } from './record.ts'
 import { reportForeignHistory } from './report.ts'
@@ -81,8 +72,7 @@ test('checkers still give a verdict after fields of a history are replaced by un
       const history = read(events)
       const chosen: (readonly [string, Checker])[] = []
       for (const entry of shuffled)
-        if (chosen.length < 4 && entry[1](history, fewSteps()).valid !== 'unknown')
-          chosen.push(entry)
+        if (chosen.length < 4 && entry[1](history, fewSteps()).valid !== 'unknown') chosen.push(entry)
       if (judge(events, edits, chosen)) judged++
     }),
     { numRuns: propertyRuns(20) },
@@ -91,9 +81,7 @@ test('checkers still give a verdict after fields of a history are replaced by un
 })
 
 test('a history with malformed nemesis records still gets a verdict', () => {
-  const own = ['stats', 'progress', 'election-safety'].map(
-    (name) => [name, checkers.get(name)!] as const,
-  )
+  const own = ['stats', 'progress', 'election-safety'].map((name) => [name, checkers.get(name)!] as const)
   const chosen = [
     ...own,
     ...Object.entries({
@@ -118,52 +106,38 @@ const withFields = (name: string, fields: object): History =>
     }),
   )
 
-test.each([null, { n1: null }])(
-  'a probe record whose nodes field is %j does not count as a recovery',
-  (nodes) => {
-    const verdict = recoveryChecker(withFields('probe', { nodes }), fewSteps())
-    expect(verdict).toMatchObject({ valid: 'unknown', code: 'not-recovered' })
-  },
-)
+test.each([null, { n1: null }])('a probe record whose nodes field is %j does not count as a recovery', (nodes) => {
+  const verdict = recoveryChecker(withFields('probe', { nodes }), fewSteps())
+  expect(verdict).toMatchObject({ valid: 'unknown', code: 'not-recovered' })
+})
 
 test('fault targets that are not a list are read as empty', () => {
   expect(readEpisodes(withFields('injected', { targets: null }))[0]!.targets).toEqual([])
 })
 
-test.each([
-  ['null'],
-  ['{"toString":1}'],
-  ['[[{"toString":1},1,1]]'],
-  ['[["r",{"toString":1},[{"toString":1}]]]'],
-])('every checker gives a verdict on the value %s', (value) => {
-  for (const f of ['txn', 'command', 'read', 'write']) {
-    const events = [...parseHistoryLines(`0 invoke ${f} ${value}`, `0 ok ${f} ${value}`)]
-    expect(judge(events, [], [...checkers])).toBe(true)
-  }
-})
-
-test.each(inheritedNames)(
-  'an operation or micro-operation named %s is not mistaken for a known one',
-  (name) => {
-    const validityOf = (checker: string, f: string, value: string) => {
-      const operations = [`0 invoke ${f} ${value}`, `0 ok ${f} ${value}`]
-      return checkers.get(checker)!(parseHistoryLines(...operations), fewSteps()).valid
+test.each([['null'], ['{"toString":1}'], ['[[{"toString":1},1,1]]'], ['[["r",{"toString":1},[{"toString":1}]]]']])(
+  'every checker gives a verdict on the value %s',
+  (value) => {
+    for (const f of ['txn', 'command', 'read', 'write']) {
+      const events = [...parseHistoryLines(`0 invoke ${f} ${value}`, `0 ok ${f} ${value}`)]
+      expect(judge(events, [], [...checkers])).toBe(true)
     }
-    for (const checker of ['linearizable', 'sequential'])
-      expect(validityOf(checker, name, '1')).toBe('unknown')
-    for (const checker of ['rw-register', 'linearizable of multi-register'])
-      expect(validityOf(checker, 'txn', `[["${name}",1,1]]`)).toBe('unknown')
   },
 )
 
+test.each(inheritedNames)('an operation or micro-operation named %s is not mistaken for a known one', (name) => {
+  const validityOf = (checker: string, f: string, value: string) => {
+    const operations = [`0 invoke ${f} ${value}`, `0 ok ${f} ${value}`]
+    return checkers.get(checker)!(parseHistoryLines(...operations), fewSteps()).valid
+  }
+  for (const checker of ['linearizable', 'sequential']) expect(validityOf(checker, name, '1')).toBe('unknown')
+  for (const checker of ['rw-register', 'linearizable of multi-register'])
+    expect(validityOf(checker, 'txn', `[["${name}",1,1]]`)).toBe('unknown')
+})
+
 test('a write of a huge size is judged within few steps', () => {
   const write = `write {"record":1,"size":${2 ** 50},"offset":0}`
-  const history = parseHistoryLines(
-    `0 invoke ${write}`,
-    `0 ok ${write}`,
-    '0 invoke read',
-    '0 ok read [1,1]',
-  )
+  const history = parseHistoryLines(`0 invoke ${write}`, `0 ok ${write}`, '0 invoke read', '0 ok read [1,1]')
   expect(checkers.get('file-contents')!(history, fewSteps())).toMatchObject({
     anomalies: [{ type: 'lost', summary: expect.stringContaining('nothing in cell 2') }],
   })

@@ -1,6 +1,6 @@
 /**
- * User-defined checkers run along with the workload's. The run records their names, so that a later check cannot skip one
- * and report the run as valid.
+ * User-defined checkers run along with the workload's. The run records their names, so that a later check cannot skip
+ * one and report the run as valid.
  */
 import { resolve } from 'node:path'
 import type { RunSpec, SystemSpec } from '../../results/run.ts'
@@ -28,13 +28,9 @@ export const chooseUserCheckers = (
 ): string[] => {
   const gone = run.checkers?.find((name) => checkers.get(name)?.origin === undefined)
   if (gone !== undefined)
-    throw new UsageError(
-      `the run was judged by your own checker ${gone}, which none of its files exports now`,
-    )
+    throw new UsageError(`the run was judged by your own checker ${gone}, which none of its files exports now`)
   const files = listRunFiles(run).map((file) => resolve(file))
-  const own = [...checkers].filter(
-    ([, { origin }]) => origin && files.includes(resolve(origin.file)),
-  )
+  const own = [...checkers].filter(([, { origin }]) => origin && files.includes(resolve(origin.file)))
   // Reject unknown data types, because a checker with a misspelled data type would silently never run.
   const known: string[] = [workload, ...workloads.values()].map(({ client }) => client)
   for (const [name, { dataType }] of own)
@@ -46,10 +42,7 @@ export const chooseUserCheckers = (
 }
 
 /** The names of the checkers that can judge a workload. */
-export const listApplicableCheckers = (
-  { client }: Workload,
-  checkers: Catalog['checkers'],
-): string[] =>
+export const listApplicableCheckers = ({ client }: Workload, checkers: Catalog['checkers']): string[] =>
   [...checkers].flatMap(([name, { dataType = client }]) => (dataType === client ? [name] : []))
 
 /** Wraps a workload so that its plans include the user-defined checkers that the run names. */
@@ -62,13 +55,10 @@ export const withUserCheckers = (
   plan: (context) => {
     const plan = workload.plan(context)
     const own = names.map((name) => {
-      // A user's checker gets the prefix `own-` if a built-in checker has its name. All names that begin with `run-` are
-      // reserved.
+      // A user's checker gets the prefix `own-` if a built-in checker has its name. All names that begin with `run-`
+      // are reserved.
       const isTaken = name in plan.checkers || /^(run-|performance$)/.test(name)
-      return [
-        isTaken ? `own-${name}` : name,
-        requirePlugIn('checker', catalog.checkers, name).check,
-      ]
+      return [isTaken ? `own-${name}` : name, requirePlugIn('checker', catalog.checkers, name).check]
     })
     return { ...plan, checkers: { ...Object.fromEntries(own), ...plan.checkers } }
   },

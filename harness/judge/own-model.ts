@@ -38,19 +38,27 @@ export interface Model<State = unknown, Call extends ModelCall = ModelCall> {
   /** The state before the first call. */
   readonly init: State
   /**
-   * Applies a call to a state. Returns `false` if the call cannot complete in that state, like `acquire` of a held lock. The
-   * checker tries many orders, so `step` must be deterministic and must not throw. It may change the state in place.
+   * Applies a call to a state. Returns `false` if the call cannot complete in that state, like `acquire` of a held
+   * lock. The checker tries many orders, so `step` must be deterministic and must not throw. It may change the state in
+   * place.
    */
   step(state: NoInfer<State>, call: Call): Step<NoInfer<State>> | false
   /** Hint: operations that never change the state. The search gets faster, and proofs get shorter. */
   readonly readOnly?: readonly string[]
-  /** Hint: calls with different keys use independent objects, each starting from `init`. The search gets much faster. */
+  /**
+   * Hint: calls with different keys use independent objects, each starting from `init`. The search gets much faster.
+   */
   partition?(call: Call): Key | undefined
-  /** Hint: states with equal keys must behave the same. With it, states are not copied, so `step` must not change them in place. */
+  /**
+   * Hint: states with equal keys must behave the same. With it, states are not copied, so `step` must not change them
+   * in place.
+   */
   stateKey?(state: NoInfer<State>): string | number
 }
 
-/** The result recorded for a call that blocked forever. The model accepts it only in a state where `step` returns false. */
+/**
+ * The result recorded for a call that blocked forever. The model accepts it only in a state where `step` returns false.
+ */
 export const BLOCKED: JsValue = { $js: 'never returned' }
 
 interface Operation {
@@ -69,7 +77,10 @@ interface KeyedState {
 export interface AdaptOptions {
   /** The prefix of error messages: the model's file. */
   readonly place?: string
-  /** Set for history files: null counts as undefined, and a call may echo its argument as its result, as Jepsen's writes do. */
+  /**
+   * Set for history files: null counts as undefined, and a call may echo its argument as its result, as Jepsen's writes
+   * do.
+   */
   readonly isForFiles?: boolean
 }
 
@@ -105,9 +116,7 @@ export const adaptModel = (given: unknown, options: AdaptOptions = {}): CheckerM
       JSON.stringify([
         recorded.f,
         recorded.key,
-        stepper.guard(`the argument of ${recorded.f}`, () =>
-          formatValue(fromRecordable(recorded.value), 'kept'),
-        ),
+        stepper.guard(`the argument of ${recorded.f}`, () => formatValue(fromRecordable(recorded.value), 'kept')),
         result ?? null,
       ]),
     ...(model.partition && { partition: (op) => stepper.partition(op) }),
@@ -125,11 +134,7 @@ export const adaptModel = (given: unknown, options: AdaptOptions = {}): CheckerM
 }
 
 /** Formats a call as `deposit(5)`, or as `write(x, 5)` if it has a key. */
-export const formatCall = ({
-  f,
-  key,
-  value,
-}: Pick<RecordedOperation, 'f' | 'key' | 'value'>): string => {
+export const formatCall = ({ f, key, value }: Pick<RecordedOperation, 'f' | 'key' | 'value'>): string => {
   const texts = [key, value == null ? undefined : truncateText(formatValue(value))]
   return `${f}(${texts.filter((text) => text !== undefined).join(', ')})`
 }
@@ -156,8 +161,7 @@ class Stepper {
     if (typeof model.step !== 'function' || !('init' in model))
       throw this.refuse('expected { init, step }: an initial state and a step function')
     const unknown = Object.keys(model).find((name) => !MEMBERS.includes(name))
-    if (unknown !== undefined)
-      throw this.refuse(`unknown member ${unknown}${formatDidYouMean(unknown, MEMBERS)}`)
+    if (unknown !== undefined) throw this.refuse(`unknown member ${unknown}${formatDidYouMean(unknown, MEMBERS)}`)
     if (model.readOnly !== undefined && !Array.isArray(model.readOnly))
       throw this.refuse('readOnly: expected a list of names of operations')
     this.model = model
@@ -173,10 +177,7 @@ class Stepper {
       if (step === false) return false
       requireStep(step)
       const expected = this.format(step.result)
-      const isEcho =
-        this.options.isForFiles &&
-        !('result' in step) &&
-        op.result === this.format(op.recorded.value)
+      const isEcho = this.options.isForFiles && !('result' in step) && op.result === this.format(op.recorded.value)
       const isAsRecorded = op.result === undefined || op.result === expected || isEcho
       return { after: this.withKey(step.state), expected, isAsRecorded }
     })
@@ -191,8 +192,8 @@ class Stepper {
   }
 
   /**
-   * Pairs a state with the key by which states are compared. The key preserves entry order, which matters for models such as
-   * an LRU cache.
+   * Pairs a state with the key by which states are compared. The key preserves entry order, which matters for models
+   * such as an LRU cache.
    */
   withKey(value: unknown): KeyedState {
     const key = this.model.stateKey ? this.model.stateKey(value) : value
@@ -236,9 +237,6 @@ const requireStep = (step: unknown): void => {
   if (typeof (step as Partial<Promise<unknown>> | undefined)?.then === 'function')
     throw new Error('it returned a promise; a step must not be async')
   const names = typeof step === 'object' && step !== null ? Object.keys(step) : []
-  if (names.includes('state') && names.every((name) => name === 'state' || name === 'result'))
-    return
-  throw new Error(
-    `it returned ${truncateText(formatValue(step))}, expected { state, result } or false`,
-  )
+  if (names.includes('state') && names.every((name) => name === 'state' || name === 'result')) return
+  throw new Error(`it returned ${truncateText(formatValue(step))}, expected { state, result } or false`)
 }

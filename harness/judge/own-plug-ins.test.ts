@@ -1,4 +1,7 @@
-/** Faults, checkers and templates from a user's files. The test of docs/guides/extending.md covers those in a system's file. */
+/**
+ * Faults, checkers and templates from a user's files. The test of docs/guides/extending.md covers those in a system's
+ * file.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,8 +18,7 @@ const cwd = mkdtempSync(join(tmpdir(), 'schism-own-'))
 afterAll(() => rmSync(cwd, { recursive: true }))
 const schism = (line: string) => commandIn({ cwd })(...split(line))
 const write = (name: string, text: string): void => writeFileSync(join(cwd, name), text)
-const readLatest = (name: string) =>
-  JSON.parse(readFileSync(join(cwd, 'results/runs/latest', name), 'utf8'))
+const readLatest = (name: string) => JSON.parse(readFileSync(join(cwd, 'results/runs/latest', name), 'utf8'))
 
 write(
   'nap.ts',

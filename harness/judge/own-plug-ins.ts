@@ -1,6 +1,6 @@
 /**
- * Plug-ins from a user's files. Every workload, fault, template and checker that such a file exports joins the catalog. The
- * default export is named after the file, and a named export after its identifier: `deadBattery` is `dead-battery`.
+ * Plug-ins from a user's files. Every workload, fault, template and checker that such a file exports joins the catalog.
+ * The default export is named after the file, and a named export after its identifier: `deadBattery` is `dead-battery`.
  *
  * The checker thread loads the files again, but only those that its parent thread has loaded, whatever `run.json` says.
  * Checking a run from an untrusted source must not execute its code.
@@ -83,11 +83,7 @@ export const isTest = (found: unknown): found is Test => kindOfDefinition(found)
 /** The name of a test's workload. The file's name would differ between copies of one test. */
 export const TEST_WORKLOAD = 'actions'
 
-const addPlugIn = <C extends Definitions>(
-  catalog: C,
-  kind: Kind,
-  plugIn: { readonly origin: PlugInOrigin },
-): C => {
+const addPlugIn = <C extends Definitions>(catalog: C, kind: Kind, plugIn: { readonly origin: PlugInOrigin }): C => {
   const { file, exportName } = plugIn.origin
   const plain = exportName === 'default' ? basename(file, extname(file)) : toKebabCase(exportName)
   const isAlias = kind === 'fault' && Object.hasOwn(aliases.faults, plain)
@@ -95,16 +91,12 @@ const addPlugIn = <C extends Definitions>(
   const name = isTest(plugIn) ? TEST_WORKLOAD : free
   const known: ReadonlyMap<string, { readonly origin?: PlugInOrigin }> = catalog[places[kind]]
   const other = known.get(name)?.origin
-  if (
-    other !== undefined &&
-    (resolve(other.file) !== resolve(file) || other.exportName !== exportName)
-  )
+  if (other !== undefined && (resolve(other.file) !== resolve(file) || other.exportName !== exportName))
     throw new UsageError(`${file}: ${other.file} has a ${kind} named ${name}, too: rename one`)
   return { ...catalog, [places[kind]]: new Map([...known, [name, plugIn]]) }
 }
 
-const toKebabCase = (name: string): string =>
-  name.replaceAll(/(?<=[a-z\d])(?=[A-Z])|_/g, '-').toLowerCase()
+const toKebabCase = (name: string): string => name.replaceAll(/(?<=[a-z\d])(?=[A-Z])|_/g, '-').toLowerCase()
 
 /** Adds the definitions in these files. @throws UsageError, also for a file that defines nothing */
 export const withUserPlugIns = async <C extends Definitions>(
@@ -128,9 +120,8 @@ export const listCheckers = (file: string, exports: Exports): Catalog['checkers'
   addDefinitions(NONE, file, exports).checkers
 
 /** Loads the definitions in the files passed to `schism check`. @throws UsageError */
-export const loadNamedFiles = ({
-  ownFiles = {},
-}: Pick<JudgeInput, 'ownFiles'>): Promise<Definitions> => withUserPlugIns(NONE, ownFiles)
+export const loadNamedFiles = ({ ownFiles = {} }: Pick<JudgeInput, 'ownFiles'>): Promise<Definitions> =>
+  withUserPlugIns(NONE, ownFiles)
 
 /** Loads the files that the user named for this check, or else the run's files that this process has already loaded. */
 const loadForRun = async (run: RunRecord, input: JudgeInput): Promise<Definitions> => {
@@ -156,9 +147,7 @@ export const findUserWorkload = async (
   const workload = builtIn ?? own.workloads.get(run.workload)
   if (workload === undefined) {
     const option = run.workloadFile === undefined ? '--plug-in' : '--workload'
-    throw new UsageError(
-      `${input.path}: unknown workload ${run.workload}; if it is your own, add ${option} FILE`,
-    )
+    throw new UsageError(`${input.path}: unknown workload ${run.workload}; if it is your own, add ${option} FILE`)
   }
   const missing = run.checkers?.find((name) => !own.checkers.has(name))
   if (missing !== undefined)
@@ -166,9 +155,5 @@ export const findUserWorkload = async (
       `${input.path}: the run was judged by your own checker ${missing}; add --plug-in FILE with the file that exports it`,
     )
   // Use every applicable checker in the user's files, including checkers that were written after the run.
-  return withUserCheckers(
-    workload,
-    { checkers: listApplicableCheckers(workload, own.checkers) },
-    own,
-  )
+  return withUserCheckers(workload, { checkers: listApplicableCheckers(workload, own.checkers) }, own)
 }

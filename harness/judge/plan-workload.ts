@@ -36,9 +36,7 @@ type Checkers = Plan['checkers']
 const planForPromise = (run: RunRecord, workload: Workload, claimed: string): Plan => {
   const level = findLevel(workload, claimed)
   if (level === undefined)
-    throw new UsageError(
-      `workload ${run.workload} cannot judge the promise ${claimed}: choose a checker with --model`,
-    )
+    throw new UsageError(`workload ${run.workload} cannot judge the promise ${claimed}: choose a checker with --model`)
   return workload.plan({
     random: random(run.seed).fork('workload'),
     threads: run.concurrency,
@@ -83,13 +81,8 @@ const describeRequested = (run: RunRecord): RequestedLoad => ({
 export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
   const plan = planForPromise(run, workload, findJudgedPromise(run.claim))
   const progress =
-    run.progress &&
-    createProgressChecker({ ...run.progress, isEachPartJudged: workload.client !== 'lock' })
-  const {
-    expectLatency,
-    expectMessagesPerOp: messagesPerOp,
-    expectAvailability: availability,
-  } = run
+    run.progress && createProgressChecker({ ...run.progress, isEachPartJudged: workload.client !== 'lock' })
+  const { expectLatency, expectMessagesPerOp: messagesPerOp, expectAvailability: availability } = run
   const isProgram = testsProgram(run)
   const goals = {
     latencyMs: parseLatencyGoals(expectLatency ?? '') ?? {},
@@ -110,9 +103,7 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
     excuseOutages(
       check === progress || check === performance ? 'liveness' : 'final reads',
       excuseForcedDataLoss(
-        isScripted
-          ? relaxForScript(check, workload.safe)
-          : requireMainRules(check, run.concurrency),
+        isScripted ? relaxForScript(check, workload.safe) : requireMainRules(check, run.concurrency),
       ),
     ),
   ])
@@ -120,14 +111,15 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
 }
 
 /**
- * Adds the checkers that apply to every workload. The checkers for crashes and malformed answers come first, because these
- * often cause the other anomalies, and reports headline the first anomaly. Assertions come last, because harm
+ * Adds the checkers that apply to every workload. The checkers for crashes and malformed answers come first, because
+ * these often cause the other anomalies, and reports headline the first anomaly. Assertions come last, because harm
  * that clients have seen is the stronger proof.
  */
 export const withRunCheckers = (run: RunRecord, own: Checkers): Checkers => {
   const { schedule, lenientFaults, backend } = run
   const hasServers = backendTraits[backend].runsImages === true && !testsProgram(run)
-  // The built-in systems document what they do about torn files. A user's system must start again, unless the user says otherwise.
+  // The built-in systems document what they do about torn files. A user's system must start again, unless the user says
+  // otherwise.
   const mayRefuseTornFiles = run.userSystem === undefined || run.acceptFailedRestart === true
   const crashes = excuseOutages(
     'exits',
@@ -141,9 +133,7 @@ export const withRunCheckers = (run: RunRecord, own: Checkers): Checkers => {
   const last = {
     'run-recovery': excuseOutages(
       'liveness',
-      excuseRefusedSyscalls(
-        createRecoveryChecker({ isVirtualTime: backendTraits[backend].isDeterministic }),
-      ),
+      excuseRefusedSyscalls(createRecoveryChecker({ isVirtualTime: backendTraits[backend].isDeterministic })),
     ),
     'run-completion': completionChecker,
     'run-faults': createFaultEffectChecker({

@@ -51,8 +51,7 @@ export class JudgePool {
       timer = setTimeout(() => expired.abort(), ms)
     }
     const hearAll = (): void => {
-      for (let last = receiveMessageOnPort(steps); last; last = receiveMessageOnPort(steps))
-        hear(last.message)
+      for (let last = receiveMessageOnPort(steps); last; last = receiveMessageOnPort(steps)) hear(last.message)
     }
     const polling = setInterval(hearAll, POLL_MS)
     try {
@@ -63,13 +62,13 @@ export class JudgePool {
     } catch (error) {
       const isOutOfMemory = (error as NodeJS.ErrnoException).code === 'ERR_WORKER_OUT_OF_MEMORY'
       if (!isOutOfMemory && !expired.signal.aborted) throw error
-      // Read the worker's remaining messages: it may have sent the verdict before it hit a limit while writing the report.
+      // Read the worker's remaining messages: it may have sent the verdict before it hit a limit while writing the
+      // report.
       hearAll()
       const reason = isOutOfMemory ? outOfMemory(limits) : outOfTime(limits)
       verdict ??= input.verdict
       return {
-        verdict:
-          verdict ?? withReasons(makeUnjudgedVerdict(input.path, reason), input.reasons ?? []),
+        verdict: verdict ?? withReasons(makeUnjudgedVerdict(input.path, reason), input.reasons ?? []),
       }
     } finally {
       clearInterval(polling)

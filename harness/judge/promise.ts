@@ -6,11 +6,11 @@ import { withStepLimit } from '../../checkers/strong-consistency/sequential/deci
 import type { RunRecord } from '../../results/run.ts'
 import type { Workload } from '../plugin/workload.ts'
 
-/** Returns the consistency level that a workload checks for a promised model. Undefined if the workload cannot check that model. */
-export const findLevel = (
-  { promises }: Pick<Workload, 'promises'>,
-  promise: string,
-): string | undefined =>
+/**
+ * Returns the consistency level that a workload checks for a promised model. Undefined if the workload cannot check
+ * that model.
+ */
+export const findLevel = ({ promises }: Pick<Workload, 'promises'>, promise: string): string | undefined =>
   promises === undefined
     ? promise
     : Object.entries(promises).find(([, judged]) => judged.some((one) => one === promise))?.[0]
@@ -22,27 +22,26 @@ export const findLevel = (
 export const canJudge = (workload: Pick<Workload, 'promises'>, promise: string): boolean =>
   findLevel(workload, promise) !== undefined
 
-/** Returns the consistency model to check for a vendor's claim: `withoutLoss` if the claim has one, otherwise `model`. */
-export const findJudgedPromise = ({
-  model,
-  withoutLoss,
-}: Omit<RunRecord['claim'], 'says'>): string => withoutLoss ?? model
+/**
+ * Returns the consistency model to check for a vendor's claim: `withoutLoss` if the claim has one, otherwise `model`.
+ */
+export const findJudgedPromise = ({ model, withoutLoss }: Omit<RunRecord['claim'], 'says'>): string =>
+  withoutLoss ?? model
 
 type Checkers = Readonly<Record<string, Checker>>
 
-/** The budget of the extra check that produces notes: it may poll its limits this many times, which takes about ten seconds. */
+/**
+ * The budget of the extra check that produces notes: it may poll its limits this many times, which takes about ten
+ * seconds.
+ */
 const NOTE_POLLS = 1000
 
 /**
- * Adds notes on anomalies that the promise allows. If all checkers of the promised level pass, any anomaly that a stronger
- * checker finds is allowed. This checks the history twice, so only stored runs do it.
+ * Adds notes on anomalies that the promise allows. If all checkers of the promised level pass, any anomaly that a
+ * stronger checker finds is allowed. This checks the history twice, so only stored runs do it.
  * @param strongest the checkers of the workload's strongest level
  */
-export const noteAllowedAnomalies = (
-  promised: Checkers,
-  strongest: Checkers,
-  promise: string,
-): Checkers => {
+export const noteAllowedAnomalies = (promised: Checkers, strongest: Checkers, promise: string): Checkers => {
   const verdicts = new WeakMap<History, Verdict[]>()
   const entries = Object.entries(promised)
   return Object.fromEntries(
@@ -53,10 +52,7 @@ export const noteAllowedAnomalies = (
         verdicts.set(history, all)
         if (all.filter(({ valid }) => valid === true).length < entries.length) return verdict
         for (const stronger of Object.values(strongest)) {
-          const notes = describeAllowed(
-            stronger(history, withStepLimit(limits, NOTE_POLLS)),
-            promise,
-          )
+          const notes = describeAllowed(stronger(history, withStepLimit(limits, NOTE_POLLS)), promise)
           if (notes.length > 0) return { ...verdict, notes: [...(verdict.notes ?? []), ...notes] }
         }
         return verdict
@@ -87,9 +83,7 @@ const describeAllowed = (verdict: Verdict, promise: string): readonly string[] =
   if (verdict.valid !== false) return []
   // No promise allows losing an acknowledged write, so here `lost` means a late or unacknowledged write.
   const types = new Set(verdict.anomalies.map(({ type }) => type).filter((type) => type !== 'lost'))
-  const where = promise.endsWith('-once')
-    ? `with ${promise} delivery`
-    : `at ${promise.replaceAll('-', ' ')}`
+  const where = promise.endsWith('-once') ? `with ${promise} delivery` : `at ${promise.replaceAll('-', ' ')}`
   return [...types].map((type) => {
     const noun = nouns[type] ?? `${type} violation`
     const count = verdict.stats?.[type]

@@ -6,9 +6,7 @@ type Event = { readonly s: number; readonly [field: string]: unknown }
 
 const toHistory = (events: readonly Event[]): History =>
   History.from(
-    events
-      .toSorted((a, b) => a.s - b.s)
-      .map(({ s, ...event }, index) => ({ index, time: s * 1e9, ...event })) as never,
+    events.toSorted((a, b) => a.s - b.s).map(({ s, ...event }, index) => ({ index, time: s * 1e9, ...event })) as never,
   )
 
 const nemesis = (s: number, type: string, f: string, value: object): Event => ({
@@ -19,8 +17,7 @@ const nemesis = (s: number, type: string, f: string, value: object): Event => ({
   value,
 })
 const observe = (s: number, value: object): Event => nemesis(s, 'info', 'observe', value)
-const leads = (s: number, node: string): Event =>
-  observe(s, { kind: 'primaries', primaries: [node] })
+const leads = (s: number, node: string): Event => observe(s, { kind: 'primaries', primaries: [node] })
 
 const pause = (node: string, fromS: number, toS: number, episode = 0): readonly Event[] => {
   const common = { episode, evidence: { held: true, summary: '' } }
@@ -49,11 +46,7 @@ test.each([
 
 test('log lines of the main phase are counted by their longest series of plain words', () => {
   const history = toHistory([observe(1, { kind: 'phase', phase: 'main' })])
-  const texts = [
-    'starting the server',
-    '12:01 id 8e9 became leader at term 3',
-    'a1f became leader at term 4',
-  ]
+  const texts = ['starting the server', '12:01 id 8e9 became leader at term 3', 'a1f became leader at term 4']
   const lines = texts.map((text, number) => ({ node: 'n1', number, at: number * 2e9, text }))
   expect(measureReactions(history, lines).phrases).toEqual({ 'became leader at term': 2 })
 })

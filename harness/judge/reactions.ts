@@ -1,4 +1,6 @@
-/** Measures how a real system reacted to the faults of a run, so that a hunt can time and aim the faults of later runs. */
+/**
+ * Measures how a real system reacted to the faults of a run, so that a hunt can time and aim the faults of later runs.
+ */
 import type { History } from '../../checkers/core/history/history.ts'
 import { type Episode, findObservations, readEpisodes } from '../../checkers/shared/fault-events.ts'
 import type { LogLine } from '../../results/report/log-excerpt.ts'
@@ -20,14 +22,16 @@ export const measureReactions = (history: History, lines: readonly LogLine[]): R
   const episodes = readEpisodes(history).filter(({ installedAt }) => installedAt !== undefined)
   const failoversS = episodes.flatMap((episode) => {
     if (episode.healedAt === undefined || !actsAlone(episode, episodes)) return []
-    const ns =
-      leaders.length > 0 ? measureElection(episode, leaders) : measureOutage(episode, successes)
+    const ns = leaders.length > 0 ? measureElection(episode, leaders) : measureOutage(episode, successes)
     return ns === undefined ? [] : [ns / 1e9]
   })
   return { failoversS, phrases: countPhrases(history, lines) }
 }
 
-/** A second fault would be taken for a slow failover. A latency that lasts from the start of the run counts as part of the network. */
+/**
+ * A second fault would be taken for a slow failover. A latency that lasts from the start of the run counts as part of
+ * the network.
+ */
 const actsAlone = (episode: Episode, all: readonly Episode[]): boolean =>
   all.every(
     (other) =>
@@ -51,9 +55,7 @@ const measureElection = (
   const start = findStart(episode)
   const before = leaders.findLast(({ time }) => time <= start)?.primaries ?? []
   if (!before.some((name) => episode.targets.includes(name))) return undefined
-  const change = leaders.find(
-    ({ time, primaries }) => time > start && primaries.some((name) => !before.includes(name)),
-  )
+  const change = leaders.find(({ time, primaries }) => time > start && primaries.some((name) => !before.includes(name)))
   return change && change.time < episode.healedAt! ? change.time - start : undefined
 }
 
@@ -61,18 +63,15 @@ const measureElection = (
 const MIN_OUTAGE_NS = 1e9
 
 /**
- * For a system that does not report its leader: the longest time without a successful operation that ended before the heal,
- * ns. Clients may wait for a timeout before they try again, so this can be longer than the election.
+ * For a system that does not report its leader: the longest time without a successful operation that ended before the
+ * heal, ns. Clients may wait for a timeout before they try again, so this can be longer than the election.
  */
 const measureOutage = (episode: Episode, successes: readonly number[]): number | undefined => {
   const start = findStart(episode)
   // `healedAt` includes the time for collecting evidence, in which the heal itself may end the outage.
   const end = episode.healedAt! - MIN_OUTAGE_NS
   const during = successes.filter((time) => time > start && time < end)
-  const longest = during.reduce(
-    (most, time, place) => Math.max(most, time - (during[place - 1] ?? start)),
-    0,
-  )
+  const longest = during.reduce((most, time, place) => Math.max(most, time - (during[place - 1] ?? start)), 0)
   return longest >= MIN_OUTAGE_NS ? longest : undefined
 }
 
@@ -83,14 +82,10 @@ const countPhrases = (history: History, lines: readonly LogLine[]): Reactions['p
   const phases = findObservations(history, 'phase')
   const from = phases.find(({ phase }) => phase === 'main')?.time ?? 0
   const to = phases.find(({ phase }) => phase === 'recovery')?.time ?? Number.POSITIVE_INFINITY
-  const phrases = lines.flatMap(({ at = -1, text }) =>
-    at > from && at < to ? findPhrase(text) : [],
-  )
+  const phrases = lines.flatMap(({ at = -1, text }) => (at > from && at < to ? findPhrase(text) : []))
   return Object.fromEntries([...tally(phrases)].slice(0, MAX_PHRASES))
 }
 
 /** The longest series of two to six plain words in a line. Unlike times, names and numbers, it recurs in other runs. */
 const findPhrase = (text: string): readonly string[] =>
-  (text.match(/\b[a-z]{2,20}(?: [a-z]{2,20}){1,5}\b/gi) ?? [])
-    .toSorted((a, b) => b.length - a.length)
-    .slice(0, 1)
+  (text.match(/\b[a-z]{2,20}(?: [a-z]{2,20}){1,5}\b/gi) ?? []).toSorted((a, b) => b.length - a.length).slice(0, 1)

@@ -20,17 +20,12 @@ test('a violation outranks an interrupt, which outranks an error, which outranks
     })
   expect(outcomes()).toEqual(['valid', 'unknown', 'violation'])
   expect(outcomes('fault-failed')).toEqual(['error', 'error', 'violation'])
-  expect(outcomes('fault-failed', 'interrupted')).toEqual([
-    'interrupted',
-    'interrupted',
-    'violation',
-  ])
+  expect(outcomes('fault-failed', 'interrupted')).toEqual(['interrupted', 'interrupted', 'violation'])
 })
 
 test("a checker stopped by a limit gets that limit's reason code, whatever its message", () => {
   const checkers: Record<string, Checker> = {
-    hungry: (_, limits) =>
-      limits.exceeded(2000) ? { valid: 'unknown', reason: 'anything' } : { valid: true },
+    hungry: (_, limits) => (limits.exceeded(2000) ? { valid: 'unknown', reason: 'anything' } : { valid: true }),
     puzzled: () => ({ valid: 'unknown', reason: 'out of memory' }),
   }
   const limits = startLimits({ timeoutMs: 60_000, memoryBytes: 1000 })

@@ -1,4 +1,6 @@
-/** Runs checkers on a history and records their verdict. Stored runs, in-memory runs and imported histories all use it. */
+/**
+ * Runs checkers on a history and records their verdict. Stored runs, in-memory runs and imported histories all use it.
+ */
 
 import { type Checker, combineValidity } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
@@ -14,7 +16,8 @@ import { judgeRules, type VerdictWithRules } from './rules.ts'
 
 /**
  * @param input the folder or file of the history, for the record
- * @param onViolation gets the verdict so far as soon as a checker has found a violation, in case a later one is terminated
+ * @param onViolation gets the verdict so far as soon as a checker has found a violation, in case a later one is
+ * terminated
  */
 export const judgeHistory = (
   input: string,
@@ -30,8 +33,7 @@ export const judgeHistory = (
     const found = check(history, limits)
     stoppedBy[name] = limits.takeExceeded()
     // A checker that has used up its limits has decided no rule, and leaves no time to count their situations.
-    const rules =
-      stoppedBy[name] !== undefined && found.valid === 'unknown' ? [] : (check.rules ?? [])
+    const rules = stoppedBy[name] !== undefined && found.valid === 'unknown' ? [] : (check.rules ?? [])
     const verdict = mapStrings(judgeRules(rules, found, history), maskSecrets)
     verdicts[name] = verdict
     if (verdict.valid === false)
@@ -39,8 +41,8 @@ export const judgeHistory = (
   }
   const record = makeVerdictRecord(input, verdicts, stoppedBy)
   const judged = { ...record, events: history.length }
-  // A history without a successful operation passes trivially, so its verdict becomes unknown. A small run of a test may have
-  // none, and still shows that the application has survived its faults.
+  // A history without a successful operation passes trivially, so its verdict becomes unknown. A small run of a test
+  // may have none, and still shows that the application has survived its faults.
   const hasProbed = () => findObservations(history, 'action-probe').length > 0
   const why = record.valid === true && !hasProbed() ? explainNoSuccess(history) : undefined
   if (why === undefined) return judged
@@ -73,16 +75,12 @@ export const makeVerdictRecord = (
     input,
     // An untested rule is often the consequence of another reason, so it comes last.
     ...deriveConclusion(
-      reasons.toSorted(
-        (a, b) => Number(a.code === 'rule-not-tested') - Number(b.code === 'rule-not-tested'),
-      ),
+      reasons.toSorted((a, b) => Number(a.code === 'rule-not-tested') - Number(b.code === 'rule-not-tested')),
       anomalies.length > 0,
     ),
     valid: combineValidity(entries.map(([, { valid }]) => valid)),
     anomalies,
-    rules: entries.flatMap(([checker, { rules = [] }]) =>
-      rules.map((rule) => ({ checker, ...rule })),
-    ),
+    rules: entries.flatMap(([checker, { rules = [] }]) => rules.map((rule) => ({ checker, ...rule }))),
     checkers: Object.fromEntries(
       entries.map(([name, { valid, stats }]) => [name, { valid, ...omitUndefined({ stats }) }]),
     ),

@@ -3,8 +3,7 @@ import { FAIL, type History } from '../../checkers/core/history/history.ts'
 import { accessesOf, reads } from './initial-value.ts'
 
 /** Errors after which a client cannot know whether its request took effect. */
-const INDEFINITE_ERROR =
-  /time[d _-]*out|deadline.?exceeded|ECONNRESET|connection.reset|socket hang up/i
+const INDEFINITE_ERROR = /time[d _-]*out|deadline.?exceeded|ECONNRESET|connection.reset|socket hang up/i
 
 /** Returns a note if an update has the type `fail` although its error suggests an unknown outcome. */
 export const noteIndefiniteFailure = (history: History): string | undefined => {

@@ -33,8 +33,8 @@ export interface ReportOptions {
 if (!isMainThread) inheritColours()
 
 /**
- * Reports a verdict. For a run that was checked by its workload's checkers, updates `verdict.json` and the report page. A
- * history from another tool has no folder for them. A write error is added to the verdict's reasons.
+ * Reports a verdict. For a run that was checked by its workload's checkers, updates `verdict.json` and the report page.
+ * A history from another tool has no folder for them. A write error is added to the verdict's reasons.
  */
 export const reportVerdict = async (
   { path, choice, withActivity, withoutPage }: JudgeInput,
@@ -104,9 +104,7 @@ export const renderPage = async (
   return htmlReport({ run, verdict, history, ...evidence, ...exact })
 }
 
-const writeMarkdown = async (
-  report: ConsoleReport & { readonly run: RunRecord },
-): Promise<void> => {
+const writeMarkdown = async (report: ConsoleReport & { readonly run: RunRecord }): Promise<void> => {
   if (report.verdict.anomalies.length === 0) return
   const { markdownReport } = await import('../../results/report/render/markdown.ts')
   writeAtomically(report.folder, files.markdown, markdownReport(report))

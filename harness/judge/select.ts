@@ -11,53 +11,38 @@ import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { testsProgram } from '../../results/backends.ts'
 import { loadPlugIn } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
-import {
-  ALL_LEVELS,
-  applyModelSettings,
-  chooseCheckers,
-  notAModelError,
-  OptionError,
-} from './choose.ts'
+import { ALL_LEVELS, applyModelSettings, chooseCheckers, notAModelError, OptionError } from './choose.ts'
 import { inferModel } from './infer-model.ts'
 import { type CheckerChoice, findRun, type JudgeInput } from './input.ts'
 import { chooseWithoutRealTime } from './no-real-time.ts'
 
 /**
- * Infers the model from the history and adds it to the input, so that `selectCheckers` does not need the history. Nothing is
- * inferred for a run, for a history without operations, or if the user chose a model.
+ * Infers the model from the history and adds it to the input, so that `selectCheckers` does not need the history.
+ * Nothing is inferred for a run, for a history without operations, or if the user chose a model.
  * @throws UsageError if the model cannot be inferred
  */
 export const withModel = async (input: JudgeInput, history: History): Promise<JudgeInput> => {
   const { choice: asked } = input
   if (!history.hasRealTime) {
     const inferred = asked?.model ?? inferModel(input.path, history)?.model
-    const isModel = async (name: string) =>
-      isModelFile(name) || (await loadPlugIn('models', name)) !== undefined
+    const isModel = async (name: string) => isModelFile(name) || (await loadPlugIn('models', name)) !== undefined
     return { ...input, choice: await chooseWithoutRealTime(input, inferred, isModel) }
   }
-  if (
-    asked?.model !== undefined ||
-    (asked === undefined && (await findRun(input.path)) !== undefined)
-  )
-    return input
+  if (asked?.model !== undefined || (asked === undefined && (await findRun(input.path)) !== undefined)) return input
   const guessed = inferModel(input.path, history)
   if (guessed === undefined) return input
   const choice = { ...guessed, ...asked }
   return {
     ...input,
-    choice: (await needsIsolationChecker('rw-register', choice))
-      ? { ...choice, model: 'rw-register' }
-      : choice,
+    choice: (await needsIsolationChecker('rw-register', choice)) ? { ...choice, model: 'rw-register' } : choice,
   }
 }
 
 /**
- * Returns the checkers for an input, by name. The input must come from `withModel`. A history without operations gets no
- * checkers.
+ * Returns the checkers for an input, by name. The input must come from `withModel`. A history without operations gets
+ * no checkers.
  */
-export const selectCheckers = async (
-  input: JudgeInput,
-): Promise<Readonly<Record<string, Checker>>> => {
+export const selectCheckers = async (input: JudgeInput): Promise<Readonly<Record<string, Checker>>> => {
   const { choice } = input
   const found = choice === undefined ? await findRun(input.path) : undefined
   if (found !== undefined) {
@@ -75,10 +60,7 @@ export const selectCheckers = async (
   const chosen = await chooseWithFile({ ...choice, model: choice.model })
   if (input.ownFiles === undefined) return chosen
   const { checkers } = await (await import('./own-plug-ins.ts')).loadNamedFiles(input)
-  const own = [...checkers].map(([name, { check }]) => [
-    name in chosen ? `own-${name}` : name,
-    check,
-  ])
+  const own = [...checkers].map(([name, { check }]) => [name in chosen ? `own-${name}` : name, check])
   return { ...chosen, ...Object.fromEntries(own) }
 }
 
@@ -93,8 +75,7 @@ const chooseWithFile = async (
   if (!isModelFile(name)) return chooseCheckers(choice)
   const { model, checkers } = await loadModelFile(name)
   // We cannot tell which operations of a user's model are reads, so `stats` requires a success of each kind.
-  if (model !== undefined)
-    return { ...(await chooseCheckers(choice, model)), stats: createStatsChecker() }
+  if (model !== undefined) return { ...(await chooseCheckers(choice, model)), stats: createStatsChecker() }
   if (Object.keys(settings).length > 0)
     throw new OptionError(`--model ${name}: your own checkers take no levels or other settings`)
   return Object.fromEntries([...checkers].map(([own, { check }]) => [own, check]))
@@ -115,27 +96,26 @@ const loadModelFile = async (file: string) => {
   }
 }
 
-/** Whether the user's settings call for the Elle-style isolation checker instead of the sequential model of the same registers. */
+/**
+ * Whether the user's settings call for the Elle-style isolation checker instead of the sequential model of the same
+ * registers.
+ */
 const needsIsolationChecker = async (
   name: string,
   { model, consistency = [], versionOrder, tolerate }: CheckerChoice,
 ): Promise<boolean> => {
   if (model !== 'multi-register') return false
   const isolation = (await loadPlugIn('checkers', name))?.isolation
-  const isLevel = (level: string): boolean =>
-    level === ALL_LEVELS || isolation?.at(level, []) !== undefined
+  const isLevel = (level: string): boolean => level === ALL_LEVELS || isolation?.at(level, []) !== undefined
   return (versionOrder ?? tolerate) !== undefined || consistency.some(isLevel)
 }
 
 /** The model for finding a linearization. @throws UsageError if there is none */
 export const selectModel = async (input: JudgeInput, history: History): Promise<Model> => {
   const { choice: asked } = input
-  const choice =
-    asked?.model === undefined ? { ...inferModel(input.path, history), ...asked } : asked
+  const choice = asked?.model === undefined ? { ...inferModel(input.path, history), ...asked } : asked
   const { model: name = 'register' } = choice
-  const model = isModelFile(name)
-    ? (await loadModelFile(name)).model
-    : await loadPlugIn('models', name)
+  const model = isModelFile(name) ? (await loadModelFile(name)).model : await loadPlugIn('models', name)
   if (model === undefined) throw await notAModelError(name, 'witness')
   return applyModelSettings(model, choice)
 }

@@ -1,11 +1,6 @@
 import { expect, test } from 'vitest'
 import { History, type HistoryEvent } from '../../checkers/core/history/history.ts'
-import {
-  listSituations,
-  parseActiveFaults,
-  parseMessageKind,
-  SituationCoverage,
-} from './situations.ts'
+import { listSituations, parseActiveFaults, parseMessageKind, SituationCoverage } from './situations.ts'
 
 const nemesis = (f: string, type: 'ok' | 'fail' | 'invoke', value: object): HistoryEvent =>
   ({ process: 'nemesis', type, f, value }) as unknown as HistoryEvent

@@ -3,11 +3,7 @@
  * different situation than one without faults. A hunt that finds no new situations has exhausted its random choices.
  */
 import type { History, HistoryEvent } from '../../checkers/core/history/history.ts'
-import {
-  type FaultRecord,
-  findObservations,
-  type Observation,
-} from '../../checkers/shared/fault-events.ts'
+import { type FaultRecord, findObservations, type Observation } from '../../checkers/shared/fault-events.ts'
 import type { ExpectedAssertion } from '../../results/assertions.ts'
 import type { LogLine } from '../../results/report/log-excerpt.ts'
 
@@ -48,9 +44,7 @@ export class SituationCoverage {
 
   /** All situations, as `kill+partition: request-vote`. */
   list(): readonly string[] {
-    return [...this.seen].flatMap(([faults, kinds]) =>
-      [...kinds].map((kind) => `${faults}${SEPARATOR}${kind}`),
-    )
+    return [...this.seen].flatMap(([faults, kinds]) => [...kinds].map((kind) => `${faults}${SEPARATOR}${kind}`))
   }
 
   private updateCurrent(): void {
@@ -72,8 +66,8 @@ export const parseActiveFaults = (situation: string): readonly string[] => {
 }
 
 /**
- * Lists the situations of a real system. schism cannot see its messages, so it uses operation outcomes, error types, leader
- * changes, log warnings and reached assertions instead.
+ * Lists the situations of a real system. schism cannot see its messages, so it uses operation outcomes, error types,
+ * leader changes, log warnings and reached assertions instead.
  */
 export const listSituations = (
   history: History,
@@ -91,13 +85,11 @@ export const listSituations = (
   const marks = [...warnings, ...reached].toSorted((a, b) => b.at - a.at)
   let leaders: string | undefined
   for (const event of history) {
-    while (marks.length > 0 && marks.at(-1)!.at <= event.time)
-      situations.recordMessage(marks.pop()!.kind)
+    while (marks.length > 0 && marks.at(-1)!.at <= event.time) situations.recordMessage(marks.pop()!.kind)
     situations.handleEvent(event)
     const primaries = readPrimaries(event)
     if (primaries === undefined) {
-      if (event.process !== 'nemesis' && event.type !== 'invoke')
-        situations.recordMessage(kindOf(event))
+      if (event.process !== 'nemesis' && event.type !== 'invoke') situations.recordMessage(kindOf(event))
     } else if (primaries !== '') {
       if (leaders !== undefined && leaders !== primaries) situations.recordMessage('leader change')
       leaders = primaries
@@ -114,9 +106,11 @@ const readPrimaries = ({ process, f, value }: HistoryEvent): string | undefined 
   return observation.kind === 'primaries' ? observation.primaries.join() : undefined
 }
 
-/** Classifies a log line by its first twelve words. Words with digits are skipped, because times, addresses and ids vary. */
-const kindOfLine = ({ text }: LogLine): string =>
-  `log, ${(text.match(/\b[a-z]{3,}\b/gi) ?? []).slice(0, 12).join(' ')}`
+/**
+ * Classifies a log line by its first twelve words. Words with digits are skipped, because times, addresses and ids
+ * vary.
+ */
+const kindOfLine = ({ text }: LogLine): string => `log, ${(text.match(/\b[a-z]{3,}\b/gi) ?? []).slice(0, 12).join(' ')}`
 
 /** An operation's outcome and error type, without addresses, numbers and details. */
 const kindOf = ({ type, error }: HistoryEvent): string =>

@@ -1,7 +1,7 @@
 /**
  * Loads plug-ins from a user's TypeScript or JavaScript file. The file is bundled first, because Node 20 cannot run
- * TypeScript. Imports of `schism` resolve to the running modules, so that both sides share classes such as `DefiniteError`.
- * Other packages are resolved from the file first, then from schism's dependencies.
+ * TypeScript. Imports of `schism` resolve to the running modules, so that both sides share classes such as
+ * `DefiniteError`. Other packages are resolved from the file first, then from schism's dependencies.
  */
 
 import { existsSync, readFileSync } from 'node:fs'
@@ -17,14 +17,14 @@ import { describeErrorLocation, registerSourceMap } from '../base/source-places.
 import { withTempFolder } from '../base/temp-folder.ts'
 import { pathInPackage } from '../base/version.ts'
 
-export const looksLikeFile = (word: string): boolean =>
-  /[\\/]/.test(word) || /\.[cm]?[jt]s$/.test(word)
+export const looksLikeFile = (word: string): boolean => /[\\/]/.test(word) || /\.[cm]?[jt]s$/.test(word)
 
 export type Exports = Readonly<Record<string, unknown>>
 
 /**
  * Imports a TypeScript or JavaScript file.
- * @param expected if given, a file without exports is refused before it runs, because a program may wait for input forever
+ * @param expected if given, a file without exports is refused before it runs, because a program may wait for input
+ * forever
  * @throws UsageError naming the file and the line
  */
 export const importFile = async (path: string, expected?: string): Promise<Exports> => {
@@ -76,10 +76,8 @@ const textOf = async (path: string, file: string): Promise<string> => {
 /** Node's messages about schism's own modules name files in `dist/`, and so look like a broken installation. */
 const explainLoadError = (error: unknown): string => {
   const message = messageOf(error)
-  if (message.startsWith("Cannot find module 'file:"))
-    return 'found require, expected import … from and export default'
-  const [, name] =
-    /\/(?:dist\/packed|harness)\/.* does not provide an export named '(\w+)'/.exec(message) ?? []
+  if (message.startsWith("Cannot find module 'file:")) return 'found require, expected import … from and export default'
+  const [, name] = /\/(?:dist\/packed|harness)\/.* does not provide an export named '(\w+)'/.exec(message) ?? []
   if (name === 'defineConfig')
     return 'schism has no defineConfig; expected a plain object: export default { runs: […] }'
   return name === undefined
@@ -95,9 +93,7 @@ const load = (path: string, text: string): Promise<Exports> =>
     registerSourceMap(href, text)
     return import(href)
   }).catch((error: unknown) => {
-    throw new UsageError(
-      `${path}: cannot be loaded: ${explainLoadError(error)}${describeErrorLocation(error)}`,
-    )
+    throw new UsageError(`${path}: cannot be loaded: ${explainLoadError(error)}${describeErrorLocation(error)}`)
   })
 
 /** The required members of each kind of plug-in, and their types. */
@@ -140,11 +136,7 @@ const members = {
  * Checks that a user's plug-in has the required members. `place` names its file and export in error messages.
  * @throws UsageError
  */
-export const checkDefinition = (
-  kind: keyof typeof members,
-  place: string,
-  found: unknown,
-): void => {
+export const checkDefinition = (kind: keyof typeof members, place: string, found: unknown): void => {
   checkMembers(kind, place, found)
   const { options, parameters } = found as Readonly<Record<string, object | undefined>>
   const problem = findDeclarationProblem(options ?? parameters ?? {})
@@ -163,10 +155,7 @@ const checkMembers = (kind: keyof typeof members, path: string, found: unknown):
   const plugIn = found as Readonly<Record<string, unknown>>
   for (const [name, type] of Object.entries(members[kind]))
     if (typeof plugIn[name] !== type || plugIn[name] === null)
-      throw new UsageError(
-        `${path}: ${name}: expected ${TYPE_NAMES[type]}, found ${kindOf(plugIn[name])}`,
-      )
+      throw new UsageError(`${path}: ${name}: expected ${TYPE_NAMES[type]}, found ${kindOf(plugIn[name])}`)
 }
 
-const kindOf = (value: unknown): string =>
-  value === undefined ? 'nothing' : value === null ? 'null' : typeof value
+const kindOf = (value: unknown): string => (value === undefined ? 'nothing' : value === null ? 'null' : typeof value)

@@ -1,7 +1,7 @@
 /**
- * Predicates on the values in a history. They tell apart workloads with the same operation names. A set and a counter both
- * have `add` and `read`, and some reads return a version beside the value, or everything ever written. Checked as a
- * register, such a history would show false violations.
+ * Predicates on the values in a history. They tell apart workloads with the same operation names. A set and a counter
+ * both have `add` and `read`, and some reads return a version beside the value, or everything ever written. Checked as
+ * a register, such a history would show false violations.
  */
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../../checkers/core/history/history.ts'
 import { TRANSACTION } from '../../checkers/core/history/values.ts'
@@ -18,8 +18,7 @@ function* valuesOf(
   const { f, process, type, value } = columns
   const wanted = fs.map((name) => names.includes(name))
   for (let position = 0; position < length; position++)
-    if (wanted[f[position]!] && type[position] === at && process[position] !== NEMESIS)
-      yield value.at(position) ?? null
+    if (wanted[f[position]!] && type[position] === at && process[position] !== NEMESIS) yield value.at(position) ?? null
 }
 
 const every = (values: Iterable<unknown>, test: (value: unknown) => boolean): boolean => {
@@ -42,8 +41,8 @@ export const everyResultMatches = (
 ): boolean => every(valuesOf(history, names, OK), (value) => value === null || test(value))
 
 /**
- * Returns a predicate for values that may have been written. A scalar only needs the right type, since a store may corrupt
- * values. A list or map must be equal, except that its keys may have become strings.
+ * Returns a predicate for values that may have been written. A scalar only needs the right type, since a store may
+ * corrupt values. A list or map must be equal, except that its keys may have become strings.
  */
 const oneOf = (put: Iterable<unknown>): ((value: unknown) => boolean) => {
   const known = new Set<Primitive>()
@@ -55,11 +54,8 @@ const kindOf = (value: unknown): Primitive =>
   typeof value === 'object' ? String(primitive(value)).replaceAll('\\"', '') : typeof value
 
 /** Whether these operations return single values that other operations have written. */
-export const returnsWrittenValues = (
-  history: History,
-  names: readonly string[],
-  put: readonly string[],
-): boolean => everyResultMatches(history, names, oneOf(valuesOf(history, put, INVOKE)))
+export const returnsWrittenValues = (history: History, names: readonly string[], put: readonly string[]): boolean =>
+  everyResultMatches(history, names, oneOf(valuesOf(history, put, INVOKE)))
 
 /** Whether reads return lists of values that other operations have written. */
 export const readsListWrittenValues = (history: History, put: string): boolean => {
@@ -112,8 +108,7 @@ export const findLockTokens = (history: History): 'ordered' | 'unordered' | unde
   const acquire = history.fs.indexOf('acquire')
   let found: 'ordered' | undefined
   for (let position = 0; position < history.length; position++) {
-    if (f[position] !== acquire || type[position] !== INVOKE || process[position] === NEMESIS)
-      continue
+    if (f[position] !== acquire || type[position] !== INVOKE || process[position] === NEMESIS) continue
     const recorded = getRecordedOperation(history, position)
     const op = readLockOperation(recorded)
     if (op?.f !== 'acquire') continue
@@ -131,11 +126,7 @@ function* writtenIn(history: History): Generator<unknown, void, undefined> {
 }
 
 /** Whether all client operations are lists of these micro-operations. @param except an operation name to skip */
-export const hasOnlyMicroOperations = (
-  history: History,
-  names: readonly string[],
-  except?: string,
-): boolean => {
+export const hasOnlyMicroOperations = (history: History, names: readonly string[], except?: string): boolean => {
   const { process, value, f } = history.columns
   if (!value.transactions.fs.every((name) => names.includes(name))) return false
   for (let position = 0; position < history.length; position++) {
@@ -143,8 +134,7 @@ export const hasOnlyMicroOperations = (
     if (history.fs[f[position]!] === except) continue
     const steps: unknown = value.at(position)
     if (!Array.isArray(steps)) return false
-    for (const step of steps)
-      if (!Array.isArray(step) || !names.includes(String(step[0]))) return false
+    for (const step of steps) if (!Array.isArray(step) || !names.includes(String(step[0]))) return false
   }
   return true
 }

@@ -17,13 +17,7 @@ import { compareWithStored, type RecheckResult } from './check-again.ts'
 import { OptionError } from './choose.ts'
 import { explainViolation } from './explanation.ts'
 import { describeInference } from './infer-model.ts'
-import {
-  findRun,
-  findStoredVerdict,
-  type JudgeInput,
-  loadHistory,
-  type ReportMode,
-} from './input.ts'
+import { findRun, findStoredVerdict, type JudgeInput, loadHistory, type ReportMode } from './input.ts'
 import { type CheckLimits, startLimits } from './limits.ts'
 import { describeDefaults } from './no-real-time.ts'
 import { findLogNotes } from './node-logs.ts'
@@ -36,8 +30,8 @@ export interface JudgeTask {
   readonly limits: CheckLimits
   readonly reportMode: ReportMode
   /**
-   * The port on which the worker reports its progress. The pool uses it to start the time limit, and to keep the verdict if
-   * reporting fails.
+   * The port on which the worker reports its progress. The pool uses it to start the time limit, and to keep the
+   * verdict if reporting fails.
    */
   readonly steps: MessagePort
 }
@@ -120,10 +114,7 @@ const runCheckers = async (
     ? compareWithStored(fresh, stored)
     : { verdict: withReasons(fresh, input.reasons ?? []), replaces: true }
   const doubted = await noteAssumptions(task.input.choice, input, history, plain, limits)
-  const verdict =
-    task.input.show === undefined
-      ? doubted
-      : await withWitness(task.input, history, doubted, limits)
+  const verdict = task.input.show === undefined ? doubted : await withWitness(task.input, history, doubted, limits)
   say({ kind: 'verdict', verdict })
   const explained = await withExplanation(task, verdict, checkers, history)
   if (explained !== verdict) say({ kind: 'verdict', verdict: explained })
@@ -142,9 +133,7 @@ const addRunCheckers = async (
 
 /** A note on the inferred model, if any. */
 const noteOnGuess = ({ choice: asked }: JudgeInput, { choice }: JudgeInput): readonly string[] =>
-  choice?.model === undefined || choice.model === asked?.model
-    ? []
-    : [describeInference(choice.model)]
+  choice?.model === undefined || choice.model === asked?.model ? [] : [describeInference(choice.model)]
 
 const withWitness = async (
   input: JudgeInput,

@@ -29,12 +29,7 @@ const run = (command: string, ...args: string[]) =>
 
 test('the examples compile under strict TypeScript', async () => {
   const options = '--strict --noEmit --skipLibCheck --module nodenext --target es2022'.split(' ')
-  const { all, exitCode } = await run(
-    'tsc',
-    '--singleThreaded',
-    ...options,
-    ...examples.map(([, name]) => name!),
-  )
+  const { all, exitCode } = await run('tsc', '--singleThreaded', ...options, ...examples.map(([, name]) => name!))
   expect([all, exitCode]).toEqual(['', 0])
 })
 
@@ -52,9 +47,7 @@ test('the race example fails with the documented output, and the other examples 
     numPassedTests: number
     testResults: { assertionResults: { failureMessages: string[] }[] }[]
   }
-  const failures = testResults.flatMap((file) =>
-    file.assertionResults.flatMap((one) => one.failureMessages),
-  )
+  const failures = testResults.flatMap((file) => file.assertionResults.flatMap((one) => one.failureMessages))
   const [, shown] = /```text\n([\s\S]*?)report: /.exec(page)!
   expect(failures).toEqual([expect.stringContaining(shown!)])
   expect(numPassedTests).toBe(2)

@@ -1,4 +1,7 @@
-/** `schism`, the main entry of the package: whole runs from code, and all that a user's system, workload or fault is made of. */
+/**
+ * `schism`, the main entry of the package: whole runs from code, and all that a user's system, workload or fault is
+ * made of.
+ */
 export { type Limits, unlimited } from '../../checkers/core/checker.ts'
 export { History, type HistoryEvent, type Operation } from '../../checkers/core/history/history.ts'
 export { milliseconds } from '../base/clock.ts'

@@ -9,8 +9,8 @@ import {
 } from './check/prepare.ts'
 
 /**
- * Loads checkers for the `checkers` of a workload's plan. The options are those of `assertValid`: a model of your own, or
- * the name of a built-in model or checker, and what to check about it.
+ * Loads checkers for the `checkers` of a workload's plan. The options are those of `assertValid`: a model of your own,
+ * or the name of a built-in model or checker, and what to check about it.
  * @returns the checkers by their names in the verdict: one, or one for each level in `consistency`
  * @throws UsageError for an unknown name, or an option that this checker does not take
  * @example

@@ -1,6 +1,6 @@
 /**
- * Assertions inside a tested system, with the meaning that Antithesis gives them. A failed assertion does not throw: the run
- * continues, so that its history can also show the harm to clients.
+ * Assertions inside a tested system, with the meaning that Antithesis gives them. A failed assertion does not throw:
+ * the run continues, so that its history can also show the harm to clients.
  */
 
 /**
@@ -9,11 +9,14 @@
  */
 export interface Invariants {
   /**
-   * Asserts that a key only ever gets one value, such as one leader for a term. The value must be JSON-serializable, and must
-   * not be modified later.
+   * Asserts that a key only ever gets one value, such as one leader for a term. The value must be JSON-serializable,
+   * and must not be modified later.
    */
   unique(message: string, key: string | number, value: unknown): void
-  /** Raises the key's lower bound to this value, such as the last acknowledged index. It never lowers it, and never fails. */
+  /**
+   * Raises the key's lower bound to this value, such as the last acknowledged index. It never lowers it, and never
+   * fails.
+   */
   raise(message: string, key: string | number, value: number): void
   /** Asserts that the value is not below the bound that `raise` has set, such as the last index after a restart. */
   atLeast(message: string, key: string | number, value: number): void
@@ -25,8 +28,8 @@ export interface Invariants {
 }
 
 /**
- * A program's assertions. The `message` identifies an assertion, so it must be a constant; put values into `details`, which
- * must be JSON-serializable and is read only if the assertion fails.
+ * A program's assertions. The `message` identifies an assertion, so it must be a constant; put values into `details`,
+ * which must be JSON-serializable and is read only if the assertion fails.
  * @example
  * ```ts
  * import type { World } from 'schism'
@@ -49,7 +52,9 @@ export interface Assertions {
   reachable(message: string): void
   /** Reaching this call is a violation. */
   unreachable(message: string, details?: unknown): void
-  /** Declares assertions that some run must reach. Without this, schism cannot know of a call that is never executed. */
+  /**
+   * Declares assertions that some run must reach. Without this, schism cannot know of a call that is never executed.
+   */
   announce(...messages: readonly string[]): void
   /** Invariants across all nodes, for the whole run. */
   readonly cluster: Invariants

@@ -16,19 +16,20 @@ export interface Client<C extends Call = Call> {
   invoke(call: C, signal: AbortSignal): Promise<C['value']>
   close(): Promise<void>
   /**
-   * Additional operations that are safe on this system, meaning that they have no effect if they get no response. An example
-   * is a `dequeue` whose message the broker delivers again unless the client acknowledges it.
+   * Additional operations that are safe on this system, meaning that they have no effect if they get no response. An
+   * example is a `dequeue` whose message the broker delivers again unless the client acknowledges it.
    */
   readonly safe?: readonly C['f'][]
   /**
-   * For a client that may call nodes other than its own, such as the primary: returns the name of the node that it sent the
-   * latest call to. Join several names with `+`, and return undefined if nothing was sent. schism asks when the call completes
-   * or times out, and reports show this node in place of the client's own. It must not throw.
+   * For a client that may call nodes other than its own, such as the primary: returns the name of the node that it sent
+   * the latest call to. Join several names with `+`, and return undefined if nothing was sent. schism asks when the
+   * call completes or times out, and reports show this node in place of the client's own. It must not throw.
    */
   servedBy?(): string | undefined
   /**
-   * For a client that chooses among several ways to perform a call: returns the statements that it has sent for the latest
-   * call. schism asks when the call completes or times out, records them, and shows them in proofs. It must not throw.
+   * For a client that chooses among several ways to perform a call: returns the statements that it has sent for the
+   * latest call. schism asks when the call completes or times out, records them, and shows them in proofs. It must not
+   * throw.
    */
   sent?(): readonly string[]
 }
@@ -58,15 +59,17 @@ export interface SetupRequest<O extends Options = Options> {
 
 /** What a system has created for one run. */
 export interface Setup {
-  /** The definition of each object by its name. A proof shows the definitions of the names that its statements mention. */
+  /**
+   * The definition of each object by its name. A proof shows the definitions of the names that its statements mention.
+   */
   readonly definitions: Readonly<Record<string, string>>
   /** Every client of the run gets this value as `setup`. */
   readonly state: Json
 }
 
 /**
- * State that a process keeps when it reopens its client after an error, such as a session token. A process whose operation
- * timed out is retired, and its replacement starts with an empty session.
+ * State that a process keeps when it reopens its client after an error, such as a session token. A process whose
+ * operation timed out is retired, and its replacement starts with an empty session.
  */
 export type Session = Map<string, unknown>
 

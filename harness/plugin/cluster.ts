@@ -18,8 +18,8 @@ import type { ClusterNode, Endpoint } from './members.ts'
 import type { Random } from './random.ts'
 
 /**
- * A tunnel to containers that this machine cannot route to. Node's own sockets use it automatically; other programs, threads
- * and native drivers need `proxy` or `forward`.
+ * A tunnel to containers that this machine cannot route to. Node's own sockets use it automatically; other programs,
+ * threads and native drivers need `proxy` or `forward`.
  */
 export interface Tunnel {
   /** The URL of a SOCKS5 proxy that reaches all nodes, such as `socks5://127.0.0.1:40123`. */
@@ -29,12 +29,15 @@ export interface Tunnel {
 }
 
 /**
- * A running cluster. Capabilities that this kind of cluster lacks are absent. Each capability depends on features of the
- * host (see `Ability`), which are checked before the cluster starts.
+ * A running cluster. Capabilities that this kind of cluster lacks are absent. Each capability depends on features of
+ * the host (see `Ability`), which are checked before the cluster starts.
  */
 export interface Cluster {
   readonly nodes: readonly ClusterNode[]
-  /** The system's helper containers (see `System.helpers`). Only the `network` and `traffic` capabilities can act on them. */
+  /**
+   * The system's helper containers (see `System.helpers`). Only the `network` and `traffic` capabilities can act on
+   * them.
+   */
   readonly helpers?: readonly ClusterNode[]
   readonly network?: Network
   readonly traffic?: Traffic

@@ -27,7 +27,10 @@ export type ImageSource =
       readonly conda: readonly string[]
       /** Additional packages from Debian bookworm. */
       readonly debian?: readonly string[]
-      /** Additional packages from npm with their dependencies, in the folder `/opt/node_modules`. Their scripts do not run. */
+      /**
+       * Additional packages from npm with their dependencies, in the folder `/opt/node_modules`. Their scripts do not
+       * run.
+       */
       readonly modules?: NpmPackages
     }
   /** Built from an npm package (`NAME@VERSION`) that contains a program, in the folder `/opt/package`. */
@@ -87,7 +90,9 @@ export interface ContainerSettings {
   readonly hosts?: readonly string[]
   /** Connections from the network to the port `from` arrive at the port `to`. */
   readonly portRedirects?: readonly PortRedirect[]
-  /** Makes this helper an init container or a sidecar of another container: it shares that one's network and host name. */
+  /**
+   * Makes this helper an init container or a sidecar of another container: it shares that one's network and host name.
+   */
   readonly joins?: string
   readonly capabilities?: readonly string[]
   readonly withoutCapabilities?: readonly string[]
@@ -114,18 +119,26 @@ export interface ContainerSettings {
   readonly texts?: readonly OwnedText[]
   /** Further folders that survive kill and restart. Disk faults do not affect them. */
   readonly volumes?: readonly VolumeMount[]
-  /** Its volumes and its data folder start without the image's files, and all users can write to them. New files get this group. */
+  /**
+   * Its volumes and its data folder start without the image's files, and all users can write to them. New files get
+   * this group.
+   */
   readonly emptyVolumes?: { readonly gid?: number }
   /**
-   * After which exits schism restarts the container, as Docker does: after 100 ms, and twice as late each time that it ends within
-   * ten seconds. A helper is watched for crashes only if it has this setting.
+   * After which exits schism restarts the container, as Docker does: after 100 ms, and twice as late each time that it
+   * ends within ten seconds. A helper is watched for crashes only if it has this setting.
    */
   readonly restart?: 'no' | 'on-failure' | 'always'
   /** After this many restarts, it stays down. Default: no limit. */
   readonly maxRestarts?: number
-  /** This helper is a job that starts only at these times, once the system is ready, and only if its last run has ended. */
+  /**
+   * This helper is a job that starts only at these times, once the system is ready, and only if its last run has ended.
+   */
   readonly schedule?: CronSchedule
-  /** Nothing says that the container must keep running. If it ends with code 0 and is not restarted, it has done its work. */
+  /**
+   * Nothing says that the container must keep running. If it ends with code 0 and is not restarted, it has done its
+   * work.
+   */
   readonly mayFinish?: true
   /** Set with `mayFinish` if the user can declare jobs, and may have missed this one. */
   readonly mayBeJob?: true
@@ -133,7 +146,9 @@ export interface ContainerSettings {
   readonly isOneShot?: true
   /** Health check, run in the container. Exit code 0 means ready. */
   readonly health?: readonly string[]
-  /** The time before each health check while the container starts, ms. Default: schism checks several times a second. */
+  /**
+   * The time before each health check while the container starts, ms. Default: schism checks several times a second.
+   */
   readonly healthIntervalMs?: number
   /** How long the container may take to become healthy, ms, if that is more than a minute. */
   readonly healthyWithinMs?: number

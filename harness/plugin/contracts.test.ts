@@ -1,4 +1,7 @@
-/** Mistakes in a plug-in that the compiler must report: each `@ts-expect-error` fails `tsc` when the line below it compiles. */
+/**
+ * Mistakes in a plug-in that the compiler must report: each `@ts-expect-error` fails `tsc` when the line below it
+ * compiles.
+ */
 import { expect, test } from 'vitest'
 import {
   type CiOptions,

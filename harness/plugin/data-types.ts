@@ -96,8 +96,8 @@ export interface DataTypes {
 export type DataType = keyof DataTypes
 
 /**
- * A command in the system's own language, such as an SQL statement. The invocation may give the expected answer in `expect`;
- * the completion has the actual `answer`.
+ * A command in the system's own language, such as an SQL statement. The invocation may give the expected answer in
+ * `expect`; the completion has the actual `answer`.
  */
 export interface CommandCall {
   readonly f: 'command'
@@ -160,9 +160,9 @@ export type RemovableSetCall =
 export type QueueCall =
   | { readonly f: 'enqueue'; readonly value: number }
   /**
-   * Invoked with null; completes with an element, or null if the queue is empty. An element that another client has received
-   * but not acknowledged still counts as queued. A dequeue with an unknown outcome may have taken an element, unless the
-   * client lists `dequeue` as safe.
+   * Invoked with null; completes with an element, or null if the queue is empty. An element that another client has
+   * received but not acknowledged still counts as queued. A dequeue with an unknown outcome may have taken an element,
+   * unless the client lists `dequeue` as safe.
    */
   | { readonly f: 'dequeue'; readonly value: number | null }
 
@@ -196,14 +196,12 @@ export type LogSend = readonly [
 ]
 
 /**
- * Invoked with null; completes with the next messages of some partitions, in order. After an `assign`, an empty list says that
- * the client had reached the end of the partition; a partition that is absent says nothing.
+ * Invoked with null; completes with the next messages of some partitions, in order. After an `assign`, an empty list
+ * says that the client had reached the end of the partition; a partition that is absent says nothing.
  */
 export type LogPoll = readonly [
   kind: 'poll',
-  messages: Readonly<
-    Record<string, readonly (readonly [offset: number, message: number])[]>
-  > | null,
+  messages: Readonly<Record<string, readonly (readonly [offset: number, message: number])[]>> | null,
 ]
 
 export type LockCall =
@@ -222,8 +220,8 @@ export type LockCall =
       }
     }
   /**
-   * Invoked with null. Completes with `renewed` if the client renews leases, and had no reason to doubt this one until now.
-   * No client gets a call with `dies`: the workload closes the client instead.
+   * Invoked with null. Completes with `renewed` if the client renews leases, and had no reason to doubt this one until
+   * now. No client gets a call with `dies`: the workload closes the client instead.
    */
   | {
       readonly f: 'release'
@@ -242,8 +240,7 @@ export type RegisterAccess = readonly [kind: 'r' | 'w', register: string, value:
 
 /**
  * One atomic transaction. Reads are invoked with null. Completes with the same list, in which each read holds the
- * elements in append order, including those that the transaction itself appended before; empty or null if there are
- * none.
+ * elements in append order, including the transaction's own earlier ones; empty or null if there are none.
  */
 export interface ListAppendCall {
   readonly f: 'txn'
@@ -282,8 +279,8 @@ export type BankCall =
 export type PredicateCall =
   /**
    * In one transaction: queries both tables for rows of the key by a predicate, and inserts this row into its table
-   * if there are none. Fails if there is one. With `insertsFirst`, it inserts the row before the queries, and rolls back if
-   * there is another one. With `otherTableOnly`, it does not query the table that it inserts into.
+   * if there are none. Fails if there is one. With `insertsFirst`, it inserts the row before the queries, and rolls
+   * back if there is another one. With `otherTableOnly`, it does not query the table that it inserts into.
    */
   | {
       readonly f: 'insert'
@@ -308,8 +305,8 @@ export type BroadcastCall =
       /** The channel on which the message is broadcast. */
       readonly key?: Key
       /**
-       * The message. To have causal order checked, complete with `{ message, after }` instead: `after` lists the messages that
-       * the node has delivered between its own previous broadcast and this one.
+       * The message. To have causal order checked, complete with `{ message, after }` instead: `after` lists the
+       * messages that the node has delivered between its own previous broadcast and this one.
        */
       readonly value: number | { readonly message: number; readonly after: readonly number[] }
     }
@@ -355,11 +352,14 @@ export type CrdtUpdate =
       readonly value: { readonly id: number; readonly value: number; readonly entry: string }
     }
 
-/** A key-value store of numbers, with watches that report each change. Every transaction that changes a key gets a revision. */
+/**
+ * A key-value store of numbers, with watches that report each change. Every transaction that changes a key gets a
+ * revision.
+ */
 export type WatchCall =
   /**
-   * One transaction. Completes with its revision and the changes that it made. Deleting a missing key is not a change, and a
-   * transaction without changes has no revision.
+   * One transaction. Completes with its revision and the changes that it made. Deleting a missing key is not a change,
+   * and a transaction without changes has no revision.
    */
   | {
       readonly f: 'write'
@@ -393,7 +393,7 @@ export interface WatchValue {
   readonly compacted?: number
 }
 /**
- * One notification from a watch, with changes from a single transaction. Without `changes`, it is a progress notice: all
- * changes up to this revision have been reported.
+ * One notification from a watch, with changes from a single transaction. Without `changes`, it is a progress notice:
+ * all changes up to this revision have been reported.
  */
 export type WatchNotice = readonly [revision: number, changes?: readonly WatchedChange[]]

@@ -22,7 +22,10 @@ export interface FaultOutcome {
   readonly suspectTimesS: readonly number[]
 }
 
-/** Where the short form of a fault aims: at a node, a service or a word such as `one`; or at the link between two of them. */
+/**
+ * Where the short form of a fault aims: at a node, a service or a word such as `one`; or at the link between two of
+ * them.
+ */
 export type FaultPlace =
   /** `targets` is the same as `name`, as the plan of a fault writes it. */
   | { readonly name: string; readonly targets: string | readonly string[] }
@@ -37,17 +40,20 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
   readonly summary: string
   /** Validates a plan from a file. */
   readonly schema: z.ZodType<P>
-  /** Returns the node names in the plan that the cluster lacks. A plan with such names is rejected before the run starts. */
+  /**
+   * Returns the node names in the plan that the cluster lacks. A plan with such names is rejected before the run
+   * starts.
+   */
   unknownNodes(plan: P, topology: Topology): readonly string[]
   /**
-   * Returns a one-line reason to reject the plan on this cluster, such as a `wipe` of a majority. Undefined if the plan is
-   * allowed. Called before the run starts.
+   * Returns a one-line reason to reject the plan on this cluster, such as a `wipe` of a majority. Undefined if the plan
+   * is allowed. Called before the run starts.
    */
   refuses?(plan: P, topology: Topology): string | undefined
   /**
-   * What the fault affects. `node` means that its targets stop altogether or leave the cluster. Generated schedules let two
-   * faults overlap only if they affect different things, and let a `node` fault overlap only with faults on other nodes,
-   * because pausing a killed node would test nothing. Absent: overlaps with no other fault.
+   * What the fault affects. `node` means that its targets stop altogether or leave the cluster. Generated schedules let
+   * two faults overlap only if they affect different things, and let a `node` fault overlap only with faults on other
+   * nodes, because pausing a killed node would test nothing. Absent: overlaps with no other fault.
    */
   readonly acts?: 'links' | 'clock' | 'disk' | 'resources' | 'node'
   /**
@@ -80,13 +86,19 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
    * plans according to bug studies (isolate one node, isolate the leader) come first.
    */
   plan(topology: Topology, random: Random, nth: number): P
-  /** The fields of a plan for the place in a short form, such as `slow:api-db`. Default: `{ targets }`, and links are refused. */
+  /**
+   * The fields of a plan for the place in a short form, such as `slow:api-db`. Default: `{ targets }`, and links are
+   * refused.
+   */
   planAt?(place: FaultPlace, topology: Topology): Readonly<Record<string, Json>>
-  /** Lists each distinct point of a recorded run at which this fault can act. A hunt on virtual time then tries them all. */
+  /**
+   * Lists each distinct point of a recorded run at which this fault can act. A hunt on virtual time then tries them
+   * all.
+   */
   listPoints?(run: RecordedRun): readonly FaultPoint<P>[]
   /**
-   * Returns plans that do only a part of what this one has done, the likeliest to keep the violation first. On virtual time, the
-   * minimizer repeats this with the first plan that keeps it. So each plan must be smaller than the last.
+   * Returns plans that do only a part of what this one has done, the likeliest to keep the violation first. On virtual
+   * time, the minimizer repeats this with the first plan that keeps it. So each plan must be smaller than the last.
    */
   narrow?(plan: P, outcome: FaultOutcome): readonly P[]
   /** The maximum number of injections per run. Default: no limit. */
@@ -98,11 +110,14 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
   /** Whether the fault took effect, read from the system or its kernel. */
   observe(cluster: Cluster, injection: Injection<D>): Promise<Evidence>
   /**
-   * Returns a warning if the system cannot have noticed this episode, for example because the cut links carried no traffic.
-   * Called just before the heal. In containers, a fault whose episodes all get a warning counts as having had no effect.
+   * Returns a warning if the system cannot have noticed this episode, for example because the cut links carried no
+   * traffic. Called just before the heal. In containers, a fault whose episodes all get a warning counts as having had
+   * no effect.
    */
   remark?(cluster: Cluster, injection: Injection<D>): Promise<string | undefined>
-  /** Set if `inject` only arms the fault, and `remark` means that it never fired. It then has no effect on any backend. */
+  /**
+   * Set if `inject` only arms the fault, and `remark` means that it never fired. It then has no effect on any backend.
+   */
   readonly firesLater?: true
   /** Undoes everything that `inject` can do. Idempotent, and independent of any state that `inject` kept. */
   heal(cluster: Cluster): Promise<void>
@@ -125,19 +140,13 @@ export type ClusterFor<A extends Ability> = ClusterWith<CapabilityFor<A>>
  * Those for `needsFor` stay optional, because only some plans have them.
  */
 export interface FaultDeclaration<P extends Json, D extends Json, A extends Ability>
-  extends Omit<
-    Fault<P, D>,
-    'needs' | 'deadlineMs' | 'inject' | 'observe' | 'remark' | 'heal' | 'healed'
-  > {
+  extends Omit<Fault<P, D>, 'needs' | 'deadlineMs' | 'inject' | 'observe' | 'remark' | 'heal' | 'healed'> {
   readonly needs: readonly A[]
   // These are properties, because the compiler checks the parameters of methods less strictly.
   readonly deadlineMs?: (cluster: ClusterFor<NoInfer<A>>) => number
   readonly inject: (cluster: ClusterFor<NoInfer<A>>, plan: P) => Promise<Injection<D>>
   readonly observe: (cluster: ClusterFor<NoInfer<A>>, injection: Injection<D>) => Promise<Evidence>
-  readonly remark?: (
-    cluster: ClusterFor<NoInfer<A>>,
-    injection: Injection<D>,
-  ) => Promise<string | undefined>
+  readonly remark?: (cluster: ClusterFor<NoInfer<A>>, injection: Injection<D>) => Promise<string | undefined>
   readonly heal: (cluster: ClusterFor<NoInfer<A>>) => Promise<void>
   readonly healed: (cluster: ClusterFor<NoInfer<A>>, injection: Injection<D>) => Promise<Evidence>
 }

@@ -3,7 +3,10 @@
 export interface NpmPackages {
   /** Name → exact version. */
   readonly versions: Readonly<Record<string, string>>
-  /** A day such as `2026-12-28`. Their dependencies get the versions that were current when it began. Default: the newest ones. */
+  /**
+   * A day such as `2026-12-28`. Their dependencies get the versions that were current when it began. Default: the
+   * newest ones.
+   */
   readonly asOf?: string
 }
 
@@ -20,5 +23,7 @@ export interface Driver<T = unknown> {
   load(options?: InstallOptions): Promise<T>
 }
 
-/** Shows a line to the user. A search hides the lines of its runs, except those about a `build`, which can take minutes. */
+/**
+ * Shows a line to the user. A search hides the lines of its runs, except those about a `build`, which can take minutes.
+ */
 export type PrintProgress = (line: string, topic?: 'build') => void

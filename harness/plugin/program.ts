@@ -29,9 +29,9 @@ export interface Message {
 }
 
 /**
- * A node's disk: named values and named logs. Writes are visible at once and survive a kill. A power failure drops unsynced
- * writes, but may keep the earliest of them. Values must be JSON-serializable. Callers must not modify a value after passing
- * it.
+ * A node's disk: named values and named logs. Writes are visible at once and survive a kill. A power failure drops
+ * unsynced writes, but may keep the earliest of them. Values must be JSON-serializable. Callers must not modify a value
+ * after passing it.
  */
 export interface Storage {
   /** Undefined if nothing was written under this name. */

@@ -12,8 +12,8 @@ import type { System, WallTime } from './system.ts'
 /** A node that the protocol's clients connect to. */
 export interface Target extends ClientContext {
   /**
-   * The node to connect to. Its `endpoint` method ignores the requested port and returns the client port, as for all nodes
-   * of this cluster.
+   * The node to connect to. Its `endpoint` method ignores the requested port and returns the client port, as for all
+   * nodes of this cluster.
    */
   readonly node: ClientContext['node']
   /** The container's environment variables, such as user names, database names and passwords. */
@@ -41,8 +41,8 @@ export interface Protocol {
   /** One line for `schism list`. */
   readonly summary: string
   /**
-   * Set if the clients use a whole compose file instead of one port: they run the `actions` of a test file, or `commands` inside
-   * the containers. All services start then, and `--service` has a default.
+   * Set if the clients use a whole compose file instead of one port: they run the `actions` of a test file, or
+   * `commands` inside the containers. All services start then, and `--service` has a default.
    */
   readonly runs?: 'actions' | 'commands'
   /** The port to use if a node exposes several. */

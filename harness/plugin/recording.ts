@@ -1,6 +1,6 @@
 /**
- * What the supervisor has seen inside one run on virtual time. The systematic search (`search/sweep/`) records a small run, asks
- * each fault where it could have acted, and repeats the run once for each of these points.
+ * What the supervisor has seen inside one run on virtual time. The systematic search (`search/sweep/`) records a small
+ * run, asks each fault where it could have acted, and repeats the run once for each of these points.
  */
 import type { Json } from '../../checkers/shared/fault-events.ts'
 import type { PlannedCall } from '../../results/schedule.ts'
@@ -54,14 +54,11 @@ export interface RecordedBoot {
   readonly followsBreakpoint: boolean
 }
 
-export type RecordedEvent =
-  | RecordedRequest
-  | RecordedAnswer
-  | RecordedUnsynced
-  | RecordedSync
-  | RecordedBoot
+export type RecordedEvent = RecordedRequest | RecordedAnswer | RecordedUnsynced | RecordedSync | RecordedBoot
 
-/** `at` is the time of the event, in seconds from the start of the main phase. It is negative while the cluster starts. */
+/**
+ * `at` is the time of the event, in seconds from the start of the main phase. It is negative while the cluster starts.
+ */
 export type Timed<E> = E & { readonly at: number }
 
 /** A client's call in the main phase. */
@@ -83,8 +80,9 @@ export interface Recording {
 export interface RecordedRun extends Recording {
   readonly topology: Topology
   /**
-   * The new fault must act after this time, s. In a run without faults, the calls before it only prepare the state. Otherwise it
-   * is when the last fault acted, so that the run still contains what that fault has caused, such as retries and a recovery.
+   * The new fault must act after this time, s. In a run without faults, the calls before it only prepare the state.
+   * Otherwise it is when the last fault acted, so that the run still contains what that fault has caused, such as
+   * retries and a recovery.
    */
   readonly fromS: number
   /** The end of the main phase, s. No fault can act after it. */
@@ -93,7 +91,9 @@ export interface RecordedRun extends Recording {
   readonly mayLoseWrites?: boolean
 }
 
-/** One way in which a fault can act at one place of a recorded run. The same run with this episode acts exactly there. */
+/**
+ * One way in which a fault can act at one place of a recorded run. The same run with this episode acts exactly there.
+ */
 export interface FaultPoint<P extends Json = Json> {
   /** What the search counts in its summary, in the singular: `kind of request`, `crash state`. */
   readonly unit: string
@@ -101,7 +101,9 @@ export interface FaultPoint<P extends Json = Json> {
   readonly place: string
   /** What happens there, if the search tries several things at one place: `lost`, `delayed`. */
   readonly way?: string
-  /** The search tries points with a lower rank first. 0 is for the likeliest, and 2 for those that seldom find a bug. */
+  /**
+   * The search tries points with a lower rank first. 0 is for the likeliest, and 2 for those that seldom find a bug.
+   */
   readonly rank: number
   /** The start and the length of the episode, s. The search extends the run if the episode ends after `untilS`. */
   readonly at: number
@@ -110,13 +112,14 @@ export interface FaultPoint<P extends Json = Json> {
   /** When the fault acts, if the episode first waits for that; s. */
   readonly actsAt?: number
   /**
-   * Set if the fault only holds something back until the episode ends. The search then also makes a second call meanwhile, and
-   * this is the rank of such a run.
+   * Set if the fault only holds something back until the episode ends. The search then also makes a second call
+   * meanwhile, and this is the rank of such a run.
    */
   readonly pairRank?: number
   /**
-   * Set if the fault is over at once, and the place recurs. This plan acts at the next such place of any run. In the recorded
-   * run, it would have waited `waitS` seconds on average. The search puts many such episodes into one busy run.
+   * Set if the fault is over at once, and the place recurs. This plan acts at the next such place of any run. In the
+   * recorded run, it would have waited `waitS` seconds on average. The search puts many such episodes into one busy
+   * run.
    */
   readonly next?: { readonly plan: P; readonly waitS: number }
   /** Places of one family are much alike. The search tries the first of each family before the others. */

@@ -28,9 +28,9 @@ export interface Claim<Model extends Promised = ConsistencyModel> {
    */
   readonly withoutLoss?: ConsistencyModel
   /**
-   * For the `crdt` workload: the earlier updates that a last-writer-wins update must win against. `session`, the default:
-   * those that its client has made or read at that node. `replica`: those that the node has acknowledged to any client, even
-   * before a restart.
+   * For the `crdt` workload: the earlier updates that a last-writer-wins update must win against. `session`, the
+   * default: those that its client has made or read at that node. `replica`: those that the node has acknowledged to
+   * any client, even before a restart.
    */
   readonly timestampOrder?: 'session' | 'replica'
   /** For the `log` workload: the client can subscribe and commit offsets, so hunts test that too. */
@@ -81,11 +81,13 @@ export interface System<O extends Options = Options> {
   /** How a member or helper starts. `peers` are all members, followed by the helpers. */
   spec(node: Peer, peers: readonly Peer[], options: OptionValues<O>): NodeSpec
   /**
-   * Helper containers that the members need. Faults leave their processes, clocks and disks alone, but can cut or slow their
-   * links. Clients connect to helpers that have `serves` set.
+   * Helper containers that the members need. Faults leave their processes, clocks and disks alone, but can cut or slow
+   * their links. Clients connect to helpers that have `serves` set.
    */
   readonly helpers?: readonly Member[]
-  /** Which members call which others, if they do not all talk to each other. Generated partitions prefer these links. */
+  /**
+   * Which members call which others, if they do not all talk to each other. Generated partitions prefer these links.
+   */
   readonly dependencies?: readonly Dependency[]
   /** The image of a member or helper, if they differ. */
   imageOf?(member: Member): Image | undefined
@@ -95,11 +97,14 @@ export interface System<O extends Options = Options> {
   ready(cluster: Cluster, signal: AbortSignal): Promise<void>
   /** The deadline for `ready`, in ms from the start of the nodes or the end of the last fault. Default: 60000. */
   readonly readyMs?: number
-  /** The parts of the user's deployment that do not run, such as `post_start of web`. An effect that never comes then proves nothing. */
+  /**
+   * The parts of the user's deployment that do not run, such as `post_start of web`. An effect that never comes then
+   * proves nothing.
+   */
   readonly omitted?: readonly string[]
   /**
-   * The system does not recover from some faults by itself, and `ready` repairs it as an operator would. A run then also waits
-   * for `ready` between faults, so that the next fault meets a working system.
+   * The system does not recover from some faults by itself, and `ready` repairs it as an operator would. A run then
+   * also waits for `ready` between faults, so that the next fault meets a working system.
    */
   readonly needsOperator?: true
   /**
@@ -111,25 +116,30 @@ export interface System<O extends Options = Options> {
   wallTime?(node: ClusterNode, cluster: Cluster, signal: AbortSignal): Promise<WallTime | undefined>
   /** How nodes are added and removed at run time. Enables `grow`, `shrink` and `replace`. */
   readonly membership?: MembershipProtocol
-  /** Nodes keep all their state in their data folders, so emptying those gives a new cluster. This makes hunts faster. */
+  /**
+   * Nodes keep all their state in their data folders, so emptying those gives a new cluster. This makes hunts faster.
+   */
   readonly hasAllInDataFolder?: true
   /**
-   * How many nodes may lose their disks before the others have restored the data. 0 means that the system guarantees nothing
-   * after a disk loss. Default: a minority of the nodes in each role. Hunts of your own system delete no data unless
-   * this is positive.
+   * How many nodes may lose their disks before the others have restored the data. 0 means that the system guarantees
+   * nothing after a disk loss. Default: a minority of the nodes in each role. Hunts of your own system delete no data
+   * unless this is positive.
    */
   readonly spareDisks?: number
   /** Random faults are as in Maelstrom: they leave the links of clients alone, and partitions are long. */
   readonly hasMaelstromFaults?: true
-  /** The clients run the commands of a test template of Antithesis. Helpers then report assertions too, and one reports the start. */
+  /**
+   * The clients run the commands of a test template of Antithesis. Helpers then report assertions too, and one reports
+   * the start.
+   */
   readonly runsTestTemplate?: true
   /** The node's program. Enables the simulated cluster; containers run the same program. */
   program?(node: Peer, peers: readonly Peer[], options: OptionValues<O>): StartProgram
   /** The drivers that the clients load. A run installs them before the cluster starts. */
   readonly drivers?: readonly Driver[]
   /**
-   * Creates what depends on the seed or the workload, such as random tables. A run calls it once, when the cluster is ready and
-   * before any operation or fault. Returns undefined if this run needs nothing.
+   * Creates what depends on the seed or the workload, such as random tables. A run calls it once, when the cluster is
+   * ready and before any operation or fault. Returns undefined if this run needs nothing.
    */
   setUp?(request: SetupRequest<O>, signal: AbortSignal): Promise<Setup | undefined>
   readonly clients: Clients<O>
@@ -142,21 +152,11 @@ export interface System<O extends Options = Options> {
  */
 export interface MembershipProtocol {
   /** Asks one node for its member list. */
-  view(
-    via: ClusterNode,
-    nodes: readonly ClusterNode[],
-    signal: AbortSignal,
-    messages: Messages,
-  ): Promise<MemberList>
+  view(via: ClusterNode, nodes: readonly ClusterNode[], signal: AbortSignal, messages: Messages): Promise<MemberList>
   /** Asks one node to add another. After an error, the change may still have happened or happen later. */
   add(via: ClusterNode, node: ClusterNode, signal: AbortSignal, messages: Messages): Promise<void>
   /** Asks one node to remove another. After an error, the change may still have happened or happen later. */
-  remove(
-    via: ClusterNode,
-    node: ClusterNode,
-    signal: AbortSignal,
-    messages: Messages,
-  ): Promise<void>
+  remove(via: ClusterNode, node: ClusterNode, signal: AbortSignal, messages: Messages): Promise<void>
   /** Files that an added node needs at its start: absolute path → text. */
   joining(
     via: ClusterNode,

@@ -8,8 +8,7 @@ import type { Workload } from './workload.ts'
 /** A workload that brings its own system and client. */
 export interface Test extends Workload {
   /** Its paths are relative to the test's file. */
-  readonly services: Pick<ComposeSystem, 'compose'> &
-    Partial<ComposeSystem> & { readonly jobs?: readonly string[] }
+  readonly services: Pick<ComposeSystem, 'compose'> & Partial<ComposeSystem> & { readonly jobs?: readonly string[] }
   /** The parameters that the file sets. The command line overrides them. */
   readonly parameters: Partial<RunParameters>
   readonly options: { readonly settle: OptionDeclaration & { type: 'duration'; default: number } }

@@ -3,13 +3,18 @@ import type { Dependency, Member } from './members.ts'
 
 export interface Topology {
   readonly members: readonly Member[]
-  /** The system's helper containers (see `System.helpers`). A plan may name them as the ends of links, but not as targets. */
+  /**
+   * The system's helper containers (see `System.helpers`). A plan may name them as the ends of links, but not as
+   * targets.
+   */
   readonly helpers?: readonly Member[]
   /** Which members call which other members (see `System.dependencies`). */
   readonly dependencies?: readonly Dependency[]
   /** Whether the system reports its leader: enables the target `primary`. */
   readonly hasPrimaries: boolean
-  /** Set if the system does not, but schism can infer its leader from the traffic. A plan may then name `primary` too. */
+  /**
+   * Set if the system does not, but schism can infer its leader from the traffic. A plan may then name `primary` too.
+   */
   readonly canInferLeader?: true
   /** Whether nodes can be added and removed at run time: enables `shrink`, `grow`, `replace`. */
   readonly hasMembership?: boolean

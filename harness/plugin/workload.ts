@@ -18,9 +18,15 @@ export interface Plan<C extends Call = Call> {
    * function gets the keys that clients used, in the order of their first use.
    */
   readonly final?: Generator<C> | ((keys: readonly Key[]) => Generator<C>)
-  /** Set if the clients hold something, such as a lock. The final calls then use the same clients, even if some nodes have none. */
+  /**
+   * Set if the clients hold something, such as a lock. The final calls then use the same clients, even if some nodes
+   * have none.
+   */
   readonly keepsClients?: true
-  /** Set if nothing may follow the final calls. Otherwise, clients then go on with the workload to see whether the system serves. */
+  /**
+   * Set if nothing may follow the final calls. Otherwise, clients then go on with the workload to see whether the
+   * system serves.
+   */
   readonly endsWithFinalCalls?: true
   /** Called with every client event, for final reads that depend on which writes were acknowledged. */
   observe?(event: HistoryEvent<C>): void
@@ -39,12 +45,15 @@ export interface Plan<C extends Call = Call> {
     replay(f: string, choices: CallChoices): C | undefined
   }
   /**
-   * Returns the calls that show whether each kind of operation has recovered. They follow the final reads, and stay out of the history.
-   * Thread n calls the nth of the `servers`.
+   * Returns the calls that show whether each kind of operation has recovered. They follow the final reads, and stay out
+   * of the history. Thread n calls the nth of the `servers`.
    * @param timeoutMs how long the system has to recover; 0 in a run without faults
    */
   probe?(timeoutMs: number): Generator<C>
-  /** For a user's application: the texts that its clients have sent. A report shows only these of traffic that it cannot mask. */
+  /**
+   * For a user's application: the texts that its clients have sent. A report shows only these of traffic that it cannot
+   * mask.
+   */
   listSentTexts?(): readonly string[]
   /** Returns what the history should record when all calls have ended. */
   conclude?(): Promise<readonly Observation[]>
@@ -53,8 +62,8 @@ export interface Plan<C extends Call = Call> {
 }
 
 /**
- * Maps each consistency level that a workload can check, strongest first, to the promised models that are checked at that
- * level. If several levels list a model, the first one applies.
+ * Maps each consistency level that a workload can check, strongest first, to the promised models that are checked at
+ * that level. If several levels list a model, the first one applies.
  * @example { linearizable: atLeast('linearizable'), eventual: ['eventual', 'best-effort'] }
  */
 export type PromiseLevels<L extends string = string> = Readonly<Record<L, readonly Promised[]>>
@@ -68,7 +77,10 @@ export interface PlanContext<O extends Options = Options, L extends string = str
   readonly options: OptionValues<O>
   /** The promise of the run: the system's claim for the data type, or `--promise`. */
   readonly claimed: string
-  /** The key of the workload's `promises` that lists `claimed`. If the workload has no `promises`, this equals `claimed`. */
+  /**
+   * The key of the workload's `promises` that lists `claimed`. If the workload has no `promises`, this equals
+   * `claimed`.
+   */
   readonly level: L
   /** The `timestampOrder` of the system's claim. */
   readonly timestampOrder?: 'session' | 'replica' | undefined
@@ -88,7 +100,10 @@ export interface Workload<
   /** The operations (`f`) without side effects. If one is indeterminate, it completes as `fail`, not `info`. */
   readonly safe: readonly C['f'][]
   readonly options: O
-  /** The consistency models that the workload can check. Promising any other model is a usage error. Default: all models. */
+  /**
+   * The consistency models that the workload can check. Promising any other model is a usage error. Default: all
+   * models.
+   */
   readonly promises?: PromiseLevels<L>
   /** Draws options for a run of a hunt, where the `drawn` values of an option cannot say which systems they suit. */
   drawOptions?(claim: Claim<Promised>, random: Random): OptionTexts

@@ -1,7 +1,10 @@
 /** Tracks which calls the system has answered, so that the final phase knows what to wait for. */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 
-/** Whether the system answered the operation. A `fail` without an error, such as a refused compare-and-set, counts as an answer. */
+/**
+ * Whether the system answered the operation. A `fail` without an error, such as a refused compare-and-set, counts as an
+ * answer.
+ */
 export const isAnswered = ({ type, error }: HistoryEvent): boolean =>
   type === 'ok' || (type === 'fail' && error === undefined)
 

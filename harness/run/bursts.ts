@@ -1,9 +1,10 @@
 /**
- * Decides when clients may call in a run whose schedule has `"load": "bursts"`. Calls cost most of a run's processor time, and matter
- * at three moments: when a fault begins, so that it finds work under way; when it ends; and when a new leader appears.
+ * Decides when clients may call in a run whose schedule has `"load": "bursts"`. Calls cost most of a run's processor
+ * time, and matter at three moments: when a fault begins, so that it finds work under way; when it ends; and when a new
+ * leader appears.
  *
- * Calls that meet a fault hang until their timeout. So every second client of a node waits for the new leader. It is then free to
- * write there, or to read at the deposed one.
+ * Calls that meet a fault hang until their timeout. So every second client of a node waits for the new leader. It is
+ * then free to write there, or to read at the deposed one.
  */
 import type { PlannedEpisode } from '../../results/schedule.ts'
 import { milliseconds, seconds } from '../base/clock.ts'

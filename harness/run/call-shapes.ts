@@ -1,6 +1,6 @@
 /**
- * The calls that a plan may list, for each data type (`plugin/data-types.ts`). Any other call could crash a client or a node
- * or store garbage, and the system would be blamed for a mistake in the plan.
+ * The calls that a plan may list, for each data type (`plugin/data-types.ts`). Any other call could crash a client or a
+ * node or store garbage, and the system would be blamed for a mistake in the plan.
  */
 import { z } from 'zod'
 import type { Call } from '../../checkers/core/history/history.ts'
@@ -19,8 +19,7 @@ const text = z.string()
 const nothing = z.null()
 
 const steps = (...kinds: readonly z.ZodType[]) => z.array(z.union(kinds)).min(1)
-const step = (kind: string, key: z.ZodType, value: z.ZodType) =>
-  z.tuple([z.literal(kind), key, value])
+const step = (kind: string, key: z.ZodType, value: z.ZodType) => z.tuple([z.literal(kind), key, value])
 
 const readWrite = { read: nothing, write: integer }
 const set = { read: nothing, add: integer }
@@ -29,7 +28,10 @@ const logSteps = steps(step('send', count, integer), z.tuple([z.literal('poll'),
 const update = z.object({ id: integer, value: integer })
 const mutation = z.object({ record: integer, size: count.max(1 << 20), offset: count.optional() })
 
-/** The allowed calls of each data type. Commands and Maelstrom workloads are not listed, because their calls have no fixed form. */
+/**
+ * The allowed calls of each data type. Commands and Maelstrom workloads are not listed, because their calls have no
+ * fixed form.
+ */
 const callShapes: { readonly [Type in DataType]?: CallShapes } = {
   register: { ...readWrite, cas: z.tuple([integer, integer]) },
   'read-write': readWrite,
@@ -94,7 +96,10 @@ const callShapes: { readonly [Type in DataType]?: CallShapes } = {
   workflow: { start: z.object({ stages: z.array(z.enum(stageKinds)) }), read: nothing },
 }
 
-/** Validates the calls of a plan, which `source` names. @throws UsageError naming the first call that the data type does not support */
+/**
+ * Validates the calls of a plan, which `source` names.
+ * @throws UsageError naming the first call that the data type does not support
+ */
 export const checkCalls = (source: string, calls: readonly Call[], type: DataType): void => {
   const shapes = callShapes[type]
   if (shapes === undefined) return
@@ -105,7 +110,6 @@ export const checkCalls = (source: string, calls: readonly Call[], type: DataTyp
         `${source}: calls.${nth}.f: expected ${Object.keys(shapes).join(' or ')}, found ${JSON.stringify(f)}`,
       )
     const { error } = shape.safeParse(value)
-    if (error !== undefined)
-      throw new UsageError(`${source}: ${formatFirstIssue(error, ['calls', `${nth}`, 'value'])}`)
+    if (error !== undefined) throw new UsageError(`${source}: ${formatFirstIssue(error, ['calls', `${nth}`, 'value'])}`)
   }
 }

@@ -5,11 +5,7 @@ import { parseHistoryLines } from '../../checkers/testing/histories.ts'
 import { loadCatalog } from '../base/catalog.ts'
 import { planCheckersWithNotes, planWorkload } from '../judge/plan-workload.ts'
 import { makeVerdictRecord } from '../judge/record.ts'
-import {
-  findDefaultWorkload,
-  listWorkloadsWithClient,
-  supportedWorkloads,
-} from './choose-workload.ts'
+import { findDefaultWorkload, listWorkloadsWithClient, supportedWorkloads } from './choose-workload.ts'
 import { planRun } from './plan.ts'
 import type { RunRequest } from './request.ts'
 
@@ -32,9 +28,9 @@ describe.each([...catalog.systems])('%s', (name, system) => {
   test('supports the same workloads under every option value that a hunt may choose', () => {
     for (const [option, { drawn = [] }] of Object.entries(system.options))
       for (const value of drawn)
-        expect(
-          supportedWorkloads(system, catalog, { options: { [option]: String(value) } }),
-        ).toEqual(supportedWorkloads(system, catalog))
+        expect(supportedWorkloads(system, catalog, { options: { [option]: String(value) } })).toEqual(
+          supportedWorkloads(system, catalog),
+        )
   })
 
   if (system.program !== undefined)
@@ -94,9 +90,7 @@ test('a stored run notes the anomalies that its promise allows, and a hunt does 
   const workload = catalog.workloads.get('write-skew')!
   const judge = (promise: string, isStored: boolean) => {
     const run = plan('postgres', { workload: 'write-skew', promise })
-    const checkers = isStored
-      ? planCheckersWithNotes(run, workload)
-      : planWorkload(run, workload).checkers
+    const checkers = isStored ? planCheckersWithNotes(run, workload) : planWorkload(run, workload).checkers
     // The history has no phases, so the checkers of the run as a whole would say unknown.
     const own = Object.entries(checkers).filter(([name]) => !name.startsWith('run-'))
     const verdicts = own.map(([name, check]) => [name, check(history, unlimited)])
@@ -110,30 +104,24 @@ test('a stored run notes the anomalies that its promise allows, and a hunt does 
   expect(judge('serializable', true)).toMatchObject({ valid: false, notes: [] })
 })
 
-test.each(['set', 'register'])(
-  'a late write to a %s is not lost if the run is cut off before its end',
-  (name) => {
-    const [f, empty] = name === 'set' ? ['add', []] : ['write', null]
-    const phase = (value: string): EventInput => ({
-      process: 'nemesis',
-      type: 'info',
-      f: 'observe',
-      value: { kind: 'phase', phase: value },
-    })
-    const operations = parseHistoryLines(
-      `0 invoke ${f} 1`,
-      `0 ok ${f} 1`,
-      '1 invoke read',
-      `1 ok read ${JSON.stringify(empty)}`,
-    )
-    const events = [
-      phase('main'),
-      ...[...operations].map(({ index: _, time: __, ...event }) => event),
-    ]
-    const run = plan('etcd', { workload: name, promise: 'eventual' })
-    const { checkers } = planWorkload(run, catalog.workloads.get(name)!)
-    const check = checkers.set ?? checkers.eventual!
-    expect(check(History.from(events), unlimited).valid).toBe('unknown')
-    expect(check(History.from([...events, phase('end')]), unlimited).valid).toBe(false)
-  },
-)
+test.each(['set', 'register'])('a late write to a %s is not lost if the run is cut off before its end', (name) => {
+  const [f, empty] = name === 'set' ? ['add', []] : ['write', null]
+  const phase = (value: string): EventInput => ({
+    process: 'nemesis',
+    type: 'info',
+    f: 'observe',
+    value: { kind: 'phase', phase: value },
+  })
+  const operations = parseHistoryLines(
+    `0 invoke ${f} 1`,
+    `0 ok ${f} 1`,
+    '1 invoke read',
+    `1 ok read ${JSON.stringify(empty)}`,
+  )
+  const events = [phase('main'), ...[...operations].map(({ index: _, time: __, ...event }) => event)]
+  const run = plan('etcd', { workload: name, promise: 'eventual' })
+  const { checkers } = planWorkload(run, catalog.workloads.get(name)!)
+  const check = checkers.set ?? checkers.eventual!
+  expect(check(History.from(events), unlimited).valid).toBe('unknown')
+  expect(check(History.from([...events, phase('end')]), unlimited).valid).toBe(false)
+})

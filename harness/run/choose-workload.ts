@@ -1,4 +1,7 @@
-/** Finds the workloads that a system can run: it must have a client for them, and they must be able to check its promise. */
+/**
+ * Finds the workloads that a system can run: it must have a client for them, and they must be able to check its
+ * promise.
+ */
 
 import { consistencyModels } from '../../checkers/shared/promises.ts'
 import type { Catalog } from '../base/catalog.ts'
@@ -33,9 +36,7 @@ export const findClaim = (
   if (promise === undefined) return claim
   const model = consistencyModels.find((one) => one === promise)
   if (model === undefined)
-    throw new UsageError(
-      `--promise ${promise}: unknown${formatDidYouMean(promise, consistencyModels)}`,
-    )
+    throw new UsageError(`--promise ${promise}: unknown${formatDidYouMean(promise, consistencyModels)}`)
   const { withoutLoss: _, ...rest } = claim
   return { ...(model === claim.model ? claim : rest), model, says: 'set with --promise' }
 }
@@ -45,9 +46,7 @@ export const listWorkloadsWithClient = (
   { clients }: Pick<System | Protocol, 'clients'>,
   { workloads }: Catalog,
 ): readonly string[] =>
-  [...workloads].flatMap(([name, { client, needsPlan }]) =>
-    client in clients && needsPlan !== true ? [name] : [],
-  )
+  [...workloads].flatMap(([name, { client, needsPlan }]) => (client in clients && needsPlan !== true ? [name] : []))
 
 /** The workloads for which the system has a client, and that can judge its promise. */
 export const supportedWorkloads = (
@@ -80,7 +79,10 @@ export const findDefaultWorkload = (
   return any
 }
 
-/** Returns the named workload. @throws UsageError if the system has no client for it, or if it cannot check the system's promise */
+/**
+ * Returns the named workload.
+ * @throws UsageError if the system has no client for it, or if it cannot check the system's promise
+ */
 export const requireWorkload = (
   names: { readonly system: string; readonly workload: string },
   system: System,

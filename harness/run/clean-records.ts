@@ -13,13 +13,14 @@ import { ValueMasker } from '../base/value-masker.ts'
  */
 const cleanEvent = (event: HistoryEvent, masker: ValueMasker): HistoryEvent => {
   const clean = (text: string): string => masker.maskText(sanitizeText(text))
-  const value =
-    event.process === 'nemesis' ? mapStrings(event.value, clean) : masker.mask(event.value)
+  const value = event.process === 'nemesis' ? mapStrings(event.value, clean) : masker.mask(event.value)
   const cleaned = value === event.value ? event : { ...event, value }
   return event.error === undefined ? cleaned : { ...cleaned, error: clean(event.error) }
 }
 
-/** Wraps an event log so that events are cleaned before they are stored. Checkers and reports then never see secrets. */
+/**
+ * Wraps an event log so that events are cleaned before they are stored. Checkers and reports then never see secrets.
+ */
 export const withSanitizedEvents = (log: EventLog): EventLog => {
   const masker = new ValueMasker()
   return {
@@ -52,8 +53,8 @@ export const sanitizeLogs = async (folder: string): Promise<void> => {
 }
 
 /**
- * Cleans a log file in place, without extra disk space. Cleaning only shortens the text, so the write position never passes
- * the read position.
+ * Cleans a log file in place, without extra disk space. Cleaning only shortens the text, so the write position never
+ * passes the read position.
  */
 const cleanInPlace = async (file: FileHandle): Promise<void> => {
   const chunk = Buffer.allocUnsafe(CHUNK_BYTES)

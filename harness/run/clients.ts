@@ -46,13 +46,11 @@ export const recordClientReports = (
 ): Pick<InterpreterOptions<Call>, 'onInvoke' | 'onMalformed' | 'onSent'> => ({
   onInvoke: (call, invocation) => {
     const choices = plan?.choices?.record(call, invocation)
-    if (choices)
-      recorder.recordObservation({ kind: 'choices', operation: invocation.index, choices })
+    if (choices) recorder.recordObservation({ kind: 'choices', operation: invocation.index, choices })
   },
   onMalformed: ({ index: operation, f, node = '' }, message) =>
     recorder.recordObservation({ kind: 'malformed-answer', operation, f, node, message }),
-  onSent: ({ index: operation }, statements) =>
-    recorder.recordObservation({ kind: 'sent', operation, statements }),
+  onSent: ({ index: operation }, statements) => recorder.recordObservation({ kind: 'sent', operation, statements }),
 })
 
 const runWorkload = async (context: ClientsContext): Promise<Generator> => {
@@ -110,8 +108,7 @@ const withIdleThreads = (inner: Generator, gate: Gate): Generator => ({
     if (step.kind === 'done') return step
     const until = Math.min(...times.filter((time) => time > context.time))
     const next = withIdleThreads(step.next, gate)
-    if (step.kind === 'pending')
-      return { ...step, until: Math.min(until, step.until ?? until), next }
+    if (step.kind === 'pending') return { ...step, until: Math.min(until, step.until ?? until), next }
     return step.at <= until ? { ...step, next } : { kind: 'pending', until, next: this }
   },
   update(context, event) {
@@ -154,8 +151,8 @@ const runScript = async (context: ClientsContext, calls: readonly PlannedCall[])
 }
 
 /**
- * When the last timed fault or quiet window ends, s. A script may have faults after its last call, such as a crash that loses that
- * write.
+ * When the last timed fault or quiet window ends, s. A script may have faults after its last call, such as a crash that
+ * loses that write.
  */
 const findEndOfPlannedFaults = ({ schedule, timeLimitS }: RunRecord): number => {
   const timed = schedule.episodes.filter(({ at, until }) => at !== undefined && !until)

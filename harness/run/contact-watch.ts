@@ -1,6 +1,6 @@
 /**
- * Ends a run that has lost contact with its cluster. Only the lost contact is reported, because the other errors follow from
- * it.
+ * Ends a run that has lost contact with its cluster. Only the lost contact is reported, because the other errors follow
+ * from it.
  */
 
 import type { ConnectionMonitor, Outage } from '../backends/cluster.ts'
@@ -29,7 +29,10 @@ export class ConnectionLossGuard {
     if (contact.lost.aborted) this.loss.abort(contact.lost.reason)
   }
 
-  /** Runs `work`, which may call `begin`. @throws the loss of contact if there was one, otherwise the error of `work` */
+  /**
+   * Runs `work`, which may call `begin`.
+   * @throws the loss of contact if there was one, otherwise the error of `work`
+   */
   async guard(work: () => Promise<unknown>): Promise<void> {
     this.lost.throwIfAborted()
     const done = new AbortController()

@@ -59,7 +59,9 @@ const REPEAT_MS = 1000
 /** How long a system that never answered is probed, ms. */
 const SHORT_PROBE_MS = 1000
 
-/** If the system promises progress, it gets three times as long as promised. A longer wait would not change the verdict. */
+/**
+ * If the system promises progress, it gets three times as long as promised. A longer wait would not change the verdict.
+ */
 export const chooseRecoveryTimeoutMs = (run: RunRecord, readyMs: number): number =>
   run.recoveryTimeoutMs ?? (run.progress ? 3 * run.progress.withinMs : readyMs)
 
@@ -86,11 +88,9 @@ export class FinalPhase {
       if (isReady && keys !== undefined) await this.readFinalState(keys)
       if (cluster.countMessages !== undefined) recorder.recordObservation(cluster.countMessages())
       serves = isReady ? await this.probeService() : await this.probeEachNode()
-      for (const observation of plan.conclude ? await plan.conclude() : [])
-        recorder.recordObservation(observation)
+      for (const observation of plan.conclude ? await plan.conclude() : []) recorder.recordObservation(observation)
       if (!serves && !signal.aborted) await this.recordLoggedErrors()
-      if (isReady && keys !== undefined && !signal.aborted)
-        recorder.recordObservation({ kind: 'phase', phase: 'end' })
+      if (isReady && keys !== undefined && !signal.aborted) recorder.recordObservation({ kind: 'phase', phase: 'end' })
     } finally {
       const load = stopMeasuring?.()
       if (load !== undefined && !serves)
@@ -109,9 +109,7 @@ export class FinalPhase {
     this.readyAt = environment.clock.now()
     const afterMs = Math.round((this.readyAt - begun) / 1e6)
     recorder.recordObservation(
-      reason === undefined
-        ? { kind: 'recovered', afterMs }
-        : { kind: 'unrecovered', afterMs, reason },
+      reason === undefined ? { kind: 'recovered', afterMs } : { kind: 'unrecovered', afterMs, reason },
     )
     return reason === undefined
   }
@@ -145,7 +143,10 @@ export class FinalPhase {
     return this.finalClients
   }
 
-  /** Whether to wait the full recovery timeout. A system that never answered gets no verdict anyway, so it is not waited for. */
+  /**
+   * Whether to wait the full recovery timeout. A system that never answered gets no verdict anyway, so it is not waited
+   * for.
+   */
   private get shouldWaitForRecovery(): boolean {
     const { calls, episodes } = this.context.run.schedule
     // A scripted run with faults is an exception: it has few calls, and the faults may have made all of them fail.
@@ -166,8 +167,7 @@ export class FinalPhase {
     while (!signal.aborted) {
       await interpreter.run(final, signal)
       if (answers.calls === before.calls || answers.answers > before.answers) return
-      if (!this.shouldWaitForRecovery || clock.now() >= this.readyAt + milliseconds(timeoutMs))
-        return
+      if (!this.shouldWaitForRecovery || clock.now() >= this.readyAt + milliseconds(timeoutMs)) return
       await sleep(clock, milliseconds(REPEAT_MS), signal)
     }
   }
@@ -219,11 +219,7 @@ export class FinalPhase {
   }
 
   /** Runs a probe and records its result. @returns whether the probe reached its goal */
-  private async probe(
-    goal: ProbeRequest['goal'],
-    deadline: number,
-    goalDeadline = deadline,
-  ): Promise<boolean> {
+  private async probe(goal: ProbeRequest['goal'], deadline: number, goalDeadline = deadline): Promise<boolean> {
     const { interpreter, generators, safe, signal, recorder, timeoutMs, environment } = this.context
     const suspects = goal === 'each-node' ? undefined : this.context.suspects
     const limits = { goal, deadline, goalDeadline }
@@ -244,8 +240,7 @@ export class FinalPhase {
       }),
     )
     const fatalFirst = found.flat().toSorted((a, b) => Number(b.isFatal) - Number(a.isFatal))
-    for (const { node, logLine } of fatalFirst)
-      recorder.recordObservation({ kind: 'logged-error', node, logLine })
+    for (const { node, logLine } of fatalFirst) recorder.recordObservation({ kind: 'logged-error', node, logLine })
   }
 }
 

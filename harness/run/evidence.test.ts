@@ -17,7 +17,10 @@ import { runInMemory } from './simulate.ts'
 const builtIn = await loadCatalog()
 const raft = requirePlugIn('system', builtIn.systems, 'raft')
 
-/** Called with each call and the simulated time in s. May return a wrong answer or throw; undefined lets the call through. */
+/**
+ * Called with each call and the simulated time in s. May return a wrong answer or throw; undefined lets the call
+ * through.
+ */
 type Mistake = (call: Call, atS: number) => unknown
 
 const withMistake =
@@ -74,9 +77,7 @@ const judge = async ({ mistake = () => undefined, changes, ...asked }: Setup) =>
 /** The types of anomalies, or the code of an unknown verdict. */
 const objectionsOf = (verdict: Verdict): readonly string[] => {
   if (verdict.valid === true) return []
-  return verdict.valid === false
-    ? verdict.anomalies.map(({ type }) => type)
-    : [verdict.code ?? 'undecided']
+  return verdict.valid === false ? verdict.anomalies.map(({ type }) => type) : [verdict.code ?? 'undecided']
 }
 
 const refuse = (): never => {
@@ -113,18 +114,15 @@ test.each(['register', 'set'])('%s: a malformed answer is a violation', async (w
   expect((await judge({ workload, mistake })).objections[0]).toBe('malformed-answer')
 })
 
-test.each(['register', 'election'])(
-  '%s: a system that dies at the very end makes no progress',
-  async (workload) => {
-    const { history } = await judge({ workload })
-    const [, recovery] = findObservations(history, 'phase')
-    const { objections } = await judge({
-      workload,
-      mistake: refuseAfter(recovery!.time / 1e9 - 0.1),
-    })
-    expect(objections).toContain('no-progress')
-  },
-)
+test.each(['register', 'election'])('%s: a system that dies at the very end makes no progress', async (workload) => {
+  const { history } = await judge({ workload })
+  const [, recovery] = findObservations(history, 'phase')
+  const { objections } = await judge({
+    workload,
+    mistake: refuseAfter(recovery!.time / 1e9 - 0.1),
+  })
+  expect(objections).toContain('no-progress')
+})
 
 test('final reads that all fail are repeated, so a system that recovers late is valid', async () => {
   const mistake: Mistake = (_, atS) => (atS > 4 && atS < 7 ? refuse() : undefined)
@@ -136,11 +134,7 @@ describe('a scripted run', () => {
   const script = { workload: 'register', schedule: { episodes: [], calls } }
 
   test.each([
-    [
-      'is valid if a fault explains it',
-      [{ at: 0.05, for: 0.5, fault: 'pause', plan: { targets: ['n1'] } }],
-      [],
-    ],
+    ['is valid if a fault explains it', [{ at: 0.05, for: 0.5, fault: 'pause', plan: { targets: ['n1'] } }], []],
     ['is unknown without a fault', [], ['too-few-operations']],
   ])('whose only call failed %s', async (_, episodes, objections) => {
     let count = 0
@@ -159,14 +153,10 @@ describe('a scripted run', () => {
 
 describe('planned faults', () => {
   const kill = { for: 0.5, fault: 'kill', plan: { targets: ['n1'] } }
-  const judgePlan = (episodes: Schedule['episodes'], more: Setup = {}) =>
-    judge({ schedule: { episodes }, ...more })
+  const judgePlan = (episodes: Schedule['episodes'], more: Setup = {}) => judge({ schedule: { episodes }, ...more })
 
   test('must all be injected, unless the run has lenientFaults set', async () => {
-    const episodes = [
-      { ...kill, at: 1 },
-      { ...kill, when: { on: 'log', pattern: 'never printed' } } as const,
-    ]
+    const episodes = [{ ...kill, at: 1 }, { ...kill, when: { on: 'log', pattern: 'never printed' } } as const]
     expect((await judgePlan(episodes)).objections).toEqual(['fault-without-effect'])
     expect((await judgePlan(episodes, { lenientFaults: true })).objections).toEqual([])
   })
@@ -191,20 +181,17 @@ describe('planned faults', () => {
   test.each([
     ['together', ['fault partition #1: the cut links carried no traffic']],
     ['spread', []],
-  ] as const)(
-    'a partition gets a warning only if its links were idle (placement: %s)',
-    async (placement, expected) => {
-      const plan = { shape: 'clients', targets: ['n3'] }
-      const { history } = await judge({
-        workload: 'election',
-        placement,
-        changes: { primaries: async () => [] },
-        schedule: { episodes: [{ at: 1, for: 1, fault: 'partition', plan }] },
-      })
-      const warnings = findObservations(history, 'warning').map(({ message }) => message)
-      expect(warnings.map((text) => text.split(',')[0])).toEqual(expected)
-    },
-  )
+  ] as const)('a partition gets a warning only if its links were idle (placement: %s)', async (placement, expected) => {
+    const plan = { shape: 'clients', targets: ['n3'] }
+    const { history } = await judge({
+      workload: 'election',
+      placement,
+      changes: { primaries: async () => [] },
+      schedule: { episodes: [{ at: 1, for: 1, fault: 'partition', plan }] },
+    })
+    const warnings = findObservations(history, 'warning').map(({ message }) => message)
+    expect(warnings.map((text) => text.split(',')[0])).toEqual(expected)
+  })
 })
 
 test('idle clients make no call at the target until their time is over, while the others go on', async () => {
@@ -214,9 +201,7 @@ test('idle clients make no call at the target until their time is over, while th
   const begun = findObservations(history, 'phase')[0]!.time
   const listNodes = (fromS: number, toS: number) => {
     const calls = [...history.operations()].map(({ invoke }) => invoke)
-    const during = calls.filter(
-      ({ time }) => time > begun + fromS * 1e9 && time < begun + toS * 1e9,
-    )
+    const during = calls.filter(({ time }) => time > begun + fromS * 1e9 && time < begun + toS * 1e9)
     return [...new Set(during.map(({ node }) => node))].toSorted()
   }
   expect(listNodes(1.2, 2.49)).toEqual(['n1', 'n3'])

@@ -28,6 +28,4 @@ test.each([
   'HTTP 409',
   'connect ECONNREFUSED 198.18.0.1:404',
   'timeout after 404 ms',
-])('a correct test may get "%s", so the run goes on', (error) =>
-  expect(findEndS(() => ({ error }))).toBeUndefined(),
-)
+])('a correct test may get "%s", so the run goes on', (error) => expect(findEndS(() => ({ error }))).toBeUndefined())

@@ -1,4 +1,6 @@
-/** Notices that an operation of a user's test can never succeed, so that the run need not go on until its time limit. */
+/**
+ * Notices that an operation of a user's test can never succeed, so that the run need not go on until its time limit.
+ */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { findCause, OPERATION_CAUSES } from '../../results/report/causes.ts'
 import { seconds } from '../base/clock.ts'
@@ -26,8 +28,6 @@ export class AlwaysFailingDetector {
     const refused = this.refusals.get(f) ?? { since: time, count: 0 }
     this.refusals.set(f, refused)
     if (++refused.count < LIMIT.calls || time - refused.since < LIMIT.ns) return undefined
-    return new BrokenClient(
-      `"${f}" has failed ${refused.count} times and never succeeded: ${error}`,
-    )
+    return new BrokenClient(`"${f}" has failed ${refused.count} times and never succeeded: ${error}`)
   }
 }

@@ -20,10 +20,7 @@ test.each([
   ['a higher load', async () => 20, 20],
   ['a lower load', async () => 1, 2],
   ['no answer', () => Promise.reject(new Error('gone')), 2],
-])(
-  'the highest known load is reported if the Docker host gives %s',
-  async (_, readLoad, loadPerCore) => {
-    const own = { kind: 'host', lateShare: 0, loadPerCore: 2 } as const
-    expect(await addDockerHostLoad(own, { readLoad })).toEqual({ ...own, loadPerCore })
-  },
-)
+])('the highest known load is reported if the Docker host gives %s', async (_, readLoad, loadPerCore) => {
+  const own = { kind: 'host', lateShare: 0, loadPerCore: 2 } as const
+  expect(await addDockerHostLoad(own, { readLoad })).toEqual({ ...own, loadPerCore })
+})

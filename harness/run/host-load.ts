@@ -36,8 +36,8 @@ export const measureHostLoad = (clock: Clock): (() => HostLoad) => {
 }
 
 /**
- * Adds the load of the Docker host to a measurement. That may be another machine, which can be overloaded while this one is
- * idle.
+ * Adds the load of the Docker host to a measurement. That may be another machine, which can be overloaded while this
+ * one is idle.
  */
 export const addDockerHostLoad = async (
   own: HostLoad,

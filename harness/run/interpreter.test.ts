@@ -28,30 +28,15 @@ describe('completion types', () => {
   })
 
   test('a DefiniteError completes the operation as fail, and the process continues', async () => {
-    expect(await outcomes(new DefiniteError('refused'), 'write')).toEqual([
-      '0 invoke',
-      '0 fail',
-      '0 invoke',
-      '0 ok',
-    ])
+    expect(await outcomes(new DefiniteError('refused'), 'write')).toEqual(['0 invoke', '0 fail', '0 invoke', '0 ok'])
   })
 
   test('any other error completes the operation as info, and the process never invokes again', async () => {
-    expect(await outcomes(new Error('connection lost'), 'write')).toEqual([
-      '0 invoke',
-      '0 info',
-      '1 invoke',
-      '1 ok',
-    ])
+    expect(await outcomes(new Error('connection lost'), 'write')).toEqual(['0 invoke', '0 info', '1 invoke', '1 ok'])
   })
 
   test('an indeterminate call without side effects completes as fail', async () => {
-    expect(await outcomes(new Error('connection lost'), 'read')).toEqual([
-      '0 invoke',
-      '0 fail',
-      '0 invoke',
-      '0 ok',
-    ])
+    expect(await outcomes(new Error('connection lost'), 'read')).toEqual(['0 invoke', '0 fail', '0 invoke', '0 ok'])
   })
 
   test('a refusal completes as fail, with the observed value and no error', async () => {
@@ -70,9 +55,14 @@ describe('completion types', () => {
       generator: limit(3, repeat(write)),
       invoke: (_, __, nth) => ({ afterMs: nth === 0 ? 150 : 80 }),
     })
-    expect(
-      [...history].map(({ type, process, time }) => `${process} ${type} ${time / 1e6}`),
-    ).toEqual(['0 invoke 0', '0 info 100', '1 invoke 100', '1 ok 180', '1 invoke 180', '1 ok 260'])
+    expect([...history].map(({ type, process, time }) => `${process} ${type} ${time / 1e6}`)).toEqual([
+      '0 invoke 0',
+      '0 info 100',
+      '1 invoke 100',
+      '1 ok 180',
+      '1 invoke 180',
+      '1 ok 260',
+    ])
     expect(history.event(1).error).toBe('timed out after 100 ms')
   })
 })
@@ -85,13 +75,7 @@ describe('clients', () => {
       generator: limit(5, repeat(write)),
       invoke: (_, client, nth) => {
         clients.push(client)
-        const throws = [
-          undefined,
-          new Refused(1),
-          new DefiniteError('no'),
-          new Error('lost'),
-          undefined,
-        ][nth]
+        const throws = [undefined, new Refused(1), new DefiniteError('no'), new Error('lost'), undefined][nth]
         return throws === undefined ? { afterMs: 1 } : { afterMs: 1, throws }
       },
     })
@@ -154,35 +138,32 @@ describe('clients', () => {
     ['at once', 5, ['0 invoke', '0 info']],
     // The operation has already timed out, and another has begun.
     ['late', 130, ['0 invoke', '0 info', '1 invoke']],
-  ])(
-    'a client that throws BrokenClient %s ends the run, and its operation is indeterminate',
-    async (_, ms, seen) => {
-      const clock = new Scheduler()
-      const types: string[] = []
-      const interpreter = new Interpreter<Call>({
-        threads: 1,
-        clock,
-        safe: new Set(),
-        timeoutMs: 100,
-        nodeOf: () => 'n1',
-        record: (event) => {
-          types.push(`${event.process} ${event.type}`)
-          return { ...event, index: types.length, time: 0 }
-        },
-        open: async () => ({
-          invoke: () =>
-            new Promise((_, reject) => {
-              clock.after(milliseconds(ms), () => reject(new BrokenClient('it printed garbage')))
-            }),
-          close: async () => {},
-        }),
-      })
-      const generator = limit(3, repeat<Call>(write))
-      const running = interpreter.run(generator, new AbortController().signal)
-      await expect(clock.run(running)).rejects.toThrow('it printed garbage')
-      expect(types).toEqual(seen)
-    },
-  )
+  ])('a client that throws BrokenClient %s ends the run, and its operation is indeterminate', async (_, ms, seen) => {
+    const clock = new Scheduler()
+    const types: string[] = []
+    const interpreter = new Interpreter<Call>({
+      threads: 1,
+      clock,
+      safe: new Set(),
+      timeoutMs: 100,
+      nodeOf: () => 'n1',
+      record: (event) => {
+        types.push(`${event.process} ${event.type}`)
+        return { ...event, index: types.length, time: 0 }
+      },
+      open: async () => ({
+        invoke: () =>
+          new Promise((_, reject) => {
+            clock.after(milliseconds(ms), () => reject(new BrokenClient('it printed garbage')))
+          }),
+        close: async () => {},
+      }),
+    })
+    const generator = limit(3, repeat<Call>(write))
+    const running = interpreter.run(generator, new AbortController().signal)
+    await expect(clock.run(running)).rejects.toThrow('it printed garbage')
+    expect(types).toEqual(seen)
+  })
 
   test('the timer of a wait that ended early has no effect', async () => {
     const asked: number[] = []
@@ -281,9 +262,7 @@ describe('the node that served a call', () => {
         return event as HistoryEvent
       },
     })
-    await clock.run(
-      interpreter.run(limit(servers.length, repeat(write)), new AbortController().signal),
-    )
+    await clock.run(interpreter.run(limit(servers.length, repeat(write)), new AbortController().signal))
     return events.map(({ type, node, servedBy }) => [type, node, servedBy])
   }
 

@@ -131,11 +131,7 @@ export class Interpreter<C extends Call> {
     }
   }
 
-  private async runLoop(
-    generator: Generator<C>,
-    signal: AbortSignal,
-    until: number,
-  ): Promise<Generator<C>> {
+  private async runLoop(generator: Generator<C>, signal: AbortSignal, until: number): Promise<Generator<C>> {
     const { clock } = this.options
     let current = generator
     let burst = clock.now()
@@ -145,8 +141,7 @@ export class Interpreter<C extends Call> {
       const idle = this.free.length === this.threadNumbers.length
       const context = this.context()
       const { time } = context
-      const step =
-        signal.aborted || time >= until ? ({ kind: 'done' } as const) : current.step(context)
+      const step = signal.aborted || time >= until ? ({ kind: 'done' } as const) : current.step(context)
       if (step.kind === 'done') {
         if (idle) return current
         await this.wait(Number.POSITIVE_INFINITY)
@@ -255,8 +250,7 @@ export class Interpreter<C extends Call> {
       thread.connection = this.connect(thread, client)
       this.perform(thread, thread.connection, call)
     } catch (error) {
-      if (thread.callCount === turn)
-        this.completeCall(thread, outcomeOfError(this.rules, call, error))
+      if (thread.callCount === turn) this.completeCall(thread, outcomeOfError(this.rules, call, error))
     }
   }
 
@@ -268,8 +262,8 @@ export class Interpreter<C extends Call> {
   }
 
   /**
-   * Creates the callbacks for a thread's new client. They ignore answers that arrive after the client was replaced, because
-   * those operations have timed out.
+   * Creates the callbacks for a thread's new client. They ignore answers that arrive after the client was replaced,
+   * because those operations have timed out.
    */
   private connect(thread: Thread<C>, client: Client<C>): Connection<C> {
     for (const f of client.safe ?? []) this.rules.safe.add(f)

@@ -14,8 +14,7 @@ const watch = (nodes = NODES) => {
   return (ticks: number, send: (tick: number) => readonly Sent[]) =>
     Array.from({ length: ticks }, (_, tick) => {
       for (const [from, to, isUnprompted = false] of send(tick)) {
-        const total =
-          totals[inference.links.findIndex((link) => link.from === from && link.to === to)]!
+        const total = totals[inference.links.findIndex((link) => link.from === from && link.to === to)]!
         total.messages++
         total.unprompted += Number(isUnprompted)
       }
@@ -30,36 +29,27 @@ const ask = (from: string, others: readonly string[], isUnprompted = true): read
     [to, from],
   ])
 
-test.each([2, 20])(
-  'the node that sends heartbeats every %i ticks leads, also between them',
-  (period) => {
-    const leaders = watch()(200, (tick) => (tick % period === 0 ? ask('b', ['a', 'c']) : []))
-    expect(new Set(leaders.slice(80))).toEqual(new Set(['b']))
-  },
-)
+test.each([2, 20])('the node that sends heartbeats every %i ticks leads, also between them', (period) => {
+  const leaders = watch()(200, (tick) => (tick % period === 0 ? ask('b', ['a', 'c']) : []))
+  expect(new Set(leaders.slice(80))).toEqual(new Set(['b']))
+})
 
 test('the node that followers poll leads', () => {
   expect(watch()(40, () => [...ask('a', ['c']), ...ask('b', ['c'])]).at(-1)).toBe('c')
 })
 
-test.each(['b', 'c'])(
-  'of two nodes that are left, %s leads from its first heartbeat on',
-  (next) => {
-    const play = watch()
-    play(40, () => ask('a', ['b', 'c']))
-    expect(new Set(play(20, () => []))).toEqual(new Set(['a']))
-    const other = next === 'b' ? 'c' : 'b'
-    expect(new Set(play(20, () => ask(next, [other])))).toEqual(new Set([next]))
-  },
-)
+test.each(['b', 'c'])('of two nodes that are left, %s leads from its first heartbeat on', (next) => {
+  const play = watch()
+  play(40, () => ask('a', ['b', 'c']))
+  expect(new Set(play(20, () => []))).toEqual(new Set(['a']))
+  const other = next === 'b' ? 'c' : 'b'
+  expect(new Set(play(20, () => ask(next, [other])))).toEqual(new Set([next]))
+})
 
 test('a lost election of a returning node changes nothing', () => {
   const play = watch()
   play(40, () => ask('a', ['b', 'c']))
-  const leaders = play(20, (tick) => [
-    ...ask('a', ['b', 'c']),
-    ...(tick === 5 ? ask('c', ['a', 'b']) : []),
-  ])
+  const leaders = play(20, (tick) => [...ask('a', ['b', 'c']), ...(tick === 5 ? ask('c', ['a', 'b']) : [])])
   expect(new Set(leaders)).toEqual(new Set(['a']))
 })
 

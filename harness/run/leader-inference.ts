@@ -1,9 +1,10 @@
 /**
- * Infers the leader of a system that does not report it, from who talks to whom. It reads no message, so it works for any protocol
- * and under TLS.
+ * Infers the leader of a system that does not report it, from who talks to whom. It reads no message, so it works for
+ * any protocol and under TLS.
  *
- * Replicas talk to their leader and hardly to each other, so the leader takes part in nearly all traffic. If only two nodes can talk,
- * both do. Then the one that sends on a timer leads, because those are its heartbeats. A candidate counts from its first votes on.
+ * Replicas talk to their leader and hardly to each other, so the leader takes part in nearly all traffic. If only two
+ * nodes can talk, both do. Then the one that sends on a timer leads, because those are its heartbeats. A candidate
+ * counts from its first votes on.
  */
 import type { LinkUse } from '../backends/cluster.ts'
 import type { Link } from '../plugin/capabilities/traffic.ts'
@@ -15,8 +16,8 @@ const UNPROMPTED_BONUS = 0.5
 /** A node stands out if its score is this many times that of any other. */
 const MARGIN = 1.25
 /**
- * How long a node must stand out, ms. The first leader needs longest, and some messages, because in a system without one the node
- * with the last call stands out too. A leader that others bypass is replaced at once.
+ * How long a node must stand out, ms. The first leader needs longest, and some messages, because in a system without
+ * one the node with the last call stands out too. A leader that others bypass is replaced at once.
  */
 const STEADY_MS = { first: 1000, later: 150 }
 const MIN_MESSAGES = 10
@@ -35,9 +36,7 @@ export class LeaderInference {
   constructor(replicas: readonly string[]) {
     this.busiest = replicas[0]!
     this.recent = new Map(replicas.map((node) => [node, { messages: 0, unprompted: 0 }]))
-    this.links = replicas.flatMap((from) =>
-      replicas.flatMap((to) => (from === to ? [] : { from, to })),
-    )
+    this.links = replicas.flatMap((from) => replicas.flatMap((to) => (from === to ? [] : { from, to })))
   }
 
   /** @param uses the totals of `links`, in their order */
@@ -51,8 +50,7 @@ export class LeaderInference {
       this.challenger = undefined
       return
     }
-    if (this.challenger?.node !== best!.node)
-      this.challenger = { node: best!.node, ms: 0, messages: 0 }
+    if (this.challenger?.node !== best!.node) this.challenger = { node: best!.node, ms: 0, messages: 0 }
     this.challenger.ms += elapsedMs
     this.challenger.messages += messages
     const old = scores.find(({ node }) => node === this.leader)

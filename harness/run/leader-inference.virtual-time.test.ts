@@ -30,24 +30,14 @@ const read = (name: string): string => readFileSync(join(cwd, 'results/runs/late
 const run = async (mode: string, schedule: object) => {
   writeFileSync(join(cwd, 'node.cjs'), NODE)
   writeFileSync(join(cwd, 'plan.json'), JSON.stringify(schedule))
-  const words =
-    '-w echo --nodes 3 --concurrency 6 --rate 50 --time-limit 12 --seed 1 --plan plan.json'.split(
-      ' ',
-    )
-  const { exitCode, stdout } = await commandIn({ cwd })(
-    'test',
-    '--program',
-    `./node.cjs ${mode}`,
-    ...words,
-  )
+  const words = '-w echo --nodes 3 --concurrency 6 --rate 50 --time-limit 12 --seed 1 --plan plan.json'.split(' ')
+  const { exitCode, stdout } = await commandIn({ cwd })('test', '--program', `./node.cjs ${mode}`, ...words)
   expect(exitCode, stdout).toBe(0)
   const events = read('history.jsonl')
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line))
-  const targets = JSON.parse(read('executed.json')).executed.map((one: { targets: string[] }) =>
-    one.targets.join(),
-  )
+  const targets = JSON.parse(read('executed.json')).executed.map((one: { targets: string[] }) => one.targets.join())
   return { events, targets, changes: events.filter(({ value }) => value?.kind === 'primaries') }
 }
 
@@ -66,9 +56,7 @@ test('each partition hits the node that has last taken over, and bursts follow t
   })
   const logged = ['n0', 'n1', 'n2']
     .flatMap((node) =>
-      [...read(`logs/${node}.log`).matchAll(/term (\d+)/g)].map(
-        ([, term]) => [Number(term), node] as const,
-      ),
+      [...read(`logs/${node}.log`).matchAll(/term (\d+)/g)].map(([, term]) => [Number(term), node] as const),
     )
     .toSorted(([a], [b]) => a - b)
     .map(([, node]) => node)
@@ -87,8 +75,7 @@ test('each partition hits the node that has last taken over, and bursts follow t
   ]
   expect(idle.length).toBeLessThanOrEqual(3)
   expect(Math.min(before.length, after.length)).toBeGreaterThan(10)
-  const listClients = (some: typeof calls) =>
-    [...new Set(some.map(({ process }) => process))].toSorted()
+  const listClients = (some: typeof calls) => [...new Set(some.map(({ process }) => process))].toSorted()
   expect([listClients(before), listClients(after)]).toEqual([
     [0, 1, 2],
     [0, 1, 2, 3, 4, 5],

@@ -33,11 +33,7 @@ test.each([
 
 test('a refused compare-and-set that saw garbage is malformed', () => {
   const judge = (saw: unknown) =>
-    outcomeOfError(
-      { safe, checkShape: shapeChecks.register },
-      { f: 'cas', value: [1, 2] },
-      new Refused([1, 2, saw]),
-    )
+    outcomeOfError({ safe, checkShape: shapeChecks.register }, { f: 'cas', value: [1, 2] }, new Refused([1, 2, saw]))
   expect(judge(3)).toEqual({ type: 'fail', value: [1, 2, 3] })
   expect(judge('rubbish').malformed).toContain('rubbish')
 })

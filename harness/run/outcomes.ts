@@ -18,13 +18,11 @@ interface Rules {
   readonly checkShape?: ShapeCheck | undefined
 }
 
-/** Classifies a value that the system returned, after checking its form. `type` is `fail` if the value came with a refusal. */
-export const outcomeOfAnswer = (
-  rules: Rules,
-  call: Call,
-  type: 'ok' | 'fail',
-  value: unknown,
-): Outcome => {
+/**
+ * Classifies a value that the system returned, after checking its form. `type` is `fail` if the value came with a
+ * refusal.
+ */
+export const outcomeOfAnswer = (rules: Rules, call: Call, type: 'ok' | 'fail', value: unknown): Outcome => {
   const expected = rules.checkShape?.(call, value === undefined ? call.value : value)
   if (expected === undefined) return { type, value }
   return outcomeOfError(rules, call, new MalformedAnswer(value, expected))
@@ -49,8 +47,8 @@ export const indeterminateOutcome = ({ safe }: Rules, call: Call, error: string)
 const MAX_CAUSE_DEPTH = 8
 
 /**
- * Finds a `MalformedAnswer` in an error or its causes. A client may wrap it, for example to report that the transaction was
- * rolled back.
+ * Finds a `MalformedAnswer` in an error or its causes. A client may wrap it, for example to report that the transaction
+ * was rolled back.
  */
 const findMalformedAnswer = (error: unknown): MalformedAnswer | undefined => {
   let cause = error

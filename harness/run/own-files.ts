@@ -34,9 +34,7 @@ export const mapFiles = <P extends Naming>(
   parameters: P,
   change: (file: string, kind: 'faults' | 'templates') => readonly string[],
 ): P => {
-  const faults = parameters.faults?.flatMap((one) =>
-    looksLikeFile(one) ? change(one, 'faults') : [one],
-  )
+  const faults = parameters.faults?.flatMap((one) => (looksLikeFile(one) ? change(one, 'faults') : [one]))
   const [name, rest] = splitTemplate(parameters.template ?? '')
   if (!looksLikeFile(name)) return { ...parameters, ...omitUndefined({ faults }) }
   const [first, ...others] = change(name, 'templates')

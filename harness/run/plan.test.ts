@@ -9,9 +9,7 @@ const request = { system: 'raft', options: {}, seed: 3, faults: ['kill'], timeLi
 test('no fault is active in the quiet time', () => {
   const lastEnd = (quietTimeS: number): number =>
     Math.max(
-      ...planRun({ ...request, quietTimeS }, catalog).schedule.episodes.map(
-        ({ at, for: length }) => at! + length,
-      ),
+      ...planRun({ ...request, quietTimeS }, catalog).schedule.episodes.map(({ at, for: length }) => at! + length),
     )
   expect(lastEnd(20)).toBeLessThanOrEqual(40)
   expect(lastEnd(1)).toBeGreaterThan(40)

@@ -12,12 +12,7 @@ import type { RunRecord } from '../../results/run.ts'
 import type { RunParameters } from '../../results/run-parameters.ts'
 import type { Schedule } from '../../results/schedule.ts'
 import { listRequiredAbilities } from '../backends/needs.ts'
-import {
-  formatVersions,
-  parsePerNode,
-  readVersions,
-  UNKNOWN_VERSION,
-} from '../backends/shared/versions.ts'
+import { formatVersions, parsePerNode, readVersions, UNKNOWN_VERSION } from '../backends/shared/versions.ts'
 import { type Catalog, requirePlugIn } from '../base/catalog.ts'
 import { wallTime } from '../base/clock.ts'
 import { UsageError } from '../base/errors.ts'
@@ -42,7 +37,10 @@ import { hideOptions } from './secret-options.ts'
 /** Time limit for progress in simulations, ms, if the system claims none. A system that takes longer is stuck. */
 export const SIMULATED_PROGRESS_MS = 4000
 
-/** The minimum request rate per second. Maelstrom programs are exempt, because its tutorial runs elections without clients. */
+/**
+ * The minimum request rate per second. Maelstrom programs are exempt, because its tutorial runs elections without
+ * clients.
+ */
 const MIN_RATE = 0.1
 
 /** The machine of this process. A run records the one that executes it, which need not have planned it. */
@@ -58,13 +56,12 @@ export const hostFacts = {
 const DAY_MS = 86_400_000
 
 /**
- * A user's containers may have certificates, which were made up to today. So on virtual time their clocks start at the next midnight.
- * Tests and benchmarks set `SCHISM_START_DATE`, because the date can change the course of a run.
+ * A user's containers may have certificates, which were made up to today. So on virtual time their clocks start at the
+ * next midnight. Tests and benchmarks set `SCHISM_START_DATE`, because the date can change the course of a run.
  */
 const chooseStartDate = (request: RunRequest): Pick<RunRequest, 'startDate'> => {
   const { backend = 'docker', userSystem } = request
-  if (!backendTraits[backend].dependsOnMachine || userSystem === undefined || testsProgram(request))
-    return {}
+  if (!backendTraits[backend].dependsOnMachine || userSystem === undefined || testsProgram(request)) return {}
   const tomorrow = new Date(wallTime().getTime() + DAY_MS).toISOString().slice(0, 10)
   return { startDate: process.env.SCHISM_START_DATE || tomorrow }
 }
@@ -85,27 +82,17 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   const workload = requirePlugIn('workload', catalog.workloads, workloadName)
   requireWorkload({ system: request.system, workload: workloadName }, system, catalog, request)
   const nodes = chooseNodeCount(request, system)
-  if (
-    workload.needsPlan === true &&
-    request.planFile === undefined &&
-    request.schedule === undefined
-  )
-    throw new UsageError(
-      `workload ${workloadName}: has no calls of its own: name a file with --plan`,
-    )
+  if (workload.needsPlan === true && request.planFile === undefined && request.schedule === undefined)
+    throw new UsageError(`workload ${workloadName}: has no calls of its own: name a file with --plan`)
   // Secrets are hidden after the defaults are filled in, because a default may come from an environment variable.
   const complete = completeOptions(mergeOptions(system, workload), request.options)
-  const { options } = hideOptions(
-    { ...request, workload: workloadName, options: complete },
-    catalog,
-  )
+  const { options } = hideOptions({ ...request, workload: workloadName, options: complete }, catalog)
   const members = system.members(nodes)
   const servingHelpers = system.helpers?.filter(({ serves }) => serves) ?? []
   const topology = buildRunTopology(system, { ...request, nodes, backend })
   const schedule = makeSchedule(request, catalog, topology)
   // Calls are validated only for built-in workloads. A user's workload may use other values with the same data type.
-  if (workload.origin === undefined)
-    checkCalls(request.planFile ?? 'the plan', schedule.calls ?? [], workload.client)
+  if (workload.origin === undefined) checkCalls(request.planFile ?? 'the plan', schedule.calls ?? [], workload.client)
   const faults = [...new Set(schedule.episodes.map(({ fault }) => fault))]
   const { progressMs, hasConsumerGroups: _, ...claim } = findClaim(system, workload, request)
   const files = omitUndefined({ userSystem, workloadFile: workload.file, plugIns })
@@ -125,12 +112,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     ...parsed.data,
     assertions: request.assertions ?? 'on',
     backend,
-    systemVersion: describeVersions(
-      request,
-      system,
-      members,
-      listRequiredAbilities(schedule, catalog.faults),
-    ),
+    systemVersion: describeVersions(request, system, members, listRequiredAbilities(schedule, catalog.faults)),
     options,
     workload: workloadName,
     faults,
@@ -139,9 +121,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     nodes,
     members: [...members, ...servingHelpers].map((member) => ({ ...member })),
     claim,
-    ...(backendTraits[backend].isInMemory
-      ? { progress: { withinMs: progressMs ?? SIMULATED_PROGRESS_MS } }
-      : {}),
+    ...(backendTraits[backend].isInMemory ? { progress: { withinMs: progressMs ?? SIMULATED_PROGRESS_MS } } : {}),
     environment: hostFacts,
   }
 }
@@ -161,9 +141,7 @@ export const chooseNodeCount = (
 ): number => {
   const nodes = request.nodes ?? sizes.default
   if (sizes.allowed.includes(nodes)) return nodes
-  throw new UsageError(
-    `${place} ${nodes}: ${request.system} runs with ${formatSizes(sizes.allowed)} nodes`,
-  )
+  throw new UsageError(`${place} ${nodes}: ${request.system} runs with ${formatSizes(sizes.allowed)} nodes`)
 }
 
 const formatSizes = (sizes: readonly number[]): string =>
@@ -197,19 +175,14 @@ const describeVersions = (
   return formatVersions(members, (name) => (imageOf(name) ? UNKNOWN_VERSION : versionOf(name)))
 }
 
-const makeSchedule = (
-  request: RunRequest & RunParameters,
-  catalog: Catalog,
-  topology: Topology,
-): Schedule => {
+const makeSchedule = (request: RunRequest & RunParameters, catalog: Catalog, topology: Topology): Schedule => {
   const { planFile, template, quietTimeS = 0 } = request
   if (request.schedule !== undefined) {
     const context = { faults: catalog.faults, topology, timeLimitS: request.timeLimitS }
     return checkSchedule('the schedule', request.schedule, context)
   }
   const timeLimitS = request.timeLimitS - quietTimeS
-  if (timeLimitS <= 0)
-    throw new UsageError(`quiet time ${quietTimeS} s: must be less than the time limit`)
+  if (timeLimitS <= 0) throw new UsageError(`quiet time ${quietTimeS} s: must be less than the time limit`)
   const context = { faults: catalog.faults, topology, timeLimitS }
   if (planFile !== undefined) return readSchedule(planFile, request.system, context)
   const chance = random(request.seed).fork('nemesis')
@@ -221,23 +194,15 @@ const makeSchedule = (
       random: chance,
     })
   // A fault may be given twice, with other settings.
-  const choices = new Map(
-    parseFaults(request.faults, catalog.faults).map((choice) => [formatFault(choice), choice]),
-  )
-  const faults = new Map(
-    [...choices].map(([text, choice]) => [text, applyShortForm(choice, catalog.faults, topology)]),
-  )
+  const choices = new Map(parseFaults(request.faults, catalog.faults).map((choice) => [formatFault(choice), choice]))
+  const faults = new Map([...choices].map(([text, choice]) => [text, applyShortForm(choice, catalog.faults, topology)]))
   const intervalS = request.faultIntervalS
   const { episodes } = generateSchedule({ faults, topology, timeLimitS, intervalS, random: chance })
   return { episodes: episodes.map((one) => ({ ...one, fault: choices.get(one.fault)!.name })) }
 }
 
 /** Gives a run its start time, and a readable id that is unique on this host and sorts by time. */
-export const assignRunId = ({
-  system,
-  workload,
-  seed,
-}: Pick<RunRecord, 'system' | 'workload' | 'seed'>) => {
+export const assignRunId = ({ system, workload, seed }: Pick<RunRecord, 'system' | 'workload' | 'seed'>) => {
   const startedAt = wallTime().toISOString()
   const time = startedAt.replaceAll(/[-:]|\..*/g, '')
   return {

@@ -27,9 +27,7 @@ const probeServer = (workMs: number, backlogMs: number) => {
   })
   const generators = [repeat<Call>({ f: 'write', value: 1 })]
   const { signal } = new AbortController()
-  return clock.run(
-    probe({ interpreter, generators, safe, signal, goal: 'write', deadline: seconds(60) }),
-  )
+  return clock.run(probe({ interpreter, generators, safe, signal, goal: 'write', deadline: seconds(60) }))
 }
 
 test('the probe does not keep a server overloaded that answers one client in time', async () => {

@@ -1,7 +1,7 @@
 /**
- * Checks whether a system still serves requests at the end of a run: clients continue the workload until it answers. This
- * works for every workload, even one without final reads. The probe runs after all checked operations, so the history
- * records only its counts, not its operations.
+ * Checks whether a system still serves requests at the end of a run: clients continue the workload until it answers.
+ * This works for every workload, even one without final reads. The probe runs after all checked operations, so the
+ * history records only its counts, not its operations.
  */
 import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
 import { MIN_FAILED_ATTEMPTS } from '../../checkers/run/progress.ts'
@@ -19,7 +19,9 @@ export interface ProbeRequest {
   readonly interpreter: Interpreter<Call>
   /** The sources of calls. The probe moves to the next generator when one runs out of calls. */
   readonly generators: readonly Generator[]
-  /** When the probe succeeds: on any answer, on a successful write, or on an answer from every node that has clients. */
+  /**
+   * When the probe succeeds: on any answer, on a successful write, or on an answer from every node that has clients.
+   */
   readonly goal: 'answer' | 'write' | 'each-node'
   /** The operations without side effects. */
   readonly safe: ReadonlySet<string>
@@ -32,10 +34,7 @@ export interface ProbeRequest {
   readonly signal: AbortSignal
 }
 
-export type ProbeResult = Pick<
-  LivenessProbe,
-  'nodes' | 'lacksWrite' | 'silentNodes' | 'failedKinds' | 'error'
->
+export type ProbeResult = Pick<LivenessProbe, 'nodes' | 'lacksWrite' | 'silentNodes' | 'failedKinds' | 'error'>
 
 /** The mean time between two calls, so that a system that refuses them at once is not flooded. */
 const INTERVAL_NS = milliseconds(10)
@@ -44,8 +43,8 @@ const INTERVAL_NS = milliseconds(10)
 const OVERTIME_NS = seconds(60)
 
 /**
- * After this many calls, the probe assumes that the workload no longer uses a node or operation type that none of the calls
- * used.
+ * After this many calls, the probe assumes that the workload no longer uses a node or operation type that none of the
+ * calls used.
  */
 const ENOUGH_CALLS = 100
 
@@ -65,8 +64,8 @@ export const probe = async (request: ProbeRequest): Promise<ProbeResult> => {
 }
 
 /**
- * Sends one call at a time to a node whose last call got no answer. A server goes on working for calls that have timed out, so
- * more of them could keep a correct server overloaded for ever, and the probe would blame it for that.
+ * Sends one call at a time to a node whose last call got no answer. A server goes on working for calls that have timed
+ * out, so more of them could keep a correct server overloaded for ever, and the probe would blame it for that.
  */
 class Backoff implements Generator {
   constructor(
@@ -135,13 +134,11 @@ class Tally {
   }
 
   /**
-   * Whether each suspected node and operation type has been tried several times. One failure may be bad luck, so the probe
-   * continues past its deadline until then.
+   * Whether each suspected node and operation type has been tried several times. One failure may be bad luck, so the
+   * probe continues past its deadline until then.
    */
   private hasTriedEnough(): boolean {
-    return (
-      !this.hasReachedGoal() || this.countSuspects(MIN_FAILED_ATTEMPTS) === this.countSuspects()
-    )
+    return !this.hasReachedGoal() || this.countSuspects(MIN_FAILED_ATTEMPTS) === this.countSuspects()
   }
 
   private countSuspects(leastCalls = this.attempts < ENOUGH_CALLS ? 0 : 1): number {
@@ -162,9 +159,7 @@ class Tally {
     const { goal, interpreter } = this.request
     if (goal === 'write') return this.hasWritten
     const hasAnswered = (name: string): boolean => (this.nodes.get(name)?.answers ?? 0) > 0
-    return goal === 'answer'
-      ? interpreter.nodes.some(hasAnswered)
-      : interpreter.nodes.every(hasAnswered)
+    return goal === 'answer' ? interpreter.nodes.some(hasAnswered) : interpreter.nodes.every(hasAnswered)
   }
 
   result(): ProbeResult {

@@ -116,8 +116,7 @@ export class Progress {
     const text = this.phase === '' ? 'setting up the cluster' : counts
     if (!this.terminal) {
       // A build or a slow start says more itself.
-      if (this.phase !== '' || monotonicMs() - this.printedAt >= STATUS_MS.plain / 2)
-        this.printLine(text)
+      if (this.phase !== '' || monotonicMs() - this.printedAt >= STATUS_MS.plain / 2) this.printLine(text)
       return
     }
     const seconds = ((monotonicMs() - this.begun) / 1000).toFixed(0)

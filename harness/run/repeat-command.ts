@@ -1,6 +1,6 @@
 /**
- * Formats the `schism test` command that repeats a run, if its schedule comes from its seed or from a file. Other runs need
- * `schism replay`.
+ * Formats the `schism test` command that repeats a run, if its schedule comes from its seed or from a file. Other runs
+ * need `schism replay`.
  */
 import { formatVariables, quote } from '../../results/command-line.ts'
 import { formatParameters } from '../../results/run-parameters.ts'

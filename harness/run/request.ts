@@ -54,14 +54,10 @@ export const makeRequest = (input: RequestInput): RunRequest => {
   const schedule = findScheduleSource(planFile, parameters)
   const finding = planFile === undefined ? undefined : readFinding(planFile)
   if (finding !== undefined && finding.system !== spec.system)
-    throw new UsageError(
-      `${planFile}: made for the system ${finding.system}, not for ${spec.system}`,
-    )
+    throw new UsageError(`${planFile}: made for the system ${finding.system}, not for ${spec.system}`)
   for (const line of finding === undefined ? [] : listChangesSinceFinding(finding, catalog))
     warn(`${planFile}: ${line}`)
-  const { schedule: _, ...replayed } = finding
-    ? findingToRequest(finding, catalog)
-    : { schedule: [] }
+  const { schedule: _, ...replayed } = finding ? findingToRequest(finding, catalog) : { schedule: [] }
   if (finding !== undefined) {
     // The system and the files of plug-ins always come from the user.
     const { image, workload, schedule } = finding
@@ -83,10 +79,7 @@ export const makeRequest = (input: RequestInput): RunRequest => {
 }
 
 /** What the user's parameters demand of a backend, before the run is planned. */
-export const deriveRunRequirements = (
-  target: Target,
-  parameters: Partial<RunParameters>,
-): RunRequirements => {
+export const deriveRunRequirements = (target: Target, parameters: Partial<RunParameters>): RunRequirements => {
   const { faults, nodes } = resolveFileNames(parameters, target.catalog)
   const names = faults && parseFaults(faults, target.catalog.faults).map(({ name }) => name)
   return { target, ...omitUndefined({ faults: names, nodes }) }
@@ -106,8 +99,8 @@ export const findScheduleSource = (
 }
 
 /**
- * Converts a finding to a run request, without the user's files that the finding names. The caller must still decide whether
- * to trust the remaining code: see `trust.ts`.
+ * Converts a finding to a run request, without the user's files that the finding names. The caller must still decide
+ * whether to trust the remaining code: see `trust.ts`.
  */
 export const findingToRequest = (plan: FindingPlan, catalog: Catalog): RunRequest => {
   const { userSystem: _, workloadFile: __, plugIns: ___, ...spec } = findingSpec.parse(plan)
@@ -123,7 +116,9 @@ export const readFinding = (file: string, rules?: FileRules): FindingPlan | unde
   return result.data
 }
 
-/** Lists what has changed since the finding was saved, such as added or removed options. Returns one line per change. */
+/**
+ * Lists what has changed since the finding was saved, such as added or removed options. Returns one line per change.
+ */
 export const listChangesSinceFinding = (plan: FindingPlan, catalog: Catalog): readonly string[] => {
   const known = findOptions(plan, catalog)
   const gone = Object.keys(plan.options).filter((name) => !Object.hasOwn(known, name))
@@ -131,22 +126,16 @@ export const listChangesSinceFinding = (plan: FindingPlan, catalog: Catalog): re
   return [
     ...(plan.schism === version
       ? []
-      : [
-          `found by schism ${plan.schism}; in version ${version} its seed may produce a different run`,
-        ]),
+      : [`found by schism ${plan.schism}; in version ${version} its seed may produce a different run`]),
     ...gone.map((name) => `option ${name}=${plan.options[name]} no longer exists: ignored`),
-    ...fresh.map(
-      (name) => `option ${name} is new: using its default ${describeDefault(known[name]!)}`,
-    ),
+    ...fresh.map((name) => `option ${name} is new: using its default ${describeDefault(known[name]!)}`),
   ]
 }
 
 /** The options of a finding that still exist. */
 const selectKnownOptions = (plan: FindingPlan, catalog: Catalog): RunSpec['options'] => {
   const known = findOptions(plan, catalog)
-  return Object.fromEntries(
-    Object.entries(plan.options).filter(([name]) => Object.hasOwn(known, name)),
-  )
+  return Object.fromEntries(Object.entries(plan.options).filter(([name]) => Object.hasOwn(known, name)))
 }
 
 const findOptions = ({ system, workload }: FindingPlan, catalog: Catalog) => ({

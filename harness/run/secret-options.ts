@@ -14,8 +14,7 @@ type WithOptions = Pick<RunSpec, 'system' | 'userSystem' | 'options'> & {
 
 const listOwnOptions = (run: WithOptions, { systems, workloads }: Catalog) => {
   const workload = [...workloads].find(
-    ([name, { file, origin }]) =>
-      origin !== undefined && (name === run.workload || file === run.workload),
+    ([name, { file, origin }]) => origin !== undefined && (name === run.workload || file === run.workload),
   )
   return {
     ...(run.userSystem !== undefined && systems.get(run.system)?.options),
@@ -32,8 +31,8 @@ const mapTextOptions = <T extends WithOptions>(
   const options = Object.entries(run.options).map(([name, text]) => {
     const option = own[name]
     if (option?.type !== 'text') return [name, text]
-    // A default value does not count as secret. It is in the user's file already, and hiding it would make replays need a
-    // variable.
+    // A default value does not count as secret. It is in the user's file already, and hiding it would make replays need
+    // a variable.
     return [name, change(text, isSecretName(name) && text !== option.default)]
   })
   return { ...run, options: Object.fromEntries(options) }
@@ -41,10 +40,11 @@ const mapTextOptions = <T extends WithOptions>(
 
 /** Replaces the secrets in the options by references, for storage. */
 export const hideOptions = <T extends WithOptions>(run: T, catalog: Catalog): T =>
-  mapTextOptions(run, catalog, (text, isSecret) =>
-    (isSecret ? toSecretReference : hideSecrets)(text),
-  )
+  mapTextOptions(run, catalog, (text, isSecret) => (isSecret ? toSecretReference : hideSecrets)(text))
 
-/** Replaces the references in the options by their secrets, for execution. @throws UsageError if a variable is not set */
+/**
+ * Replaces the references in the options by their secrets, for execution.
+ * @throws UsageError if a variable is not set
+ */
 export const revealOptions = <T extends WithOptions>(run: T, catalog: Catalog): T =>
   mapTextOptions(run, catalog, (text) => revealSecrets(text))

@@ -65,11 +65,7 @@ export const setUpSystem = async (
   }
 }
 
-export const recordSetup = (
-  recorder: Recorder,
-  setup: Setup | undefined,
-  { omitted: parts = [] }: System,
-): void => {
+export const recordSetup = (recorder: Recorder, setup: Setup | undefined, { omitted: parts = [] }: System): void => {
   if (setup) recorder.recordObservation({ kind: 'setup', definitions: setup.definitions })
   if (parts.length > 0) recorder.recordObservation({ kind: 'omitted', parts })
 }

@@ -1,11 +1,14 @@
 /**
- * The shape that answers must have, for each data type whose answers carry data from the system (`plugin/data-types.ts`).
- * The checkers decide whether the content is right.
+ * The shape that answers must have, for each data type whose answers carry data from the system
+ * (`plugin/data-types.ts`). The checkers decide whether the content is right.
  */
 import type { Call } from '../../checkers/core/history/history.ts'
 import type { DataType } from '../plugin/data-types.ts'
 
-/** Checks the form of an answer. Returns a description of the expected form if the answer is malformed, otherwise undefined. */
+/**
+ * Checks the form of an answer. Returns a description of the expected form if the answer is malformed, otherwise
+ * undefined.
+ */
 export type ShapeCheck = (call: Call, answer: unknown) => string | undefined
 
 interface Shape {
@@ -47,16 +50,17 @@ const register: ShapeCheck = ({ f }, answer) => {
   return isIntegerOrNull(seen ?? null) ? undefined : integerOrNull.expected
 }
 
-/** Checks the answer to a transaction: it must repeat the micro-operations of the call, and each read must have the given shape. */
+/**
+ * Checks the answer to a transaction: it must repeat the micro-operations of the call, and each read must have the
+ * given shape.
+ */
 const transactionOf =
   ({ expected, fits }: Shape): ShapeCheck =>
   (call, answer) => {
     const steps = call.value as readonly unknown[]
     if (!Array.isArray(answer) || answer.length !== steps.length || !answer.every(Array.isArray))
       return `a list of ${steps.length} steps`
-    return answer.every((step) => step[0] !== 'r' || fits(step[2] ?? null))
-      ? undefined
-      : `${expected} in each read`
+    return answer.every((step) => step[0] !== 'r' || fits(step[2] ?? null)) ? undefined : `${expected} in each read`
   }
 
 export const shapeChecks: { readonly [Type in DataType]?: ShapeCheck } = {

@@ -9,12 +9,7 @@ export interface Simulation<C extends Call> {
   readonly threads?: number
   readonly generator: Generator<C>
   /** Returns a call's latency (ms) and result. By default a call takes 10 ms and returns its own value. */
-  readonly invoke?: (
-    call: C,
-    process: number,
-    nth: number,
-    when: CallTiming,
-  ) => SimulatedResponse<C>
+  readonly invoke?: (call: C, process: number, nth: number, when: CallTiming) => SimulatedResponse<C>
   readonly onEvent?: (event: HistoryEvent<C>) => void
   readonly safe?: readonly string[]
   readonly timeoutMs?: number

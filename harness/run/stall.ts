@@ -1,4 +1,6 @@
-/** Detects during a run that the system has violated its progress promise, so that the final reads stop waiting for it. */
+/**
+ * Detects during a run that the system has violated its progress promise, so that the final reads stop waiting for it.
+ */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { isPlannedHolderCrash, MIN_FAILED_ATTEMPTS } from '../../checkers/run/progress.ts'
 import type { RunRecord } from '../../results/run.ts'

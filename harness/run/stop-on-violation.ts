@@ -1,6 +1,6 @@
 /**
- * `--stop-on-violation`: checks a run while it is in progress, and ends its main phase at the first definite violation. The
- * run then finishes normally, with final reads, so that the ordinary check sees a complete history.
+ * `--stop-on-violation`: checks a run while it is in progress, and ends its main phase at the first definite violation.
+ * The run then finishes normally, with final reads, so that the ordinary check sees a complete history.
  */
 import { hasReason } from '../../results/outcome.ts'
 import type { VerdictRecord } from '../../results/run.ts'
@@ -18,12 +18,10 @@ export interface StopContext {
 }
 
 /**
- * Starts checking the growing history. Returns a function that stops the checks and resolves with the violation found, if
- * any. It never rejects.
+ * Starts checking the growing history. Returns a function that stops the checks and resolves with the violation found,
+ * if any. It never rejects.
  */
-export const watchForViolation = (
-  context: StopContext,
-): (() => Promise<VerdictRecord | undefined>) => {
+export const watchForViolation = (context: StopContext): (() => Promise<VerdictRecord | undefined>) => {
   const ended = new AbortController()
   const found = findViolation(context, ended.signal).catch((error: unknown) => {
     context.progress.printLine(`the run is no longer checked as it goes: ${messageOf(error)}`)
@@ -35,10 +33,7 @@ export const watchForViolation = (
   }
 }
 
-const findViolation = async (
-  { folder, limits, progress, stop }: StopContext,
-  signal: AbortSignal,
-) => {
+const findViolation = async ({ folder, limits, progress, stop }: StopContext, signal: AbortSignal) => {
   const result = await follow({ input: { path: folder }, limits, reportMode: 'verdict', signal })
   if (typeof result === 'string') return undefined
   const { anomalies, reasons } = result.verdict
@@ -48,11 +43,10 @@ const findViolation = async (
   return result.verdict
 }
 
-/** Returns the early verdict if checking the full history ran out of time or memory before it found the violation again. */
-export const fallBackToEarlyVerdict = (
-  whole: VerdictRecord,
-  early: VerdictRecord,
-): VerdictRecord | undefined => {
+/**
+ * Returns the early verdict if checking the full history ran out of time or memory before it found the violation again.
+ */
+export const fallBackToEarlyVerdict = (whole: VerdictRecord, early: VerdictRecord): VerdictRecord | undefined => {
   const wasLimited = hasReason(whole, 'out-of-time') || hasReason(whole, 'out-of-memory')
   return whole.valid !== false && wasLimited ? withReasons(early, whole.reasons) : undefined
 }

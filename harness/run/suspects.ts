@@ -1,7 +1,8 @@
 /**
- * Tracks the parts of a system that may be dead while the rest works: nodes whose last operation timed out, and operation
- * types that were answered earlier but not on the last attempt. A node that rejects an operation counts as alive, because a
- * follower may do that forever. A node that waits, and then does not know the outcome, has only run into a timeout of its own.
+ * Tracks the parts of a system that may be dead while the rest works: nodes whose last operation timed out, and
+ * operation types that were answered earlier but not on the last attempt. A node that rejects an operation counts as
+ * alive, because a follower may do that forever. A node that waits, and then does not know the outcome, has only run
+ * into a timeout of its own.
  */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { isAnswered } from './answers.ts'
@@ -33,8 +34,7 @@ export class UnresponsiveTracker {
     // 90 % of the timeout counts as timed out, because the invocation may be recorded a little after its timer starts.
     const isLate = tookNs >= 0.9 * this.timeoutNs
     // A read always ends as `fail`, so it can only keep up a suspicion.
-    const hasGivenUp =
-      tookNs >= WAITED_NS && (this.safe.has(f) ? this.nodes.has(node!) : type === 'info')
+    const hasGivenUp = tookNs >= WAITED_NS && (this.safe.has(f) ? this.nodes.has(node!) : type === 'info')
     this.invokedAt.delete(process)
     if (isAnswered(event)) {
       this.answeredKinds.add(f)

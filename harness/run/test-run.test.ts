@@ -22,9 +22,7 @@ const readers = async (workload: string) => {
     catalog,
   )
   const events = [...(await runInMemory(run, catalog)).history]
-  const end = events.findIndex(
-    ({ value }) => JSON.stringify(value) === '{"kind":"phase","phase":"final"}',
-  )
+  const end = events.findIndex(({ value }) => JSON.stringify(value) === '{"kind":"phase","phase":"final"}')
   const nodes = (from: number, to?: number) => [
     ...new Set(
       events

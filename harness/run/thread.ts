@@ -19,7 +19,9 @@ export interface Thread<C extends Call> {
   connection: Connection<C> | undefined
   /** Aborts the client's current operation. One per client, because an operation that times out ends its client. */
   abort: AbortController
-  /** The call in flight. If this is undefined when an answer arrives, the call has timed out and the answer is ignored. */
+  /**
+   * The call in flight. If this is undefined when an answer arrives, the call has timed out and the answer is ignored.
+   */
   call: C | undefined
   /** The completion of the last call, until it is recorded. */
   completion: NewEvent<C> | undefined

@@ -1,6 +1,6 @@
 /**
- * Decides whether code that is named in a file may run. A run, a finding or a plan may come from anywhere, so its code runs
- * only if the user names it on the command line, or has run exactly that code from the same folder before.
+ * Decides whether code that is named in a file may run. A run, a finding or a plan may come from anywhere, so its code
+ * runs only if the user names it on the command line, or has run exactly that code from the same folder before.
  *
  * Earlier consent is stored in the user's home, as one empty file per digest. Nothing in a run's folder or in the store
  * counts as consent, because the sender of a folder controls its contents.
@@ -22,16 +22,17 @@ import { looksLikeFile } from '../judge/user-file.ts'
 import type { WorkloadName } from '../plugin/names.ts'
 
 /** The fields of a specification that can name code. */
-export type CodeSpec = Partial<
-  SystemSpec & Pick<RunSpec, 'image' | 'workload' | 'schedule' | 'options' | 'backend'>
->
+export type CodeSpec = Partial<SystemSpec & Pick<RunSpec, 'image' | 'workload' | 'schedule' | 'options' | 'backend'>>
 
 /** Executable code that does not ship with schism. */
 export interface ExternalCode {
   readonly kind: 'system' | 'image' | 'workload' | 'plugIns' | 'option' | 'backend'
   /** The command-line arguments that select this code. */
   readonly argv: readonly string[]
-  /** What else the consent covers: the calls that a workload sends verbatim, each as JSON, or the system that a backend runs. */
+  /**
+   * What else the consent covers: the calls that a workload sends verbatim, each as JSON, or the system that a backend
+   * runs.
+   */
   readonly statements?: readonly string[]
 }
 
@@ -41,8 +42,8 @@ export const isSubsetOfCode = (code: ExternalCode, whole: ExternalCode): boolean
   (code.statements ?? []).every((statement) => whole.statements?.includes(statement))
 
 /**
- * The `commands` workload counts as code: it sends a plan's statements to the nodes verbatim, and a statement can start a
- * program.
+ * The `commands` workload counts as code: it sends a plan's statements to the nodes verbatim, and a statement can start
+ * a program.
  */
 const COMMANDS: WorkloadName = 'commands'
 
@@ -50,15 +51,7 @@ const runsImagesOnHost = (backend: BackendName): boolean =>
   backendTraits[backend].runsImages === true && !backendTraits[backend].hasContainers
 
 export const listExternalCode = (spec: CodeSpec): readonly ExternalCode[] => {
-  const {
-    system = '',
-    userSystem = system,
-    workloadFile,
-    workload,
-    image,
-    schedule,
-    backend,
-  } = spec
+  const { system = '', userSystem = system, workloadFile, workload, image, schedule, backend } = spec
   const code: ExternalCode[] = []
   if (typeof userSystem !== 'string') code.push({ kind: 'system', argv: formatSystem(userSystem) })
   else if (looksLikeFile(userSystem)) code.push({ kind: 'system', argv: ['--system', userSystem] })
@@ -70,13 +63,10 @@ export const listExternalCode = (spec: CodeSpec): readonly ExternalCode[] => {
       argv: ['--backend', backend],
       statements: code.flatMap(({ argv }) => argv),
     })
-  if (workloadFile !== undefined)
-    code.push({ kind: 'workload', argv: ['--workload', workloadFile] })
+  if (workloadFile !== undefined) code.push({ kind: 'workload', argv: ['--workload', workloadFile] })
   for (const file of spec.plugIns ?? []) code.push({ kind: 'plugIns', argv: ['--plug-in', file] })
   if (workload === COMMANDS) {
-    const statements = (schedule?.calls ?? []).map((call) =>
-      JSON.stringify([call.f, call.key, call.value]),
-    )
+    const statements = (schedule?.calls ?? []).map((call) => JSON.stringify([call.f, call.key, call.value]))
     code.push({ kind: 'workload', argv: ['--workload', COMMANDS], statements })
   }
   return code
@@ -88,7 +78,8 @@ const optionAsCode = ([name, value]: readonly [string, string]): ExternalCode =>
 })
 
 /**
- * The options that hold free text, which a user's plug-in may put into a command. They are known only once it is loaded.
+ * The options that hold free text, which a user's plug-in may put into a command. They are known only once it is
+ * loaded.
  * @param given the options that the user has set, which replace those of the specification
  */
 export const listTextOptions = (
@@ -108,7 +99,9 @@ export const listTextOptions = (
     .map(optionAsCode)
 }
 
-/** Control characters, and marks that change the direction of text: a terminal would not show what such a command does. */
+/**
+ * Control characters, and marks that change the direction of text: a terminal would not show what such a command does.
+ */
 const INVISIBLE = /[\p{Cc}\p{Cf}]/u
 
 export const formatCode = ({ argv }: ExternalCode): string =>
@@ -130,8 +123,8 @@ const memoryFolder = (): string =>
   resolve(process.env.XDG_STATE_HOME || join(homedir(), '.local/state'), 'schism/trusted')
 
 /**
- * Returns the path of the file that records the user's consent to `what`. The hash includes the working directory and its
- * creation time, so a new folder at the same path does not inherit the consent.
+ * Returns the path of the file that records the user's consent to `what`. The hash includes the working directory and
+ * its creation time, so a new folder at the same path does not inherit the consent.
  */
 const consentFilePath = (what: unknown): string => {
   const text = JSON.stringify([process.cwd(), statSync('.').birthtimeMs, what])
@@ -162,11 +155,10 @@ export const markCodeTrusted = (specs: readonly CodeSpec[]): void => {
 }
 
 /**
- * Whether the user has run with these variables before. They need consent, because they can select the image and command of
- * a compose service.
+ * Whether the user has run with these variables before. They need consent, because they can select the image and
+ * command of a compose service.
  */
-export const hasTrustedVariables = (spec: CodeSpec): boolean =>
-  existsSync(consentFilePath(variablesOf(spec)))
+export const hasTrustedVariables = (spec: CodeSpec): boolean => existsSync(consentFilePath(variablesOf(spec)))
 
 /**
  * @param place the file or folder that names the code
@@ -180,8 +172,7 @@ export const requireTrust = (
   named: Readonly<Partial<Record<ExternalCode['kind'], unknown>>>,
   command?: string,
 ): void => {
-  const isTrusted = (code: ExternalCode) =>
-    named[code.kind] !== undefined || existsSync(consentFilePath(code))
+  const isTrusted = (code: ExternalCode) => named[code.kind] !== undefined || existsSync(consentFilePath(code))
   if (all.every(isTrusted)) return
   const argv = all.map(formatCode).join(' ')
   const advice = command === undefined ? `add ${argv}` : `run: ${command} ${argv}`

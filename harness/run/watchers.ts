@@ -20,7 +20,9 @@ const LEADERS_MS = 250
 
 /** Interval for reading the traffic between the nodes; ms. */
 const TRAFFIC_MS = 50
-/** A fault waits for a first leader until this long after the start of the run, and for at most this share of the run. */
+/**
+ * A fault waits for a first leader until this long after the start of the run, and for at most this share of the run.
+ */
 const FIRST_LEADER = { seconds: 6, share: 1 / 3 }
 
 /** Interval for reading the nodes' clocks in a run that skews them; ms. */
@@ -44,16 +46,15 @@ export const feedNodeTriggers = async (
   // A backend that lacks one of these capabilities has refused the schedule.
   if (hasTriggerOfKind(schedule, 'send', 'receive'))
     stops.push(messageEvents!.follow((event) => triggers.handleMessage(event)))
-  if (hasTriggerOfKind(schedule, 'log'))
-    stops.push(await logs!.follow((line) => triggers.handleLine(line)))
+  if (hasTriggerOfKind(schedule, 'log')) stops.push(await logs!.follow((line) => triggers.handleLine(line)))
   return () => {
     for (const stop of stops) stop()
   }
 }
 
 /**
- * Watches what a run needs. If the system does not report its leader and the schedule aims at it, `primaries` is inferred.
- * `watched` resolves once the signal has ended all watching.
+ * Watches what a run needs. If the system does not report its leader and the schedule aims at it, `primaries` is
+ * inferred. `watched` resolves once the signal has ended all watching.
  */
 export const watchCluster = (
   context: WatchContext,
@@ -92,25 +93,24 @@ const watchLeaders = async (context: WatchContext): Promise<void> => {
   }
 }
 
-/** Records every change of the inferred leader. Returns the promise of that work, and a replacement for `Cluster.primaries`. */
+/**
+ * Records every change of the inferred leader. Returns the promise of that work, and a replacement for
+ * `Cluster.primaries`.
+ */
 const inferLeaders = (context: WatchContext, timeLimitS: number) => {
   const { cluster, clock, recorder, signal } = context
   const inference = new LeaderInference(listReplicas(cluster.nodes))
   const watch = async (): Promise<void> => {
     while (!signal.aborted) {
       const known = inference.leader
-      inference.update(
-        await Promise.all(inference.links.map((link) => cluster.readLink!(link))),
-        TRAFFIC_MS,
-      )
+      inference.update(await Promise.all(inference.links.map((link) => cluster.readLink!(link))), TRAFFIC_MS)
       const { leader = known } = inference
       if (leader !== known && !signal.aborted)
         recorder.recordObservation({ kind: 'primaries', primaries: [leader!], isInferred: true })
       await sleep(clock, milliseconds(TRAFFIC_MS), signal)
     }
   }
-  const patientUntil =
-    clock.now() + seconds(Math.min(FIRST_LEADER.seconds, FIRST_LEADER.share * timeLimitS))
+  const patientUntil = clock.now() + seconds(Math.min(FIRST_LEADER.seconds, FIRST_LEADER.share * timeLimitS))
   const primaries = async (): Promise<readonly string[]> => {
     const { leader, busiest } = inference
     if (leader !== undefined) return [leader]
@@ -142,10 +142,7 @@ const measureClockOffsets = async (
 ): Promise<Readonly<Record<string, number>>> => {
   const readings = await cluster.clocks!.read(nodes)
   const furthest = (read: readonly ClockReading[]): number =>
-    read.reduce(
-      (worst, { offsetMs }) => (Math.abs(offsetMs) > Math.abs(worst) ? offsetMs : worst),
-      0,
-    )
+    read.reduce((worst, { offsetMs }) => (Math.abs(offsetMs) > Math.abs(worst) ? offsetMs : worst), 0)
   return Object.fromEntries(
     nodes.flatMap((node) => {
       const read = readings[node]!

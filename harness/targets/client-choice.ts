@@ -28,13 +28,9 @@ export interface ChosenClient {
 }
 
 /** Parses `--client` and looks up its protocol in the catalog. @throws UsageError */
-export const chooseClient = (
-  { client: asked, askLeader }: ClientChoice,
-  catalog: Catalog,
-): ChosenClient => {
+export const chooseClient = ({ client: asked, askLeader }: ClientChoice, catalog: Catalog): ChosenClient => {
   const [client = '', ...rest] = asked.split(':')
-  const protocol =
-    client === NO_CLIENT ? noClient : requirePlugIn('client', catalog.protocols, client)
+  const protocol = client === NO_CLIENT ? noClient : requirePlugIn('client', catalog.protocols, client)
   const argument = rest.join(':')
   if (protocol.argument === undefined && argument !== '')
     throw new UsageError(`--client ${client}:…: the client ${client} takes no argument`)
@@ -53,22 +49,16 @@ export const chooseClient = (
     ),
     claims: (values) =>
       Object.fromEntries(
-        clients.map(([type]) => [
-          type,
-          protocol.claims?.(values)[type as DataType] ?? assumeClaim(type),
-        ]),
+        clients.map(([type]) => [type, protocol.claims?.(values)[type as DataType] ?? assumeClaim(type)]),
       ),
     ...(setUp && {
-      setUp: (request, signal) =>
-        setUp({ ...request, contexts: request.contexts.map(targetOf) }, signal),
+      setUp: (request, signal) => setUp({ ...request, contexts: request.contexts.map(targetOf) }, signal),
     }),
     ...(isPrimary && {
       primaries: async (cluster, signal) => {
         const serving = cluster.nodes.filter(({ serves }) => serves)
         const leads = await Promise.all(
-          serving.map((node) =>
-            isPrimary(targetOf({ cluster, node, options: {} }), signal).catch(() => false),
-          ),
+          serving.map((node) => isPrimary(targetOf({ cluster, node, options: {} }), signal).catch(() => false)),
         )
         return serving.filter((_, at) => leads[at]).map(({ name }) => name)
       },

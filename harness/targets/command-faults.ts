@@ -12,13 +12,7 @@ import { isNotStarted, killTree, processGroupOptions } from '../base/platform.ts
 import { withTempFolder } from '../base/temp-folder.ts'
 import type { Cluster } from '../plugin/cluster.ts'
 import type { Fault } from '../plugin/fault.ts'
-import {
-  planTargets,
-  resolveTargets,
-  type Targets,
-  targets,
-  unknownTargets,
-} from '../run/schedule/targets.ts'
+import { planTargets, resolveTargets, type Targets, targets, unknownTargets } from '../run/schedule/targets.ts'
 
 /** Lists of `FAULT=COMMAND`. In a command, `{node}`, `{host}` and `{port}` are replaced with the target's values. */
 export interface FaultCommands {
@@ -32,7 +26,10 @@ const COMMAND_MS = 30_000
 const EVIDENCE_MS = 10_000
 const POLL_MS = 200
 
-/** Whether the exit code came from the command itself. It did not if the shell could not start it, or if ssh failed (255). */
+/**
+ * Whether the exit code came from the command itself. It did not if the shell could not start it, or if ssh failed
+ * (255).
+ */
 const isCommandResult = (exitCode: number | undefined): boolean =>
   exitCode !== undefined && exitCode !== 255 && !isNotStarted(exitCode)
 
@@ -41,29 +38,21 @@ export const createCommandFaults = (given: FaultCommands): ReadonlyMap<string, F
   const kinds = (['fault', 'heal', 'evidence'] as const).map((kind) => {
     const entries = (given[`${kind}Command`] ?? []).map((text) => {
       const [, name, command] = /^([a-z][a-z0-9-]*)=(.*\S.*)$/s.exec(text) ?? []
-      if (name === undefined)
-        throw new UsageError(`--${kind}-command ${text}: expected FAULT=COMMAND`)
+      if (name === undefined) throw new UsageError(`--${kind}-command ${text}: expected FAULT=COMMAND`)
       return [name, command!] as const
     })
     return { kind, commands: new Map(entries) }
   })
   const define = (name: string): Fault => {
     const lacking = kinds.find(({ commands }) => !commands.has(name))
-    if (lacking !== undefined)
-      throw new UsageError(`fault ${name}: expected --${lacking.kind}-command ${name}=COMMAND`)
+    if (lacking !== undefined) throw new UsageError(`fault ${name}: expected --${lacking.kind}-command ${name}=COMMAND`)
     const [inject = '', heal = '', evidence = ''] = kinds.map(({ commands }) => commands.get(name))
     return defineFault(inject, heal, evidence) as unknown as Fault
   }
-  return new Map(
-    kinds.flatMap(({ commands }) => [...commands.keys()]).map((name) => [name, define(name)]),
-  )
+  return new Map(kinds.flatMap(({ commands }) => [...commands.keys()]).map((name) => [name, define(name)]))
 }
 
-const defineFault = (
-  inject: string,
-  heal: string,
-  evidence: string,
-): Fault<{ targets: Targets }> => {
+const defineFault = (inject: string, heal: string, evidence: string): Fault<{ targets: Targets }> => {
   /** The nodes that still need healing. The heal command never runs for any other node. */
   const hit = new Set<string>()
   return {
@@ -93,15 +82,9 @@ const defineFault = (
       }
       if (failures.length > 0) throw new EnvironmentError(failures.join('; '))
     },
-    observe: (cluster, { targets }) =>
-      awaitEvidence(evidence, cluster, targets, (code) => code === 0),
+    observe: (cluster, { targets }) => awaitEvidence(evidence, cluster, targets, (code) => code === 0),
     async healed(cluster, { targets }) {
-      const found = await awaitEvidence(
-        evidence,
-        cluster,
-        targets,
-        (code) => code !== 0 && isCommandResult(code),
-      )
+      const found = await awaitEvidence(evidence, cluster, targets, (code) => code !== 0 && isCommandResult(code))
       if (found.held) return found
       // Mark the nodes so that the heal at the end of the run retries them.
       for (const node of targets) hit.add(node)
@@ -119,8 +102,7 @@ const awaitEvidence = async (
   for (const end = cluster.uptimeMs() + EVIDENCE_MS; ; await cluster.sleep(POLL_MS)) {
     const results = await Promise.all(nodes.map((node) => runCommand(command, cluster, node)))
     const held = results.every(({ exitCode }) => isWanted(exitCode))
-    if (held || cluster.uptimeMs() > end)
-      return { held, summary: results.map(({ summary }) => summary).join('; ') }
+    if (held || cluster.uptimeMs() > end) return { held, summary: results.map(({ summary }) => summary).join('; ') }
   }
 }
 
@@ -149,8 +131,7 @@ const runCommand = (template: string, cluster: Cluster, node: string) =>
     const [code] = await once(shell, 'exit').finally(() => clearTimeout(timer))
     // Discard the exit code after a timeout. On Windows a killed command exits with 1, which looks like a real result.
     const exitCode: number | undefined = isLate ? undefined : (code ?? undefined)
-    const ending =
-      exitCode === undefined ? 'did not end by itself' : `ended with exit code ${exitCode}`
+    const ending = exitCode === undefined ? 'did not end by itself' : `ended with exit code ${exitCode}`
     const text = sanitizeText(readFileSync(path, 'utf8')).trim().slice(-200)
     return { exitCode, summary: `"${command}" ${ending}${text === '' ? '' : `: ${text}`}` }
   })

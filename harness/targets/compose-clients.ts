@@ -1,6 +1,6 @@
 /**
- * Connects a built-in client to the services of a compose file. A node is ready once its health check passes (if it has one)
- * and it answers the client (if it serves clients). This module reads no files, so it also works on virtual time.
+ * Connects a built-in client to the services of a compose file. A node is ready once its health check passes (if it has
+ * one) and it answers the client (if it serves clients). This module reads no files, so it also works on virtual time.
  */
 
 import { listServingNodes } from '../backends/cluster.ts'
@@ -44,15 +44,7 @@ interface AskedClients extends ClientChoice {
 
 export type SystemClientFields = Pick<
   System,
-  | 'options'
-  | 'drivers'
-  | 'clients'
-  | 'claims'
-  | 'primaries'
-  | 'ready'
-  | 'wallTime'
-  | 'setUp'
-  | 'runsTestTemplate'
+  'options' | 'drivers' | 'clients' | 'claims' | 'primaries' | 'ready' | 'wallTime' | 'setUp' | 'runsTestTemplate'
 >
 
 export default function describeClients(asked: AskedClients, catalog: Catalog): SystemClientFields {
@@ -162,17 +154,12 @@ class ServiceAccess {
   }
 
   /** Each check starts a process, so one that fails is not repeated at once. */
-  private async checkHealth(
-    cluster: Cluster,
-    node: ClusterNode,
-    signal: AbortSignal,
-  ): Promise<void> {
+  private async checkHealth(cluster: Cluster, node: ClusterNode, signal: AbortSignal): Promise<void> {
     const { health, healthIntervalMs = 0 } = this.serviceOf(node)
     if (health === undefined) return
     await cluster.exec(node.name, health).catch(async (error: unknown) => {
       refuseMissingCommand(error)
-      if (healthIntervalMs > 0)
-        await cluster.sleep(Math.min(healthIntervalMs, MAX_HEALTH_PAUSE_MS), signal)
+      if (healthIntervalMs > 0) await cluster.sleep(Math.min(healthIntervalMs, MAX_HEALTH_PAUSE_MS), signal)
       throw error
     })
   }

@@ -10,11 +10,7 @@ import type { NetworkPlan, NodeSpec } from '../plugin/container.ts'
 import type { Member, Peer } from '../plugin/members.ts'
 import type { Protocol } from '../plugin/protocol.ts'
 import type { System } from '../plugin/system.ts'
-import {
-  describeTemplateDefaults,
-  hasSeededRandomness,
-  withAntithesisFiles,
-} from './antithesis/containers.ts'
+import { describeTemplateDefaults, hasSeededRandomness, withAntithesisFiles } from './antithesis/containers.ts'
 import { type ClientChoice, chooseClient } from './client-choice.ts'
 import { planNetwork, reportNetworkDifferences } from './compose/networks.ts'
 import { listOmittedParts } from './compose/omitted.ts'
@@ -29,13 +25,7 @@ import {
   type ServiceSelection,
   selectServices,
 } from './compose/select.ts'
-import {
-  buildNodeSpec,
-  findHealthCommand,
-  listTcpPorts,
-  readHealthTimes,
-  resolveImage,
-} from './compose/spec.ts'
+import { buildNodeSpec, findHealthCommand, listTcpPorts, readHealthTimes, resolveImage } from './compose/spec.ts'
 import { reportVolumeDifferences } from './compose/volumes.ts'
 import describeClients, { findService, type SystemClientFields } from './compose-clients.ts'
 import { findSpecProblem, withContainerRules } from './container-rules.ts'
@@ -62,11 +52,7 @@ export interface ComposeSystem extends ClientChoice, GrantedPrivileges {
 }
 
 /** Builds a system from compose files. @throws UsageError that names the position in the file, or the invalid option */
-export const createComposeSystem = (
-  asked: ComposeSystem,
-  catalog: Catalog,
-  shell = process.env,
-) => {
+export const createComposeSystem = (asked: ComposeSystem, catalog: Catalog, shell = process.env) => {
   const client = chooseClient(asked, catalog)
   const file = new ComposeProject(asked.compose, {
     shell,
@@ -187,9 +173,7 @@ class Composed {
     const size = tested.reduce((sum, service) => sum + countReplicas(file, service), 0)
     const helpers = selection.helpers.flatMap((service) => listContainers(file, service, selection))
     const image = resolveImage(file, tested[0]!)
-    const waitsMs = this.participants.flatMap(
-      (name) => readHealthTimes(file.service(name)).healthyWithinMs ?? [],
-    )
+    const waitsMs = this.participants.flatMap((name) => readHealthTimes(file.service(name)).healthyWithinMs ?? [])
     const omitted = listOmittedParts(file, this.participants)
     return {
       summary: `${[...new Set(tested.map((name) => file.groupOf(name)))].join(', ')} of ${file.file}`,
@@ -198,22 +182,14 @@ class Composed {
       sizes: {
         isDeclared: true,
         default: size,
-        allowed:
-          tested.length === 1 && !file.manifests
-            ? Array.from({ length: 99 }, (_, n) => n + 1)
-            : [size],
+        allowed: tested.length === 1 && !file.manifests ? Array.from({ length: 99 }, (_, n) => n + 1) : [size],
       },
       ...clients,
       ...(waitsMs.length > 0 && { readyMs: Math.max(...waitsMs) }),
       ...(omitted.length > 0 && { omitted }),
       members: (nodes) =>
         tested.flatMap((service) =>
-          listContainers(
-            file,
-            service,
-            selection,
-            tested.length === 1 ? nodes : countReplicas(file, service),
-          ),
+          listContainers(file, service, selection, tested.length === 1 ? nodes : countReplicas(file, service)),
         ),
       helpers,
       dependencies: listDependencies(file, selection),
@@ -226,9 +202,7 @@ class Composed {
   private network(members: readonly Member[]): NetworkPlan {
     const { file, participants, consent } = this
     const placed = members.map(({ name }) => ({ name, service: this.serviceOf(name) }))
-    const unconfirmed = listUnconfirmedSubnets(file, participants, consent).map(
-      ({ subnet }) => subnet,
-    )
+    const unconfirmed = listUnconfirmedSubnets(file, participants, consent).map(({ subnet }) => subnet)
     return {
       ...planNetwork(file, placed, participants),
       ...(unconfirmed.length > 0 && { unconfirmed }),
@@ -248,15 +222,12 @@ class Composed {
     const isWaitedFor = isJob(file, service, participants)
     const isClientTarget = this.selection.serving.includes(service) && this.runs !== 'commands'
     // If a server of an application ends with code 0, its actions stop working, and that is reported.
-    const mayBeJob =
-      this.runs === 'actions' ? spec.settings?.health === undefined : mayFinish(file, service)
+    const mayBeJob = this.runs === 'actions' ? spec.settings?.health === undefined : mayFinish(file, service)
     const settings = {
       ...spec.settings,
       ...(isDeclaredJob && { isOneShot: true as const }),
       // A job that ran again and again would never count as completed.
-      ...(isHelper &&
-        isWaitedFor &&
-        spec.settings?.restart === 'always' && { restart: 'on-failure' as const }),
+      ...(isHelper && isWaitedFor && spec.settings?.restart === 'always' && { restart: 'on-failure' as const }),
       ...((isHelper || mayBeJob) && !isClientTarget && { mayFinish: true as const }),
       ...(this.runs === 'actions' && mayBeJob && !isClientTarget && { mayBeJob: true as const }),
     }
@@ -268,18 +239,18 @@ class Composed {
   }
 }
 
-const isPortless = (protocol: Protocol): boolean =>
-  protocol === noClient || protocol.runs !== undefined
+const isPortless = (protocol: Protocol): boolean => protocol === noClient || protocol.runs !== undefined
 
-/** Infers the client port: the port in the service's command, else the protocol's default, else the only declared port. */
+/**
+ * Infers the client port: the port in the service's command, else the protocol's default, else the only declared port.
+ */
 const portOf = (file: ComposeProject, service: string, protocol: Protocol): number => {
   const ports = listTcpPorts(file, service)
   if (isPortless(protocol)) return ports[0] ?? NO_PORT
   const { entrypoint = [], command = [] } = file.service(service)
   const given = findPortInCommand([...entrypoint, ...command])
   if (given !== undefined && (protocol.port !== undefined || ports.length === 0)) return given
-  if (protocol.port !== undefined && (ports.length === 0 || ports.includes(protocol.port)))
-    return protocol.port
+  if (protocol.port !== undefined && (ports.length === 0 || ports.includes(protocol.port))) return protocol.port
   if (ports.length === 1) return ports[0]!
   if (ports.length === 0)
     throw file.errorAt(

@@ -99,9 +99,7 @@ describe('services of a compose file in containers', () => {
   })
 
   test('start with the configured build, command, working folder and environment', async () => {
-    expect(await inNode('node-1', 'cat /greeting /var/lib/own/arguments')).toBe(
-      'hello\n--own argument',
-    )
+    expect(await inNode('node-1', 'cat /greeting /var/lib/own/arguments')).toBe('hello\n--own argument')
     expect(await inNode('node-1', 'pwd; echo $SIZE')).toBe('/srv\n3')
   })
 
@@ -111,9 +109,9 @@ describe('services of a compose file in containers', () => {
   })
 
   test('see their mounts, and cannot change the files on the host', async () => {
-    expect(
-      await inNode('node-1', 'cat /etc/own/own.conf /read-only.txt /run/secrets/password'),
-    ).toBe('minetheirssecret')
+    expect(await inNode('node-1', 'cat /etc/own/own.conf /read-only.txt /run/secrets/password')).toBe(
+      'minetheirssecret',
+    )
     await inNode('node-1', 'echo changed > /etc/own/own.conf')
     expect(readFileSync(join(folder, 'conf', 'own.conf'), 'utf8')).toBe('mine')
     expect(await inNode('node-2', 'cat /etc/own/own.conf')).toBe('changed')
@@ -126,9 +124,7 @@ describe('services of a compose file in containers', () => {
     const { kill, start, wipe, isWiped } = cluster.processes!
     await kill(['node-1', 'node-2'])
     await start(['node-1', 'node-2'])
-    expect(
-      await inNode('node-1', 'cat /var/lib/own/from-image; wc -l < /var/lib/own/arguments'),
-    ).toBe('image\n2')
+    expect(await inNode('node-1', 'cat /var/lib/own/from-image; wc -l < /var/lib/own/arguments')).toBe('image\n2')
     expect(await inNode('seed', 'echo alive')).toBe('alive')
     await kill(['node-2'])
     await wipe(['node-2'])
@@ -139,11 +135,6 @@ describe('services of a compose file in containers', () => {
   test('save their logs, including those of helpers', async () => {
     const logs = join(folder, 'logs')
     await cluster.saveLogs(logs)
-    expect(readdirSync(logs).toSorted()).toEqual([
-      'node-1.log',
-      'node-2.log',
-      'seed.log',
-      'setup.log',
-    ])
+    expect(readdirSync(logs).toSorted()).toEqual(['node-1.log', 'node-2.log', 'seed.log', 'setup.log'])
   })
 })

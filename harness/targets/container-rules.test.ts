@@ -12,9 +12,7 @@ const describeSystem = (name: string, spec: NodeSpec): System =>
   } as unknown as System)
 
 test('a system file cannot give a node a name that is a path', () => {
-  expect(() => describeSystem('../n1', { argv: [] }).members(1)).toThrow(
-    'own.ts: found the name "../n1"',
-  )
+  expect(() => describeSystem('../n1', { argv: [] }).members(1)).toThrow('own.ts: found the name "../n1"')
   expect(describeSystem('db_0.a-1', { argv: [] }).members(1)).toHaveLength(1)
 })
 

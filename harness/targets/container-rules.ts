@@ -1,6 +1,6 @@
 /**
- * The rules for the names, paths and texts of a container. Docker enforces most of them itself, but virtual time has no engine.
- * So schism applies them to every system of a user, whatever file describes it and whatever backend runs it.
+ * The rules for the names, paths and texts of a container. Docker enforces most of them itself, but virtual time has no
+ * engine. So schism applies them to every system of a user, whatever file describes it and whatever backend runs it.
  */
 import { posix } from 'node:path'
 import { UsageError } from '../base/errors.ts'
@@ -12,7 +12,10 @@ import type { System } from '../plugin/system.ts'
 /** Leaves room for a suffix within the 255 bytes of a file name. */
 const MAX_NAME_LENGTH = 200
 
-/** Says why a text cannot be the name of a node or a volume, or returns undefined. A valid name is also a safe file name. */
+/**
+ * Says why a text cannot be the name of a node or a volume, or returns undefined. A valid name is also a safe file
+ * name.
+ */
 export const whyNameInvalid = (name: string): string | undefined => {
   if (name.length > MAX_NAME_LENGTH)
     return `found a name of ${name.length} characters, expected at most ${MAX_NAME_LENGTH}`
@@ -39,16 +42,14 @@ const whyPathInvalid: Rule = (path) =>
   posix.isAbsolute(path) ? undefined : `found ${JSON.stringify(path)}, expected an absolute path`
 
 const whyMountPointInvalid: Rule = (path) =>
-  whyPathInvalid(path) ??
-  (posix.resolve(path) === '/' ? 'cannot mount anything over the root folder' : undefined)
+  whyPathInvalid(path) ?? (posix.resolve(path) === '/' ? 'cannot mount anything over the root folder' : undefined)
 
 /** A space or a line break would add entries to /etc/hosts. */
 const whyHostInvalid: Rule = (host) =>
   /[\s\p{Cc}]/u.test(host) ? `found ${JSON.stringify(host)}, expected a host name` : undefined
 
 /** The kernel ends a string at its first zero byte, so the rest would become another argument or variable. */
-const whyTextInvalid: Rule = (text) =>
-  text.includes('\0') ? 'found a zero byte, expected text' : undefined
+const whyTextInvalid: Rule = (text) => (text.includes('\0') ? 'found a zero byte, expected text' : undefined)
 
 /** Returns the first value of a container's specification that breaks a rule. */
 export const findSpecProblem = (spec: NodeSpec): SpecProblem | undefined => {
@@ -81,8 +82,7 @@ export const findSpecProblem = (spec: NodeSpec): SpecProblem | undefined => {
 const findMemberProblem = (members: readonly Member[]): string | undefined => {
   const taken = new Set<string>()
   for (const { name } of members) {
-    if (name === CLIENTS)
-      return `a node cannot be named ${CLIENTS}, which stands for schism's clients`
+    if (name === CLIENTS) return `a node cannot be named ${CLIENTS}, which stands for schism's clients`
     if (taken.has(name)) return `two nodes are named ${name}; expected distinct names`
     taken.add(name)
   }
@@ -90,7 +90,8 @@ const findMemberProblem = (members: readonly Member[]): string | undefined => {
 }
 
 /**
- * Returns a system whose `members` and `spec` throw a UsageError if their result breaks a rule. No backend sees such a result.
+ * Returns a system whose `members` and `spec` throw a UsageError if their result breaks a rule. No backend sees such a
+ * result.
  * @param label names the system in errors
  */
 export const withContainerRules = (label: string, system: System): System => ({
@@ -104,8 +105,7 @@ export const withContainerRules = (label: string, system: System): System => ({
   spec: (node, peers, options) => {
     const spec = system.spec(node, peers, options)
     const problem = findSpecProblem(spec)
-    if (problem !== undefined)
-      throw new UsageError(`${label}: ${node.name}: ${problem.key}: ${problem.message}`)
+    if (problem !== undefined) throw new UsageError(`${label}: ${node.name}: ${problem.key}: ${problem.message}`)
     return spec
   },
 })

@@ -7,31 +7,25 @@ import { findPlugInFile, listPlugInNames } from '../base/catalog.ts'
 
 const root = join(import.meta.dirname, '../..')
 const packed = join(root, 'dist/packed')
-const drivers = [
-  'amqplib',
-  'bullmq',
-  'ioredis',
-  'mysql2',
-  'nats',
-  'pg',
-  'tarantool-driver',
-  'undici',
-]
+const drivers = ['amqplib', 'bullmq', 'ioredis', 'mysql2', 'nats', 'pg', 'tarantool-driver', 'undici']
 
-/** Runs code in a new process and lists the drivers that it loaded. They are CommonJS, so they all appear in `require.cache`. */
+/**
+ * Runs code in a new process and lists the drivers that it loaded. They are CommonJS, so they all appear in
+ * `require.cache`.
+ */
 const listLoaded = (code: string): readonly string[] => {
   const text = `(async () => { ${code} })().then(() => console.log(Object.keys(require.cache).join('\\n')))`
   const files = execFileSync(process.execPath, ['-e', text], { cwd: root, encoding: 'utf8' })
   return [...drivers, 'dockerode'].filter((name) => files.includes(`/node_modules/${name}/`))
 }
 
-/** The drivers that a built file imports transitively. Scans the source, because a process per plug-in would be slow. */
+/**
+ * The drivers that a built file imports transitively. Scans the source, because a process per plug-in would be slow.
+ */
 const listImported = (first: string): readonly string[] => {
   const [files, packages] = [new Set([first]), new Set<string>()]
   for (const file of files)
-    for (const [, name] of readFileSync(file, 'utf8').matchAll(
-      /^(?:import|export) (?:.* from )?"(.*)";$/gm,
-    ))
+    for (const [, name] of readFileSync(file, 'utf8').matchAll(/^(?:import|export) (?:.* from )?"(.*)";$/gm))
       if (name!.startsWith('.')) files.add(join(dirname(file), name!))
       else packages.add(name!.split('/')[0]!)
   return drivers.filter((name) => packages.has(name))
@@ -40,9 +34,7 @@ const listImported = (first: string): readonly string[] => {
 test('importing the entry points of the package loads no database driver', () => {
   const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   const scripts = Object.keys(exports).filter((key) => key !== './package.json')
-  expect(
-    scripts.flatMap((key) => listImported(join(root, exports[key].default ?? exports[key]))),
-  ).toEqual([])
+  expect(scripts.flatMap((key) => listImported(join(root, exports[key].default ?? exports[key])))).toEqual([])
   // The matchers can be imported only inside their test runners.
   const names = scripts.filter((key) => !/vitest|jest/.test(key))
   const imports = names.map((key) => `await import('${key.replace('.', 'schism')}')`)

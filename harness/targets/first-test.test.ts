@@ -60,9 +60,7 @@ test('init tells applications from databases, and writes a test that "schism tes
   expect(stdout).toContain('applications, which take faults: billing, web, worker')
   expect(stdout).toContain('databases, whose links take faults: store, cache, broker')
   const file = join(cwd, 'app.schism.js')
-  expect(readFileSync(file, 'utf8')).toContain(
-    "compose: ['docker-compose.yml', 'docker-compose.override.yml']",
-  )
+  expect(readFileSync(file, 'utf8')).toContain("compose: ['docker-compose.yml', 'docker-compose.override.yml']")
   expect(await describeMembers(file)).toEqual(EXPECTED)
   // It gets as far as the engine, which this test hides.
   expect(await schism('test')).toMatchObject({ exitCode: 253 })
@@ -103,10 +101,7 @@ test('faults do not choose the links of a service that has ended before the run'
 
 test('a project may lie in a folder whose name has a colon', async () => {
   const cwd = mkdtempSync(join(root, 'run:1-'))
-  writeFileSync(
-    join(cwd, 'c.yaml'),
-    'services: { web: { image: web, expose: [80], volumes: [".:/app:ro"] } }',
-  )
+  writeFileSync(join(cwd, 'c.yaml'), 'services: { web: { image: web, expose: [80], volumes: [".:/app:ro"] } }')
   const userSystem = { compose: [join(cwd, 'c.yaml')], services: [], client: 'http' }
   const { system } = await loadSystem({ system: '', userSystem })
   const peer = { ...system.members(1)[0]!, address: '127.0.0.1' }
@@ -137,9 +132,7 @@ test('init writes the service that the project builds as the front, and its jobs
   await schism('init')
   const file = join(cwd, 'app.schism.js')
   const text = readFileSync(file, 'utf8')
-  expect(text).toMatch(
-    /services: \['mail', 'api'\].*clientServices: \['api'\].*jobs: \['create-bucket'\]/s,
-  )
+  expect(text).toMatch(/services: \['mail', 'api'\].*clientServices: \['api'\].*jobs: \['create-bucket'\]/s)
   const changed = join(cwd, 'changed.schism.js')
   writeFileSync(changed, text.replace("clientServices: ['api']", "clientServices: ['mail']"))
   const all = ['api', 'create-bucket', 'mail']
@@ -169,9 +162,7 @@ test('init finds a compose file with another name or in a folder, and asks if th
   expect(readFileSync(test, 'utf8')).toContain("'docker/compose.yml',\n  envFiles: ['.env']")
   expect((await describeMembers(test)).serving).toEqual(['shop-web'])
   const { schism } = createProject({ ...files, 'basic.yml': compose })
-  expect((await schism('init')).stderr).toMatch(
-    /basic.yml, docker\/compose.yml; expected --compose/,
-  )
+  expect((await schism('init')).stderr).toMatch(/basic.yml, docker\/compose.yml; expected --compose/)
   expect((await schism('init', '--compose', 'basic.yml')).exitCode).toBe(0)
 })
 

@@ -1,4 +1,7 @@
-/** Writes the first test of a project with a compose file, for `schism init`. It runs as it is, and says what to fill in. */
+/**
+ * Writes the first test of a project with a compose file, for `schism init`. It runs as it is, and says what to fill
+ * in.
+ */
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { UsageError } from '../base/errors.ts'
@@ -20,7 +23,8 @@ export interface ScaffoldedTest {
 
 /**
  * The compose file of a project, followed by its override file if it has one. Empty if there is none.
- * @throws UsageError if the folder is a Helm chart instead, or if it has several compose files and none with a usual name
+ * @throws UsageError if the folder is a Helm chart instead, or if it has several compose files and none with a usual
+ * name
  */
 export const findComposeFiles = (folder: string): readonly string[] => {
   const exists = (name: string): boolean => existsSync(join(folder, name))
@@ -35,27 +39,20 @@ const findUnusualFile = (folder: string): string | undefined => {
   const found = entries.flatMap((entry) => {
     const { name } = entry
     if (entry.isDirectory())
-      return COMPOSE_FILES.map((file) => `${name}/${file}`).filter((file) =>
-        existsSync(join(folder, file)),
-      )
+      return COMPOSE_FILES.map((file) => `${name}/${file}`).filter((file) => existsSync(join(folder, file)))
     const isYaml = entry.isFile() && /(?<!\.override)\.ya?ml$/.test(name)
     return isYaml && /^services:/m.test(readFileSync(join(folder, name), 'utf8')) ? [name] : []
   })
   if (found.length > 1)
-    throw new UsageError(
-      `found the compose files ${found.join(', ')}; expected --compose with one of them`,
-    )
+    throw new UsageError(`found the compose files ${found.join(', ')}; expected --compose with one of them`)
   return found[0]
 }
 
 /** Docker Compose reads only the `.env` beside its file, so a project that has it elsewhere passes `--env-file`. */
 const findEnvFiles = (folder: string, compose: string): readonly string[] =>
-  existsSync(join(folder, '.env')) && !existsSync(join(folder, dirname(compose), '.env'))
-    ? ['.env']
-    : []
+  existsSync(join(folder, '.env')) && !existsSync(join(folder, dirname(compose), '.env')) ? ['.env'] : []
 
-const formatList = (names: readonly string[]): string =>
-  `[${names.map((name) => `'${name}'`).join(', ')}]`
+const formatList = (names: readonly string[]): string => `[${names.map((name) => `'${name}'`).join(', ')}]`
 
 const formatFiles = (files: readonly string[], envFiles: readonly string[]): string =>
   `compose: ${files.length === 1 ? `'${files[0]}'` : formatList(files)},` +
@@ -97,7 +94,8 @@ export default defineTest({
     // },
   },
 
-  // 3. Replace this invariant with what must hold. Until then, the test shows only that ${front.service} survives the faults.
+  // 3. Replace this invariant with what must hold. Until then, the test shows only that ${front.service} survives the
+  //    faults.
   invariants: {
     '${front.service} answers after the faults': eventually(async (app) => (await app.fetch('/')).status < 500),
     // 'each order is stored once': exactlyOnce('order', (app) => app.get('/order-keys'), ({ key }) => key),
@@ -130,9 +128,6 @@ export const scaffoldTest = (folder: string, files: readonly string[]): Scaffold
         `To test a database, use: schism test --compose ${files[0]} --service NAME --client NAME`,
     )
   const front = { service: project.groupOf(service), port: listTcpPorts(project, service)[0]! }
-  writeFileSync(
-    join(folder, TEST_FILE),
-    formatTest(files, envFiles, { applications, databases, jobs }, front),
-  )
+  writeFileSync(join(folder, TEST_FILE), formatTest(files, envFiles, { applications, databases, jobs }, front))
   return { file: TEST_FILE, applications, databases, jobs }
 }

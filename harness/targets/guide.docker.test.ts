@@ -1,6 +1,6 @@
 /**
- * Follows docs/tutorials/your-system.md as a newcomer would, in a fresh folder with only the schism package installed. Writes every
- * file and runs every command that the guide shows, and checks that each command ends as documented.
+ * Follows docs/tutorials/your-system.md as a newcomer would, in a fresh folder with only the schism package installed.
+ * Writes every file and runs every command that the guide shows, and checks that each command ends as documented.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -22,14 +22,7 @@ beforeAll(async () => {
   const { stdout } = await execa('npm', pack, { cwd: root })
   const [{ filename }] = JSON.parse(stdout)
   // Some dependencies would compile optional native code. All tests below show that schism works without it.
-  const install = [
-    'install',
-    '--ignore-scripts',
-    '--prefer-offline',
-    '--no-audit',
-    '--no-fund',
-    `./${filename}`,
-  ]
+  const install = ['install', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund', `./${filename}`]
   installed = (await execa('npm', install, { cwd: folder, all: true })).all
   await runGuideStep(sections[0]!.steps[0]!, folder)
 })
@@ -37,8 +30,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 const followSection = async ({ title, steps }: (typeof sections)[number]): Promise<void> => {
   let at = folder
-  for (const step of title === sections[0]!.title ? steps.slice(1) : steps)
-    at = await runGuideStep(step, at)
+  for (const step of title === sections[0]!.title ? steps.slice(1) : steps) at = await runGuideStep(step, at)
 }
 
 describe('the guide to testing your own system', () => {
@@ -58,12 +50,12 @@ describe('the guide to testing your own system', () => {
   })
 
   for (const section of sections)
-    test(`the commands of the section '${section.title}' end as documented`, () =>
-      followSection(section))
+    test(`the commands of the section '${section.title}' end as documented`, () => followSection(section))
 
-  test.each(
-    ['extending', 'applications', 'any-language'].flatMap((page) => readGuide(`guides/${page}.md`)),
-  )('the commands of the section $title in another guide end as documented', followSection)
+  test.each(['extending', 'applications', 'any-language'].flatMap((page) => readGuide(`guides/${page}.md`)))(
+    'the commands of the section $title in another guide end as documented',
+    followSection,
+  )
 
   test('sets up replication: only the primary accepts adds, and every node’s final read has them all', () => {
     const isReplicated = ({ folder: run }: { folder: string }) =>
@@ -118,8 +110,6 @@ describe('the guide to testing your own system', () => {
     const argv = [join(root, 'bin', 'schism.mjs'), ...words, '--name', 'garbage']
     const result = await execa('node', argv, { cwd: folder, reject: false, env: { NO_COLOR: '1' } })
     expect(result.exitCode, result.stderr).toBe(253)
-    expect(result.stdout.replaceAll(/\s+/g, ' ')).toContain(
-      'printed "out of cheese": expected one JSON object a line',
-    )
+    expect(result.stdout.replaceAll(/\s+/g, ' ')).toContain('printed "out of cheese": expected one JSON object a line')
   })
 })

@@ -1,6 +1,6 @@
 /**
- * Turns running servers into a system: `schism test --hosts a:5432,b:5432 --client postgres`. schism only connects clients
- * to them.
+ * Turns running servers into a system: `schism test --hosts a:5432,b:5432 --client postgres`. schism only connects
+ * clients to them.
  */
 import type { RunningHosts } from '../backends/backend.ts'
 import type { RunningCluster } from '../backends/cluster.ts'
@@ -20,7 +20,10 @@ export interface HostsSystem extends ClientChoice, FaultCommands {
   readonly hosts: readonly string[]
 }
 
-/** Builds a system from running servers. Its catalog has only the faults that the user defined with commands. @throws UsageError */
+/**
+ * Builds a system from running servers. Its catalog has only the faults that the user defined with commands.
+ * @throws UsageError
+ */
 export const createHostsSystem = (given: HostsSystem, catalog: Catalog) => {
   const { protocol, argument, describeSystem } = chooseClient(given, catalog)
   const nodes = parseHosts(given.hosts, protocol.port)
@@ -41,23 +44,20 @@ export const createHostsSystem = (given: HostsSystem, catalog: Catalog) => {
     members: () => nodes.map(({ name, role, serves }) => ({ name, role, serves })),
     ready: async (cluster, signal) => {
       let reason: unknown
-      // Check nodes sequentially, because the checks may create the same tables. Continue after a failure, because a replica
-      // may be waiting for its primary's tables.
+      // Check nodes sequentially, because the checks may create the same tables. Continue after a failure, because a
+      // replica may be waiting for its primary's tables.
       for (const node of nodes)
-        await protocol
-          .ready(targetOf({ cluster, node, options: {} }), signal)
-          .catch((error: unknown) => {
-            if (error instanceof UsageError || error instanceof BrokenClient) throw error
-            reason ??= new Error(`${node.name}: ${messageOf(error)}`)
-          })
+        await protocol.ready(targetOf({ cluster, node, options: {} }), signal).catch((error: unknown) => {
+          if (error instanceof UsageError || error instanceof BrokenClient) throw error
+          reason ??= new Error(`${node.name}: ${messageOf(error)}`)
+        })
       if (reason !== undefined) throw reason
     },
   }
   const faults = createCommandFaults(given)
   const hosts: RunningHosts = {
     nodes,
-    removeData: async (cluster, node) =>
-      protocol.removeData?.(targetOf({ cluster, node, options: {} })),
+    removeData: async (cluster, node) => protocol.removeData?.(targetOf({ cluster, node, options: {} })),
   }
   return {
     name: given.name ?? 'your-cluster',
@@ -68,14 +68,15 @@ export const createHostsSystem = (given: HostsSystem, catalog: Catalog) => {
   }
 }
 
-/** Matches `[NAME=]HOST[:PORT]`. It excludes special characters, because names and hosts are inserted into shell commands. */
+/**
+ * Matches `[NAME=]HOST[:PORT]`. It excludes special characters, because names and hosts are inserted into shell
+ * commands.
+ */
 const HOST = /^(?:(\w[\w.-]*)=)?(?:(\w[\w.-]*)|\[([\da-f:.]+)\])(?::(\d+))?$/i
 
-const parseHosts = (
-  hosts: readonly string[],
-  usualPort: number | undefined,
-): readonly ClusterNode[] => {
-  // Keep the hosts out of the error message: a password with a comma would be split across entries, and part of it could leak.
+const parseHosts = (hosts: readonly string[], usualPort: number | undefined): readonly ClusterNode[] => {
+  // Keep the hosts out of the error message: a password with a comma would be split across entries, and part of it
+  // could leak.
   if (hosts.some((text) => text.includes('@')))
     throw new UsageError(
       '--hosts: found a login, expected HOST:PORT or NAME=HOST:PORT; give user and password in variables such as PGPASSWORD',

@@ -27,17 +27,12 @@ const hosts = await Promise.all(
 )
 
 const run = async (...more: readonly string[]): Promise<string> => {
-  const words = `test --hosts ${hosts} --client http -w read-write --time-limit 2 --seed 1`.split(
-    ' ',
-  )
+  const words = `test --hosts ${hosts} --client http -w read-write --time-limit 2 --seed 1`.split(' ')
   const { exitCode, stdout, stderr } = await commandIn({ cwd })(...words, ...more)
   return `${exitCode} ${stdout} ${stderr}`.replaceAll(/\s+/g, ' ')
 }
 
-const commands = [
-  '--fault-command=forget=touch {node}',
-  '--heal-command=forget=rm {node}; echo {node} >> healed',
-]
+const commands = ['--fault-command=forget=touch {node}', '--heal-command=forget=rm {node}; echo {node} >> healed']
 
 test('a second run does not see the data of the first', async () => {
   expect([await run(), await run()]).toEqual(Array(2).fill(expect.stringMatching(/^0 VALID/)))

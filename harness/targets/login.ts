@@ -7,7 +7,10 @@ import { interpolate } from './compose/interpolate.ts'
 
 type Values = Readonly<Record<string, string>>
 
-/** Flattens a command. An argument that contains whitespace is split like a shell script, and its variables are expanded. */
+/**
+ * Flattens a command. An argument that contains whitespace is split like a shell script, and its variables are
+ * expanded.
+ */
 export const expandArgv = (argv: readonly string[], environment: Values): readonly string[] =>
   argv.flatMap((word) => {
     if (!/\s/.test(word)) return [word]
@@ -22,17 +25,12 @@ export const expandArgv = (argv: readonly string[], environment: Values): readon
 
 /** The port in a server's command: `--port 1`, `--port=1`, `-p 1`, `-c port=1`. */
 export const findPortInCommand = (words: readonly string[]): number | undefined => {
-  const [, port] =
-    /(?:^|\s)(?:--port[= ]|-p ?|-c port=|-cport=)(\d+)(?=\s|$)/.exec(words.join(' ')) ?? []
+  const [, port] = /(?:^|\s)(?:--port[= ]|-p ?|-c port=|-cport=)(\d+)(?=\s|$)/.exec(words.join(' ')) ?? []
   return port === undefined ? undefined : Number(port)
 }
 
 /** Reads variables whose values are in files of the container, such as `POSTGRES_PASSWORD_FILE`. */
-export const readFileVariables = async ({
-  cluster,
-  node,
-  environment,
-}: Target): Promise<Values> => {
+export const readFileVariables = async ({ cluster, node, environment }: Target): Promise<Values> => {
   const named = Object.entries(environment).flatMap(([variable, path]) => {
     const [, name] = /^(\w+(?:PASSWORD|USER|USERNAME|DB|DATABASE))_FILE$/.exec(variable) ?? []
     return name === undefined || name in environment || path === '' ? [] : [{ name, path }]

@@ -15,17 +15,16 @@ const schism = commandIn({ cwd })
 /** A run reads the sources in the project of its program, so this one is not in the repository. */
 const node = join(cwd, 'lin-kv-node.mjs')
 cpSync(join(import.meta.dirname, '../testing/lin-kv-node.mjs'), node)
-const short = '--time-limit 1 --rate 100 --seed 1 --operation-timeout 1 --recovery-timeout 2'.split(
-  ' ',
-)
+const short = '--time-limit 1 --rate 100 --seed 1 --operation-timeout 1 --recovery-timeout 2'.split(' ')
 
 const runProgram = (mode: string, nodes = '1') =>
   schism('test', '--program', `node ${node} ${mode}`, '-w', 'lin-kv', '--nodes', nodes, ...short)
 
-const readVerdict = (): VerdictRecord =>
-  JSON.parse(readFileSync(join(latest, 'verdict.json'), 'utf8'))
+const readVerdict = (): VerdictRecord => JSON.parse(readFileSync(join(latest, 'verdict.json'), 'utf8'))
 
-/** Expects a no-progress violation. `unknown` is accepted too, because it is the correct verdict on an overloaded host. */
+/**
+ * Expects a no-progress violation. `unknown` is accepted too, because it is the correct verdict on an overloaded host.
+ */
 const expectNoProgress = (exitCode: number): void => {
   const { anomalies, reasons } = readVerdict()
   if (exitCode === 2) expect(reasons.map(({ code }) => code)).toContain('starved-host')
@@ -43,33 +42,23 @@ test.each([
   ['garbage', 1, 'malformed-answer'],
   ['garbage-code', 1, 'malformed-answer'],
   ['print-garbage', 1, 'protocol-error'],
-])(
-  'testing a program in the mode %s exits with %i, and so does rechecking its run',
-  async (mode, code, type) => {
-    expect((await runProgram(mode)).exitCode).toBe(code)
-    const verdict = readVerdict()
-    expect([verdict.anomalies[0]?.type, listErrorReasons(verdict)]).toEqual([type, []])
-    expect((await schism('check', latest)).exitCode).toBe(code)
-  },
-)
+])('testing a program in the mode %s exits with %i, and so does rechecking its run', async (mode, code, type) => {
+  expect((await runProgram(mode)).exitCode).toBe(code)
+  const verdict = readVerdict()
+  expect([verdict.anomalies[0]?.type, listErrorReasons(verdict)]).toEqual([type, []])
+  expect((await schism('check', latest)).exitCode).toBe(code)
+})
 
-test.each(['die', 'hang'])(
-  'a program in the mode %s is reported as making no progress',
-  async (mode) => {
-    expectNoProgress((await runProgram(mode)).exitCode)
-  },
-)
+test.each(['die', 'hang'])('a program in the mode %s is reported as making no progress', async (mode) => {
+  expectNoProgress((await runProgram(mode)).exitCode)
+})
 
 test('a node that answers no client is a violation on virtual time, and leaves a run in real time without a verdict', async () => {
   const { exitCode, stdout } = await runProgram('mute-n1', '2')
   const { anomalies, reasons } = readVerdict()
   if (stdout.replaceAll(/\s+/g, ' ').includes('on virtual time'))
     expect([exitCode, anomalies[0]?.node]).toEqual([1, 'n1'])
-  else
-    expect([exitCode, reasons.map(({ code }) => code)]).toEqual([
-      2,
-      expect.arrayContaining(['not-recovered']),
-    ])
+  else expect([exitCode, reasons.map(({ code }) => code)]).toEqual([2, expect.arrayContaining(['not-recovered'])])
 })
 
 test('a program that exits at startup is reported as not ready, with its exception', async () => {

@@ -5,16 +5,11 @@ import { looksLikeFile } from '../judge/user-file.ts'
 
 /** Loads the built-in system or client that `given` names, and adds it to the catalog. */
 export const withNamedPlugIn = async (catalog: Catalog, given: UserSystem): Promise<Catalog> => {
-  if (typeof given === 'string')
-    return looksLikeFile(given) ? catalog : addPlugIn(catalog, 'systems', given)
+  if (typeof given === 'string') return looksLikeFile(given) ? catalog : addPlugIn(catalog, 'systems', given)
   return 'client' in given ? addPlugIn(catalog, 'protocols', given.client.split(':')[0]!) : catalog
 }
 
-const addPlugIn = async (
-  catalog: Catalog,
-  kind: 'systems' | 'protocols',
-  name: string,
-): Promise<Catalog> => {
+const addPlugIn = async (catalog: Catalog, kind: 'systems' | 'protocols', name: string): Promise<Catalog> => {
   if (catalog[kind].has(name)) return catalog
   const plugIn = await loadPlugIn(kind, name)
   // If the name is unknown, load all plug-ins of this kind, so that the error can suggest a similar name.

@@ -1,4 +1,6 @@
-/** A placeholder client for users who bring their own drivers (`schism/cluster`). It only waits for the port to open. */
+/**
+ * A placeholder client for users who bring their own drivers (`schism/cluster`). It only waits for the port to open.
+ */
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import type { Protocol } from '../plugin/protocol.ts'

@@ -26,11 +26,7 @@ write('more.env', 'B=2\n')
 const describeProject = (...texts: readonly string[]): string => {
   const compose = texts.map((text, place) => write(`c${place}.yml`, text))
   try {
-    const { system } = createComposeSystem(
-      { compose, services: ['a'], client: 'redis' },
-      catalog,
-      {},
-    )
+    const { system } = createComposeSystem({ compose, services: ['a'], client: 'redis' }, catalog, {})
     const members = [...system.members!(system.sizes.default), ...system.helpers!]
     const specs = members.map((member) => system.spec(member as never, members as never, {}))
     return JSON.stringify([specs, system.network!(members)])
@@ -94,10 +90,7 @@ test('a randomly mutated project either loads or is rejected with an error that 
   let accepted = 0
   assertWithCoverage(
     fc.property(edgeCaseEdits(oddTexts), fc.nat(2), (edits, order) => {
-      const odd = JSON.stringify(withEdits(project, edits)).replaceAll(
-        '"BIG_NUMBER"',
-        '9'.repeat(30),
-      )
+      const odd = JSON.stringify(withEdits(project, edits)).replaceAll('"BIG_NUMBER"', '9'.repeat(30))
       const told = describeProject(...[[odd], [odd, plain], [plain, odd]][order]!)
       if (told.startsWith('[')) accepted++
       expect(told).not.toMatch(/\[object |native code/)

@@ -78,9 +78,9 @@ class PlacedPart {
 /**
  * Adds other systems to yours, such as a database to your workers. Faults target their nodes too; clients do not.
  *
- * The nodes of a part keep their names (`r1`, `s1`). Its servers get the part's name as their role; other roles get that
- * name as a prefix: `redis` and `redis-sentinel`. Your `spec` finds them in `peers`, and your `ready` is called once all
- * parts are ready. Unless your system has `primaries`, the target `leader` means the leader of the first part.
+ * The nodes of a part keep their names (`r1`, `s1`). Its servers get the part's name as their role; other roles get
+ * that name as a prefix: `redis` and `redis-sentinel`. Your `spec` finds them in `peers`, and your `ready` is called
+ * once all parts are ready. Unless your system has `primaries`, the target `leader` means the leader of the first part.
  * @throws UsageError if two nodes have the same name, or a part has no such size, version or option
  * @example
  * ```ts
@@ -159,8 +159,7 @@ const requireUniqueNames = (own: System, size: number, parts: readonly PlacedPar
   ]
   for (const { owner, members } of groups)
     for (const { name } of members) {
-      if (owners.has(name))
-        throw new UsageError(`${owners.get(name)} and ${owner} both have a node named ${name}`)
+      if (owners.has(name)) throw new UsageError(`${owners.get(name)} and ${owner} both have a node named ${name}`)
       owners.set(name, owner)
     }
 }
@@ -177,10 +176,7 @@ export interface ClientSettings {
 }
 
 /** The fields of a `System` that a protocol's clients provide. */
-export type ProtocolClients = Pick<
-  System,
-  'options' | 'drivers' | 'clients' | 'claims' | 'ready' | 'setUp'
->
+export type ProtocolClients = Pick<System, 'options' | 'drivers' | 'clients' | 'claims' | 'ready' | 'setUp'>
 
 /**
  * Gives your system the clients of a protocol. The system is ready when all nodes that serve clients answer.

@@ -1,4 +1,7 @@
-/** Turns a program that speaks Maelstrom's protocol into a system: `schism test --program ./my-node --workload broadcast`. */
+/**
+ * Turns a program that speaks Maelstrom's protocol into a system:
+ * `schism test --program ./my-node --workload broadcast`.
+ */
 
 import { readFileSync } from 'node:fs'
 import { basename, extname, resolve } from 'node:path'
@@ -33,7 +36,10 @@ const DEFAULT_NODES = 5
 /** How long a program may take to recover after the last fault. This is three times as long as Maelstrom waits. */
 const RECOVERY_MS = 30_000
 
-/** Builds a system from a Maelstrom program. Its catalog has only this workload and the applicable faults. @throws UsageError */
+/**
+ * Builds a system from a Maelstrom program. Its catalog has only this workload and the applicable faults.
+ * @throws UsageError
+ */
 export const createProgramSystem = (given: ProgramSystem, catalog: Catalog) => {
   const workload = requirePlugIn('workload', catalog.programWorkloads, given.workload)
   const argv = findCommand(given.program)
@@ -73,9 +79,7 @@ export const createProgramSystem = (given: ProgramSystem, catalog: Catalog) => {
   }
   // Virtual time can inject every fault that real time can.
   const abilities = backends['virtual-time'].listAbilities({ program })
-  const faults = new Map(
-    [...catalog.faults].filter(([, { needs }]) => needs.every((one) => abilities.includes(one))),
-  )
+  const faults = new Map([...catalog.faults].filter(([, { needs }]) => needs.every((one) => abilities.includes(one))))
   const file = basename(argv.findLast(isFile) ?? argv[0]!)
   return {
     name: given.name ?? file.replaceAll(/[^\w.-]/g, '-'),
@@ -93,10 +97,8 @@ const parseNodeNames = (text: string): readonly string[] => {
   const names = text.split(',')
   const wrong = (why: string) => new UsageError(`node names ${JSON.stringify(text)}: ${why}`)
   for (const [nth, name] of names.entries()) {
-    if (!/^[a-z][\w.-]{0,39}$/i.test(name))
-      throw wrong('expected a number of nodes, or names such as n1,n2,n3')
-    if (isClient(name) || [...serviceNames, 'clients', 'messages'].includes(name))
-      throw wrong(`${name} is reserved`)
+    if (!/^[a-z][\w.-]{0,39}$/i.test(name)) throw wrong('expected a number of nodes, or names such as n1,n2,n3')
+    if (isClient(name) || [...serviceNames, 'clients', 'messages'].includes(name)) throw wrong(`${name} is reserved`)
     // Compare names case-insensitively, because macOS and Windows would give `a` and `A` the same files.
     if (names.findIndex((other) => other.toLowerCase() === name.toLowerCase()) < nth)
       throw wrong(`${name} occurs twice`)
@@ -142,7 +144,5 @@ const findCommand = (program: string): readonly string[] => {
   const named = canStart && isFile(firstLine[0] ?? '') ? undefined : findNamedInterpreter(firstLine)
   if (named !== undefined) return [...named, ...argv]
   if (canStart) return argv
-  throw wrong(
-    "not executable: compile it, use chmod +x, or give a command such as 'java -jar node.jar'",
-  )
+  throw wrong("not executable: compile it, use chmod +x, or give a command such as 'java -jar node.jar'")
 }

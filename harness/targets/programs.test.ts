@@ -1,4 +1,6 @@
-/** Maelstrom programs from the command line to the verdict: correct ones, wrong ones, and those that break the protocol. */
+/**
+ * Maelstrom programs from the command line to the verdict: correct ones, wrong ones, and those that break the protocol.
+ */
 import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -74,9 +76,7 @@ test.each([
   'the %s workload passes with one node, and fails with two nodes that do not replicate',
   async (workload, hurry, anomaly) => {
     const program = `${writeNode()} ${workload}`
-    expect(await run(program, `-w ${workload} --node-count 1 --availability total`)).toMatch(
-      /^0 VALID/,
-    )
+    expect(await run(program, `-w ${workload} --node-count 1 --availability total`)).toMatch(/^0 VALID/)
     expect(await run(program, `-w ${workload} --node-count 2 --concurrency 2n${hurry}`)).toMatch(
       new RegExp(`^1 VIOLATION .*(${anomaly})`, 's'),
     )
@@ -84,9 +84,9 @@ test.each([
 )
 
 test('a node that ignores the topology is a set-up error', async () => {
-  expect(
-    await run(writeNode('if (body.type === "topology") return'), '-w broadcast --node-count 1'),
-  ).toMatch(/^253 SET-UP ERROR .*expected topology_ok/)
+  expect(await run(writeNode('if (body.type === "topology") return'), '-w broadcast --node-count 1')).toMatch(
+    /^253 SET-UP ERROR .*expected topology_ok/,
+  )
 })
 
 test.each([
@@ -102,55 +102,20 @@ test.each([
     '',
     /^253 \w+ FAILURE n0 ended with exit code 3;.* 'no config'/,
   ],
-  [
-    'prints half a line',
-    'process.stdout.write("{"); process.exit()',
-    '',
-    /^253 .*n0 ended.*half a line.*'\{'/,
-  ],
-  [
-    'prints 100 MB',
-    'console.log("x".repeat(1e8))',
-    '',
-    /^253 .*n0 printed a line of more than 16 MB/,
-  ],
+  ['prints half a line', 'process.stdout.write("{"); process.exit()', '', /^253 .*n0 ended.*half a line.*'\{'/],
+  ['prints 100 MB', 'console.log("x".repeat(1e8))', '', /^253 .*n0 printed a line of more than 16 MB/],
   ['does not answer init', 'return', ' -o init-ms=300', /^253 .*n0 did not answer init/],
-  [
-    'sends a malformed reply',
-    'delete answer.echo',
-    '',
-    /^1 .*echo_ok.*expected another echo.* found malformed-answer/,
-  ],
+  ['sends a malformed reply', 'delete answer.echo', '', /^1 .*echo_ok.*expected another echo.* found malformed-answer/],
   [
     'gives a wrong answer and then crashes',
     'answer.echo = 1; if (requests > 5) throw 1',
     '',
     /^1 .*crashed: n0 ended.* found crash .*wrong-echo/,
   ],
-  [
-    'does not answer',
-    'if (requests > 1) return',
-    ' --operation-timeout 0.3',
-    /^2 .*n0 answered none of its/,
-  ],
-  [
-    'has no name',
-    'console.log(JSON.stringify({ src: "", dest, body }))',
-    '',
-    /^253 .*"n0", as "src"/,
-  ],
-  [
-    'adds an extra field to its reply',
-    'answer.more = 1',
-    '',
-    /^0 .*extra field 'more', which Maelstrom would refuse/,
-  ],
-  [
-    'refuses',
-    'if (requests === 2) answer.type = "error"',
-    ' --availability total',
-    /^1 .*unavailable: 1 of/,
-  ],
+  ['does not answer', 'if (requests > 1) return', ' --operation-timeout 0.3', /^2 .*n0 answered none of its/],
+  ['has no name', 'console.log(JSON.stringify({ src: "", dest, body }))', '', /^253 .*"n0", as "src"/],
+  ['adds an extra field to its reply', 'answer.more = 1', '', /^0 .*extra field 'more', which Maelstrom would refuse/],
+  ['refuses', 'if (requests === 2) answer.type = "error"', ' --availability total', /^1 .*unavailable: 1 of/],
   [
     'answers twice, and ignores SIGTERM',
     'if (requests === 2) reply(), process.on("SIGTERM", () => {}), setInterval(() => {}, 1000)',
@@ -168,9 +133,9 @@ test('a run in real time is valid, and its command asks for real time again', as
 })
 
 test('kafka: messages that no poll ever returns are a violation', async () => {
-  expect(
-    await run(writeNode('answer.msgs = {}'), '-w kafka --nodes 1 -o settle-ms=1 -o read-ms=2000'),
-  ).toMatch(/^1 VIOLATION .*unseen/)
+  expect(await run(writeNode('answer.msgs = {}'), '-w kafka --nodes 1 -o settle-ms=1 -o read-ms=2000')).toMatch(
+    /^1 VIOLATION .*unseen/,
+  )
 })
 
 test.each([
@@ -198,57 +163,38 @@ test('messages sent before the final reads are counted, and a service ignores un
   expect(messagesPerOp).toBeCloseTo(100 / operations, 2)
 })
 
-test.each(['', realTime])(
-  'the error for a script names its missing interpreter%s',
-  async (more) => {
-    writeFileSync(join(cwd, 'script'), '#!/nowhere/cobol\n', { mode: 0o755 })
-    expect(await run('./script', `-w echo --nodes 1${more}`)).toMatch(
-      /^253 .*interpreter \/nowhere\/cobol/,
-    )
-  },
-)
+test.each(['', realTime])('the error for a script names its missing interpreter%s', async (more) => {
+  writeFileSync(join(cwd, 'script'), '#!/nowhere/cobol\n', { mode: 0o755 })
+  expect(await run('./script', `-w echo --nodes 1${more}`)).toMatch(/^253 .*interpreter \/nowhere\/cobol/)
+})
 
 test('a hunt in real time prints a command that repeats its violation', async () => {
-  const words =
-    `hunt -w unique-ids --nodes 2 --time-limit 1 -f none --shrink-runs 0${realTime} --program`.split(
-      ' ',
-    )
+  const words = `hunt -w unique-ids --nodes 2 --time-limit 1 -f none --shrink-runs 0${realTime} --program`.split(' ')
   const { stdout } = await schism(...words, writeNode())
   const command = /^repeat +npx schism (.*)/m.exec(stdout)![1]!
   expect((await schism(...command.split(' '))).stdout).toMatch(/^VIOLATION .*one ID twice/)
 })
 
-test.each(['', realTime])(
-  'a node keeps its files after a kill, and stops running during a pause%s',
-  async (more) => {
-    const counting = `
+test.each(['', realTime])('a node keeps its files after a kill, and stops running during a pause%s', async (more) => {
+  const counting = `
     const file = process.env.SCHISM_DATA + '/starts'
     if (requests === 1) require('fs').appendFileSync(file, 'x'), ids = 1e6 * require('fs').statSync(file).size`
-    const episodes = ['pause', 'kill'].map((fault, nth) => ({
-      at: 0.1 + 0.4 * nth,
-      for: 0.2,
-      fault,
-      plan: { targets: ['n0'] },
-    }))
-    writeFileSync(join(cwd, 'plan.json'), JSON.stringify({ episodes }))
-    const words =
-      `test -w unique-ids --nodes 1 --time-limit 4 --plan plan.json${more} --program`.split(' ')
-    const { stdout, stderr } = await schism(
-      ...words,
-      writeNode(`${counting}, console.error('start', ids / 1e6)`),
-    )
-    expect(stdout + stderr).toMatch(/1 of 1 nodes frozen/)
-    expect(readFileSync(join(cwd, 'results/runs/latest/logs/n0.log'), 'utf8')).toMatch(
-      /start 1\n.*start 2/,
-    )
-  },
-)
+  const episodes = ['pause', 'kill'].map((fault, nth) => ({
+    at: 0.1 + 0.4 * nth,
+    for: 0.2,
+    fault,
+    plan: { targets: ['n0'] },
+  }))
+  writeFileSync(join(cwd, 'plan.json'), JSON.stringify({ episodes }))
+  const words = `test -w unique-ids --nodes 1 --time-limit 4 --plan plan.json${more} --program`.split(' ')
+  const { stdout, stderr } = await schism(...words, writeNode(`${counting}, console.error('start', ids / 1e6)`))
+  expect(stdout + stderr).toMatch(/1 of 1 nodes frozen/)
+  expect(readFileSync(join(cwd, 'results/runs/latest/logs/n0.log'), 'utf8')).toMatch(/start 1\n.*start 2/)
+})
 
 // Under the supervisor, a node does not know its process ID on the host.
 test('all nodes in real time exit when the schism process is killed', async () => {
-  const program = writeNode(
-    `setInterval(() => {}, 1e3); require('fs').writeFileSync('pid', '' + process.pid); return`,
-  )
+  const program = writeNode(`setInterval(() => {}, 1e3); require('fs').writeFileSync('pid', '' + process.pid); return`)
   const words = `test -w echo --nodes 1${realTime} --program`.split(' ')
   const running = execa('node', [bin, ...words, program], {
     cwd,
@@ -257,8 +203,7 @@ test('all nodes in real time exit when the schism process is killed', async () =
   const readPid = () => readFileSync(join(cwd, 'pid'), 'utf8')
   await expect.poll(readPid, { timeout: 120_000 }).toMatch(/\d/)
   running.kill('SIGKILL')
-  const readCommand = async () =>
-    (await execa('cat', [`/proc/${readPid()}/cmdline`], { reject: false })).stdout
+  const readCommand = async () => (await execa('cat', [`/proc/${readPid()}/cmdline`], { reject: false })).stdout
   await expect.poll(readCommand).toBe('')
 })
 
@@ -275,9 +220,9 @@ describe('the example program in', () => {
     expect(readFileSync(join(cwd, file), 'utf8').split('\n').length).toBeLessThanOrEqual(60)
     for (const command of next.slice(0, -1)) await execa(command, { shell: true, cwd })
     const program = /--program (\S+)/.exec(next.at(-1)!)![1]!
-    expect(
-      await run(program, '-w broadcast --nodes 2 -f loss --lenient-faults -o read-early=yes'),
-    ).toMatch(/set: valid/)
+    expect(await run(program, '-w broadcast --nodes 2 -f loss --lenient-faults -o read-early=yes')).toMatch(
+      /set: valid/,
+    )
   })
 })
 

@@ -95,10 +95,7 @@ describe('an application in a compose file', () => {
       plan(workers, {
         planFile: join(
           folder,
-          file(
-            'kill.json',
-            JSON.stringify({ episodes: [{ at: 1, for: 1, fault: 'kill', plan: { targets } }] }),
-          ),
+          file('kill.json', JSON.stringify({ episodes: [{ at: 1, for: 1, fault: 'kill', plan: { targets } }] })),
         ),
       })
     await expect(kill(['worker'])).resolves.toBeDefined()
@@ -128,9 +125,7 @@ describe('services of a compose file', () => {
   })
 
   test('get a repeat command that sets the environment variables that the file uses', async () => {
-    const compose = [
-      file('variable.yml', `services: {a: {image: "a:\${SCHISM_TAG:-1}", expose: [1]}}`),
-    ]
+    const compose = [file('variable.yml', `services: {a: {image: "a:\${SCHISM_TAG:-1}", expose: [1]}}`)]
     process.env.SCHISM_TAG = "it's 2"
     const { spec, catalog } = await resolved({
       compose,
@@ -206,22 +201,10 @@ describe('services of a compose file', () => {
 
   test.each<[string, Partial<ComposeSystem>, RegExp]>([
     ['a missing compose file', { compose: ['none.yml'] }, /^none\.yml: no such file$/],
-    [
-      'an unknown service',
-      { services: ['nod'] },
-      /no service matches "nod"; did you mean "node1"\?/,
-    ],
+    ['an unknown service', { services: ['nod'] }, /no service matches "nod"; did you mean "node1"\?/],
     ['an unknown client', { client: 'htpp' }, /^unknown client "htpp"; did you mean "http"\?/],
-    [
-      'a stdio client without a command',
-      { client: 'stdio' },
-      /^--client stdio: expected stdio:COMMAND/,
-    ],
-    [
-      'an unexpected client argument',
-      { client: 'etcd:1' },
-      /^--client etcd:…: the client etcd takes no argument/,
-    ],
+    ['a stdio client without a command', { client: 'stdio' }, /^--client stdio: expected stdio:COMMAND/],
+    ['an unexpected client argument', { client: 'etcd:1' }, /^--client etcd:…: the client etcd takes no argument/],
     [
       'a service without ports',
       { services: ['none'] },
@@ -243,9 +226,7 @@ describe('services of a compose file', () => {
         'services:\n  a: {image: a, ports: ["80"], depends_on: [b]}\n  b: {env_file: none.env, image: b}\n',
       ),
     ]
-    expect(await refusal({ compose, services: ['a'], client: 'http' })).toMatch(
-      /^none\.env: no such file/,
-    )
+    expect(await refusal({ compose, services: ['a'], client: 'http' })).toMatch(/^none\.env: no such file/)
   })
 
   test('invalid YAML is rejected with its position', async () => {
@@ -286,22 +267,10 @@ describe('a system file', () => {
       'export default {\n  summary: "a" "b" }',
       /a-file\.ts:2:16: Expected `,` or `}` but found/,
     ],
-    [
-      'without an export',
-      'export const system = {}',
-      /a-file\.ts: expected a system as its default export/,
-    ],
-    [
-      'that exports no system',
-      'export default { summary: 5 }',
-      /a-file\.ts: summary: expected text, found number/,
-    ],
+    ['without an export', 'export const system = {}', /a-file\.ts: expected a system as its default export/],
+    ['that exports no system', 'export default { summary: 5 }', /a-file\.ts: summary: expected text, found number/],
     ['that is a program', 'await new Promise(() => {})', /exports nothing, .*use --program/],
-    [
-      'that throws',
-      'export default {}; throw new Error("no luck")',
-      /a-file\.ts: cannot be loaded: no luck/,
-    ],
+    ['that throws', 'export default {}; throw new Error("no luck")', /a-file\.ts: cannot be loaded: no luck/],
     [
       'whose package is missing',
       'import "no-such-package"',
@@ -326,8 +295,6 @@ describe('a system whose clients install a driver', () => {
 
   test('installs it before it connects to hosts', async () => {
     const { system } = await resolved({ hosts: ['a'], client: 'mongodb' })
-    expect(system.drivers?.map(({ packages }) => Object.keys(packages.versions))).toEqual([
-      ['mongodb'],
-    ])
+    expect(system.drivers?.map(({ packages }) => Object.keys(packages.versions))).toEqual([['mongodb']])
   })
 })

@@ -1,5 +1,6 @@
 /**
- * Resolves the system under test: a name in the catalog, a TypeScript file, a test, compose services, a program, or a list of hosts.
+ * Resolves the system under test: a name in the catalog, a TypeScript file, a test, compose services, a program, or a
+ * list of hosts.
  */
 
 import { existsSync, statSync } from 'node:fs'
@@ -10,13 +11,7 @@ import type { RunParameters } from '../../results/run-parameters.ts'
 import { type ComposeSystem, mapPaths, type UserSystem } from '../../results/user-system.ts'
 import type { Target } from '../backends/backend.ts'
 import { programContainerSpec } from '../backends/shared/node/spec.ts'
-import {
-  type Catalog,
-  findPlugInFile,
-  listPlugInNames,
-  loadCatalog,
-  requirePlugIn,
-} from '../base/catalog.ts'
+import { type Catalog, findPlugInFile, listPlugInNames, loadCatalog, requirePlugIn } from '../base/catalog.ts'
 import { kindOfDefinition } from '../base/define.ts'
 import { UsageError } from '../base/errors.ts'
 import { hideVariables, revealVariables } from '../base/secret-references.ts'
@@ -30,12 +25,7 @@ import { createHostsSystem } from './hosts-system.ts'
 import { withNamedPlugIn } from './named-plug-in.ts'
 import { createProgramSystem } from './program-system.ts'
 import { hideSystemSecrets, revealSystemSecrets } from './secrets.ts'
-import {
-  DEFAULT_TEST_PARAMETERS,
-  describeTestServices,
-  TEST_CLIENT,
-  withTimeForJobs,
-} from './test-file.ts'
+import { DEFAULT_TEST_PARAMETERS, describeTestServices, TEST_CLIENT, withTimeForJobs } from './test-file.ts'
 
 export interface ResolvedSystem extends Target {
   /** Defaults for the parameters of a run, given those that the user has set. */
@@ -51,12 +41,10 @@ export interface ResolvedSystem extends Target {
 }
 
 /** Loads a system, a user's plug-ins, and the built-in ones that they need. @throws UsageError */
-export const loadSystem = async (
-  spec: SystemSpec,
-  folder = process.cwd(),
-): Promise<ResolvedSystem> => {
+export const loadSystem = async (spec: SystemSpec, folder = process.cwd()): Promise<ResolvedSystem> => {
   const { system: name, userSystem: given = name, variables = {}, workloadFile, plugIns } = spec
-  // Skip these kinds of plug-in: workloads import their own checkers, and `resolveSystem` loads the system or the client.
+  // Skip these kinds of plug-in: workloads import their own checkers, and `resolveSystem` loads the system or the
+  // client.
   const catalog = await loadCatalog(undefined, ['checkers', 'models', 'systems', 'protocols'])
   return resolveSystem(given, {
     catalog,
@@ -75,10 +63,7 @@ interface ResolveContext extends UserPlugInFiles {
 }
 
 /** Resolves a system. A string is a catalog name or a file path. @throws UsageError that says where the problem is */
-export const resolveSystem = async (
-  asked: UserSystem,
-  surroundings: ResolveContext,
-): Promise<ResolvedSystem> => {
+export const resolveSystem = async (asked: UserSystem, surroundings: ResolveContext): Promise<ResolvedSystem> => {
   const catalog = await withUserPlugIns(surroundings.catalog, surroundings)
   const found = await findSystem(asked, { ...surroundings, catalog })
   const { plugIns = [] } = surroundings
@@ -91,8 +76,7 @@ const findSystem = async (
 ): Promise<ResolvedSystem> => {
   const catalog = await withNamedPlugIn(known, asked)
   // Keep the user's spelling of the path for messages, unless it would resolve to a different file.
-  const at = (path: string): string =>
-    isAbsolute(path) || folder === process.cwd() ? path : join(folder, path)
+  const at = (path: string): string => (isAbsolute(path) || folder === process.cwd() ? path : join(folder, path))
   const hidden = hideSystemSecrets(asked, catalog)
   const given = revealSystemSecrets(asked)
   if (typeof given !== 'string' && !('compose' in given)) {
@@ -117,12 +101,9 @@ const findSystem = async (
     return findTestSystem(exports.default, { given, file: at(given) }, extended, variables)
   }
   const isMeantAsTest =
-    Object.values(exports).some(isTest) ||
-    ['actions', 'compose'].some((field) => field in Object(exports.default))
+    Object.values(exports).some(isTest) || ['actions', 'compose'].some((field) => field in Object(exports.default))
   if (isMeantAsTest)
-    throw new UsageError(
-      `${at(given)}: expected export default defineTest({…}), with defineTest from 'schism/test'`,
-    )
+    throw new UsageError(`${at(given)}: expected export default defineTest({…}), with defineTest from 'schism/test'`)
   checkDefinition('system', at(given), exports.default)
   const name = basename(given, extname(given))
   const system = withContainerRules(given, completeSystem(exports.default as System, source.file))
@@ -139,14 +120,11 @@ const refuseOtherFiles = (given: string, path: string, { systems }: Catalog): vo
         `For a database or a queue, --compose ${given} --client NAME also works`,
     )
   if (existsSync(path) && statSync(path).isDirectory())
-    throw new UsageError(
-      `${given}: found a folder; expected a test file, such as ${join(given, 'app.schism.js')}`,
-    )
+    throw new UsageError(`${given}: found a folder; expected a test file, such as ${join(given, 'app.schism.js')}`)
   const file = ['.schism.js', '.schism.ts', '.js', '.ts']
     .map((end) => given + end)
     .find((name) => existsSync(path + name.slice(given.length)))
-  if (file !== undefined && !existsSync(path))
-    throw new UsageError(`${given}: no such file; did you mean "${file}"?`)
+  if (file !== undefined && !existsSync(path)) throw new UsageError(`${given}: no such file; did you mean "${file}"?`)
 }
 
 /** @param userSystem what the run records */
@@ -206,8 +184,7 @@ const addToCatalog = (
   catalog: Catalog,
 ): Pick<ResolvedSystem, 'spec' | 'system' | 'catalog'> => {
   // The name is a part of the names of runs and findings.
-  if (/[/\\\0]|^\.*$/.test(wanted))
-    throw new UsageError(`name ${JSON.stringify(wanted)}: expected a name, not a path`)
+  if (/[/\\\0]|^\.*$/.test(wanted)) throw new UsageError(`name ${JSON.stringify(wanted)}: expected a name, not a path`)
   const isTaken = catalog.systems.has(wanted) || listPlugInNames('systems').includes(wanted)
   const name = isTaken ? `own-${wanted}` : wanted
   return {

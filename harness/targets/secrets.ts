@@ -6,10 +6,7 @@ import { hideSecrets, revealSecrets, toSecretReference } from '../base/secret-re
 const commandLists = ['faultCommand', 'healCommand', 'evidenceCommand'] as const
 
 /** Applies `change` to each string that may hold a secret: commands and the client's argument. */
-const mapSecretTexts = (
-  system: UserSystem,
-  change: (text: string, client?: string) => string,
-): UserSystem => {
+const mapSecretTexts = (system: UserSystem, change: (text: string, client?: string) => string): UserSystem => {
   if (typeof system === 'string') return system
   if ('program' in system) return { ...system, program: change(system.program) }
   const [name = '', ...argument] = system.client.split(':')
@@ -27,6 +24,8 @@ export const hideSystemSecrets = (system: UserSystem, { protocols }: Catalog): U
     protocols.get(client)?.argument?.isSecret ? toSecretReference(text) : hideSecrets(text),
   )
 
-/** Replaces references to secrets with their values from the environment. @throws UsageError if a variable is not set */
-export const revealSystemSecrets = (system: UserSystem): UserSystem =>
-  mapSecretTexts(system, revealSecrets)
+/**
+ * Replaces references to secrets with their values from the environment.
+ * @throws UsageError if a variable is not set
+ */
+export const revealSystemSecrets = (system: UserSystem): UserSystem => mapSecretTexts(system, revealSecrets)

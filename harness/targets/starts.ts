@@ -11,8 +11,7 @@ export const starterTemplates = {
     ],
   },
   shop: {
-    summary:
-      'an application with four mistakes, and its test as one file, as commands, in Python and in Go',
+    summary: 'an application with four mistakes, and its test as one file, as commands, in Python and in Go',
     next: ['npm install --prefix src --ignore-scripts', 'BUGS=no-lock npx schism test'],
   },
   system: {
@@ -33,9 +32,7 @@ export const starterTemplates = {
     next: ['npx schism hunt ./tokens.ts --faults dead-battery --keep findings'],
   },
   program: { summary: 'a Maelstrom node', next: [] },
-} as const satisfies Readonly<
-  Record<string, { readonly summary: string; readonly next: readonly string[] }>
->
+} as const satisfies Readonly<Record<string, { readonly summary: string; readonly next: readonly string[] }>>
 export type TemplateName = keyof typeof starterTemplates
 
 const testProgram = (file: string): string =>
@@ -59,16 +56,11 @@ const examples = ['../../examples', '../../../examples']
  * @returns the names of the copied files
  * @throws UsageError if any of them already exists; nothing is written in that case
  */
-export const writeTemplate = (
-  start: TemplateName,
-  folder: string,
-  only?: string,
-): readonly string[] => {
+export const writeTemplate = (start: TemplateName, folder: string, only?: string): readonly string[] => {
   const from = join(examples ?? '', start)
   const names = only === undefined ? readdirSync(from) : [only]
   const taken = names.filter((name) => existsSync(join(folder, name)))
-  if (taken.length > 0)
-    throw new UsageError(`already in this folder: ${taken.join(', ')}; nothing was written`)
+  if (taken.length > 0) throw new UsageError(`already in this folder: ${taken.join(', ')}; nothing was written`)
   for (const name of names) cpSync(join(from, name), join(folder, name), { recursive: true })
   return names
 }

@@ -26,12 +26,14 @@ export const findTestFile = (): string | undefined => {
   const found = readdirSync('.')
     .filter((name) => TEST_FILE.test(name))
     .toSorted()
-  if (found.length > 1)
-    throw new UsageError(`found the tests ${found.join(', ')}; expected the name of one`)
+  if (found.length > 1) throw new UsageError(`found the tests ${found.join(', ')}; expected the name of one`)
   return found[0]
 }
 
-/** Returns the end of an error message that names a file which is nearly a test file of the working folder, if there is one. */
+/**
+ * Returns the end of an error message that names a file which is nearly a test file of the working folder, if there is
+ * one.
+ */
 export const suggestTestFile = (): string => {
   const list = (folder: string) =>
     collectErrorMessages(() => readdirSync(folder)).length > 0 ? [] : readdirSync(folder)
@@ -49,7 +51,10 @@ export const describeTestServices = ({ services }: Test, file: string): ComposeS
   return mapPaths({ services: [], ...services, client: TEST_CLIENT }, move) as ComposeSystem
 }
 
-/** Adds the period of the scheduled jobs to the test's default `settle` time, so that each runs while the test waits for effects. */
+/**
+ * Adds the period of the scheduled jobs to the test's default `settle` time, so that each runs while the test waits for
+ * effects.
+ */
 export const withTimeForJobs = (catalog: Catalog, test: Test, periodMs?: number): Catalog => {
   if (periodMs === undefined || test.hasOwnSettleTime) return catalog
   const { settle } = test.options

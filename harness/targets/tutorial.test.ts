@@ -1,4 +1,7 @@
-/** Follows docs/tutorials/find-and-fix-a-bug.md in a terminal, and compares the visible text with the output on the page. */
+/**
+ * Follows docs/tutorials/find-and-fix-a-bug.md in a terminal, and compares the visible text with the output on the
+ * page.
+ */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -26,12 +26,7 @@ export interface SharedCluster {
 }
 
 /** Call this inside a `describe`. The cluster is ready before the first test and torn down after the last. */
-export const sharedCluster = ({
-  name,
-  system,
-  nodes,
-  options = {},
-}: SharedClusterOptions): SharedCluster => {
+export const sharedCluster = ({ name, system, nodes, options = {} }: SharedClusterOptions): SharedCluster => {
   const values = { ...collectDefaults(system.options), ...options }
   let running: RunningCluster | undefined
   const open: { close(): unknown }[] = []

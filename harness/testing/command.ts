@@ -1,6 +1,6 @@
 /**
- * Runs the built CLI inside the test process, with its runs and its checks. A new process or thread would spend most of its time
- * loading modules.
+ * Runs the built CLI inside the test process, with its runs and its checks. A new process or thread would spend most of
+ * its time loading modules.
  */
 import { Console } from 'node:console'
 import chalk from 'chalk'
@@ -17,7 +17,9 @@ export interface CommandResult {
 export interface CommandOptions {
   readonly cwd: string
   readonly env?: Readonly<Record<string, string>>
-  /** Gives runs their processes and checks their threads, as for a user. Tests of limits, crashes and trust need that. */
+  /**
+   * Gives runs their processes and checks their threads, as for a user. Tests of limits, crashes and trust need that.
+   */
   readonly isIsolated?: boolean
   /** Called while the command runs, with each piece of its standard error. */
   readonly onStderr?: (text: string) => void
@@ -38,8 +40,7 @@ const run = async (
   args: readonly string[],
   { cwd, env, isIsolated, onStderr, shouldInterrupt }: CommandOptions,
 ): Promise<CommandResult> => {
-  const { runCommandLine } =
-    await importBuilt<typeof import('../cli/command-line.ts')>('cli/command-line')
+  const { runCommandLine } = await importBuilt<typeof import('../cli/command-line.ts')>('cli/command-line')
   const before = { cwd: process.cwd(), env: { ...process.env }, level: chalk.level, console }
   const [stdout, stderr] = [captureOutput(process.stdout), captureOutput(process.stderr, onStderr)]
   process.chdir(cwd)
@@ -58,13 +59,17 @@ const run = async (
     globalThis.console = before.console
     chalk.level = before.level
     process.chdir(before.cwd)
-    // Restore in place. If `process.env` became a plain object, `homedir` and `tmpdir` would miss changes by later tests.
+    // Restore in place. If `process.env` became a plain object, `homedir` and `tmpdir` would miss changes by later
+    // tests.
     for (const name of Object.keys(process.env)) if (!(name in before.env)) delete process.env[name]
     Object.assign(process.env, before.env)
   }
 }
 
-/** Calls the command's own handler of SIGINT. A real signal would also reach the test runner. @returns a function that cancels it */
+/**
+ * Calls the command's own handler of SIGINT. A real signal would also reach the test runner.
+ * @returns a function that cancels it
+ */
 const interruptWhen = (isDue: () => boolean): (() => void) => {
   const others = process.listeners('SIGINT')
   const timer = setInterval(() => {

@@ -1,6 +1,7 @@
 /**
- * `node --expose-gc digests.mjs SYSTEM…` simulates one run of each system with the built code, in this order. It prints a digest of
- * each run: of its history, its executed fault schedule and its verdict. It also prints the parts of runs that stay in memory.
+ * `node --expose-gc digests.mjs SYSTEM…` simulates one run of each system with the built code, in this order. It prints
+ * a digest of each run: of its history, its executed fault schedule and its verdict. It also prints the parts of runs
+ * that stay in memory.
  */
 import { createHash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
@@ -24,7 +25,9 @@ const watch = (name, part) => {
   return part
 }
 
-/** A catalog of its own is reachable from all of the engine's objects for this run, and a world from all of a node's. */
+/**
+ * A catalog of its own is reachable from all of the engine's objects for this run, and a world from all of a node's.
+ */
 const watchCatalog = (name) => {
   const system = catalog.systems.get(name)
   const program = (...settings) => {

@@ -1,6 +1,6 @@
 /**
- * The table of exit codes in docs/concepts/runs.md: every command that executes runs, in every scenario. The tested system is a
- * user's file in the simulation.
+ * The table of exit codes in docs/concepts/runs.md: every command that executes runs, in every scenario. The tested
+ * system is a user's file in the simulation.
  */
 import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -18,7 +18,10 @@ interface Scenario {
   readonly isInterrupted?: true
   /** The exit code of all commands but `bisect`. */
   readonly code: number
-  /** The exit code of `bisect` if the newest commit has this scenario. Only the finding's own anomaly makes a commit bad. */
+  /**
+   * The exit code of `bisect` if the newest commit has this scenario. Only the finding's own anomaly makes a commit
+   * bad.
+   */
   readonly bisect: number
 }
 
@@ -84,8 +87,7 @@ export const announceStarts = (folder: string) => ({ STARTED_FILE: join(folder, 
 /** Runs a command in this process, or in a child process if it is to get a real signal. */
 const execute = async (scenario: Scenario, args: readonly string[], isSignalReal = false) => {
   // A real `bisect` starts new processes for each commit. With a queue, that is up to the worker.
-  const isIsolated =
-    args[0] === 'bisect' && scenario === scenarios.violation && !args.includes('--queue')
+  const isIsolated = args[0] === 'bisect' && scenario === scenarios.violation && !args.includes('--queue')
   if (!scenario.isInterrupted) return commandIn({ cwd, env: queueEnv, isIsolated })(...args)
   const { STARTED_FILE } = announceStarts(cwd)
   rmSync(STARTED_FILE, { force: true })
@@ -158,7 +160,9 @@ const prepareFolder = async (): Promise<void> => {
   await git('checkout', 'lose-writes')
 }
 
-/** The options that say where the runs execute. An interrupted simulation must have a process of its own, to be killed. */
+/**
+ * The options that say where the runs execute. An interrupted simulation must have a process of its own, to be killed.
+ */
 type ExecutorOptions = Readonly<Record<'usual' | 'interrupted', readonly string[]>>
 
 /**
@@ -177,21 +181,16 @@ export const testExitCodes = (
   })
 
   describe.each(Object.entries(commands))('%s', (name, makeArguments) => {
-    test.each(Object.entries(scenarios))(
-      'exits with the documented code in the scenario "%s"',
-      async (_, scenario) => {
-        const args = [
-          ...(await makeArguments(scenario)),
-          name === 'ci' ? '--output' : '--store',
-          scenario.store ?? `store-${count++}`,
-          ...executorOptions[scenario.isInterrupted ? 'interrupted' : 'usual'],
-        ]
-        const isSignalReal = realSignals.includes(name)
-        const { exitCode, stdout, stderr } = await execute(scenario, args, isSignalReal)
-        expect(exitCode, `${stdout}\n${stderr}`).toBe(
-          name === 'bisect' ? scenario.bisect : scenario.code,
-        )
-      },
-    )
+    test.each(Object.entries(scenarios))('exits with the documented code in the scenario "%s"', async (_, scenario) => {
+      const args = [
+        ...(await makeArguments(scenario)),
+        name === 'ci' ? '--output' : '--store',
+        scenario.store ?? `store-${count++}`,
+        ...executorOptions[scenario.isInterrupted ? 'interrupted' : 'usual'],
+      ]
+      const isSignalReal = realSignals.includes(name)
+      const { exitCode, stdout, stderr } = await execute(scenario, args, isSignalReal)
+      expect(exitCode, `${stdout}\n${stderr}`).toBe(name === 'bisect' ? scenario.bisect : scenario.code)
+    })
   })
 }

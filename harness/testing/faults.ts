@@ -94,12 +94,7 @@ export class TestRecorder {
     private readonly listen: (event: HistoryEvent) => void,
   ) {}
 
-  recordFault(
-    f: string,
-    type: HistoryEvent['type'],
-    value: FaultRecord,
-    error?: string,
-  ): HistoryEvent {
+  recordFault(f: string, type: HistoryEvent['type'], value: FaultRecord, error?: string): HistoryEvent {
     return this.add({
       process: 'nemesis',
       type,

@@ -16,16 +16,16 @@ interface Step {
   readonly place?: keyof typeof runners
 }
 
-/** Parses a docs page into sections, and keeps those that contain steps. The commands of a tutorial run in a terminal. */
+/**
+ * Parses a docs page into sections, and keeps those that contain steps. The commands of a tutorial run in a terminal.
+ */
 export const readGuide = (page: string) =>
   readFileSync(join(import.meta.dirname, '../../docs', page), 'utf8')
     .split(/^## /m)
     .flatMap((section) => {
       const steps = [...section.matchAll(/^```(?:sh|\w+ (\S+))\n([\s\S]*?)^```$/gm)]
         .flatMap(stepsOf)
-        .map(
-          (step): Step => (page.startsWith('tutorials/') ? { ...step, place: 'terminal' } : step),
-        )
+        .map((step): Step => (page.startsWith('tutorials/') ? { ...step, place: 'terminal' } : step))
       return steps.length === 0 ? [] : [{ title: section.split('\n')[0]!, steps }]
     })
 
@@ -46,27 +46,20 @@ interface StepResult {
 }
 
 const runInPipe = async (line: string, cwd: string): Promise<StepResult> => {
-  const { exitCode, stdout, all, stdio } = await execa(
-    'bash',
-    ['-c', `${line}\ncode=$?\npwd >&3\nexit $code`],
-    {
-      cwd,
-      reject: false,
-      all: true,
-      env: { NO_COLOR: '1' },
-      stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
-    },
-  )
+  const { exitCode, stdout, all, stdio } = await execa('bash', ['-c', `${line}\ncode=$?\npwd >&3\nexit $code`], {
+    cwd,
+    reject: false,
+    all: true,
+    env: { NO_COLOR: '1' },
+    stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+  })
   return { exitCode, stdout, all, cwd: String(stdio[3]).trim() }
 }
 
 const runOnTerminal = (line: string, cwd: string): Promise<StepResult> =>
   withTempFolder(async (folder) => {
     const file = join(folder, 'cwd')
-    const { exitCode, text } = await runInTerminal(
-      `${line}\ncode=$?\npwd >'${file}'\nexit $code`,
-      cwd,
-    )
+    const { exitCode, text } = await runInTerminal(`${line}\ncode=$?\npwd >'${file}'\nexit $code`, cwd)
     // The progress comes before the result.
     const stdout = text.slice(Math.max(0, text.search(/^(VALID|VIOLATION) /m)))
     return { exitCode, stdout, all: text, cwd: readFileSync(file, 'utf8').trim() }
@@ -81,7 +74,8 @@ const runInThisProcess = async (line: string, cwd: string): Promise<StepResult> 
 const runners = { pipe: runInPipe, terminal: runOnTerminal, 'this process': runInThisProcess }
 
 /**
- * Writes a file or runs a command. A command must succeed, unless a comment such as `# exit code 1: lost` says otherwise.
+ * Writes a file or runs a command. A command must succeed, unless a comment such as `# exit code 1: lost` says
+ * otherwise.
  * @returns the working directory after the step
  */
 export const runGuideStep = async ({ file, text, place }: Step, at: string): Promise<string> => {
@@ -89,8 +83,7 @@ export const runGuideStep = async ({ file, text, place }: Step, at: string): Pro
     writeFileSync(join(at, file), text)
     return at
   }
-  const [, code = '0', anomaly = 'lost|stale|too-low'] =
-    /# exit code (\d+)(?:: (\S+))?$/.exec(text) ?? []
+  const [, code = '0', anomaly = 'lost|stale|too-low'] = /# exit code (\d+)(?:: (\S+))?$/.exec(text) ?? []
   const { exitCode, stdout, all, cwd } = await runners[place ?? 'pipe'](text, at)
   expect(exitCode, `${text}\n${all}`).toBe(Number(code))
   // The comment quotes the headline, or names the anomaly in the lines below it.

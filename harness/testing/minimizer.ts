@@ -12,11 +12,7 @@ export interface FakeSystem {
   show(run: RunRecord, nth: number): Violation | undefined | Promise<Violation | undefined>
 }
 
-export const minimizeWith = async (
-  strategy: MinimizerStrategy,
-  found: Violation,
-  fake: FakeSystem,
-) => {
+export const minimizeWith = async (strategy: MinimizerStrategy, found: Violation, fake: FakeSystem) => {
   const executed: RunRecord[] = []
   const minimizer = new Minimizer(found, strategy, {
     system: fake.catalog.systems.get(found.run.system)!,

@@ -73,9 +73,7 @@ export const mutatedArgv = (
   [command, ...argv]: readonly string[],
   more: readonly string[],
 ): fc.Arbitrary<readonly string[]> => {
-  const texts = edgeCaseValues.map((value) =>
-    typeof value === 'string' ? value : JSON.stringify(value),
-  )
+  const texts = edgeCaseValues.map((value) => (typeof value === 'string' ? value : JSON.stringify(value)))
   const change = fc.nat(argv.length).chain((place) =>
     fc.record({
       place: fc.constant(place),

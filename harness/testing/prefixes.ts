@@ -11,20 +11,13 @@ export const listPrefixAnomalies = (
   count = history.length,
 ): readonly string[] => {
   const events = [...history].filter(({ value }) => Object(value).phase !== 'end')
-  const lengths = Array.from({ length: count }, (_, nth) =>
-    Math.ceil(((nth + 1) * events.length) / count),
-  )
+  const lengths = Array.from({ length: count }, (_, nth) => Math.ceil(((nth + 1) * events.length) / count))
   return [...new Set(lengths)].flatMap((length) => {
     const { index = 0, time = 0 } = events[length - 1] ?? {}
-    const prefix = History.from([
-      ...events.slice(0, length),
-      { ...RUN_IN_PROGRESS_EVENT, index: index + 1, time },
-    ])
+    const prefix = History.from([...events.slice(0, length), { ...RUN_IN_PROGRESS_EVENT, index: index + 1, time }])
     return Object.entries(restrictToSettledAnomalies(checkers)).flatMap(([name, check]) => {
       const verdict = check(prefix, unlimited)
-      return verdict.valid === false
-        ? verdict.anomalies.map(({ type }) => `${length}: ${name} ${type}`)
-        : []
+      return verdict.valid === false ? verdict.anomalies.map(({ type }) => `${length}: ${name} ${type}`) : []
     })
   })
 }

@@ -16,7 +16,9 @@ const readEvents = (path: string): readonly unknown[] =>
     .slice(0, 60)
     .map((line) => JSON.parse(line) as unknown)
 
-/** Builds a sequential history in which two clients alternate. Each operation is `F ARGUMENT` or `F ARGUMENT => RESULT`. */
+/**
+ * Builds a sequential history in which two clients alternate. Each operation is `F ARGUMENT` or `F ARGUMENT => RESULT`.
+ */
 const sequence = (...operations: readonly string[]): readonly unknown[] => [
   ...parseHistoryLines(
     ...operations.flatMap((operation, place) => {

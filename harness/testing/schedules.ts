@@ -25,26 +25,17 @@ export interface RunScheduleOptions {
   /** The length of the main phase, in seconds. */
   readonly limitS?: number
   /** Runs concurrently with the schedule. */
-  readonly beside?: (stage: {
-    clock: Scheduler
-    recorder: TestRecorder
-    triggers: Triggers
-  }) => Promise<void>
+  readonly beside?: (stage: { clock: Scheduler; recorder: TestRecorder; triggers: Triggers }) => Promise<void>
 }
 
 /** Runs the schedule. Returns its fault events as lines, its warnings, its error message and the executed episodes. */
-export const runSchedule = async (
-  content: Schedule | readonly PlannedEpisode[],
-  options: RunScheduleOptions = {},
-) => {
+export const runSchedule = async (content: Schedule | readonly PlannedEpisode[], options: RunScheduleOptions = {}) => {
   const schedule: Schedule = 'episodes' in content ? content : { episodes: [...content] }
   const clock = new Scheduler()
   const triggers = new Triggers(schedule.episodes)
   const recorder = new TestRecorder(clock, (event) => triggers.handleEvent(event))
   const names = new Set(schedule.episodes.map(({ fault }) => fault))
-  const faults = new Map<string, Fault>(
-    [...names].map((name) => [name, testFault(clock, options.faults?.[name])]),
-  )
+  const faults = new Map<string, Fault>([...names].map((name) => [name, testFault(clock, options.faults?.[name])]))
   const injector = new Injector({
     schedule,
     faults,

@@ -5,8 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 const HEALTHY_REQUESTS = 20
 const NEVER_CHANGED = new Int32Array(new SharedArrayBuffer(4))
 
-const readMode = ({ mode }) =>
-  mode === '@mode' ? readFileSync(new URL('mode', import.meta.url), 'utf8') : mode
+const readMode = ({ mode }) => (mode === '@mode' ? readFileSync(new URL('mode', import.meta.url), 'utf8') : mode)
 
 const startNode = (mode, world) => {
   if (mode === 'never-start') throw new Error('the node does not start')
@@ -22,8 +21,7 @@ const startNode = (mode, world) => {
     if (storage.get('dead')) return { type: 'error' }
     if (mode === 'refuse-writes' && type === 'write') return { type: 'error' }
     if (mode === 'crash' && isLate) throw new TypeError('the log has a hole')
-    if (type === 'write' && (mode !== 'lose-writes' || requests % 3 !== 0))
-      storage.put(`${key}`, value)
+    if (type === 'write' && (mode !== 'lose-writes' || requests % 3 !== 0)) storage.put(`${key}`, value)
     return { type: 'ok', value: mode === 'garbage' ? 'rubbish' : (storage.get(`${key}`) ?? null) }
   }
   return {

@@ -27,15 +27,13 @@ const REPORTED_RUN = /^run {2,}(\S+)$/m
 const trimLines = (text: string): string => text.replaceAll(/ +$/gm, '')
 
 /**
- * Runs a line of bash in a colour terminal, and returns its exit code and the visible text. That text must have no escape code.
- * If it has the report of a run, that report must read as `schism show` prints it into a pipe.
+ * Runs a line of bash in a colour terminal, and returns its exit code and the visible text. That text must have no
+ * escape code. If it has the report of a run, that report must read as `schism show` prints it into a pipe.
  */
 export const runInTerminal = async (line: string, cwd: string, env: NodeJS.ProcessEnv = {}) => {
   const command = `stty cols ${COLUMNS} rows 50; exec bash -c "$SCHISM_TEST_LINE"`
   const script =
-    process.platform === 'linux'
-      ? ['-qefc', command, '/dev/null']
-      : ['-q', '/dev/null', 'sh', '-c', command]
+    process.platform === 'linux' ? ['-qefc', command, '/dev/null'] : ['-q', '/dev/null', 'sh', '-c', command]
   // With `CI`, chalk would not look at the terminal.
   const { NO_COLOR: _, FORCE_COLOR: __, CI: ___, ...own } = process.env
   const { exitCode, stdout } = await execa('script', script, {

@@ -1,4 +1,7 @@
-/** For tests of reference systems and the minimizer: generates runs as a hunt does, and simulates them with real plug-ins. */
+/**
+ * For tests of reference systems and the minimizer: generates runs as a hunt does, and simulates them with real
+ * plug-ins.
+ */
 
 import type { RunRecord } from '../../results/run.ts'
 import { type Catalog, loadCatalog } from '../base/catalog.ts'
@@ -53,8 +56,7 @@ export const listInvalidRuns = async (hunt: Hunt, seeds: number): Promise<readon
   const lines: string[] = []
   for (let seed = 1; seed <= seeds; seed++) {
     const { outcome, anomalies, reasons } = (await simulateSeed(hunt, seed)).verdict
-    if (outcome !== 'valid')
-      lines.push(`seed ${seed}: ${outcome}: ${anomalies[0]?.summary ?? reasons[0]!.message}`)
+    if (outcome !== 'valid') lines.push(`seed ${seed}: ${outcome}: ${anomalies[0]?.summary ?? reasons[0]!.message}`)
   }
   return lines
 }

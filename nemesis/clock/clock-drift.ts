@@ -1,6 +1,6 @@
 /**
- * Makes the wall clocks of some nodes run too fast or too slow, like a bad oscillator. The drift is exaggerated, so that the
- * skew exceeds the system's tolerance within seconds. Healing resets the clocks in one step.
+ * Makes the wall clocks of some nodes run too fast or too slow, like a bad oscillator. The drift is exaggerated, so
+ * that the skew exceeds the system's tolerance within seconds. Healing resets the clocks in one step.
  */
 import { z } from 'zod'
 import { planTargets } from '../../harness/index.ts'

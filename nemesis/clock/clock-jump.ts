@@ -1,6 +1,7 @@
 /**
  * Shifts the wall clocks of some nodes by a fixed amount, as an operator, a leap second or a broken time service might.
- * Healing resets them, which is a second jump. Leases and timeouts that rely on the wall clock then expire early or late.
+ * Healing resets them, which is a second jump. Leases and timeouts that rely on the wall clock then expire early or
+ * late.
  */
 import { z } from 'zod'
 import type { Random, Targets, Topology } from '../../harness/index.ts'
@@ -8,7 +9,10 @@ import { checkClocks, clockPlanFields, defineClockFault, nonZeroNumberSchema } f
 
 const YEAR_MS = 365 * 86_400_000
 
-/** Jump sizes in three groups: typical leases and timeouts, a poorly synchronized clock, and a clock set to the wrong time. */
+/**
+ * Jump sizes in three groups: typical leases and timeouts, a poorly synchronized clock, and a clock set to the wrong
+ * time.
+ */
 const sizesMs = [
   [2_000, 5_000, 10_000, 30_000, 60_000],
   [20, 100, 500],
@@ -33,8 +37,9 @@ export default defineClockFault({
 })
 
 /**
- * Picks the nodes whose clocks jump. The first episode targets the primary, or a majority if the system has no primary. A
- * majority is realistic: machines that follow the same bad time server jump together, so a quorum of leases expires at once.
+ * Picks the nodes whose clocks jump. The first episode targets the primary, or a majority if the system has no primary.
+ * A majority is realistic: machines that follow the same bad time server jump together, so a quorum of leases expires
+ * at once.
  */
 const pickTargets = ({ hasPrimaries }: Topology, random: Random, nth: number): Targets => {
   if (nth === 0) return hasPrimaries ? 'primary' : 'majority'

@@ -42,18 +42,13 @@ export default defineClockFault({
 })
 
 /** Samples the clocks for about two periods, and returns each node's largest offset minus its smallest, in ms. */
-const measureSwings = async (
-  cluster: ClusterWith<'clocks'>,
-  nodes: readonly string[],
-  periodMs: number,
-) => {
+const measureSwings = async (cluster: ClusterWith<'clocks'>, nodes: readonly string[], periodMs: number) => {
   const until = cluster.uptimeMs() + Math.min(2.5 * periodMs + 100, MAX_SAMPLING_MS)
   const seen = new Map<string, number[]>(nodes.map((node) => [node, []]))
   while (cluster.uptimeMs() < until) {
     const readings = await cluster.clocks.read(nodes)
     for (const node of nodes)
-      for (const { isSkewed, offsetMs } of readings[node]!)
-        if (isSkewed) seen.get(node)!.push(offsetMs)
+      for (const { isSkewed, offsetMs } of readings[node]!) if (isSkewed) seen.get(node)!.push(offsetMs)
     await cluster.sleep(Math.min(periodMs / 3, 50))
   }
   return Object.fromEntries(

@@ -1,6 +1,6 @@
 /**
- * Tests the clock faults and their healing on real systems in C, Go and Java. The assertions use the time that each system
- * reports, independently of the harness's evidence.
+ * Tests the clock faults and their healing on real systems in C, Go and Java. The assertions use the time that each
+ * system reports, independently of the harness's evidence.
  */
 import { Redis } from 'ioredis'
 import { describe, expect, it } from 'vitest'
@@ -25,9 +25,7 @@ const withSystem = async (
   nodes: number,
   use: (cluster: RunningCluster) => Promise<void>,
 ): Promise<void> => {
-  const options = Object.fromEntries(
-    Object.entries(system.options).map(([name, option]) => [name, option.default]),
-  )
+  const options = Object.fromEntries(Object.entries(system.options).map(([name, option]) => [name, option.default]))
   const cluster = await dockerCluster.up({
     runId: `clocks-${systemName}-${process.pid}`,
     systemName,
@@ -81,10 +79,7 @@ const wait = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 type OffsetBounds = readonly [from: number, to: number]
 
 /** Intersects the bounds from repeated queries until they are less than `width` ms apart, for at most 30 s. */
-const narrowBounds = async (
-  width: number,
-  ask: () => Promise<OffsetBounds | undefined>,
-): Promise<OffsetBounds> => {
+const narrowBounds = async (width: number, ask: () => Promise<OffsetBounds | undefined>): Promise<OffsetBounds> => {
   let bounds: OffsetBounds = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY]
   for (const deadline = performance.now() + 30_000; performance.now() < deadline; ) {
     const [from, to] = (await ask()) ?? bounds
@@ -102,11 +97,7 @@ const expectOffset = ([from, to]: OffsetBounds, ms: number): void => {
 }
 
 /** The clock offset of a Redis server, according to TIME. */
-const measureRedisOffset = async (
-  cluster: Cluster,
-  name: string,
-  width = 20,
-): Promise<OffsetBounds> => {
+const measureRedisOffset = async (cluster: Cluster, name: string, width = 20): Promise<OffsetBounds> => {
   const { address } = cluster.nodes.find((node) => node.name === name)!
   const redis = new Redis({ host: address, port: 6379, lazyConnect: true, retryStrategy: null })
   await redis.connect()
@@ -124,55 +115,42 @@ const measureRedisOffset = async (
 const measureSystemOffset = (cluster: Cluster, name: string): Promise<OffsetBounds> =>
   narrowBounds(20, async () => {
     const reported = await cluster.clocks!.ask(name)
-    return (
-      reported && [reported.offsetMs - reported.withinMs, reported.offsetMs + reported.withinMs]
-    )
+    return reported && [reported.offsetMs - reported.withinMs, reported.offsetMs + reported.withinMs]
   })
 
 describe('clock faults', () => {
   it('make the time that Redis reports jump, drift and strobe, and a forward jump expires keys', () =>
     withSystem('redis-sentinel', redisSentinel, 3, async (cluster) => {
       expectOffset(await measureRedisOffset(cluster, 'r1'), 0)
-      await runEpisode(
-        'clock-jump',
-        clockJump,
-        { cluster, plan: { targets: ['r2', 's1'], ms: HOUR_MS } },
-        async () => {
-          expectOffset(await measureRedisOffset(cluster, 'r2'), HOUR_MS)
-          expectOffset(await measureRedisOffset(cluster, 'r1'), 0)
-          await cluster.processes!.kill(['r2'])
-          await cluster.processes!.start(['r2'])
-          await cluster.awaitReady(60_000, neverAborted)
-          expectOffset(await measureRedisOffset(cluster, 'r2'), HOUR_MS)
-        },
-      )
+      await runEpisode('clock-jump', clockJump, { cluster, plan: { targets: ['r2', 's1'], ms: HOUR_MS } }, async () => {
+        expectOffset(await measureRedisOffset(cluster, 'r2'), HOUR_MS)
+        expectOffset(await measureRedisOffset(cluster, 'r1'), 0)
+        await cluster.processes!.kill(['r2'])
+        await cluster.processes!.start(['r2'])
+        await cluster.awaitReady(60_000, neverAborted)
+        expectOffset(await measureRedisOffset(cluster, 'r2'), HOUR_MS)
+      })
       expectOffset(await measureRedisOffset(cluster, 'r2'), 0)
 
-      await runEpisode(
-        'clock-drift',
-        clockDrift,
-        { cluster, plan: { targets: ['r1'], ppm: -200_000 } },
-        async () => {
-          // Query only once per sample, because the clock keeps drifting between queries.
-          const ask = () => measureRedisOffset(cluster, 'r1', Number.POSITIVE_INFINITY)
-          const start = performance.now()
-          const early = await ask()
-          await wait(2000)
-          const late = await ask()
-          // At -200,000 ppm, the clock loses a fifth of the time between the two samples. That time is at least the 2 s wait,
-          // and at most the time since `start`.
-          expect(late[0] - early[1]).toBeLessThan(-0.19 * 2000)
-          expect(late[1] - early[0]).toBeGreaterThan(-0.21 * (performance.now() - start))
-        },
-      )
+      await runEpisode('clock-drift', clockDrift, { cluster, plan: { targets: ['r1'], ppm: -200_000 } }, async () => {
+        // Query only once per sample, because the clock keeps drifting between queries.
+        const ask = () => measureRedisOffset(cluster, 'r1', Number.POSITIVE_INFINITY)
+        const start = performance.now()
+        const early = await ask()
+        await wait(2000)
+        const late = await ask()
+        // At -200,000 ppm, the clock loses a fifth of the time between the two samples. That time is at least the 2 s
+        // wait, and at most the time since `start`.
+        expect(late[0] - early[1]).toBeLessThan(-0.19 * 2000)
+        expect(late[1] - early[0]).toBeGreaterThan(-0.21 * (performance.now() - start))
+      })
       await runEpisode(
         'clock-strobe',
         clockStrobe,
         { cluster, plan: { targets: ['r1'], ms: 5000, periodMs: 100 } },
         async () => {
           const seen = new Set<number>()
-          const both = async () =>
-            seen.add(Math.round((await measureRedisOffset(cluster, 'r1', 500))[0] / 5000)).size
+          const both = async () => seen.add(Math.round((await measureRedisOffset(cluster, 'r1', 500))[0] / 5000)).size
           await expect.poll(both, { timeout: 30_000 }).toBe(2)
           expect([...seen].toSorted()).toEqual([0, 1])
         },
@@ -182,31 +160,21 @@ describe('clock faults', () => {
       const { address } = cluster.nodes.find(({ name }) => name === 'r1')!
       const redis = new Redis({ host: address, port: 6379 })
       await redis.set('lease', 'mine', 'PX', 60_000)
-      await runEpisode(
-        'clock-jump',
-        clockJump,
-        { cluster, plan: { targets: ['r1'], ms: 60_000 } },
-        async () => {
-          expect(await redis.get('lease')).toBeNull()
-        },
-      )
+      await runEpisode('clock-jump', clockJump, { cluster, plan: { targets: ['r1'], ms: 60_000 } }, async () => {
+        expect(await redis.get('lease')).toBeNull()
+      })
       redis.disconnect()
     }))
 
   it('shift the dates in the responses of etcd, even across a restart', () =>
     withSystem('etcd', etcd, 3, async (cluster) => {
-      await runEpisode(
-        'clock-jump',
-        clockJump,
-        { cluster, plan: { targets: ['n1'], ms: -HOUR_MS } },
-        async () => {
-          expectOffset(await measureSystemOffset(cluster, 'n1'), -HOUR_MS)
-          await cluster.processes!.kill(['n1'])
-          await cluster.processes!.start(['n1'])
-          await cluster.awaitReady(60_000, neverAborted)
-          expectOffset(await measureSystemOffset(cluster, 'n1'), -HOUR_MS)
-        },
-      )
+      await runEpisode('clock-jump', clockJump, { cluster, plan: { targets: ['n1'], ms: -HOUR_MS } }, async () => {
+        expectOffset(await measureSystemOffset(cluster, 'n1'), -HOUR_MS)
+        await cluster.processes!.kill(['n1'])
+        await cluster.processes!.start(['n1'])
+        await cluster.awaitReady(60_000, neverAborted)
+        expectOffset(await measureSystemOffset(cluster, 'n1'), -HOUR_MS)
+      })
       expectOffset(await measureSystemOffset(cluster, 'n1'), 0)
     }))
 

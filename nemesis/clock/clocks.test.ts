@@ -38,24 +38,17 @@ describe('plans of clock faults', () => {
   }
 
   test('clock-jump: the first plan jumps forward or back by a typical lease duration', () => {
-    const sizes = Array.from(
-      { length: 100 },
-      (_, seed) => clockJump.plan(topology(true), random(seed), 0).ms,
-    )
+    const sizes = Array.from({ length: 100 }, (_, seed) => clockJump.plan(topology(true), random(seed), 0).ms)
     expect(sizes.every((ms) => Math.abs(ms) >= 2000 && Math.abs(ms) <= 60_000)).toBe(true)
     expect(new Set(sizes.map(Math.sign))).toEqual(new Set([-1, 1]))
   })
 
   test('a plan that has no effect or exceeds the limits is rejected', () => {
     const targets = 'all'
-    expect(clockJump.schema.safeParse({ targets, ms: 0 }).error?.issues[0]?.message).toMatch(
-      /than 0/,
-    )
+    expect(clockJump.schema.safeParse({ targets, ms: 0 }).error?.issues[0]?.message).toMatch(/than 0/)
     expect(clockJump.schema.safeParse({ targets, ms: 1e12 }).success).toBe(false)
     expect(clockDrift.schema.safeParse({ targets, ppm: -1_000_000 }).success).toBe(false)
     expect(clockStrobe.schema.safeParse({ targets, ms: 5, periodMs: 0 }).success).toBe(false)
-    expect(
-      clockJump.schema.safeParse({ targets, ms: 5, monotonic: true, process: 'java' }).success,
-    ).toBe(true)
+    expect(clockJump.schema.safeParse({ targets, ms: 5, monotonic: true, process: 'java' }).success).toBe(true)
   })
 })

@@ -5,8 +5,8 @@ import { checkClocks } from './shifts.ts'
 const JUMP_MS = 60_000
 
 /**
- * A fake cluster with one process whose clock is shifted. Asked for its time, the system returns each of `answers` in turn,
- * and then stops answering.
+ * A fake cluster with one process whose clock is shifted. Asked for its time, the system returns each of `answers` in
+ * turn, and then stops answering.
  */
 const clusterThatAnswers = (...answers: ReportedClock[]) => {
   const reading = { pid: 1, process: 'db', offsetMs: JUMP_MS, wantedMs: JUMP_MS, isSkewed: true }
@@ -15,17 +15,9 @@ const clusterThatAnswers = (...answers: ReportedClock[]) => {
 }
 
 test.each([
-  [
-    'is confirmed if the system reports the shifted time',
-    [{ offsetMs: JUMP_MS, withinMs: 500 }],
-    true,
-  ],
+  ['is confirmed if the system reports the shifted time', [{ offsetMs: JUMP_MS, withinMs: 500 }], true],
   ['is confirmed by the process clocks alone if the system never reports its time', [], true],
-  [
-    'is not confirmed if the system reports the unshifted time even once',
-    [{ offsetMs: 0, withinMs: 500 }],
-    false,
-  ],
+  ['is not confirmed if the system reports the unshifted time even once', [{ offsetMs: 0, withinMs: 500 }], false],
 ])('a clock jump %s', async (_, answers, held) => {
   const evidence = await checkClocks(clusterThatAnswers(...answers), ['n1'], { n1: 1 })
   expect(evidence.held).toBe(held)

@@ -1,6 +1,6 @@
 /**
- * Shared code for the clock faults. Their evidence is the time that each process of a node reads and, where available, the
- * time that the system under test reports.
+ * Shared code for the clock faults. Their evidence is the time that each process of a node reads and, where available,
+ * the time that the system under test reports.
  */
 import { z } from 'zod'
 import type { FaultDeclaration } from '../../harness/index.ts'
@@ -22,8 +22,8 @@ import { defineNodeFault } from '../shared/nodes.ts'
 const TOLERANCE_MS = 5
 
 /**
- * The time limit for polling a system's clock. It exceeds a second, so that a clock with one-second resolution ticks at least
- * once.
+ * The time limit for polling a system's clock. It exceeds a second, so that a clock with one-second resolution ticks at
+ * least once.
  */
 const MAX_POLLING_MS = 1200
 
@@ -44,7 +44,10 @@ export const nonZeroNumberSchema = (max: number) =>
     .max(max)
     .refine((value) => value !== 0, 'expected a number other than 0')
 
-/** How many processes of each node had a skewed clock at injection time. This proves the skew for a node that has exited since. */
+/**
+ * How many processes of each node had a skewed clock at injection time. This proves the skew for a node that has exited
+ * since.
+ */
 export type SkewedProcessCounts = Readonly<Record<string, number>>
 
 type ClockPlan = Json & ClockScope & { readonly targets: Targets }
@@ -52,10 +55,7 @@ type SkewRecord = Skew & { readonly [field: string]: Json }
 type InstalledSkew<S extends SkewRecord> = S & { readonly skewed: SkewedProcessCounts }
 
 interface ClockFault<P extends ClockPlan, S extends SkewRecord>
-  extends Pick<
-    FaultDeclaration<P, InstalledSkew<S>, 'clock'>,
-    'summary' | 'schema' | 'evidence' | 'plan' | 'observe'
-  > {
+  extends Pick<FaultDeclaration<P, InstalledSkew<S>, 'clock'>, 'summary' | 'schema' | 'evidence' | 'plan' | 'observe'> {
   readonly kind: S['kind']
   skew(plan: P): S
 }
@@ -73,10 +73,7 @@ export const defineClockFault = <P extends ClockPlan, S extends SkewRecord>({
     async inject(cluster, nodes, plan) {
       await cluster.clocks.set(nodes, skew(plan), plan)
       const readings = await cluster.clocks.read(nodes)
-      const skewed = nodes.map((node) => [
-        node,
-        readings[node]!.filter(({ isSkewed }) => isSkewed).length,
-      ])
+      const skewed = nodes.map((node) => [node, readings[node]!.filter(({ isSkewed }) => isSkewed).length])
       return { ...skew(plan), skewed: Object.fromEntries(skewed) }
     },
     heal: (cluster) => cluster.clocks.clear(kind),
@@ -119,18 +116,15 @@ const checkNode = (
   const skewed = readings.filter(({ isSkewed }) => isSkewed)
   const wantedMs = (skewed[0] ?? readings[0])?.wantedMs ?? 0
   const isSystemRight =
-    statement === undefined ||
-    Math.abs(statement.offsetMs - wantedMs) <= TOLERANCE_MS + statement.withinMs
-  const isSkewed =
-    skewedBefore === undefined || skewed.length > 0 || (count === 0 && skewedBefore > 0)
+    statement === undefined || Math.abs(statement.offsetMs - wantedMs) <= TOLERANCE_MS + statement.withinMs
+  const isSkewed = skewedBefore === undefined || skewed.length > 0 || (count === 0 && skewedBefore > 0)
   const commands = readings.map(({ process }) => process).join(', ')
   const reportedText =
     statement === undefined
       ? ''
       : `, the system reports ${formatSigned(statement.offsetMs)} ± ${statement.withinMs.toFixed(1)} ms`
   let summary = `${node}: ${matching.length} of ${count} processes read ${formatSigned(wantedMs)} ms${reportedText}`
-  if (!isSkewed)
-    summary = `${node}: no process has the name in the plan; its processes: ${commands}`
+  if (!isSkewed) summary = `${node}: no process has the name in the plan; its processes: ${commands}`
   if (count === 0) summary = `${node} is not running`
   const processes = readings.map(({ pid, process, offsetMs }) => ({ pid, process, offsetMs }))
   const details = { node, processes, ...(statement && { says: { ...statement } }) }
@@ -140,9 +134,9 @@ const checkNode = (
 const formatSigned = (ms: number): string => `${ms < 0 ? '' : '+'}${Number(ms.toFixed(1))}`
 
 /**
- * Measures the clock offset that the system reports. Each reply bounds the offset to an interval, which is a second wide if
- * the system reports whole seconds. Polling and intersecting the intervals narrows it: [0, 1000] and [-997, 3] give [0, 3],
- * or 1.5 ± 1.5 ms. Stops when the interval is at most `TOLERANCE_MS` wide, or after `MAX_POLLING_MS`.
+ * Measures the clock offset that the system reports. Each reply bounds the offset to an interval, which is a second
+ * wide if the system reports whole seconds. Polling and intersecting the intervals narrows it: [0, 1000] and [-997, 3]
+ * give [0, 3], or 1.5 ± 1.5 ms. Stops when the interval is at most `TOLERANCE_MS` wide, or after `MAX_POLLING_MS`.
  */
 const measureReportedOffset = async (
   cluster: ClusterWith<'clocks'>,

@@ -1,19 +1,16 @@
 /**
  * Makes every read and write in the data folders of some nodes fail with EIO while their processes keep running. Some
- * systems exit, some reject every write, and some keep serving from memory and acknowledge writes that they cannot persist.
- * Healing kills the nodes, remounts their file systems and restarts them. Data that was not synced when the disk failed is
- * lost.
+ * systems exit, some reject every write, and some keep serving from memory and acknowledge writes that they cannot
+ * persist. Healing kills the nodes, remounts their file systems and restarts them. Data that was not synced when the
+ * disk failed is lost.
  */
 import { type ClusterWith, planTargets } from '../../harness/index.ts'
 import { checkDisksHealed, findNodesByWriteOutcome } from '../shared/disks.ts'
-import {
-  buildEvidenceFromCount,
-  defineNodeFault,
-  listNodeNames,
-  targetsOnly,
-} from '../shared/nodes.ts'
+import { buildEvidenceFromCount, defineNodeFault, listNodeNames, targetsOnly } from '../shared/nodes.ts'
 
-/** A disk repair is retried because it fails if the node is restarted meanwhile: the node keeps the file system busy. */
+/**
+ * A disk repair is retried because it fails if the node is restarted meanwhile: the node keeps the file system busy.
+ */
 const MAX_REPAIR_ATTEMPTS = 3
 
 export default defineNodeFault({
@@ -28,11 +25,7 @@ export default defineNodeFault({
     await cluster.disks.fail(targets)
   },
   observe: async (cluster, { targets }) =>
-    buildEvidenceFromCount(
-      (await findFailing(cluster, targets)).length,
-      targets,
-      'disks fail with EIO',
-    ),
+    buildEvidenceFromCount((await findFailing(cluster, targets)).length, targets, 'disks fail with EIO'),
   async heal(cluster) {
     for (let repair = 1; repair <= MAX_REPAIR_ATTEMPTS; repair++) {
       const failing = await findFailing(cluster, listNodeNames(cluster))
@@ -45,8 +38,9 @@ export default defineNodeFault({
   healed: checkDisksHealed,
 })
 
-/** Returns the nodes whose disk needs a repair. This includes unmounted disks, which an interrupted repair leaves behind. */
-const findFailing = (
-  cluster: ClusterWith<'disks'>,
-  nodes: readonly string[],
-): Promise<readonly string[]> => findNodesByWriteOutcome(cluster, nodes, ['EIO', 'unmounted'])
+/**
+ * Returns the nodes whose disk needs a repair. This includes unmounted disks, which an interrupted repair leaves
+ * behind.
+ */
+const findFailing = (cluster: ClusterWith<'disks'>, nodes: readonly string[]): Promise<readonly string[]> =>
+  findNodesByWriteOutcome(cluster, nodes, ['EIO', 'unmounted'])

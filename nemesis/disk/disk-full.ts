@@ -1,15 +1,10 @@
 /**
- * Fills the file systems that hold the data folders. If the system frees space, say by deleting an old log segment, it can
- * reuse that space. Healing frees the disks and restarts any nodes that exited.
+ * Fills the file systems that hold the data folders. If the system frees space, say by deleting an old log segment, it
+ * can reuse that space. Healing frees the disks and restarts any nodes that exited.
  */
 import { planTargets } from '../../harness/index.ts'
 import { checkDisksHealed, findNodesByWriteOutcome } from '../shared/disks.ts'
-import {
-  buildEvidenceFromCount,
-  defineNodeFault,
-  startNodes,
-  targetsOnly,
-} from '../shared/nodes.ts'
+import { buildEvidenceFromCount, defineNodeFault, startNodes, targetsOnly } from '../shared/nodes.ts'
 
 export default defineNodeFault({
   summary: 'fills the disks of nodes (ENOSPC)',

@@ -1,12 +1,15 @@
 /**
- * Limits the disk throughput of some nodes' processes. Syncs are throttled, but writes to the page cache are only slowed
- * once they are written back. A node that restarts during the fault is no longer limited.
+ * Limits the disk throughput of some nodes' processes. Syncs are throttled, but writes to the page cache are only
+ * slowed once they are written back. A node that restarts during the fault is no longer limited.
  */
 import { z } from 'zod'
 import { type ClusterWith, type Evidence, planTargets, targets } from '../../harness/index.ts'
 import { defineNodeFault } from '../shared/nodes.ts'
 
-/** The measured rate may exceed the limit by this factor: the measurement lasts only half a second, including the ramp-up. */
+/**
+ * The measured rate may exceed the limit by this factor: the measurement lasts only half a second, including the
+ * ramp-up.
+ */
 const TOLERANCE = 1.5
 
 export default defineNodeFault({
@@ -44,9 +47,7 @@ const checkRates = async (
 ): Promise<Evidence> => {
   const { targets, bytesPerSecond } = done
   const halfSecondBytes = Math.max(16_384, Math.floor(bytesPerSecond / 2))
-  const rates = await Promise.all(
-    targets.map((name) => cluster.disks.writeRate(name, halfSecondBytes)),
-  )
+  const rates = await Promise.all(targets.map((name) => cluster.disks.writeRate(name, halfSecondBytes)))
   const formatted = rates.map((rate, index) => `${targets[index]} ${Math.round(rate / 1024)}`)
   return {
     held: rates.every((rate) => rate <= bytesPerSecond * TOLERANCE === isLimited),

@@ -1,7 +1,7 @@
 /**
- * Makes disk writes hang: each blocks in the kernel until the fault is healed, and then completes. Cached reads, the clock
- * and the network still work, so the node looks healthy to its peers until it has to write. Freezing a file system flushes
- * it first, so no data is at risk.
+ * Makes disk writes hang: each blocks in the kernel until the fault is healed, and then completes. Cached reads, the
+ * clock and the network still work, so the node looks healthy to its peers until it has to write. Freezing a file
+ * system flushes it first, so no data is at risk.
  */
 import { planTargets } from '../../harness/index.ts'
 import { checkDisksHealed, findNodesByWriteOutcome } from '../shared/disks.ts'

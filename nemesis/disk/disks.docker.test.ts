@@ -1,6 +1,6 @@
 /**
- * Runs every disk fault against a real PostgreSQL server with fsync=on, and checks what clients see, the fault's evidence
- * and the data after healing. All tests share one server, so the most destructive ones come last.
+ * Runs every disk fault against a real PostgreSQL server with fsync=on, and checks what clients see, the fault's
+ * evidence and the data after healing. All tests share one server, so the most destructive ones come last.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../../harness/backends/cluster.ts'
@@ -79,7 +79,10 @@ const runAndPollEvidence = async (
   return evidence
 }
 
-/** Injects a fault, calls `during` while the fault is active, and heals it. Asserts that the evidence confirms both steps. */
+/**
+ * Injects a fault, calls `during` while the fault is active, and heals it. Asserts that the evidence confirms both
+ * steps.
+ */
 const runEpisode = async <P extends Json, D extends Json>(
   name: string,
   fault: Fault<P, D>,
@@ -91,9 +94,7 @@ const runEpisode = async <P extends Json, D extends Json>(
     const inject = async () => {
       injection = await fault.inject(cluster, plan)
     }
-    const observed = await runAndPollEvidence(name, inject, () =>
-      fault.observe(cluster, injection!),
-    )
+    const observed = await runAndPollEvidence(name, inject, () => fault.observe(cluster, injection!))
     expect(observed.held).toBe(true)
     await during()
   } finally {
@@ -178,20 +179,14 @@ describe('disk faults', () => {
     let isKilled = false
     const writing = (async () => {
       for (let value = 201; !isKilled; value++) {
-        if ((await tryStatement(`INSERT INTO element VALUES (${value})`)) === undefined)
-          last = value
+        if ((await tryStatement(`INSERT INTO element VALUES (${value})`)) === undefined) last = value
         await wait(20)
       }
     })()
-    await runEpisode(
-      'damage:snapshot-restore',
-      snapshotRestore,
-      { targets, ageMs: 1000 },
-      async () => {
-        isKilled = true
-        await writing
-      },
-    )
+    await runEpisode('damage:snapshot-restore', snapshotRestore, { targets, ageMs: 1000 }, async () => {
+      isKilled = true
+      await writing
+    })
     await awaitReady()
     expect(last).toBeGreaterThan(200)
     expect(await sql('SELECT count(*) FROM element WHERE value = 200')).toBe('1')
@@ -205,9 +200,7 @@ describe('damage to files', () => {
   const createTable = async (name: string): Promise<string> => {
     await sql(`CREATE TABLE ${name} (id int, filling text)`)
     await sql(`ALTER TABLE ${name} ALTER filling SET STORAGE PLAIN`)
-    await sql(
-      `INSERT INTO ${name} SELECT n, repeat(md5(n::text), 200) FROM generate_series(1, 100) n`,
-    )
+    await sql(`INSERT INTO ${name} SELECT n, repeat(md5(n::text), 200) FROM generate_series(1, 100) n`)
     await sql('CHECKPOINT')
     return `postgres/${await sql(`SELECT pg_relation_filepath('${name}')`)}`
   }

@@ -35,18 +35,13 @@ const topology = (size: number): Topology => ({
 describe.each(Object.entries(faults))('generated plans of %s', (_, fault) => {
   test('match the schema, are deterministic, name only existing nodes and are never rejected', () => {
     fc.assert(
-      fc.property(
-        fc.integer({ min: 1, max: 9 }),
-        fc.integer({ min: 0, max: 9 }),
-        fc.integer(),
-        (size, nth, seed) => {
-          const plan = fault.plan(topology(size), random(seed), nth)
-          expect(fault.schema.parse(JSON.parse(JSON.stringify(plan)))).toEqual(plan)
-          expect(fault.unknownNodes(plan, topology(size))).toEqual([])
-          expect(fault.refuses?.(plan, topology(size))).toBeUndefined()
-          expect(fault.plan(topology(size), random(seed), nth)).toEqual(plan)
-        },
-      ),
+      fc.property(fc.integer({ min: 1, max: 9 }), fc.integer({ min: 0, max: 9 }), fc.integer(), (size, nth, seed) => {
+        const plan = fault.plan(topology(size), random(seed), nth)
+        expect(fault.schema.parse(JSON.parse(JSON.stringify(plan)))).toEqual(plan)
+        expect(fault.unknownNodes(plan, topology(size))).toEqual([])
+        expect(fault.refuses?.(plan, topology(size))).toBeUndefined()
+        expect(fault.plan(topology(size), random(seed), nth)).toEqual(plan)
+      }),
     )
   })
 })

@@ -30,8 +30,7 @@ const countSurvivingAdds = async (
     await cluster.awaitReady(60_000, neverAborted)
     const added: unknown[] = []
     const writer = await openSetClient(system, cluster, options)
-    for (let value = 0; value < ADDS; value++)
-      added.push(await writer.invoke({ f: 'add', value }, signal()))
+    for (let value = 0; value < ADDS; value++) added.push(await writer.invoke({ f: 'add', value }, signal()))
 
     const injection = await loseUnsynced.inject(cluster, { targets: 'all' })
     const evidence = await loseUnsynced.observe(cluster, injection)

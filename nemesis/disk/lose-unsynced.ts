@@ -1,10 +1,10 @@
 /**
  * Simulates a power failure: kills the processes of some nodes and discards their unsynced writes. A system that
- * acknowledges before it syncs loses acknowledged writes here, but not under `kill`, which leaves the page cache intact.
- * Replication does not help if all nodes fail at once.
+ * acknowledges before it syncs loses acknowledged writes here, but not under `kill`, which leaves the page cache
+ * intact. Replication does not help if all nodes fail at once.
  *
- * Limitations: the kernel writes back dirty pages after about 30 s, so older data may survive. In containers, a page is kept or
- * lost as a whole, never torn. Synced data always survives, as on a disk that honours fsync.
+ * Limitations: the kernel writes back dirty pages after about 30 s, so older data may survive. In containers, a page is
+ * kept or lost as a whole, never torn. Synced data always survives, as on a disk that honours fsync.
  */
 import { z } from 'zod'
 import { planTargets, targets } from '../../harness/index.ts'
@@ -51,9 +51,7 @@ export default defineNodeFault({
       ? `${total('writesBack')} unsynced write${total('writesBack') === 1 ? '' : 's'} lost`
       : `an unsynced test file was lost on ${lost}, a synced one kept on ${kept}; ` +
         `${total('filesBack')} files lost ${total('bytesBack')} bytes`
-    const chosen = losses.flatMap(({ node, changes }) =>
-      changes ? describeLoss(node, changes) : [],
-    )
+    const chosen = losses.flatMap(({ node, changes }) => (changes ? describeLoss(node, changes) : []))
     return {
       held: gone.held && lost === length && kept === length,
       summary: `${gone.summary}; ${chosen.join('; ') || effect}`,

@@ -41,12 +41,9 @@ describe('a wipe', () => {
     ['sentinel', topology(3, 3), true],
     ['one', topology(1), true],
     ['primary', topology(2), true],
-  ])(
-    'of the targets %j is allowed only if they are a minority of each role',
-    (targets, of, refused) => {
-      expect(isRefused(targets, of)).toBe(refused)
-    },
-  )
+  ])('of the targets %j is allowed only if they are a minority of each role', (targets, of, refused) => {
+    expect(isRefused(targets, of)).toBe(refused)
+  })
 
   it('of too many nodes is rejected with their count and the limit, unless the plan sets "force"', () => {
     expect(wipe.refuses!({ targets: 'all' }, topology(3))).toBe(
@@ -66,11 +63,7 @@ describe('a wipe', () => {
     for (const of of [topology(3), topology(5), topology(2, 3), topology(3, 1)])
       for (let nth = 0; nth < 30; nth++) {
         const { hasPrimaries } = of
-        const plan = wipe.plan(
-          { ...of, hasPrimaries: hasPrimaries && of.members.length !== 5 },
-          random(nth),
-          nth + 1,
-        )
+        const plan = wipe.plan({ ...of, hasPrimaries: hasPrimaries && of.members.length !== 5 }, random(nth), nth + 1)
         expect(wipe.refuses!(plan, of)).toBeUndefined()
       }
   })
@@ -154,9 +147,7 @@ describe('a membership change', () => {
     expect(shrink.refuses!({ targets: ['r1', 'r2'], force: true }, topology(3))).toBeUndefined()
     expect(shrink.refuses!({ targets: 'all', force: true }, topology(3))).toContain('every node')
     expect(replace.refuses!({ targets: 'all' }, topology(3))).toBeUndefined()
-    expect(replace.refuses!({ targets: ['r1'] }, topology(2))).toContain(
-      'one of 2 nodes leaves no majority',
-    )
+    expect(replace.refuses!({ targets: ['r1'] }, topology(2))).toContain('one of 2 nodes leaves no majority')
   })
 
   it('is rejected if the system does not support it', () => {

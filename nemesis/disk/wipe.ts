@@ -1,7 +1,7 @@
 /**
- * Kills some nodes and deletes their data folders, like a disk failure. Each node restarts empty, and the others have to
- * restore its data. If the system tracks membership, the node is removed and added again, as vendors recommend: an empty
- * node with its old identity could vote twice.
+ * Kills some nodes and deletes their data folders, like a disk failure. Each node restarts empty, and the others have
+ * to restore its data. If the system tracks membership, the node is removed and added again, as vendors recommend: an
+ * empty node with its old identity could vote twice.
  *
  * No system promises to survive this on more than a minority of the nodes of one role, so a plan that could hit more
  * requires `force`.
@@ -44,13 +44,10 @@ export default defineNodeFault({
   plan: (topology, random, nth) => {
     const mayBePrimary = topology.hasPrimaries && refuseMajority('primary', topology) === undefined
     if (nth === 0 && mayBePrimary) return { targets: 'primary' }
-    const allowed = topology.members.filter(
-      ({ name }) => refuseMajority([name], topology) === undefined,
-    )
+    const allowed = topology.members.filter(({ name }) => refuseMajority([name], topology) === undefined)
     return { targets: [random.pick(allowed.length > 0 ? allowed : topology.members).name] }
   },
-  choose: async (cluster, wanted, { force }) =>
-    force === true ? wanted : waitForSafeTargets(cluster, wanted),
+  choose: async (cluster, wanted, { force }) => (force === true ? wanted : waitForSafeTargets(cluster, wanted)),
   async inject(cluster, targets, { force }) {
     const { membership, processes } = cluster
     const killAndWipe = async (): Promise<void> => {
@@ -84,9 +81,9 @@ const MAJORITY_TIMEOUT_MS = 10_000
 const POLL_MS = 50
 
 /**
- * Waits until at least one target can be wiped while a majority keeps its data, and returns the targets that are safe to
- * wipe. Checking the plan is not enough: `primary` may match both an old and a new leader, and a previously wiped node may
- * still be empty.
+ * Waits until at least one target can be wiped while a majority keeps its data, and returns the targets that are safe
+ * to wipe. Checking the plan is not enough: `primary` may match both an old and a new leader, and a previously wiped
+ * node may still be empty.
  * @throws Error on timeout
  */
 const waitForSafeTargets = async (
@@ -95,11 +92,7 @@ const waitForSafeTargets = async (
 ): Promise<readonly string[]> => {
   // In containers each poll is slow, so limit the elapsed time as well.
   const deadline = cluster.uptimeMs() + 2 * MAJORITY_TIMEOUT_MS
-  for (
-    let waitedMs = 0;
-    waitedMs < MAJORITY_TIMEOUT_MS && cluster.uptimeMs() < deadline;
-    waitedMs += POLL_MS
-  ) {
+  for (let waitedMs = 0; waitedMs < MAJORITY_TIMEOUT_MS && cluster.uptimeMs() < deadline; waitedMs += POLL_MS) {
     const targets = await pickSafeTargets(cluster, wanted)
     if (targets.length > 0) return targets
     await cluster.sleep(POLL_MS)
@@ -118,25 +111,22 @@ const pickSafeTargets = async (
   const lost = new Set([...(await findNonVoters(cluster)), ...(await findDamagedNodes(cluster))])
   const targets: string[] = []
   for (const name of wanted)
-    if (
-      refuseMajority([...lost, ...targets, name], { ...cluster, members: cluster.nodes }) ===
-      undefined
-    )
+    if (refuseMajority([...lost, ...targets, name], { ...cluster, members: cluster.nodes }) === undefined)
       targets.push(name)
   return targets
 }
 
 /**
- * For each cluster, the nodes wiped since the system was last ready. For a system that does not report its members, these
- * nodes are assumed to lack their data.
+ * For each cluster, the nodes wiped since the system was last ready. For a system that does not report its members,
+ * these nodes are assumed to lack their data.
  */
 const recentlyWiped = new WeakMap<NonNullable<Cluster['processes']>, Set<string>>()
 /** The timeout of the readiness check. */
 const READY_MS = 200
 
 /**
- * Returns the nodes that do not count towards a majority. If the system reports its members, these are the nodes that have
- * not rejoined. Otherwise, they are the wiped nodes that may still lack their data.
+ * Returns the nodes that do not count towards a majority. If the system reports its members, these are the nodes that
+ * have not rejoined. Otherwise, they are the wiped nodes that may still lack their data.
  */
 const findNonVoters = async (cluster: ClusterWith<'processes'>): Promise<readonly string[]> => {
   const { nodes, membership, processes } = cluster

@@ -1,6 +1,7 @@
 /**
- * Limits the bandwidth of links, separately in each direction. Packets over the limit queue for up to 0.4 s and are then
- * dropped, as at a slow router. This hurts snapshot transfers and rebalancing, while heartbeats often still get through.
+ * Limits the bandwidth of links, separately in each direction. Packets over the limit queue for up to 0.4 s and are
+ * then dropped, as at a slow router. This hurts snapshot transfers and rebalancing, while heartbeats often still get
+ * through.
  */
 import { z } from 'zod'
 import { defineLinkFault, linksSchema, planLinks } from './links.ts'
@@ -63,8 +64,8 @@ const measureRate = (replies: Replies): number => {
 }
 
 /**
- * Returns the highest throughput in any sliding window of replies, in kbit/s. The average would mislead: a busy host slows
- * some windows down, whereas a bandwidth limit slows all of them.
+ * Returns the highest throughput in any sliding window of replies, in kbit/s. The average would mislead: a busy host
+ * slows some windows down, whereas a bandwidth limit slows all of them.
  */
 const measureFastest = (replies: Replies): number => {
   const length = Math.max(MIN_WINDOW, Math.ceil(replies.length / 4))

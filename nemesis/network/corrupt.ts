@@ -1,6 +1,6 @@
 /**
- * Flips one bit after the IP header in some packets. The TCP or UDP checksum then fails, and the receiver's kernel drops the
- * packet.
+ * Flips one bit after the IP header in some packets. The TCP or UDP checksum then fails, and the receiver's kernel
+ * drops the packet.
  */
 import { z } from 'zod'
 import { CLIENTS } from '../../harness/index.ts'
@@ -26,23 +26,14 @@ export default defineLinkFault({
     const before = await cluster.traffic.badChecksums()
     const trips = await measureRoundTrips(cluster, shaped, { count: 200 })
     const after = await cluster.traffic.badChecksums()
-    const badChecksums = Object.keys(after).reduce(
-      (sum, name) => sum + after[name]! - (before[name] ?? 0),
-      0,
-    )
+    const badChecksums = Object.keys(after).reduce((sum, name) => sum + after[name]! - (before[name] ?? 0), 0)
     // Skip links with no replies at all: another fault may have cut them.
-    const damaged = trips.filter(
-      ({ ways, replies }) => ways > 0 && (replies.length > 0 || percent === 100),
-    )
+    const damaged = trips.filter(({ ways, replies }) => ways > 0 && (replies.length > 0 || percent === 100))
     const lost = damaged.reduce((sum, trip) => sum + Math.round(lossRate(trip) * trip.sent), 0)
     const others = trips.filter(({ ways, replies }) => ways === 0 && replies.length > 0)
     const worstOtherLoss = Math.max(0, ...others.map(lossRate))
     const isAsPlanned = damaged.every((trip) =>
-      isPlausibleCount(
-        lossRate(trip) * trip.sent,
-        trip.sent,
-        percentOfRoundTripsAffected(percent, trip.ways),
-      ),
+      isPlausibleCount(lossRate(trip) * trip.sent, trip.sent, percentOfRoundTripsAffected(percent, trip.ways)),
     )
     const hitsNode = shaped.some(({ to }) => to !== CLIENTS)
     return {

@@ -1,4 +1,6 @@
-/** Delivers some packets twice, as can happen when a route changes. TCP drops the copies, but UDP requests arrive twice. */
+/**
+ * Delivers some packets twice, as can happen when a route changes. TCP drops the copies, but UDP requests arrive twice.
+ */
 import { z } from 'zod'
 import { defineLinkFault, linksSchema, planLinks } from './links.ts'
 import { compareRoundTrips, isPlausibleCount, type RoundTrip } from './round-trips.ts'
@@ -21,9 +23,7 @@ export default defineLinkFault({
     return {
       held:
         elsewhere === 0 &&
-        (shaped.length === 0
-          ? counts.length === 0
-          : twice > 0 && isPlausibleCount(copied, packets, percent)),
+        (shaped.length === 0 ? counts.length === 0 : twice > 0 && isPlausibleCount(copied, packets, percent)),
       summary:
         shaped.length === 0
           ? `${elsewhere} answers came twice`
@@ -34,7 +34,4 @@ export default defineLinkFault({
 })
 
 const countCopies = (trips: readonly RoundTrip[]): number =>
-  trips.reduce(
-    (sum, { replies }) => sum + replies.length - new Set(replies.map((one) => one.sequence)).size,
-    0,
-  )
+  trips.reduce((sum, { replies }) => sum + replies.length - new Set(replies.map((one) => one.sequence)).size, 0)

@@ -24,9 +24,7 @@ beforeAll(async () => {
     system: etcd,
     nodes: 3,
     options: readDeclaredOptions(etcd, {}),
-    needs: Object.fromEntries(
-      Object.entries(faults).map(([name, { needs }]) => [name, [...needs, 'hold' as const]]),
-    ),
+    needs: Object.fromEntries(Object.entries(faults).map(([name, { needs }]) => [name, [...needs, 'hold' as const]])),
     progress: () => {},
     signal: neverAborted,
   })
@@ -59,10 +57,12 @@ const timeWrites = async (node: string, count: number): Promise<readonly number[
   return times
 }
 
-/** The lowest latency of `count` writes. Tests use the minimum because a busy host can slow a write down, but never speed it up. */
+/**
+ * The lowest latency of `count` writes. Tests use the minimum because a busy host can slow a write down, but never
+ * speed it up.
+ */
 const minWriteMs = async (node: string, count = 5) => Math.min(...(await timeWrites(node, count)))
-const maxWriteMs = async (node: string, count: number) =>
-  Math.max(...(await timeWrites(node, count)))
+const maxWriteMs = async (node: string, count: number) => Math.max(...(await timeWrites(node, count)))
 
 /** Waits until some write is faster than `thanMs`, which shows that the fault is gone. */
 const awaitWriteFasterThan = (node: string, thanMs: number) =>
@@ -89,7 +89,9 @@ const readKernelCounter = async (node: string, name: string): Promise<number> =>
   return Number(lines[at + 1]?.split(' ')[lines[at]!.split(' ').indexOf(name)])
 }
 
-/** Writes at a member until a counter of its kernel exceeds `before`. Which packets a fault hits is a matter of chance. */
+/**
+ * Writes at a member until a counter of its kernel exceeds `before`. Which packets a fault hits is a matter of chance.
+ */
 const writeUntilCounted = (node: string, counter: string, before: number) =>
   expect
     .poll(() => timeWrites(node, 5).then(() => readKernelCounter(node, counter)), {
@@ -101,16 +103,15 @@ const writeUntilCounted = (node: string, counter: string, before: number) =>
 const awaitWriteSlowerThan = (node: string, thanMs: number) =>
   expect.poll(() => maxWriteMs(node, 5), { timeout: 120_000 }).toBeGreaterThan(thanMs)
 
-/** Injects a fault, waits for its evidence and runs `look`. Always heals, and then waits for evidence of the healing. */
+/**
+ * Injects a fault, waits for its evidence and runs `look`. Always heals, and then waits for evidence of the healing.
+ */
 const withFault = async <P extends Json, D extends Json>(
   fault: Fault<P, D>,
   plan: P,
   checkEffect: () => Promise<void>,
 ): Promise<void> => {
-  const injection = await fault.inject(
-    cluster,
-    fault.schema.parse(JSON.parse(JSON.stringify(plan))),
-  )
+  const injection = await fault.inject(cluster, fault.schema.parse(JSON.parse(JSON.stringify(plan))))
   const describeEvidence = async (ask: typeof fault.observe): Promise<string> => {
     const { held, summary } = await ask(cluster, injection)
     return held ? 'held' : summary
@@ -195,9 +196,7 @@ describe('etcd', () => {
 
   it('accepts writes again after its connections are reset', async () => {
     await withFault(reset, { links: { of: 'all' } }, async () => {
-      await expect
-        .poll(async () => timeWrite(await awaitLeader()), { timeout: 30_000 })
-        .toBeDefined()
+      await expect.poll(async () => timeWrite(await awaitLeader()), { timeout: 30_000 }).toBeDefined()
     })
   })
 
@@ -226,21 +225,15 @@ describe('etcd', () => {
   it('gets only the newer of two overlapping partitions, whether the older one queued or dropped packets', async () => {
     const [one, other] = cluster.nodes.map(({ name }) => name) as [string, string]
     const held = { shape: 'isolate', targets: [one], hold: true } as const
-    await withFault(partition, held, () =>
-      withFault(partition, { shape: 'isolate', targets: [other] }, async () => {}),
-    )
-    await withFault(partition, { shape: 'isolate', targets: [other] }, () =>
-      withFault(partition, held, async () => {}),
-    )
+    await withFault(partition, held, () => withFault(partition, { shape: 'isolate', targets: [other] }, async () => {}))
+    await withFault(partition, { shape: 'isolate', targets: [other] }, () => withFault(partition, held, async () => {}))
   })
 
   it('accepts writes while one link from the leader is cut in one direction', async () => {
     const from = await awaitLeader()
     const to = cluster.nodes.find(({ name }) => name !== from)!.name
     await withFault(partition, { shape: 'link', from, to, way: 'one' }, async () => {
-      await expect
-        .poll(async () => timeWrite(await awaitLeader()), { timeout: 30_000 })
-        .toBeDefined()
+      await expect.poll(async () => timeWrite(await awaitLeader()), { timeout: 30_000 }).toBeDefined()
     })
   })
 

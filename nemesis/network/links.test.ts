@@ -3,8 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { type Cluster, random, type Topology } from '../../harness/index.ts'
 import { type Links, linksSchema, planLinks, resolveLinks, sharedLinkFaultFields } from './links.ts'
 
-const findUnknownEnds = (links: Links, of: Topology) =>
-  sharedLinkFaultFields.unknownNodes({ links }, of)
+const findUnknownEnds = (links: Links, of: Topology) => sharedLinkFaultFields.unknownNodes({ links }, of)
 const refuseLinks = (links: Links, of: Topology) => sharedLinkFaultFields.refuses({ links }, of)
 
 const topology = (size: number, hasPrimaries = true): Topology => ({
@@ -28,9 +27,7 @@ const cluster = (size: number): Cluster => ({
   primaries: async () => ['n1'],
 })
 const listLinks = async (wanted: Parameters<typeof resolveLinks>[1], size = 3) =>
-  (await resolveLinks(cluster(size), wanted)).links
-    .map(({ from, to }) => `${from}>${to}`)
-    .toSorted()
+  (await resolveLinks(cluster(size), wanted)).links.map(({ from, to }) => `${from}>${to}`).toSorted()
 
 describe('the links of a fault plan', () => {
   test('by default connect the target with every other node in both directions', async () => {
@@ -39,11 +36,7 @@ describe('the links of a fault plan', () => {
   test('can be restricted to clients or to one direction', async () => {
     expect(await listLinks({ of: ['n1'], with: 'clients' })).toEqual(['clients>n1', 'n1>clients'])
     expect(await listLinks({ of: ['n1'], way: 'in' })).toEqual(['n2>n1', 'n3>n1'])
-    expect(await listLinks({ of: ['n1'], with: 'all', way: 'out' })).toEqual([
-      'n1>clients',
-      'n1>n2',
-      'n1>n3',
-    ])
+    expect(await listLinks({ of: ['n1'], with: 'all', way: 'out' })).toEqual(['n1>clients', 'n1>n2', 'n1>n3'])
   })
   test('contain no duplicates once resolved', async () => {
     expect(await listLinks({ of: 'all' })).toHaveLength(6)

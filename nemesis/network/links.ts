@@ -1,6 +1,6 @@
 /**
- * Shared code for the faults that affect network links. A plan either lists links, or names the nodes at one end. It may
- * name a role, which is resolved at injection time.
+ * Shared code for the faults that affect network links. A plan either lists links, or names the nodes at one end. It
+ * may name a role, which is resolved at injection time.
  */
 import { z } from 'zod'
 import type { ClusterWith } from '../../harness/index.ts'
@@ -30,8 +30,8 @@ import {
 const end = z.string().min(1)
 
 /**
- * The schema of a plan's `links`: either a list of directed links, or all links of the nodes in `of`. `with` selects the
- * other end: nodes (the default), clients or all. `way` selects the direction: both (the default), in or out.
+ * The schema of a plan's `links`: either a list of directed links, or all links of the nodes in `of`. `with` selects
+ * the other end: nodes (the default), clients or all. `way` selects the direction: both (the default), in or out.
  */
 export const linksSchema = z.union(
   [
@@ -55,9 +55,7 @@ export type Links = z.infer<typeof linksSchema>
 /** Only links can name a helper. If this is one, returns its containers and all others. */
 export const separateHelperContainers = (name: string, topology: Topology) => {
   const { helpers = [] } = topology
-  const left = helpers
-    .filter((one) => [one.name, one.service].includes(name))
-    .map((one) => one.name)
+  const left = helpers.filter((one) => [one.name, one.service].includes(name)).map((one) => one.name)
   const all = listEndpoints(topology).map((one) => one.name)
   return left.length === 0 ? undefined : { left, right: all.filter((one) => !left.includes(one)) }
 }
@@ -72,9 +70,7 @@ export const sharedLinkFaultFields = {
   },
   refuses({ links }: { readonly links: Links }, topology: Topology): string | undefined {
     if ('of' in links)
-      return listEndpoints(topology).length === 1 &&
-        links.with !== 'clients' &&
-        links.with !== 'all'
+      return listEndpoints(topology).length === 1 && links.with !== 'clients' && links.with !== 'all'
         ? 'a single node only has links with clients: set "with": "clients"'
         : undefined
     const loop = links.find(({ from, to }) => from === to)
@@ -98,7 +94,10 @@ export const sharedLinkFaultFields = {
   replaces: true,
 } as const
 
-/** The kinds of traffic shaping that have their own fault, such as `delay` and `loss`. `hold` belongs to `partition` instead. */
+/**
+ * The kinds of traffic shaping that have their own fault, such as `delay` and `loss`. `hold` belongs to `partition`
+ * instead.
+ */
 type ShapingKind = Exclude<Shaping['kind'], 'hold'>
 
 /** The plan of a link fault: the affected `links`, plus the settings of its kind of traffic shaping. */
@@ -171,7 +170,10 @@ const dedupeLinks = (found: readonly Link[]): readonly Link[] => [
   ...new Map(found.map(({ from, to }) => [`${from} ${to}`, { from, to }])).values(),
 ]
 
-/** Picks random links for a fault's `nth` episode. The first episode gets the links that are most likely to expose a bug. */
+/**
+ * Picks random links for a fault's `nth` episode. The first episode gets the links that are most likely to expose a
+ * bug.
+ */
 export const planLinks = (topology: Topology, random: Random, nth: number): Links => {
   const names = topology.members.map(({ name }) => name)
   const [one = '', other = ''] = random.shuffle(names)

@@ -1,16 +1,11 @@
 /**
- * Drops some packets, singly or in bursts, like a bad cable or an overloaded switch. TCP retransmits and slows down; UDP
- * protocols and those with short timeouts lose messages. The receiver's kernel drops the packets, so the sender gets no
- * error.
+ * Drops some packets, singly or in bursts, like a bad cable or an overloaded switch. TCP retransmits and slows down;
+ * UDP protocols and those with short timeouts lose messages. The receiver's kernel drops the packets, so the sender
+ * gets no error.
  */
 import { z } from 'zod'
 import { defineLinkFault, linksSchema, planLinks } from './links.ts'
-import {
-  compareRoundTrips,
-  isPlausibleCount,
-  lossRate,
-  TOLERATED_LOSS_RATE,
-} from './round-trips.ts'
+import { compareRoundTrips, isPlausibleCount, lossRate, TOLERATED_LOSS_RATE } from './round-trips.ts'
 
 export default defineLinkFault({
   kind: 'loss',
@@ -40,12 +35,9 @@ export default defineLinkFault({
     const isAsPlanned =
       packets > 0 &&
       (lost > 0 || planned < 5) &&
-      (isPlausibleCount(lost, packets, percent, burst) ||
-        Math.abs(lost - planned) <= burstTolerance)
+      (isPlausibleCount(lost, packets, percent, burst) || Math.abs(lost - planned) <= burstTolerance)
     return {
-      held:
-        worstOtherLoss <= TOLERATED_LOSS_RATE &&
-        (shaped.length === 0 ? counts.length === 0 : isAsPlanned),
+      held: worstOtherLoss <= TOLERATED_LOSS_RATE && (shaped.length === 0 ? counts.length === 0 : isAsPlanned),
       summary:
         shaped.length === 0
           ? `${others.length} connections lost at most ${worstPercent} %`

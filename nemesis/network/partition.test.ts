@@ -84,9 +84,7 @@ describe('partition shapes', () => {
   test('in a majorities ring, every node sees a different majority', () => {
     for (const size of [4, 5, 6, 7, 9]) {
       const grudge = computeGrudge({ shape: 'majorities-ring', order: names(size) }, names(size))
-      const seen = names(size).map((node) =>
-        names(size).filter((other) => !grudge[node]!.includes(other)),
-      )
+      const seen = names(size).map((node) => names(size).filter((other) => !grudge[node]!.includes(other)))
       for (const group of seen) {
         expect(group.length).toBeGreaterThan(size / 2)
         expect(group.length).toBeLessThan(size)
@@ -118,8 +116,7 @@ describe('partition plans', () => {
           const plan = partition.plan(topology(size, hasPrimaries), random(seed), nth)
           expect(partition.schema.parse(JSON.parse(JSON.stringify(plan)))).toEqual(plan)
           expect(partition.unknownNodes(plan, topology(size))).toEqual([])
-          const resolved =
-            'targets' in plan && plan.targets === 'primary' ? { ...plan, targets: ['n1'] } : plan
+          const resolved = 'targets' in plan && plan.targets === 'primary' ? { ...plan, targets: ['n1'] } : plan
           const cut = Object.values(computeGrudge(resolved, names(size))).flat().length
           expect(cut).toBeGreaterThan(0)
         },
@@ -128,8 +125,6 @@ describe('partition plans', () => {
   })
 
   test('the same seed gives the same plan', () => {
-    expect(partition.plan(topology(5), random(7), 3)).toEqual(
-      partition.plan(topology(5), random(7), 3),
-    )
+    expect(partition.plan(topology(5), random(7), 3)).toEqual(partition.plan(topology(5), random(7), 3))
   })
 })

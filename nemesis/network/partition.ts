@@ -1,12 +1,12 @@
 /**
  * Partitions the network. The receiver's kernel drops the packets, so connections hang, as they do when a switch fails,
- * rather than being refused. Clients can still reach every node, except with the shape `clients`. Isolating a single node,
- * especially the leader, exposes most partition bugs (Alquraan et al., OSDI 2018), so generated plans try that first and
- * then Jepsen's other shapes. With `hold`, packets are queued and delivered on healing, so stale messages reach a new
- * leader.
+ * rather than being refused. Clients can still reach every node, except with the shape `clients`. Isolating a single
+ * node, especially the leader, exposes most partition bugs (Alquraan et al., OSDI 2018), so generated plans try that
+ * first and then Jepsen's other shapes. With `hold`, packets are queued and delivered on healing, so stale messages
+ * reach a new leader.
  *
- * Helpers count as nodes, so an isolated worker also loses its database. A plan may name a role or a service wherever it can
- * name a node.
+ * Helpers count as nodes, so an isolated worker also loses its database. A plan may name a role or a service wherever
+ * it can name a node.
  */
 
 import { z } from 'zod'
@@ -43,7 +43,10 @@ const schema = z.discriminatedUnion('shape', [
   z.strictObject({ shape: z.enum(['deaf', 'mute']), targets }),
   /** Separates two sides. A node on neither side can reach both. */
   z.strictObject({ shape: z.literal('halves'), left: names, right: names }),
-  /** Like `halves`, with random sides chosen at injection time: two halves, or under a third of the nodes against the rest. */
+  /**
+   * Like `halves`, with random sides chosen at injection time: two halves, or under a third of the nodes against the
+   * rest.
+   */
   z.strictObject({ shape: z.enum(['random-halves', 'minority-third']) }),
   /** Separates two sides, but `middle` can still reach both. */
   z.strictObject({ shape: z.literal('bridge'), left: names, middle: z.string(), right: names }),
@@ -64,7 +67,10 @@ const schema = z.discriminatedUnion('shape', [
 ])
 export type PartitionPlan = z.infer<typeof schema>
 
-/** The record of an injected partition: `grudge` lists the links that drop packets, and `held` the links that queue them. */
+/**
+ * The record of an injected partition: `grudge` lists the links that drop packets, and `held` the links that queue
+ * them.
+ */
 type InstalledPartition = {
   readonly shape: string
   readonly grudge: Grudge
@@ -72,21 +78,17 @@ type InstalledPartition = {
 }
 
 export default defineFault<PartitionPlan, InstalledPartition, 'partition'>({
-  summary:
-    'partitions the network: isolates nodes, splits the cluster, cuts single or one-way links',
+  summary: 'partitions the network: isolates nodes, splits the cluster, cuts single or one-way links',
   schema,
   unknownNodes: (plan, topology) =>
-    'targets' in plan
-      ? unknownTargets(plan.targets, topology)
-      : unknownEndpoints(listNames(plan), topology),
+    'targets' in plan ? unknownTargets(plan.targets, topology) : unknownEndpoints(listNames(plan), topology),
   planAt: (place, topology): PartitionPlan => {
     if ('name' in place) {
       const sides = separateHelperContainers(place.name, topology)
       return sides ? { shape: 'halves', ...sides } : { shape: 'isolate', targets: place.targets }
     }
     const { from, to, isOneWay } = place
-    if (!isOneWay && [from, to].includes(CLIENTS))
-      return { shape: 'clients', targets: [from === CLIENTS ? to : from] }
+    if (!isOneWay && [from, to].includes(CLIENTS)) return { shape: 'clients', targets: [from === CLIENTS ? to : from] }
     return { shape: 'link', from, to, way: isOneWay ? 'one' : 'both' }
   },
   refuses: (plan, topology) => {
@@ -114,13 +116,8 @@ export default defineFault<PartitionPlan, InstalledPartition, 'partition'>({
       await Promise.all([cluster.network.setGrudge(grudge), cluster.traffic?.clear('hold')])
       return { targets, done: { ...resolved, grudge } }
     }
-    const held = Object.entries(grudge).flatMap(([to, senders]) =>
-      senders.map((from) => ({ from, to })),
-    )
-    await Promise.all([
-      cluster.network.clear(),
-      requireTraffic(cluster).traffic.shape(held, { kind: 'hold' }),
-    ])
+    const held = Object.entries(grudge).flatMap(([to, senders]) => senders.map((from) => ({ from, to })))
+    await Promise.all([cluster.network.clear(), requireTraffic(cluster).traffic.shape(held, { kind: 'hold' })])
     return { targets, done: { ...resolved, grudge: {}, held } }
   },
   async observe(cluster, { done: { held, grudge } }) {
@@ -146,8 +143,8 @@ export default defineFault<PartitionPlan, InstalledPartition, 'partition'>({
 })
 
 /**
- * Narrows the cluster's type to include `traffic`, or throws. The fault's own type lacks `traffic`, because only plans with
- * `hold` request it.
+ * Narrows the cluster's type to include `traffic`, or throws. The fault's own type lacks `traffic`, because only plans
+ * with `hold` request it.
  */
 const requireTraffic = (cluster: Cluster): ClusterWith<'traffic'> => {
   if (cluster.traffic === undefined) throw new Error('this cluster cannot hold packets')
@@ -165,10 +162,7 @@ const resolvePlan = async (cluster: Cluster, plan: PartitionPlan): Promise<Parti
   const minority = await resolveTargets(cluster, 'minority')
   // Put the randomly chosen nodes first. The shape decides how many of them form the smaller side.
   const order = [...minority, ...all.filter((name) => !minority.includes(name))]
-  const size =
-    plan.shape === 'random-halves'
-      ? Math.floor(all.length / 2)
-      : Math.max(1, Math.ceil(all.length / 3) - 1)
+  const size = plan.shape === 'random-halves' ? Math.floor(all.length / 2) : Math.max(1, Math.ceil(all.length / 3) - 1)
   return { shape: 'halves', left: order.slice(0, size), right: order.slice(size) }
 }
 
@@ -179,10 +173,9 @@ function plan(topology: Topology, random: Random, nth: number): PartitionPlan {
   const [first = '', second = ''] = all
   const one = [first]
   if (nth === 0 && hasPrimaries) return { shape: 'isolate', targets: 'primary' }
-  // In an application made of services, prefer to cut a service off from a dependency. Replicas of a service rarely talk to
-  // each other, so the usual shapes would cut only idle links.
-  if (dependencies.length > 0 && (nth === 0 || random.int(1, 3) > 1))
-    return cutDependency(topology, random, nth)
+  // In an application made of services, prefer to cut a service off from a dependency. Replicas of a service rarely
+  // talk to each other, so the usual shapes would cut only idle links.
+  if (dependencies.length > 0 && (nth === 0 || random.int(1, 3) > 1)) return cutDependency(topology, random, nth)
   if (all.length === 1) return { shape: 'clients', targets: one }
   const shapes: PartitionPlan[] = [
     { shape: 'isolate', targets: one },
@@ -191,8 +184,8 @@ function plan(topology: Topology, random: Random, nth: number): PartitionPlan {
     { shape: 'deaf', targets: hasPrimaries ? 'primary' : one },
     { shape: 'mute', targets: hasPrimaries ? 'primary' : one },
   ]
-  // For Maelstrom programs, start with a full split. A short run has only one partition, and gossip would route around a
-  // partial one.
+  // For Maelstrom programs, start with a full split. A short run has only one partition, and gossip would route around
+  // a partial one.
   if (nth === 0 && hasMaelstromFaults) return random.pick(shapes.slice(0, 2))
   if (hasPrimaries) shapes.push({ shape: 'isolate', targets: 'primary' })
   if (all.length >= 3) {
@@ -208,8 +201,8 @@ function plan(topology: Topology, random: Random, nth: number): PartitionPlan {
 }
 
 /**
- * Plans a partition between a service, or one of its nodes, and a service that it calls. The first episode isolates a whole
- * node instead, because some dependencies only set the start order and carry no traffic.
+ * Plans a partition between a service, or one of its nodes, and a service that it calls. The first episode isolates a
+ * whole node instead, because some dependencies only set the start order and carry no traffic.
  */
 const cutDependency = (topology: Topology, random: Random, nth: number): PartitionPlan => {
   const { members, dependencies = [] } = topology
@@ -241,15 +234,11 @@ const listNames = (plan: Exclude<PartitionPlan, { targets: unknown }>): readonly
 }
 
 /**
- * Computes the grudge, as in Jepsen: for each node, the nodes whose packets it drops. Isolating n1 among n1, n2 and n3 gives
- * `{ n1: [n2, n3], n2: [n1], n3: [n1] }`. The plan's targets must already be resolved.
+ * Computes the grudge, as in Jepsen: for each node, the nodes whose packets it drops. Isolating n1 among n1, n2 and n3
+ * gives `{ n1: [n2, n3], n2: [n1], n3: [n1] }`. The plan's targets must already be resolved.
  * @param members used to expand role and service names in the plan
  */
-export const computeGrudge = (
-  plan: PartitionPlan,
-  all: readonly string[],
-  members: readonly Member[] = [],
-): Grudge => {
+export const computeGrudge = (plan: PartitionPlan, all: readonly string[], members: readonly Member[] = []): Grudge => {
   const expand = (names: readonly string[]) => expandNames(names, members)
   const targetNames = listTargets(plan)
   switch (plan.shape) {
@@ -262,9 +251,7 @@ export const computeGrudge = (
     }
     case 'apart': {
       const others = (name: string) => all.filter((other) => other !== name)
-      return Object.fromEntries(
-        all.map((name) => [name, targetNames.includes(name) ? others(name) : targetNames]),
-      )
+      return Object.fromEntries(all.map((name) => [name, targetNames.includes(name) ? others(name) : targetNames]))
     }
     case 'clients':
       return { ...dropPackets(targetNames, [CLIENTS]), [CLIENTS]: targetNames }
@@ -289,7 +276,10 @@ const listTargets = (plan: PartitionPlan): readonly string[] =>
 const dropPackets = (receivers: readonly string[], senders: readonly string[]): Grudge =>
   senders.length === 0 ? {} : Object.fromEntries(receivers.map((name) => [name, senders]))
 
-/** Returns the grudge that separates two groups of nodes. The groups may overlap, but a node is never cut off from itself. */
+/**
+ * Returns the grudge that separates two groups of nodes. The groups may overlap, but a node is never cut off from
+ * itself.
+ */
 const separateSides = (
   receivers: readonly string[],
   senders: readonly string[],
@@ -305,9 +295,9 @@ const separateSides = (
 }
 
 /**
- * Computes the grudge of Jepsen's majorities ring. Each node sees just enough neighbours on both sides to form a majority
- * with them, and drops packets from the rest. With five nodes, n1 sees n5 and n2, and n2 sees n1 and n3: both see a
- * majority, but not the same one. Takes O(n²) time for n nodes.
+ * Computes the grudge of Jepsen's majorities ring. Each node sees just enough neighbours on both sides to form a
+ * majority with them, and drops packets from the rest. With five nodes, n1 sees n5 and n2, and n2 sees n1 and n3: both
+ * see a majority, but not the same one. Takes O(n²) time for n nodes.
  */
 const computeRingGrudge = (order: readonly string[]): Grudge => {
   const { length } = order
@@ -317,10 +307,7 @@ const computeRingGrudge = (order: readonly string[]): Grudge => {
     return Math.min(direct, length - direct)
   }
   return Object.fromEntries(
-    order.map((receiver, at) => [
-      receiver,
-      order.filter((_, other) => distance(at, other) > reach),
-    ]),
+    order.map((receiver, at) => [receiver, order.filter((_, other) => distance(at, other) > reach)]),
   )
 }
 
@@ -332,8 +319,7 @@ const checkCuts = async (cluster: ClusterWith<'network'>, grudge: Grudge): Promi
   })
   const wrong = probes.filter(({ isRight }) => !isRight)
   const [cut, open] = [true, false].map((state) => probes.filter(({ isCut }) => isCut === state))
-  const count = (some = probes) =>
-    `${some.filter(({ isRight }) => isRight).length} of ${some.length}`
+  const count = (some = probes) => `${some.filter(({ isRight }) => isRight).length} of ${some.length}`
   return {
     held: wrong.length === 0,
     summary: cutsLinks(grudge)
@@ -343,11 +329,10 @@ const checkCuts = async (cluster: ClusterWith<'network'>, grudge: Grudge): Promi
   }
 }
 
-/** Checks that pings get no reply over the links that queue packets (`held`), and do get a reply over all other links. */
-const checkHeld = async (
-  cluster: ClusterWith<'traffic'>,
-  held: readonly Link[],
-): Promise<Evidence> => {
+/**
+ * Checks that pings get no reply over the links that queue packets (`held`), and do get a reply over all other links.
+ */
+const checkHeld = async (cluster: ClusterWith<'traffic'>, held: readonly Link[]): Promise<Evidence> => {
   const trips = await measureRoundTrips(cluster, held, { count: 5, waitMs: 100 })
   const counts = await cluster.traffic.counts('hold')
   const packets = counts.reduce((sum, { touched }) => sum + touched, 0)

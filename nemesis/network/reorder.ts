@@ -1,15 +1,10 @@
 /**
- * Delays some packets, so that later ones overtake them. TCP restores the order at some cost in latency; UDP protocols see
- * the packets out of order.
+ * Delays some packets, so that later ones overtake them. TCP restores the order at some cost in latency; UDP protocols
+ * see the packets out of order.
  */
 import { z } from 'zod'
 import { defineLinkFault, linksSchema, planLinks } from './links.ts'
-import {
-  compareRoundTrips,
-  isPlausibleCount,
-  percentOfRoundTripsAffected,
-  type RoundTrip,
-} from './round-trips.ts'
+import { compareRoundTrips, isPlausibleCount, percentOfRoundTripsAffected, type RoundTrip } from './round-trips.ts'
 
 export default defineLinkFault({
   kind: 'reorder',
@@ -32,13 +27,10 @@ export default defineLinkFault({
     // A reply counts as late from 90 % of the delay, because one process applies the delay and another one measures it.
     const countLate = (trips: readonly RoundTrip[]): number =>
       trips.flatMap(({ replies }) => replies.filter(({ ms }) => ms >= 0.9 * gapMs)).length
-    const overtaken = within.reduce(
-      (sum, trip) => sum + keepOvertakenReplies(trip).replies.length,
-      0,
-    )
+    const overtaken = within.reduce((sum, trip) => sum + keepOvertakenReplies(trip).replies.length, 0)
     const answers = others.reduce((sum, { replies }) => sum + replies.length, 0)
-    // On unaffected links, count only late replies that were also overtaken. A busy host delays replies too, but keeps their
-    // order.
+    // On unaffected links, count only late replies that were also overtaken. A busy host delays replies too, but keeps
+    // their order.
     const lateElsewhere = countLate(others.map(keepOvertakenReplies))
     const isAsPlanned = within.every((trip) => {
       const { length } = trip.replies
@@ -46,12 +38,9 @@ export default defineLinkFault({
       const late = countLate([trip])
       const latePercent = (100 * late) / length
       if (isPlausibleCount(late, length, expected)) return true
-      // A busy host adds delays of its own. Allow 10 percentage points more, or any number if the overtaken replies fit the plan.
-      const isOrderAsPlanned = isPlausibleCount(
-        countLate([keepOvertakenReplies(trip)]),
-        length,
-        expected,
-      )
+      // A busy host adds delays of its own. Allow 10 percentage points more, or any number if the overtaken replies fit
+      // the plan.
+      const isOrderAsPlanned = isPlausibleCount(countLate([keepOvertakenReplies(trip)]), length, expected)
       return latePercent > expected && (latePercent < expected + 10 || isOrderAsPlanned)
     })
     return {

@@ -1,6 +1,6 @@
 /**
- * Resets the open TCP connections over some links at both ends, like a firewall that loses its state. New connections work
- * at once. This produces requests with an unknown outcome, and finds systems that fail to reconnect.
+ * Resets the open TCP connections over some links at both ends, like a firewall that loses its state. New connections
+ * work at once. This produces requests with an unknown outcome, and finds systems that fail to reconnect.
  */
 import { z } from 'zod'
 import type { Link } from '../../harness/index.ts'
@@ -13,11 +13,7 @@ interface ResetRecord {
   readonly cut: readonly string[]
 }
 
-export default defineFault<
-  { readonly links: Links },
-  { [K in keyof ResetRecord]: ResetRecord[K] },
-  'reset'
->({
+export default defineFault<{ readonly links: Links }, { [K in keyof ResetRecord]: ResetRecord[K] }, 'reset'>({
   summary: 'resets TCP connections',
   schema: z.strictObject({ links: linksSchema }),
   ...sharedLinkFaultFields,
@@ -25,8 +21,8 @@ export default defineFault<
   evidence: 'the kernel no longer lists the connections',
   plan: (topology, random, nth) => {
     const found = planLinks(topology, random, nth)
-    // Widen the random links to all links of their nodes. A reset always affects both directions, and a single pair of nodes
-    // may have no open connection.
+    // Widen the random links to all links of their nodes. A reset always affects both directions, and a single pair of
+    // nodes may have no open connection.
     return { links: 'of' in found ? { of: found.of, with: found.with ?? 'nodes' } : { of: 'all' } }
   },
   async inject(cluster, plan) {

@@ -1,10 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import {
-  isPlausibleCount,
-  lossRate,
-  medianRoundTripMs,
-  percentOfRoundTripsAffected,
-} from './round-trips.ts'
+import { isPlausibleCount, lossRate, medianRoundTripMs, percentOfRoundTripsAffected } from './round-trips.ts'
 
 describe('round-trip statistics', () => {
   const echo = (...sequences: number[]) => ({

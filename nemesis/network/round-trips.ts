@@ -1,6 +1,6 @@
 /**
- * Evidence for link faults. Sends echo requests (pings), which the kernel answers, over the shaped links and over the links
- * that the fault must not affect.
+ * Evidence for link faults. Sends echo requests (pings), which the kernel answers, over the shaped links and over the
+ * links that the fault must not affect.
  */
 import {
   CLIENTS,
@@ -49,8 +49,8 @@ export const measureRoundTrips = async (
 }
 
 /**
- * Measures round trips and splits them into shaped links (`within`) and the rest (`others`). Links with no replies at all
- * are omitted, on the assumption that another fault has cut them.
+ * Measures round trips and splits them into shaped links (`within`) and the rest (`others`). Links with no replies at
+ * all are omitted, on the assumption that another fault has cut them.
  */
 export const compareRoundTrips = async (
   cluster: ClusterWith<'traffic'>,
@@ -71,7 +71,10 @@ export const medianRoundTripMs = ({ replies }: Echo): number => {
   return sorted[Math.floor(sorted.length / 2)] ?? Number.NaN
 }
 
-/** The ping loss tolerated on links that the fault does not affect. It is above 0 because a busy host may reply too late. */
+/**
+ * The ping loss tolerated on links that the fault does not affect. It is above 0 because a busy host may reply too
+ * late.
+ */
 export const TOLERATED_LOSS_RATE = 0.05
 
 /** The share of requests that were not answered. */
@@ -80,16 +83,11 @@ export const lossRate = ({ sent, replies }: Echo): number =>
 
 /**
  * Whether `hits` out of `tries` is plausible for a probability of `percent`. The count must be within five standard
- * deviations of the binomial mean; a correct count fails this about once in a million times. Bursts multiply the variance by
- * `burstLength`, and one more burst is allowed for the ends of the sample. For 100 tries at 20 %, the deviation is 4, so up
- * to 20 + 5 × 4 + 1 = 41 hits pass.
+ * deviations of the binomial mean; a correct count fails this about once in a million times. Bursts multiply the
+ * variance by `burstLength`, and one more burst is allowed for the ends of the sample. For 100 tries at 20 %, the
+ * deviation is 4, so up to 20 + 5 × 4 + 1 = 41 hits pass.
  */
-export const isPlausibleCount = (
-  hits: number,
-  tries: number,
-  percent: number,
-  burstLength = 1,
-): boolean => {
+export const isPlausibleCount = (hits: number, tries: number, percent: number, burstLength = 1): boolean => {
   const share = percent / 100
   const deviation = Math.sqrt(tries * share * (1 - share) * burstLength)
   return Math.abs(hits - tries * share) <= 5 * deviation + burstLength

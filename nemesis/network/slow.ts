@@ -1,6 +1,6 @@
 /**
- * Delays every packet of some links, by a time that varies (jitter). Packets with different delays overtake each other, as
- * with netem. This finds timeouts that are tuned to a fast network, and leaders that are slow but not dead.
+ * Delays every packet of some links, by a time that varies (jitter). Packets with different delays overtake each other,
+ * as with netem. This finds timeouts that are tuned to a fast network, and leaders that are slow but not dead.
  */
 import { z } from 'zod'
 import { defineLinkFault, linksSchema, planLinks } from './links.ts'
@@ -15,7 +15,9 @@ export default defineLinkFault({
       links: linksSchema,
       /** The delay in each direction. */
       ms: z.number().min(5).max(60_000).default(100),
-      /** How much the delay varies: half the range of a uniform distribution, or the standard deviation of the others. */
+      /**
+       * How much the delay varies: half the range of a uniform distribution, or the standard deviation of the others.
+       */
       jitterMs: z.number().min(0).default(0),
       distribution: z.enum(['uniform', 'normal', 'pareto']).default('uniform'),
     })
@@ -40,8 +42,8 @@ export default defineLinkFault({
       gapMs: 5,
       waitMs,
     })
-    // The lower bound is tight, because a busy host can only lengthen a delay. It leaves room for the jitter, which also moves
-    // the median of a few packets.
+    // The lower bound is tight, because a busy host can only lengthen a delay. It leaves room for the jitter, which
+    // also moves the median of a few packets.
     const minDelayMs = 0.9 * ms - 0.5 * jitterMs - 1
     const isAsPlanned = (trip: RoundTrip): boolean => {
       const median = medianRoundTripMs(trip)
@@ -61,7 +63,5 @@ export default defineLinkFault({
 
 const formatRange = (trips: readonly RoundTrip[]): string => {
   const medians = trips.map(medianRoundTripMs)
-  return medians.length === 0
-    ? 'none'
-    : `${Math.min(...medians).toFixed(1)} to ${Math.max(...medians).toFixed(1)} ms`
+  return medians.length === 0 ? 'none' : `${Math.min(...medians).toFixed(1)} to ${Math.max(...medians).toFixed(1)} ms`
 }

@@ -1,6 +1,7 @@
 /**
  * Kills and restarts some nodes again and again until healed, like a supervisor whose process keeps crashing. That
- * interrupts recovery itself, at a different point each time. An error in the loop is reported when the fault is healed.
+ * interrupts recovery itself, at a different point each time. An error in the loop is reported when the fault is
+ * healed.
  */
 import { z } from 'zod'
 import { type ClusterWith, type Processes, planTargets, targets } from '../../harness/index.ts'
@@ -61,11 +62,7 @@ export default defineNodeFault({
     await cluster.sleep(MIN_UPTIME_MS)
     const now = await readPids(cluster, targets)
     const stillRunning = now.filter((pid, index) => pid !== null && pid === before[index]).length
-    return buildEvidenceFromCount(
-      stillRunning,
-      targets,
-      `processes keep running, after ${crashes} kills`,
-    )
+    return buildEvidenceFromCount(stillRunning, targets, `processes keep running, after ${crashes} kills`)
   },
 })
 

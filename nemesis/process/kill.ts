@@ -1,15 +1,9 @@
 /**
- * Kills every process of some nodes at once. Completed writes survive, because the page cache outlives the process. So this
- * fault finds data that was never written, while `lose-unsynced` finds data that was never synced.
+ * Kills every process of some nodes at once. Completed writes survive, because the page cache outlives the process. So
+ * this fault finds data that was never written, while `lose-unsynced` finds data that was never synced.
  */
 import { planTargets } from '../../harness/index.ts'
-import {
-  checkProcessesGone,
-  checkProcessesRunning,
-  defineNodeFault,
-  startNodes,
-  targetsOnly,
-} from '../shared/nodes.ts'
+import { checkProcessesGone, checkProcessesRunning, defineNodeFault, startNodes, targetsOnly } from '../shared/nodes.ts'
 
 export default defineNodeFault({
   summary: 'kills processes (SIGKILL) and restarts them with their data',

@@ -1,7 +1,7 @@
 /**
  * Freezes every process of some nodes, like a long garbage collection or a suspended virtual machine: connections stay
- * open, nothing is lost, and the node resumes as if no time had passed. With `process`, only the processes whose command
- * line matches are stopped (SIGSTOP), and the rest of the node goes on without them.
+ * open, nothing is lost, and the node resumes as if no time had passed. With `process`, only the processes whose
+ * command line matches are stopped (SIGSTOP), and the rest of the node goes on without them.
  */
 import { z } from 'zod'
 import {
@@ -40,8 +40,7 @@ export default defineNodeFault({
     process: pattern.exactOptional(),
   }),
   needs: ['processes'],
-  needsFor: ({ process }): readonly Ability[] =>
-    process === undefined ? ['freezer'] : ['signals'],
+  needsFor: ({ process }): readonly Ability[] => (process === undefined ? ['freezer'] : ['signals']),
   acts: 'node',
   replaces: true,
   evidence: 'the kernel reports the processes as frozen or stopped, and they use no CPU time',
@@ -54,19 +53,12 @@ export default defineNodeFault({
     if (process === undefined) {
       // Resume all other nodes at the same moment, because this pause replaces any earlier one.
       const others = all.filter((name) => !nodes.includes(name))
-      await Promise.all([
-        cluster.processes.pause(nodes),
-        cluster.processes.resume(others),
-        continueProcesses(cluster),
-      ])
+      await Promise.all([cluster.processes.pause(nodes), cluster.processes.resume(others), continueProcesses(cluster)])
       return {}
     }
     const expression = compilePattern(process)
-    const found = (await listProcesses(cluster, nodes)).filter(({ command }) =>
-      expression.test(command),
-    )
-    if (found.length === 0)
-      throw new Error(`no process of ${nodes.join(', ')} matches ${JSON.stringify(process)}`)
+    const found = (await listProcesses(cluster, nodes)).filter(({ command }) => expression.test(command))
+    if (found.length === 0) throw new Error(`no process of ${nodes.join(', ')} matches ${JSON.stringify(process)}`)
     const pids = found.map(({ pid }) => pid)
     await cluster.processes.signal(pids, 'SIGSTOP')
     // End the earlier pause only now, so that a process targeted by both pauses does not run in between.
@@ -75,9 +67,7 @@ export default defineNodeFault({
     return { pids }
   },
   observe: (cluster, { targets, done }) =>
-    done.pids === undefined
-      ? checkFrozen(cluster, targets)
-      : checkStopped(cluster, targets, done.pids),
+    done.pids === undefined ? checkFrozen(cluster, targets) : checkStopped(cluster, targets, done.pids),
   async heal(cluster) {
     await cluster.processes.resume(listNodeNames(cluster))
     await continueProcesses(cluster)
@@ -85,12 +75,10 @@ export default defineNodeFault({
   async healed(cluster, { targets }) {
     const states = await readStates(cluster, targets)
     const running = states.filter(({ state }) => state === 'running').length
-    // Do not expect a node with damaged files to run. If it was paused during startup, it may find the damage only now and
-    // exit.
+    // Do not expect a node with damaged files to run. If it was paused during startup, it may find the damage only now
+    // and exit.
     const damaged = running < targets.length ? await findDamagedNodes(cluster) : []
-    const expectedToRun = targets.filter(
-      (name, nth) => states[nth]!.state !== 'gone' || !damaged.includes(name),
-    )
+    const expectedToRun = targets.filter((name, nth) => states[nth]!.state !== 'gone' || !damaged.includes(name))
     const { held, summary } = buildEvidenceFromCount(running, expectedToRun, 'nodes run again')
     const isAnyStopped = (await listProcesses(cluster, targets)).some(({ isStopped }) => isStopped)
     return { held: held && !isAnyStopped, summary }
@@ -98,10 +86,7 @@ export default defineNodeFault({
 })
 
 /** Sends SIGCONT to all stopped processes other than those in `except`. */
-const continueProcesses = async (
-  cluster: ClusterWith<'processes'>,
-  except: readonly number[] = [],
-): Promise<void> => {
+const continueProcesses = async (cluster: ClusterWith<'processes'>, except: readonly number[] = []): Promise<void> => {
   const stopped = (await listProcesses(cluster, listNodeNames(cluster))).filter(
     ({ pid, isStopped }) => isStopped && !except.includes(pid),
   )
@@ -114,10 +99,7 @@ const continueProcesses = async (
 const listProcesses = async (cluster: ClusterWith<'processes'>, nodes: readonly string[]) =>
   (await Promise.all(nodes.map((name) => cluster.processes.list(name)))).flat()
 
-const checkFrozen = async (
-  cluster: ClusterWith<'processes'>,
-  targets: readonly string[],
-): Promise<Evidence> => {
+const checkFrozen = async (cluster: ClusterWith<'processes'>, targets: readonly string[]): Promise<Evidence> => {
   const before = await readStates(cluster, targets)
   await cluster.sleep(SAMPLE_INTERVAL_MS)
   const frozen = (await readStates(cluster, targets)).filter(

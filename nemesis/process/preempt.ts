@@ -1,15 +1,9 @@
 /**
- * Pauses threads of native code between two instructions, as a scheduler may do at any time. On virtual time, threads otherwise
- * change only at system calls, so a data race would never show.
+ * Pauses threads of native code between two instructions, as a scheduler may do at any time. On virtual time, threads
+ * otherwise change only at system calls, so a data race would never show.
  */
 import { z } from 'zod'
-import {
-  type CodePlace,
-  type Evidence,
-  type FaultOutcome,
-  type PauseState,
-  targets,
-} from '../../harness/index.ts'
+import { type CodePlace, type Evidence, type FaultOutcome, type PauseState, targets } from '../../harness/index.ts'
 import { defineNodeFault } from '../shared/nodes.ts'
 
 /** `FILE:LINE FUNCTION+OFFSET/STEPS`, in which each part may be missing. */
@@ -27,13 +21,7 @@ type Plan = z.infer<typeof schema>
 /** The details of the evidence after healing. They are in the history, so a pause is a short list. */
 type PauseLog = {
   readonly places: readonly string[]
-  readonly pauses: readonly (readonly [
-    atMs: number,
-    ms: number,
-    node: string,
-    thread: number,
-    place: number,
-  ])[]
+  readonly pauses: readonly (readonly [atMs: number, ms: number, node: string, thread: number, place: number])[]
 }
 
 const parsePlace = (text: string): CodePlace => {
@@ -54,27 +42,20 @@ const describePlace = ({ source, function: name, steps }: CodePlace): string => 
   return steps ? `${steps} instructions into a call from ${where}` : `in ${where}`
 }
 
-const count = (number: number, noun: string): string =>
-  `${number} ${noun}${number === 1 ? '' : 's'}`
+const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`
 
-const describeBreakpoints = (
-  states: readonly PauseState[],
-  { places }: Pick<Plan, 'places'>,
-): Evidence => {
+const describeBreakpoints = (states: readonly PauseState[], { places }: Pick<Plan, 'places'>): Evidence => {
   const total = states.reduce((sum, { breakpoints }) => sum + breakpoints, 0)
   if (total === 0) {
     const what = places ? 'has any of the places in' : 'runs'
     return { held: false, summary: `no target ${what} native code with several threads` }
   }
-  const only =
-    places?.length === 1 ? `; threads pause ${describePlace(parsePlace(places[0]!))}` : ''
+  const only = places?.length === 1 ? `; threads pause ${describePlace(parsePlace(places[0]!))}` : ''
   return { held: true, summary: `${count(total, 'breakpoint')} set${only}` }
 }
 
 const describePauses = (states: readonly PauseState[], nodes: readonly string[]): Evidence => {
-  const all = states.flatMap(({ pauses }, nth) =>
-    pauses.map((one) => ({ ...one, node: nodes[nth]! })),
-  )
+  const all = states.flatMap(({ pauses }, nth) => pauses.map((one) => ({ ...one, node: nodes[nth]! })))
   const places = [...new Set(all.map(({ place }) => formatPlace(place)))]
   const details: PauseLog = {
     places,
@@ -89,8 +70,7 @@ const describePauses = (states: readonly PauseState[], nodes: readonly string[])
   const total = states.reduce((sum, state) => sum + state.count, 0)
   const last = all.toSorted((a, b) => a.atMs - b.atMs).at(-1)
   const example =
-    last &&
-    `; last, thread ${last.thread} of ${last.node} paused for ${last.ms} ms ${describePlace(last.place)}`
+    last && `; last, thread ${last.thread} of ${last.node} paused for ${last.ms} ms ${describePlace(last.place)}`
   return {
     held: states.every(({ breakpoints }) => breakpoints === 0),
     summary: `${count(total, 'pause')} at ${count(places.length, 'place')}${example ?? ''}`,
@@ -98,7 +78,10 @@ const describePauses = (states: readonly PauseState[], nodes: readonly string[])
   }
 }
 
-/** Returns the places that have paused. Those come first whose pauses were closest to the calls that prove the violation. */
+/**
+ * Returns the places that have paused. Those come first whose pauses were closest to the calls that prove the
+ * violation.
+ */
 const rankPlaces = ({ healEvidence, suspectTimesS }: FaultOutcome): readonly string[] => {
   const { places = [], pauses = [] } = (healEvidence.details ?? {}) as Partial<PauseLog>
   // Without such calls, a node has crashed, and that has ended its pauses.
@@ -106,8 +89,7 @@ const rankPlaces = ({ healEvidence, suspectTimesS }: FaultOutcome): readonly str
   const times = suspectTimesS.length > 0 ? suspectTimesS.map((at) => 1000 * at) : lastOfNodes
   const scores = places.map((place) => ({ place, score: 0 }))
   for (const [atMs, ms, , , place] of pauses)
-    for (const time of times)
-      scores[place]!.score += 1 / (1 + Math.max(0, atMs - time, time - atMs - ms))
+    for (const time of times) scores[place]!.score += 1 / (1 + Math.max(0, atMs - time, time - atMs - ms))
   return scores.sort((a, b) => b.score - a.score).map(({ place }) => place)
 }
 
@@ -129,8 +111,7 @@ export default defineNodeFault({
   acts: 'node',
   // It suits only some nodes, so a hunt gives it runs of its own (`search/hunt/races.ts`).
   isOnlyIfNamed: true,
-  evidence:
-    'the number of breakpoints; after healing, the thread, the function and the line of each pause',
+  evidence: 'the number of breakpoints; after healing, the thread, the function and the line of each pause',
   plan: (_, random) => ({ targets: 'all', ms: random.pick([20, 100, 100, 300]) }),
   narrow,
   async inject(cluster, nodes, { ms, places }) {

@@ -1,6 +1,6 @@
 /**
- * Tests each process, resource and membership fault and its healing on a real etcd. All tests share one cluster of three
- * members and a spare node.
+ * Tests each process, resource and membership fault and its healing on a real etcd. All tests share one cluster of
+ * three members and a spare node.
  */
 import { Agent, get } from 'node:http'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -93,9 +93,7 @@ const runEpisode = async <P extends Json, D extends Json>(
   // Pass a copy of the cluster object, as a real run does, so that the fault cannot rely on the object's identity.
   const injection = await fault.inject({ ...cluster }, plan)
   const installed = performance.now()
-  await expect
-    .poll(() => fault.observe(cluster, injection), pollOptions)
-    .toMatchObject({ held: true })
+  await expect.poll(() => fault.observe(cluster, injection), pollOptions).toMatchObject({ held: true })
   const summary = (await fault.observe(cluster, injection)).summary
   try {
     await effect(injection.targets, injection.done)
@@ -106,9 +104,7 @@ const runEpisode = async <P extends Json, D extends Json>(
   const healing = performance.now()
   await fault.heal(cluster)
   const healed = performance.now()
-  await expect
-    .poll(() => fault.healed(cluster, injection), pollOptions)
-    .toMatchObject({ held: true })
+  await expect.poll(() => fault.healed(cluster, injection), pollOptions).toMatchObject({ held: true })
   await fault.heal(cluster)
   await cluster.awaitReady(60_000, neverAborted)
   const [install, heal] = [installed - begun, healed - healing].map(Math.round)
@@ -137,21 +133,15 @@ describe('processes of etcd', () => {
   })
 
   it('serve requests again after each step of a rolling restart', () =>
-    runEpisode(
-      'restart',
-      restart,
-      { targets: 'all', order: 'rolling', by: 'stop' },
-      async (_, done) => expect(done.served).toEqual([true, true, true]),
+    runEpisode('restart', restart, { targets: 'all', order: 'rolling', by: 'stop' }, async (_, done) =>
+      expect(done.served).toEqual([true, true, true]),
     ))
 
   it('are killed and restarted repeatedly by crash-loop, while the other members keep serving', () =>
     runEpisode('crash-loop', crashLoop, { targets: ['n2'], periodMs: 300 }, async (_, done) => {
       const pids = new Set<number | null>(done.before)
       await expect
-        .poll(
-          async () => pids.add((await cluster.processes!.state('n2')).pid ?? null).size,
-          pollOptions,
-        )
+        .poll(async () => pids.add((await cluster.processes!.state('n2')).pid ?? null).size, pollOptions)
         .toBeGreaterThan(4)
       await awaitWritable('n1')
     }))

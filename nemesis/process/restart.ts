@@ -1,7 +1,7 @@
 /**
- * Restarts nodes under load. `rolling` restarts one node at a time and waits after each until the system serves requests
- * again, as in a rolling update. Vendors treat that as normal operation, so any violation is a bug. `together` restarts all
- * targets at once.
+ * Restarts nodes under load. `rolling` restarts one node at a time and waits after each until the system serves
+ * requests again, as in a rolling update. Vendors treat that as normal operation, so any violation is a bug. `together`
+ * restarts all targets at once.
  */
 import { z } from 'zod'
 import { type Cluster, planTargets, targets } from '../../harness/index.ts'
@@ -58,8 +58,8 @@ export default defineNodeFault({
 })
 
 /**
- * Waits for the system to become ready, and returns whether it did. Returns null if the system has no readiness check. A
- * timeout does not throw, because another active fault may be the cause.
+ * Waits for the system to become ready, and returns whether it did. Returns null if the system has no readiness check.
+ * A timeout does not throw, because another active fault may be the cause.
  */
 const awaitService = async (cluster: Cluster): Promise<boolean | null> => {
   if (cluster.awaitReady === undefined) return null

@@ -1,16 +1,11 @@
 /**
- * Shuts some nodes down gracefully with SIGTERM, or the signal that the system expects. This runs code that a kill never
- * reaches, such as handing over leadership, flushing and leaving the group. As in container engines, a node that is still
- * running after the grace period is killed.
+ * Shuts some nodes down gracefully with SIGTERM, or the signal that the system expects. This runs code that a kill
+ * never reaches, such as handing over leadership, flushing and leaving the group. As in container engines, a node that
+ * is still running after the grace period is killed.
  */
 import { z } from 'zod'
 import { planTargets, targets } from '../../harness/index.ts'
-import {
-  checkProcessesGone,
-  checkProcessesRunning,
-  defineNodeFault,
-  startNodes,
-} from '../shared/nodes.ts'
+import { checkProcessesGone, checkProcessesRunning, defineNodeFault, startNodes } from '../shared/nodes.ts'
 
 const endings = {
   itself: 'exited after',
@@ -39,9 +34,7 @@ export default defineNodeFault({
   },
   async observe(cluster, injection) {
     const { held, summary } = await checkProcessesGone(cluster, injection)
-    const how = injection.done.endings.map(
-      ({ node, by, afterMs }) => `${node} ${endings[by]} ${afterMs} ms`,
-    )
+    const how = injection.done.endings.map(({ node, by, afterMs }) => `${node} ${endings[by]} ${afterMs} ms`)
     const evidence = { held, summary: `${summary}: ${how.join(', ')}` }
     const wereGone = injection.done.endings.every(({ by }) => by === 'was gone')
     return wereGone ? { ...evidence, changesNothing: true } : evidence

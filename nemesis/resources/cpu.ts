@@ -1,7 +1,7 @@
 /**
  * Limits the CPU time of some nodes, like a noisy neighbour. A throttled node runs in short bursts, so its replies and
- * timers are late. A limit only has an effect below the node's actual usage, which is unknown before the run, so a plan may
- * give it as a fraction of the usage at injection time.
+ * timers are late. A limit only has an effect below the node's actual usage, which is unknown before the run, so a plan
+ * may give it as a fraction of the usage at injection time.
  */
 import { z } from 'zod'
 import { type ClusterWith, monotonicMs, planTargets, targets } from '../../harness/index.ts'
@@ -35,9 +35,7 @@ export default defineNodeFault({
             Math.max(MIN_CORES, Math.round(cores * plan.share * 1e4) / 1e4),
           )
     const before = (await readCpu(cluster, nodes)).map(({ throttled }) => throttled)
-    await cluster.resources.limitCpu(
-      Object.fromEntries(nodes.map((name, index) => [name, limits[index]!])),
-    )
+    await cluster.resources.limitCpu(Object.fromEntries(nodes.map((name, index) => [name, limits[index]!])))
     return { limits, before }
   },
   async observe(cluster, { targets, done: { limits, before } }) {
@@ -63,7 +61,9 @@ export default defineNodeFault({
 const readCpu = (cluster: ClusterWith<'resources'>, nodes: readonly string[]) =>
   Promise.all(nodes.map(async (name) => (await cluster.resources.cpu(name)) ?? { throttled: 0 }))
 
-/** Returns how much a counter has grown. A lower value means that the node restarted and the counter began again at 0. */
+/**
+ * Returns how much a counter has grown. A lower value means that the node restarted and the counter began again at 0.
+ */
 const countSince = (now: number, before: number): number => (now < before ? now : now - before)
 
 /** Measures each node's current CPU usage, in cores. */
@@ -76,7 +76,5 @@ const measureCores = async (
   await cluster.sleep(SAMPLE_MS)
   const after = await readStates(cluster, nodes)
   const ms = monotonicMs() - begun
-  return after.map(
-    ({ cpuNs = 0 }, index) => Math.max(0, cpuNs - (before[index]!.cpuNs ?? 0)) / 1e6 / ms,
-  )
+  return after.map(({ cpuNs = 0 }, index) => Math.max(0, cpuNs - (before[index]!.cpuNs ?? 0)) / 1e6 / ms)
 }

@@ -31,8 +31,7 @@ export default defineNodeFault({
   async observe(cluster, { targets, done: { before, limits } }) {
     const usages = await readFdUsage(cluster, targets)
     const limited = usages.filter(
-      (usage, index) =>
-        usage !== undefined && usage.limit === limits[index] && usage.limit < before[index]!,
+      (usage, index) => usage !== undefined && usage.limit === limits[index] && usage.limit < before[index]!,
     ).length
     const files = usages.map(
       (usage, index) => `${targets[index]} ${usage?.open ?? 'no'} of ${usage?.limit ?? 'no'} files`,
@@ -47,11 +46,7 @@ export default defineNodeFault({
     const limits = await readLimits(cluster, targets)
     // A restarted process has its own limit, so accept any value above the lowered one.
     const unlimited = limits.filter((limit, index) => limit > done.limits[index]!).length
-    return buildEvidenceFromCount(
-      unlimited,
-      targets,
-      `nodes may open files again: ${limits.join(', ')}`,
-    )
+    return buildEvidenceFromCount(unlimited, targets, `nodes may open files again: ${limits.join(', ')}`)
   },
 })
 

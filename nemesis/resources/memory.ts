@@ -1,7 +1,7 @@
 /**
- * Limits the memory of some nodes. `limit` leaves them some room to grow. `pressure` evicts the page cache, so that reads go
- * to the disk. `oom` exhausts the memory until the kernel kills one of the node's processes in the middle of an allocation,
- * a point that other kills rarely hit. Healing lifts the limits and restarts the killed nodes.
+ * Limits the memory of some nodes. `limit` leaves them some room to grow. `pressure` evicts the page cache, so that
+ * reads go to the disk. `oom` exhausts the memory until the kernel kills one of the node's processes in the middle of
+ * an allocation, a point that other kills rarely hit. Healing lifts the limits and restarts the killed nodes.
  */
 import { z } from 'zod'
 import { type ClusterWith, planTargets, type Targets, targets } from '../../harness/index.ts'
@@ -48,9 +48,7 @@ export default defineNodeFault({
     return { kind: plan.kind, limits: Object.fromEntries(limits), pids }
   },
   observe: (cluster, { targets, done: { kind, limits, pids } }) =>
-    kind === 'oom'
-      ? checkKilled(cluster, targets, pids)
-      : checkLimited(cluster, targets, kind, limits),
+    kind === 'oom' ? checkKilled(cluster, targets, pids) : checkLimited(cluster, targets, kind, limits),
   async heal(cluster) {
     await cluster.resources.liftMemory()
     const killed = await Promise.all(
@@ -63,21 +61,14 @@ export default defineNodeFault({
   },
   async healed(cluster, { targets }) {
     const usages = await Promise.all(targets.map((name) => cluster.resources.memory(name)))
-    const unlimited = usages.filter(
-      (usage) => usage !== undefined && usage.limit === undefined,
-    ).length
+    const unlimited = usages.filter((usage) => usage !== undefined && usage.limit === undefined).length
     const hits = usages.map((usage) => usage?.hits ?? 0)
     return buildEvidenceFromCount(unlimited, targets, 'nodes run without a limit', { hits })
   },
 })
 
-const listPids = async (
-  cluster: ClusterWith<'processes'>,
-  nodes: readonly string[],
-): Promise<readonly number[]> =>
-  (await Promise.all(nodes.map((name) => cluster.processes.list(name))))
-    .flat()
-    .map(({ pid }) => pid)
+const listPids = async (cluster: ClusterWith<'processes'>, nodes: readonly string[]): Promise<readonly number[]> =>
+  (await Promise.all(nodes.map((name) => cluster.processes.list(name)))).flat().map(({ pid }) => pid)
 
 const checkKilled = async (
   cluster: ClusterWith<'processes' | 'resources'>,
@@ -88,11 +79,7 @@ const checkKilled = async (
   const remaining = await listPids(cluster, targets)
   const gone = pids.filter((pid) => !remaining.includes(pid)).length
   const description = `nodes had a process killed by the kernel; ${gone} of ${pids.length} processes gone`
-  const { held, summary } = buildEvidenceFromCount(
-    killed.filter(Boolean).length,
-    targets,
-    description,
-  )
+  const { held, summary } = buildEvidenceFromCount(killed.filter(Boolean).length, targets, description)
   return { held: held && gone >= targets.length, summary }
 }
 
@@ -104,9 +91,7 @@ const checkLimited = async (
 ) => {
   const usages = await Promise.all(targets.map((name) => cluster.resources.memory(name)))
   const limited = usages.filter(
-    (usage, index) =>
-      usage?.limit !== undefined &&
-      usage.limit <= Math.max(limits[targets[index]!]!, MIN_LIMIT_BYTES),
+    (usage, index) => usage?.limit !== undefined && usage.limit <= Math.max(limits[targets[index]!]!, MIN_LIMIT_BYTES),
   ).length
   const formatted = usages.map(
     (usage, index) =>
@@ -115,5 +100,4 @@ const checkLimited = async (
   return buildEvidenceFromCount(limited, targets, `nodes under ${kind}: ${formatted.join(', ')}`)
 }
 
-const formatMb = (bytes: number | undefined): string =>
-  bytes === undefined ? '?' : (bytes / MB).toFixed(1)
+const formatMb = (bytes: number | undefined): string => (bytes === undefined ? '?' : (bytes / MB).toFixed(1))

@@ -30,9 +30,7 @@ test('similar syncs of replicas are one place, at which all lose power before an
   const points = listSyncCrashPoints(
     toRun([
       ...replicas.map(({ name }, index) => sync(1.005 + index / 1000, name, 'wal/0009.log')),
-      ...replicas
-        .toReversed()
-        .map(({ name }, index) => sync(2.005 + index / 1000, name, 'wal/000a1.log')),
+      ...replicas.toReversed().map(({ name }, index) => sync(2.005 + index / 1000, name, 'wal/000a1.log')),
     ]),
   )
   const call = { targets: ['n1', 'n2', 'n3'], caller: 'n3', call: 'sync-end', nth: 1 }
@@ -49,9 +47,7 @@ test('a breakpoint is not set so close to a sync that its count would be unclear
 
 test('a sync of many pages has a bounded number of distinct states', () => {
   const changes = Array.from({ length: 64 }, (_, index) => write(101 + index, 'db'))
-  const lists = listSyncCrashPoints(toRun([sync(1, 'n1', 'db', changes)])).map(
-    ({ plan }) => plan.keeps.n1,
-  )
+  const lists = listSyncCrashPoints(toRun([sync(1, 'n1', 'db', changes)])).map(({ plan }) => plan.keeps.n1)
   expect([lists.length, new Set(lists).size]).toEqual([20, 20])
   expect(lists.slice(0, 4)).toEqual(['none', 'all', '1-100, 164', '1-163'])
 })

@@ -1,9 +1,9 @@
 /**
  * Chooses the power failures and the disk errors that a search tries in a recorded run.
  *
- * Between two syncs, unsynced changes and acknowledgements only pile up. A failure just before the next sync takes effect can
- * lose the later changes, and so it can leave any state that an earlier failure could. So two kinds of moments are enough: the
- * end of each sync, and the time after a node's last sync.
+ * Between two syncs, unsynced changes and acknowledgements only pile up. A failure just before the next sync takes
+ * effect can lose the later changes, and so it can leave any state that an earlier failure could. So two kinds of
+ * moments are enough: the end of each sync, and the time after a node's last sync.
  */
 import {
   type CrashState,
@@ -43,8 +43,8 @@ const LEAD_S = 0.001
 const roundDown = (s: number): number => Math.floor(s * 100 + 1e-4) / 100
 
 /**
- * Whether a node only backs the tested system, as a database does for an application. Others have tested its recovery, and its
- * configuration may not promise durability.
+ * Whether a node only backs the tested system, as a database does for an application. Others have tested its recovery,
+ * and its configuration may not promise durability.
  */
 const isBacking = ({ topology, events }: RecordedRun, node: Member): boolean =>
   !node.serves &&
@@ -58,9 +58,7 @@ const hasWritten = (event: Timed<RecordedEvent>): event is Moment =>
   event.type === 'sync' || (event.type === 'unsynced' && event.changes.length > 0)
 
 const findLastBoot = ({ events, fromS, untilS }: RecordedRun) =>
-  events
-    .filter((event) => event.type === 'boot')
-    .findLast(({ at }) => at > Math.max(0, fromS) && at <= untilS)
+  events.filter((event) => event.type === 'boot').findLast(({ at }) => at > Math.max(0, fromS) && at <= untilS)
 
 /** The moments at which a new fault can act. Those before a restart belong to the fault that has caused it. */
 const listMoments = (run: RecordedRun): readonly Moment[] => {
@@ -70,7 +68,10 @@ const listMoments = (run: RecordedRun): readonly Moment[] => {
     .filter(({ at }) => at > fromS && at <= run.untilS)
 }
 
-/** Whether a sync belongs to the first operation that writes, or to the recovery from it. No acknowledged data is at stake then. */
+/**
+ * Whether a sync belongs to the first operation that writes, or to the recovery from it. No acknowledged data is at
+ * stake then.
+ */
 const isFirstWrite = (run: RecordedRun, moment: Moment): boolean => {
   const first = run.events.find((event) => event.at > 0 && hasWritten(event))
   const at = findLastBoot(run) === undefined ? moment.at : run.fromS
@@ -91,13 +92,14 @@ const namePlace = (run: RecordedRun, moment: Moment): string => {
   const kinds = [...counts].map(([kind, same]) =>
     same[0]!.file === file ? `${kind} (${same.length > 2 ? 'many' : same.length})` : kind,
   )
-  const sectors = moment.changes.some((one) => one.file === file && one.canTear)
-    ? ', across sectors'
-    : ''
+  const sectors = moment.changes.some((one) => one.file === file && one.canTear) ? ', across sectors' : ''
   return `${role} ${when}${first}${restart}; unsynced: ${kinds.toSorted().join(', ') || 'nothing'}${sectors}`
 }
 
-/** One operation may sync a file twice in the same way, such as a record and then its header. These are different places. */
+/**
+ * One operation may sync a file twice in the same way, such as a record and then its header. These are different
+ * places.
+ */
 const groupByPlace = <M extends Moment>(run: RecordedRun, moments: readonly M[]) => {
   const lasts = new Map<string, { readonly at: number; readonly repeats: number }>()
   return groupBy(moments, (moment) => {
@@ -111,24 +113,25 @@ const groupByPlace = <M extends Moment>(run: RecordedRun, moments: readonly M[])
 }
 
 /**
- * Picks one of several similar moments. The last operation has the most to lose. Among the replicas that sync it, the first one
- * comes before any of them has it on its disk. After a restart, the first moment is that of the recovery.
+ * Picks one of several similar moments. The last operation has the most to lose. Among the replicas that sync it, the
+ * first one comes before any of them has it on its disk. After a restart, the first moment is that of the recovery.
  */
 const pickMoment = <M extends Moment>(run: RecordedRun, similar: readonly M[]): M =>
   findLastBoot(run) === undefined
     ? similar.findLast(({ at }, index) => at - (similar[index - 1]?.at ?? -Infinity) > BURST_S)!
     : similar[0]!
 
-/** Lists the failures at one moment. All nodes with data lose power together, because the others would repair a single one. */
+/**
+ * Lists the failures at one moment. All nodes with data lose power together, because the others would repair a single
+ * one.
+ */
 const listFailures = (run: RecordedRun, moment: Moment) => {
   const { node, changes } = moment
   const isAlone = isBacking(run, findMember(run, node))
   const mayLoseAcknowledged = !isAlone && run.mayLoseWrites !== true
   const writers = new Set(run.events.filter(hasWritten).map((event) => event.node))
   const targets = run.topology.members
-    .filter(
-      (one) => one.name === node || (!isAlone && writers.has(one.name) && !isBacking(run, one)),
-    )
+    .filter((one) => one.name === node || (!isAlone && writers.has(one.name) && !isBacking(run, one)))
     .map(({ name }) => name)
   const others = mayLoseAcknowledged ? {} : Object.fromEntries(targets.map((name) => [name, 'all']))
   const penalty = isAlone ? 2 : Number(isFirstWrite(run, moment))
@@ -161,11 +164,15 @@ const listPoints = <M extends Moment, P extends Failure>(
   })
 }
 
-/** When to set the breakpoint for a sync, s. It is late, so that it counts few calls, and clear of the node's other syncs. */
+/**
+ * When to set the breakpoint for a sync, s. It is late, so that it counts few calls, and clear of the node's other
+ * syncs.
+ */
 const findStart = (run: RecordedRun, sync: Moment, syncs: readonly Moment[]) => {
   const boot = findLastBoot(run)
   if (boot !== undefined && sync.at < boot.at + RECOVERY_S)
-    // The breakpoint must be set before the node starts. Episodes of one fault cannot overlap, so one takes over from the other.
+    // The breakpoint must be set before the node starts. Episodes of one fault cannot overlap, so one takes over from
+    // the other.
     return boot.followsBreakpoint
       ? { at: roundDown(boot.at), duringRecovery: true as const }
       : { at: roundDown(boot.at - 0.01) }
@@ -181,9 +188,7 @@ export const listSyncCrashPoints = (run: RecordedRun) =>
     run,
     listMoments(run).filter(({ type }) => type === 'sync'),
     (sync, { targets, keeps }) => {
-      const syncs = run.events
-        .filter((event) => event.type === 'sync')
-        .filter(({ node }) => node === sync.node)
+      const syncs = run.events.filter((event) => event.type === 'sync').filter(({ node }) => node === sync.node)
       const { at, ...start } = findStart(run, sync, syncs)
       const nth = syncs.filter((other) => other.at > at).indexOf(sync as Timed<RecordedSync>) + 1
       const caller = targets.length > 1 && { caller: sync.node }
@@ -240,9 +245,8 @@ export const listErrorPoints = (run: RecordedRun) => {
     const countWrites = ({ file, changes }: RecordedSync): number =>
       changes.filter((change) => change.action === 'write' && change.file === file).length
     const earlier = before.reduce((sum, one) => sum + countWrites(one), 0)
-    const writes = Array.from(
-      { length: Math.min(countWrites(sync), MAX_FAILED_WRITES) },
-      (_, nth) => toPoint('write', earlier + nth + 1, `write ${nth + 1}`, nth / 3),
+    const writes = Array.from({ length: Math.min(countWrites(sync), MAX_FAILED_WRITES) }, (_, nth) =>
+      toPoint('write', earlier + nth + 1, `write ${nth + 1}`, nth / 3),
     )
     if (run.mayLoseWrites === true || !sync.call.includes('sync')) return writes
     const nth = before.filter(({ call }) => call.includes('sync')).length + 1

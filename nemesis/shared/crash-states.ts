@@ -1,8 +1,8 @@
 /**
- * The states in which a power failure can leave one disk. With n unsynced changes there are up to 2^n, so only the simplest are
- * tried. Most bugs need no more than one change that overtakes another (Pillai et al., "All File Systems Are Not Created
- * Equal", 2014). For example, a store writes a record and then a header, and syncs once. Its states are `none`, `all`, `1` and `2`,
- * and in the last one the header points to nothing.
+ * The states in which a power failure can leave one disk. With n unsynced changes there are up to 2^n, so only the
+ * simplest are tried. Most bugs need no more than one change that overtakes another (Pillai et al., "All File Systems
+ * Are Not Created Equal", 2014). For example, a store writes a record and then a header, and syncs once. Its states are
+ * `none`, `all`, `1` and `2`, and in the last one the header points to nothing.
  */
 import { z } from 'zod'
 import {
@@ -67,8 +67,7 @@ export const groupBy = <T>(items: readonly T[], name: (item: T) => string): Map<
 /** The changes that can survive if these are lost. */
 const listSurvivors = (changes: readonly UnsyncedChange[], lost: readonly UnsyncedChange[]) => {
   const gone = new Set(lost.map(({ position }) => position))
-  for (const { position, needs } of changes)
-    if (needs.some((needed) => gone.has(needed))) gone.add(position)
+  for (const { position, needs } of changes) if (needs.some((needed) => gone.has(needed))) gone.add(position)
   return changes.filter(({ position }) => !gone.has(position))
 }
 

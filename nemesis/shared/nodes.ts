@@ -1,16 +1,14 @@
-/** Shared code for the faults that act on nodes: their plans have `targets`, and healing restarts the nodes that exited. */
-import type {
-  Cluster,
-  ClusterWith,
-  Evidence,
-  Injection,
-  Json,
-  ProcessState,
-} from '../../harness/index.ts'
+/**
+ * Shared code for the faults that act on nodes: their plans have `targets`, and healing restarts the nodes that exited.
+ */
+import type { Cluster, ClusterWith, Evidence, Injection, Json, ProcessState } from '../../harness/index.ts'
 
 export { defineNodeFault, targetsOnly } from '../../harness/index.ts'
 
-/** Builds evidence that confirms a fault if `count` equals the number of targets. Its summary reads like `2 of 3 nodes frozen`. */
+/**
+ * Builds evidence that confirms a fault if `count` equals the number of targets. Its summary reads like
+ * `2 of 3 nodes frozen`.
+ */
 export const buildEvidenceFromCount = (
   count: number,
   { length }: readonly string[],
@@ -22,8 +20,7 @@ export const buildEvidenceFromCount = (
   ...(details === undefined ? {} : { details }),
 })
 
-export const listNodeNames = ({ nodes }: Cluster): readonly string[] =>
-  nodes.map(({ name }) => name)
+export const listNodeNames = ({ nodes }: Cluster): readonly string[] => nodes.map(({ name }) => name)
 
 /** The nodes whose files a fault has damaged. Empty if the cluster gives no access to files. */
 export const findDamagedNodes = async ({ disks }: Cluster): Promise<readonly string[]> =>
@@ -36,33 +33,26 @@ export const startNodes = (cluster: ClusterWith<'processes'>): Promise<void> =>
 export const readStates = (
   cluster: ClusterWith<'processes'>,
   nodes: readonly string[],
-): Promise<readonly ProcessState[]> =>
-  Promise.all(nodes.map((name) => cluster.processes.state(name)))
+): Promise<readonly ProcessState[]> => Promise.all(nodes.map((name) => cluster.processes.state(name)))
 
 /** Each node's process ID, or null if it is not running. */
 export const readPids = async (
   cluster: ClusterWith<'processes'>,
   nodes: readonly string[],
-): Promise<readonly (number | null)[]> =>
-  (await readStates(cluster, nodes)).map(({ pid }) => pid ?? null)
+): Promise<readonly (number | null)[]> => (await readStates(cluster, nodes)).map(({ pid }) => pid ?? null)
 
 export const countNodesInState = async (
   cluster: ClusterWith<'processes'>,
   nodes: readonly string[],
   wanted: ProcessState['state'],
-): Promise<number> =>
-  (await readStates(cluster, nodes)).filter(({ state }) => state === wanted).length
+): Promise<number> => (await readStates(cluster, nodes)).filter(({ state }) => state === wanted).length
 
 /** Checks that the processes of all targets have exited. */
 export const checkProcessesGone = async (
   cluster: ClusterWith<'processes'>,
   { targets }: Pick<Injection, 'targets'>,
 ): Promise<Evidence> =>
-  buildEvidenceFromCount(
-    await countNodesInState(cluster, targets, 'gone'),
-    targets,
-    'processes gone',
-  )
+  buildEvidenceFromCount(await countNodesInState(cluster, targets, 'gone'), targets, 'processes gone')
 
 /** Checks after healing that all targets are running again. */
 export const checkProcessesRunning = async (

@@ -6,8 +6,7 @@ import { defineTemplate } from '../../harness/index.ts'
 
 export default defineTemplate({
   summary: 'isolates a follower until it needs a snapshot to catch up',
-  source:
-    'etcd-io/etcd tests/robustness, failpoint BlackholeUntilSnapshot; etcd #15271 (watch went back in time)',
+  source: 'etcd-io/etcd tests/robustness, failpoint BlackholeUntilSnapshot; etcd #15271 (watch went back in time)',
   parameters: {
     writes: {
       type: 'integer',

@@ -1,13 +1,12 @@
 /**
- * Sets the leader's clock alternately ahead and back. A lease that relies on a wall clock then expires early or late, and
- * the old leader may keep serving while another one is elected.
+ * Sets the leader's clock alternately ahead and back. A lease that relies on a wall clock then expires early or late,
+ * and the old leader may keep serving while another one is elected.
  */
 import { defineTemplate } from '../../harness/index.ts'
 
 export default defineTemplate({
   summary: 'repeatedly sets the leader’s wall clock ahead, then back',
-  source:
-    'Kleppmann 2016 (Redlock); jepsen.io/analyses (clock skew in CockroachDB, YugabyteDB, Dgraph)',
+  source: 'Kleppmann 2016 (Redlock); jepsen.io/analyses (clock skew in CockroachDB, YugabyteDB, Dgraph)',
   parameters: {
     ms: {
       type: 'integer',

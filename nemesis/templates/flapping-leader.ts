@@ -1,13 +1,12 @@
 /**
- * Isolates each new leader soon after its election, and reconnects it once the next one is elected. This repeatedly produces
- * stale leaders, competing terms and clients that talk to the wrong leader.
+ * Isolates each new leader soon after its election, and reconnects it once the next one is elected. This repeatedly
+ * produces stale leaders, competing terms and clients that talk to the wrong leader.
  */
 import { defineTemplate } from '../../harness/index.ts'
 
 export default defineTemplate({
   summary: 'isolates each new leader as soon as it is elected, and reconnects the previous one',
-  source:
-    'Alquraan et al., OSDI 2018 (leader election and stale leaders); Raft dissertation §9.6 (disruptive servers)',
+  source: 'Alquraan et al., OSDI 2018 (leader election and stale leaders); Raft dissertation §9.6 (disruptive servers)',
   parameters: {
     for: {
       type: 'number',

@@ -6,8 +6,7 @@ import { defineTemplate } from '../../harness/index.ts'
 
 export default defineTemplate({
   summary: 'repeatedly isolates the leader, then heals the network',
-  source:
-    'Alquraan et al., OSDI 2018 (most partition failures need one isolated node); aphyr, Redis 2013',
+  source: 'Alquraan et al., OSDI 2018 (most partition failures need one isolated node); aphyr, Redis 2013',
   parameters: {
     for: {
       type: 'number',

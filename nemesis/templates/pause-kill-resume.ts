@@ -1,18 +1,20 @@
 /**
- * Uses pauses to control which nodes form the quorum around a single crash. A minority is paused and misses some writes. One
- * node that has the writes crashes. The remaining nodes are paused just as the minority resumes. The minority and the
- * restarted node now form a majority that may have none of the writes. Jepsen found this in NATS JetStream, which
- * acknowledges before it syncs, so there the crash must be a power failure.
+ * Uses pauses to control which nodes form the quorum around a single crash. A minority is paused and misses some
+ * writes. One node that has the writes crashes. The remaining nodes are paused just as the minority resumes. The
+ * minority and the restarted node now form a majority that may have none of the writes. Jepsen found this in NATS
+ * JetStream, which acknowledges before it syncs, so there the crash must be a power failure.
  */
 import { defineTemplate, minorityOf } from '../../harness/index.ts'
 
-/** The node crashes `BEFORE_S` seconds before the minority resumes, and restarts `AFTER_S` seconds after the minority resumes. */
+/**
+ * The node crashes `BEFORE_S` seconds before the minority resumes, and restarts `AFTER_S` seconds after the minority
+ * resumes.
+ */
 const BEFORE_S = 0.3
 const AFTER_S = 1
 
 export default defineTemplate({
-  summary:
-    'crashes one node between two pauses, so that the new quorum may lack acknowledged writes',
+  summary: 'crashes one node between two pauses, so that the new quorum may lack acknowledged writes',
   source: 'nats-io/nats-server#7567; jepsen-io/nats, nemesis pause-kill',
   parameters: {
     dark: {

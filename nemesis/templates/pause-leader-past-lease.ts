@@ -1,13 +1,12 @@
 /**
- * Pauses the leader for longer than its lease, like a long garbage collection. It resumes believing that it still holds the
- * lease, and the system must reject its requests. The same goes for a client that was paused while it held a lock.
+ * Pauses the leader for longer than its lease, like a long garbage collection. It resumes believing that it still holds
+ * the lease, and the system must reject its requests. The same goes for a client that was paused while it held a lock.
  */
 import { defineTemplate } from '../../harness/index.ts'
 
 export default defineTemplate({
   summary: 'repeatedly pauses the leader until its lease has expired',
-  source:
-    'Kleppmann 2016 (how to do distributed locking); jepsen.io/analyses/etcd-3.4.3; etcd #15247',
+  source: 'Kleppmann 2016 (how to do distributed locking); jepsen.io/analyses/etcd-3.4.3; etcd #15247',
   parameters: {
     ttl: {
       type: 'number',

@@ -1,8 +1,9 @@
 /**
- * Drives conflicting membership changes through two leaders. The old leader is isolated and asked for one change. The next
- * leader is cut off from one of its voters as it is elected, and asked for a second change. With an even number of members, both
- * sides can then reach a majority, if the new leader changes the membership before it knows which entries are committed.
- * This is the bug in Raft's original single-server membership change. A cluster of odd size first loses one node.
+ * Drives conflicting membership changes through two leaders. The old leader is isolated and asked for one change. The
+ * next leader is cut off from one of its voters as it is elected, and asked for a second change. With an even number of
+ * members, both sides can then reach a majority, if the new leader changes the membership before it knows which entries
+ * are committed. This is the bug in Raft's original single-server membership change. A cluster of odd size first loses
+ * one node.
  */
 import { defineTemplate } from '../../harness/index.ts'
 

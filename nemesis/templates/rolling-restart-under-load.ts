@@ -6,8 +6,7 @@ import { defineTemplate } from '../../harness/index.ts'
 
 export default defineTemplate({
   summary: 'restarts all nodes one after the other while clients keep working',
-  source:
-    'every system’s own upgrade guide; etcd-io/etcd tests/robustness (member replace and downgrade failpoints)',
+  source: 'every system’s own upgrade guide; etcd-io/etcd tests/robustness (member replace and downgrade failpoints)',
   parameters: {
     kill: { type: 'flag', summary: 'whether nodes get SIGKILL instead of SIGTERM', default: false },
     quiet: {
@@ -23,9 +22,7 @@ export default defineTemplate({
   needs: {},
   schedule: ({ kill, quiet, times }) => ({
     episodes: Array.from({ length: times }, (_, nth) => ({
-      ...(nth === 0
-        ? { at: quiet }
-        : { when: { on: 'healed' as const, episode: nth - 1, plus: quiet } }),
+      ...(nth === 0 ? { at: quiet } : { when: { on: 'healed' as const, episode: nth - 1, plus: quiet } }),
       for: 0.1,
       fault: 'restart',
       plan: { targets: 'all', order: 'rolling', by: kill ? 'kill' : 'stop' },

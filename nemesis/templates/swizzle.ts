@@ -1,6 +1,6 @@
 /**
- * FoundationDB's swizzle: isolates nodes one by one over several seconds, then reconnects them in a different order, so that
- * the network passes through many states instead of two. Its authors found more bugs this way than with any single
+ * FoundationDB's swizzle: isolates nodes one by one over several seconds, then reconnects them in a different order, so
+ * that the network passes through many states instead of two. Its authors found more bugs this way than with any single
  * partition.
  */
 import { defineTemplate } from '../../harness/index.ts'
@@ -46,11 +46,11 @@ export default defineTemplate({
   },
 })
 
-/** Lists the isolated nodes at each stage of a swizzle. The set grows by one node per stage, and then shrinks by one per stage. */
-const listStages = (
-  leaving: readonly string[],
-  returning: readonly string[],
-): readonly (readonly string[])[] => [
+/**
+ * Lists the isolated nodes at each stage of a swizzle. The set grows by one node per stage, and then shrinks by one per
+ * stage.
+ */
+const listStages = (leaving: readonly string[], returning: readonly string[]): readonly (readonly string[])[] => [
   ...leaving.map((_, index) => leaving.slice(0, index + 1)),
   ...returning.slice(1).map((_, index) => returning.slice(index + 1)),
 ]

@@ -1,4 +1,7 @@
-/** Packs `schism-check`, installs it in an empty project without a network, and uses it. Uses the output of the last build. */
+/**
+ * Packs `schism-check`, installs it in an empty project without a network, and uses it. Uses the output of the last
+ * build.
+ */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
@@ -65,27 +68,22 @@ test('the examples of the README compile and run, and the types need no other pa
 test.each([
   ['an ES module', 'report.mjs', 'await import'],
   ['CommonJS', 'report.cjs', 'require'],
-])(
-  '%s gets the proof of a violation, its report, and the matchers for Jest',
-  async (_, file, load) => {
-    const program = `(async () => {
+])('%s gets the proof of a violation, its report, and the matchers for Jest', async (_, file, load) => {
+  const program = `(async () => {
     globalThis.expect = { extend: (matchers) => console.log(Object.keys(matchers).join()) }
     ${load}('schism-check/jest')
     console.log(typeof (${load}('schism-check/races')).findRaces)
     const { assertLinearizable } = ${load}('schism-check')
     await assertLinearizable(${JSON.stringify(staleRead)}, 'register').catch(({ result }) => console.log(result.report))
   })()`
-    write(file, program)
-    const [matchers, races, report] = (await run(process.execPath, [file])).stdout.split('\n')
-    expect([matchers, races]).toEqual(['toBeLinearizable,toBeConsistent', 'function'])
-    expect(readFileSync(report!, 'utf8')).toContain('<title>schism report')
-  },
-)
+  write(file, program)
+  const [matchers, races, report] = (await run(process.execPath, [file])).stdout.split('\n')
+  expect([matchers, races]).toEqual(['toBeLinearizable,toBeConsistent', 'function'])
+  expect(readFileSync(report!, 'utf8')).toContain('<title>schism report')
+})
 
 test('schism-check/vitest adds the matchers', async () => {
   symlinkSync(installed('vitest'), join(project, 'node_modules/vitest'), 'junction')
   await import(createRequire(join(project, 'package.json')).resolve('schism-check/vitest'))
-  await expect(expect(staleRead).toBeLinearizable('register', { store: false })).rejects.toThrow(
-    'VIOLATION',
-  )
+  await expect(expect(staleRead).toBeLinearizable('register', { store: false })).rejects.toThrow('VIOLATION')
 })

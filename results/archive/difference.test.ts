@@ -9,13 +9,9 @@ import { computeRunStats } from './numbers.ts'
 import type { RunRow } from './row.ts'
 import { configurationKey, selectRuns } from './select.ts'
 
-const sample = (workload: 'set' | 'register', faults = true) =>
-  sampleRun(workload, { seconds: 20, faults })
+const sample = (workload: 'set' | 'register', faults = true) => sampleRun(workload, { seconds: 20, faults })
 
-const side = (
-  { run, verdict, history }: ReturnType<typeof sample>,
-  change: object = {},
-): ComparedRun => ({
+const side = ({ run, verdict, history }: ReturnType<typeof sample>, change: object = {}): ComparedRun => ({
   stored: { folder: `/runs/${run.id}`, run: { ...run, ...change }, verdict, missing: [] },
   numbers: computeRunStats(history),
 })
@@ -79,9 +75,7 @@ describe('a comparison of two runs', () => {
       missing: ['no run.json'],
     })
     expect(found.totals[0]).toBeNull()
-    expect(formatRunDifference(found, 120)).toMatch(
-      /^A {2}damaged {2}x\n {3}no run\.json\nB {2}violation/,
-    )
+    expect(formatRunDifference(found, 120)).toMatch(/^A {2}damaged {2}x\n {3}no run\.json\nB {2}violation/)
   })
 
   test('is printed as tables that fit the given width', () => {
@@ -96,8 +90,7 @@ test('the statistics of a run match a direct count of its history', () => {
   const { history } = sample('register')
   const numbers = computeRunStats(history)
   const clients = [...history].filter(({ process }) => process !== 'nemesis')
-  const many = (of: string, type: string) =>
-    clients.filter((event) => event.f === of && event.type === type).length
+  const many = (of: string, type: string) => clients.filter((event) => event.f === of && event.type === type).length
   expect(numbers.operations).toBe(clients.filter(({ type }) => type === 'invoke').length)
   for (const { f, ok, fail, info } of numbers.kinds)
     expect([ok, fail, info]).toEqual([many(f, 'ok'), many(f, 'fail'), many(f, 'info')])
@@ -135,8 +128,7 @@ describe('run rows', () => {
       row({ id: 'b', system: 'raft', outcome: 'violation', says: 'Stale read' }),
       row({ id: 'c', faults: ['kill'], seed: 9, startedAt: '2026-03-01T00:00:00.000Z' }),
     ]
-    const ids = (...[chosen]: [Parameters<typeof selectRuns>[1]]) =>
-      selectRuns(rows, chosen).map(({ id }) => id)
+    const ids = (...[chosen]: [Parameters<typeof selectRuns>[1]]) => selectRuns(rows, chosen).map(({ id }) => id)
     expect(ids({})).toEqual(['a', 'b', 'c'])
     expect(ids({ systems: ['raft', 'chain'] })).toEqual(['b'])
     expect(ids({ faults: ['pause', 'kill'] })).toEqual(['a', 'b'])
@@ -166,10 +158,7 @@ describe('run rows', () => {
   test('are printed with their full id and without terminal control sequences', () => {
     const id = 'x'.repeat(120)
     const nasty = 'a\u001b[2J\u202eb'
-    const texts = formatRunList(
-      [row({ id, outcome: 'violation', says: nasty, faults: [nasty] })],
-      150,
-    )
+    const texts = formatRunList([row({ id, outcome: 'violation', says: nasty, faults: [nasty] })], 150)
     expect(texts).toHaveLength(2)
     expect(texts[1]).toContain(`  ${id}  VIOLATION  `)
     for (const bad of ['\u001b[2J', '\u202e']) expect(texts.join('')).not.toContain(bad)

@@ -1,6 +1,6 @@
 /**
- * Compares two runs: their parameters, verdicts and statistics. Equal fields are omitted, except for the statistics, which
- * only make sense next to each other.
+ * Compares two runs: their parameters, verdicts and statistics. Equal fields are omitted, except for the statistics,
+ * which only make sense next to each other.
  */
 import { basename } from 'node:path'
 import { z } from 'zod'
@@ -74,10 +74,7 @@ export const diffRuns = (one: ComparedRun, other: ComparedRun): RunDifference =>
       })),
     checkers: joinByName(
       both(({ stored }) =>
-        Object.entries(stored.verdict?.checkers ?? {}).map(([name, { valid }]) => [
-          name,
-          `${valid}`,
-        ]),
+        Object.entries(stored.verdict?.checkers ?? {}).map(([name, { valid }]) => [name, `${valid}`]),
       ),
     )
       .filter(isDifferent)
@@ -88,16 +85,16 @@ export const diffRuns = (one: ComparedRun, other: ComparedRun): RunDifference =>
         const [checker = '', type = ''] = name.split(' ')
         return { type, checker, counts: [a ?? 0, b ?? 0] }
       }),
-    kinds: joinByName(
-      both(({ numbers }) => numbers?.kinds.map(({ f, ...values }) => [f, values]) ?? []),
-    ).map(({ name: f, values }) => ({ f, values })),
-    faults: joinByName(
-      both(({ numbers }) => numbers?.faults.map((own) => [own.fault, own]) ?? []),
-    ).map(({ name: fault, values: [a, b] }) => ({
-      fault,
-      planned: [a?.planned ?? 0, b?.planned ?? 0],
-      held: [a?.held ?? 0, b?.held ?? 0],
-    })),
+    kinds: joinByName(both(({ numbers }) => numbers?.kinds.map(({ f, ...values }) => [f, values]) ?? [])).map(
+      ({ name: f, values }) => ({ f, values }),
+    ),
+    faults: joinByName(both(({ numbers }) => numbers?.faults.map((own) => [own.fault, own]) ?? [])).map(
+      ({ name: fault, values: [a, b] }) => ({
+        fault,
+        planned: [a?.planned ?? 0, b?.planned ?? 0],
+        held: [a?.held ?? 0, b?.held ?? 0],
+      }),
+    ),
     totals: both(({ numbers }) => {
       if (numbers === undefined) return null
       const { kinds, faults, ...totals } = numbers
@@ -128,13 +125,7 @@ const countAnomalies = (verdict: VerdictRecord | undefined): ReadonlyMap<string,
   tally(verdict?.anomalies.map(({ type, checker }) => `${checker} ${type}`) ?? [])
 
 /** Fields that are not compared, because they are reported elsewhere or differ between any two runs. */
-const UNCOMPARED_FIELDS: ReadonlySet<string> = new Set([
-  'version',
-  'id',
-  'startedAt',
-  'clockOrigin',
-  'command',
-])
+const UNCOMPARED_FIELDS: ReadonlySet<string> = new Set(['version', 'id', 'startedAt', 'clockOrigin', 'command'])
 
 /** Flattens `run.json` into pairs of a field name and a short text. */
 const flattenRun = (run: RunRecord | undefined): readonly (readonly [string, string])[] => {

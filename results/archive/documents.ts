@@ -1,7 +1,7 @@
 /**
- * The schema of each command's `--json` output. docs/reference/json.md is generated from these schemas, and a test validates the
- * commands' output against them. A document's `version` changes when a field is removed or changes its meaning; new fields
- * may be added at any time. The commands themselves do not load this module.
+ * The schema of each command's `--json` output. docs/reference/json.md is generated from these schemas, and a test
+ * validates the commands' output against them. A document's `version` changes when a field is removed or changes its
+ * meaning; new fields may be added at any time. The commands themselves do not load this module.
  */
 
 import { z } from 'zod'
@@ -20,8 +20,7 @@ import { reasonSchema, verdictRecord } from './verdict.ts'
 
 const count = z.number().int().nonnegative()
 const texts = z.array(z.string())
-const versioned = <T extends z.ZodRawShape>(shape: T) =>
-  z.object({ version: z.literal(1), ...shape })
+const versioned = <T extends z.ZodRawShape>(shape: T) => z.object({ version: z.literal(1), ...shape })
 
 /** Schemas that several documents share, by name. */
 export const sharedSchemas = {
@@ -42,9 +41,7 @@ const trial = z.object({
   nodes: count,
   faults: z.record(z.string(), count).describe('how many episodes took effect'),
   leaderChanges: count.exactOptional().describe('absent if the system does not report its leader'),
-  together: z
-    .record(z.string(), count)
-    .describe('overlapping episodes by pair of faults, such as kill+slow'),
+  together: z.record(z.string(), count).describe('overlapping episodes by pair of faults, such as kill+slow'),
   says: z.string().exactOptional().describe('explanation of the outcome'),
 })
 
@@ -83,10 +80,7 @@ const minimized = {
   repeated: violationRateSchema
     .exactOptional()
     .describe('in real time: how often the minimized run showed the anomaly again'),
-  exact: z
-    .boolean()
-    .exactOptional()
-    .describe('on virtual time: whether two replays gave the same history'),
+  exact: z.boolean().exactOptional().describe('on virtual time: whether two replays gave the same history'),
 }
 
 /** The schema of the `--json` output, by command. */
@@ -104,9 +98,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
     ...conclusion,
     tookMs: z.number().describe('duration of the hunt'),
     ...minimized,
-    campaign: campaignRecord
-      .exactOptional()
-      .describe('with --all: the causes of this and earlier hunts'),
+    campaign: campaignRecord.exactOptional().describe('with --all: the causes of this and earlier hunts'),
     coverage: z.object({
       situations: count.describe(
         'distinct pairs of a message type (in containers: an outcome) and a set of active faults',
@@ -118,17 +110,13 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
           z.object({
             unit: z.string().describe('what is counted, such as "kind of request"'),
             places: count.describe('how many distinct ones the runs have shown'),
-            tried: z
-              .record(z.string(), count)
-              .describe('way to fail → places at which it was tried'),
+            tried: z.record(z.string(), count).describe('way to fail → places at which it was tried'),
             left: count.describe('runs that are still needed to try every way at every place'),
           }),
         )
         .exactOptional()
         .describe('what the systematic search on virtual time has covered'),
-      assertions: z
-        .record(z.string(), count)
-        .describe('assertion inside the system → number of runs that reached it'),
+      assertions: z.record(z.string(), count).describe('assertion inside the system → number of runs that reached it'),
       functions: z
         .object({
           total: count,
@@ -139,9 +127,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
         .describe('on virtual time: the functions of your own code in Go and Node'),
       faults: z.record(z.string(), count).describe('episodes by fault'),
       together: z.record(z.string(), count).describe('overlapping episodes by pair of faults'),
-      messages: z
-        .record(z.string(), texts)
-        .describe('message type → faults during which such a message arrived'),
+      messages: z.record(z.string(), texts).describe('message type → faults during which such a message arrived'),
     }),
     trials: z.array(trial),
   }),
@@ -151,10 +137,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
   bisect: versioned({
     ...conclusion,
     anomaly: z.string(),
-    result: z
-      .enum(['found', 'always', 'not-reproduced'])
-      .exactOptional()
-      .describe('absent after an interrupt'),
+    result: z.enum(['found', 'always', 'not-reproduced']).exactOptional().describe('absent after an interrupt'),
     lastGood: build.exactOptional(),
     firstBad: z
       .array(build)
@@ -210,9 +193,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
         ...plugIn,
         version: z.string().describe('the usual version'),
         versions: texts.describe('all versions for `--version`'),
-        unavailableVersions: texts
-          .exactOptional()
-          .describe("versions without an image for the engine's processor"),
+        unavailableVersions: texts.exactOptional().describe("versions without an image for the engine's processor"),
         nodes: z.object({ default: count, allowed: z.array(count) }),
         workloads: texts,
         options: z.record(z.string(), option),
@@ -222,9 +203,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
     clients: z
       .array(z.object({ ...plugIn, workloads: texts, options: z.record(z.string(), option) }))
       .describe('clients for your own system (`--client`)'),
-    workloads: z.array(
-      z.object({ ...plugIn, client: z.string(), options: z.record(z.string(), option) }),
-    ),
+    workloads: z.array(z.object({ ...plugIn, client: z.string(), options: z.record(z.string(), option) })),
     programWorkloads: z
       .array(z.object({ ...plugIn, options: z.record(z.string(), option) }))
       .describe('workloads for `--program`'),
@@ -242,9 +221,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
         parameters: z.record(z.string(), option),
       }),
     ),
-    checkers: z.array(
-      z.object({ ...plugIn, options: z.record(z.string(), option).exactOptional() }),
-    ),
+    checkers: z.array(z.object({ ...plugIn, options: z.record(z.string(), option).exactOptional() })),
     models: z.array(z.object(plugIn)),
   }),
   doctor: versioned({
@@ -275,10 +252,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
     ...minimized,
   }),
   replay: versioned({
-    folder: z
-      .string()
-      .exactOptional()
-      .describe('folder of the first replay with the worst outcome'),
+    folder: z.string().exactOptional().describe('folder of the first replay with the worst outcome'),
     results: z.array(verdictRecord).describe('one verdict per replay'),
     repeated: violationRateSchema.exactOptional().describe('with --runs or --seeds'),
     identical: count.exactOptional().describe('replays that gave the recorded history'),

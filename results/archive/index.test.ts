@@ -38,8 +38,7 @@ const keep = (id: string, of: keyof typeof samples, startedAt = '2026-01-02T03:0
   return folder
 }
 
-const outcomes = (index = new RunIndex(store)) =>
-  index.rows().map(({ id, outcome }) => `${id} ${outcome}`)
+const outcomes = (index = new RunIndex(store)) => index.rows().map(({ id, outcome }) => `${id} ${outcome}`)
 
 describe('the index of a store', () => {
   test('takes neither a placeholder nor the image tag of a compose project for a version', () => {
@@ -90,7 +89,8 @@ describe('the index of a store', () => {
     const b = keep('b', 'set')
     const index = new RunIndex(store)
     expect(outcomes(index)).toEqual(['b violation', 'a valid'])
-    // An in-place edit leaves the folder's mtime unchanged, so it goes unnoticed. This shows that the run is not reread.
+    // An in-place edit leaves the folder's mtime unchanged, so it goes unnoticed. This shows that the run is not
+    // reread.
     const path = join(b, 'verdict.json')
     writeFileSync(path, readFileSync(path, 'utf8').replace('"violation"', '"unknown"'))
     expect(outcomes(index)).toEqual(['b violation', 'a valid'])
@@ -134,9 +134,7 @@ describe('the index of a store', () => {
     keep('a', 'register')
     writeAtomically(keep('b', 'set'), 'run.json', '{"version":1')
     writeAtomically(keep('c', 'set'), 'verdict.json', '[]')
-    expect(outcomes()).toEqual(
-      expect.arrayContaining(['a valid', 'b damaged', 'c damaged']) as string[],
-    )
+    expect(outcomes()).toEqual(expect.arrayContaining(['a valid', 'b damaged', 'c damaged']) as string[])
     const damaged = new RunIndex(store).rows().find(({ id }) => id === 'b')
     expect(damaged!.says).toMatch(/run\.json is not JSON/)
   })
@@ -168,8 +166,7 @@ describe('opening a store', () => {
     expect(() => new RunIndex(path)).toThrow(says)
     expect(() => new RunIndex(path)).toThrow(StoreError)
   }
-  test('rejects a folder that does not exist', () =>
-    refused(join(store, 'nowhere'), /no such folder/))
+  test('rejects a folder that does not exist', () => refused(join(store, 'nowhere'), /no such folder/))
   test("rejects a run's folder", () => refused(keep('a', 'set'), /is a run's folder, not a store/))
   test('rejects an unrelated folder, and leaves no index in it', () => {
     writeFileSync(join(store, 'letter.txt'), '')

@@ -1,9 +1,9 @@
 /**
- * Lists thousands of runs without reading thousands of files. The store's `.index.json` caches each run's row with the mtime
- * of its folder, which changes whenever a file in it is created or replaced. Only new or changed runs are read.
+ * Lists thousands of runs without reading thousands of files. The store's `.index.json` caches each run's row with the
+ * mtime of its folder, which changes whenever a file in it is created or replaced. Only new or changed runs are read.
  *
- * The index is only a cache. It is rebuilt if it is damaged or has another version, and listing still works if it cannot be
- * written (a read-only disk). It is replaced atomically, so concurrent writers leave a valid index.
+ * The index is only a cache. It is rebuilt if it is damaged or has another version, and listing still works if it
+ * cannot be written (a read-only disk). It is replaced atomically, so concurrent writers leave a valid index.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, statSync } from 'node:fs'
@@ -83,11 +83,15 @@ const newestFirst = (a: RunRow, b: RunRow): number => {
   return a.id < b.id ? 1 : -1
 }
 
-/** Returns the cached entry if the folder is unchanged, and rereads the run otherwise. Undefined if the folder is not a run. */
+/**
+ * Returns the cached entry if the folder is unchanged, and rereads the run otherwise. Undefined if the folder is not a
+ * run.
+ */
 const refreshEntry = (folder: string, kept: IndexEntry | undefined): IndexEntry | undefined => {
   const changedMs = statSync(folder, { throwIfNoEntry: false })?.mtimeMs
   if (changedMs === undefined) return undefined
-  // Reread an unfinished run once it has a verdict. Folder mtimes are coarse, so writing the verdict may not change them.
+  // Reread an unfinished run once it has a verdict. Folder mtimes are coarse, so writing the verdict may not change
+  // them.
   const isSettled = kept?.row.outcome !== 'unfinished' || !existsSync(join(folder, files.verdict))
   if (kept?.changedMs === changedMs && isSettled) return kept
   if (!existsSync(join(folder, files.run))) return undefined
@@ -115,8 +119,7 @@ const listRunFolders = (store: string): readonly string[] =>
 
 /** Throws a StoreError if the path is not a store, so that a mistyped path does not look like an empty store. */
 const requireStore = (store: string): void => {
-  if (!existsSync(store))
-    throw new StoreError(`${store} is not a store: no such folder; "schism test" makes it`)
+  if (!existsSync(store)) throw new StoreError(`${store} is not a store: no such folder; "schism test" makes it`)
   if (existsSync(join(store, files.run)))
     throw new StoreError(`${store} is a run's folder, not a store: the folder above it is one`)
   const folders = listRunFolders(store)
@@ -126,6 +129,5 @@ const requireStore = (store: string): void => {
     (name) => !name.startsWith('.') && !known.includes(name.replace(/-\d+$/, '')),
   )
   const holdsRuns = folders.some((name) => existsSync(join(store, name, files.run)))
-  if (entries.length > 0 && !holdsRuns)
-    throw new StoreError(`${store} is not a store: nothing in it is a run's folder`)
+  if (entries.length > 0 && !holdsRuns) throw new StoreError(`${store} is not a store: nothing in it is a run's folder`)
 }

@@ -22,19 +22,13 @@ export interface Schema {
 export const collectSchemas = (): Readonly<Record<string, Schema>> => {
   for (const [id, part] of Object.entries(sharedSchemas))
     z.globalRegistry.add(part, { ...z.globalRegistry.get(part), id })
-  const converted = Object.entries({ ...jsonOutputSchemas, ...sharedSchemas }).map(
-    ([name, schema]) => {
-      const { $schema, id, $defs, ...own } = z.toJSONSchema(schema, OPTIONS) as Named
-      return { name, own, inner: Object.entries($defs ?? {}) }
-    },
-  )
+  const converted = Object.entries({ ...jsonOutputSchemas, ...sharedSchemas }).map(([name, schema]) => {
+    const { $schema, id, $defs, ...own } = z.toJSONSchema(schema, OPTIONS) as Named
+    return { name, own, inner: Object.entries($defs ?? {}) }
+  })
   // Converting a shared part on its own yields only a `$ref` to its definition, so use the definition instead.
-  const own = converted
-    .filter(({ own }) => own.$ref === undefined)
-    .map(({ name, own }) => [name, own])
-  const inner = converted.flatMap(({ inner }) =>
-    inner.map(([name, { id, ...rest }]) => [name, rest]),
-  )
+  const own = converted.filter(({ own }) => own.$ref === undefined).map(({ name, own }) => [name, own])
+  const inner = converted.flatMap(({ inner }) => inner.map(([name, { id, ...rest }]) => [name, rest]))
   return Object.fromEntries([...inner, ...own]) as Readonly<Record<string, Schema>>
 }
 

@@ -39,10 +39,7 @@ export const runStatsSchema = z.object({
     }),
   ),
   leaderChanges: count.exactOptional().describe('absent if the system does not report its leader'),
-  recoveryMs: z
-    .number()
-    .exactOptional()
-    .describe('time from the last healing until the system served again'),
+  recoveryMs: z.number().exactOptional().describe('time from the last healing until the system served again'),
 })
 export type RunStats = z.infer<typeof runStatsSchema>
 

@@ -174,5 +174,4 @@ const makeDamagedRow = (folder: string, says: string): RunRow => ({
 })
 
 /** The verdict's outcome, or `unfinished` if there is no verdict. */
-export const toRowOutcome = (verdict: VerdictRecord | undefined): RunRow['outcome'] =>
-  verdict?.outcome ?? 'unfinished'
+export const toRowOutcome = (verdict: VerdictRecord | undefined): RunRow['outcome'] => verdict?.outcome ?? 'unfinished'

@@ -3,14 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { sampleRun } from '../report/sample.test-helper.ts'
-import {
-  createRunFolder,
-  files,
-  HistoryLog,
-  writeAtomically,
-  writeRun,
-  writeVerdict,
-} from '../store.ts'
+import { createRunFolder, files, HistoryLog, writeAtomically, writeRun, writeVerdict } from '../store.ts'
 import { readStoredRun, verdictForReport } from './stored.ts'
 import { readStoredHistory } from './stored-history.ts'
 
@@ -46,9 +39,7 @@ describe('a stored run', () => {
     const { history, numbers, missing } = stored(folder)
     expect(history.length).toBe(100)
     expect(numbers?.operations).toBeGreaterThan(10)
-    expect(missing).toEqual([
-      expect.stringMatching(/history\.jsonl:101: .*; what stands before it is shown$/),
-    ])
+    expect(missing).toEqual([expect.stringMatching(/history\.jsonl:101: .*; what stands before it is shown$/)])
   })
 
   test('with a missing, empty or linked history still has its run record and verdict', () => {

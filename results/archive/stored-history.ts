@@ -1,4 +1,7 @@
-/** Loads the history of a stored run and its statistics. An unreadable history is listed in `missing` and is not an error. */
+/**
+ * Loads the history of a stored run and its statistics. An unreadable history is listed in `missing` and is not an
+ * error.
+ */
 import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { History } from '../../checkers/core/history/history.ts'
@@ -9,7 +12,9 @@ import type { ComparedRun } from './difference.ts'
 import { computeRunStats } from './numbers.ts'
 import { type LoadedRun, readStoredRun } from './stored.ts'
 
-/** Reads a run's history and adds any problems to `missing`. The history is empty if none of it is readable. O(events). */
+/**
+ * Reads a run's history and adds any problems to `missing`. The history is empty if none of it is readable. O(events).
+ */
 export const readStoredHistory = ({ folder, missing }: LoadedRun) => {
   const path = join(folder, files.history)
   try {
@@ -25,13 +30,8 @@ export const readStoredHistory = ({ folder, missing }: LoadedRun) => {
 }
 
 /** Salvages the events before the first malformed line. */
-const salvagePrefix = (
-  path: string,
-  { message, line }: FormatError,
-  missing: readonly string[],
-) => {
-  if (line === undefined || statSync(path).size > MAX_SALVAGE_BYTES)
-    return withoutHistory(missing, message)
+const salvagePrefix = (path: string, { message, line }: FormatError, missing: readonly string[]) => {
+  if (line === undefined || statSync(path).size > MAX_SALVAGE_BYTES) return withoutHistory(missing, message)
   const lines = readRegularFile(path)
     .toString()
     .split('\n', line - 1)

@@ -1,6 +1,6 @@
 /**
- * Reads as much of a stored run as possible: a killed run has no verdict, and a damaged run may lack any file. Unreadable
- * files are listed in `missing`; the other fields are still returned.
+ * Reads as much of a stored run as possible: a killed run has no verdict, and a damaged run may lack any file.
+ * Unreadable files are listed in `missing`; the other fields are still returned.
  */
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -35,9 +35,7 @@ export const readStoredRun = (folder: string): LoadedRun => {
   const run = tried(() => readRun(folder))
   const hasVerdict = existsSync(join(folder, files.verdict))
   if (!hasVerdict)
-    missing.push(
-      `the run is still going on or was killed; "schism check ${folder}" checks the history so far`,
-    )
+    missing.push(`the run is still going on or was killed; "schism check ${folder}" checks the history so far`)
   const verdict = hasVerdict ? tried(() => readVerdict(folder)) : undefined
   return { folder: resolve(folder), run, verdict, missing }
 }
@@ -49,10 +47,7 @@ export const readVerdict = (folder: string): VerdictRecord => {
 }
 
 /** The verdict for reports, with `missing` added to its notes. A run without a verdict is reported as unknown. */
-export const verdictForReport = (
-  { folder, verdict }: LoadedRun,
-  missing: readonly string[],
-): VerdictRecord => {
+export const verdictForReport = ({ folder, verdict }: LoadedRun, missing: readonly string[]): VerdictRecord => {
   if (verdict !== undefined) return { ...verdict, notes: [...verdict.notes, ...missing] }
   const [message = 'no verdict yet', ...notes] = missing
   return { ...makeUnjudgedVerdict(folder, { code: 'not-run', message }), notes }

@@ -1,6 +1,6 @@
 /**
- * The schema of a stored or printed verdict; `VerdictRecord` is derived from it. Parsing drops unknown fields, which a later
- * version may have added.
+ * The schema of a stored or printed verdict; `VerdictRecord` is derived from it. Parsing drops unknown fields, which a
+ * later version may have added.
  */
 
 import { z } from 'zod'
@@ -28,10 +28,7 @@ const anomaly = z.object({
     .readonly()
     .exactOptional()
     .describe('the steps of a proof that the summary cannot hold; those of a case are indented'),
-  edges: z
-    .array(edge)
-    .exactOptional()
-    .describe('ordering constraints that contradict each other, cycle first'),
+  edges: z.array(edge).exactOptional().describe('ordering constraints that contradict each other, cycle first'),
   node: z.string().exactOptional().describe('node that misbehaved'),
   time: z.number().exactOptional().describe('when it happened, if no operation shows it; ns'),
 })
@@ -67,10 +64,7 @@ export const verdictRecord = z.object({
   version: z.literal(1),
   input: z.string().describe('folder of the run, or history file'),
   outcome: z.enum(outcomes),
-  reasons: z
-    .array(reasonSchema)
-    .readonly()
-    .describe('errors, and why checkers have no verdict; worst first'),
+  reasons: z.array(reasonSchema).readonly().describe('errors, and why checkers have no verdict; worst first'),
   valid: valid.describe('what the checkers say together, whatever else has happened'),
   anomalies: z.array(
     anomaly.extend({
@@ -78,18 +72,13 @@ export const verdictRecord = z.object({
       rule: z.string().exactOptional().describe('name of the rule that it breaks'),
     }),
   ),
-  rules: z
-    .array(judgedRule)
-    .exactOptional()
-    .describe('each rule, and whether it was tested and held'),
+  rules: z.array(judgedRule).exactOptional().describe('each rule, and whether it was tested and held'),
   checkers: z
     .record(z.string(), z.object({ valid, stats: stats.exactOptional() }))
     .describe('result of each checker, by name'),
   events: index.exactOptional().describe('number of events that were judged'),
   notes: z.array(z.string()).describe('remarks that do not affect the verdict'),
-  witness: witness
-    .exactOptional()
-    .describe('a valid order of the operations, or the longest partial one'),
+  witness: witness.exactOptional().describe('a valid order of the operations, or the longest partial one'),
   placement: z
     .object({
       strongest: z.string(),

@@ -2,13 +2,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { annotationLimits, formatAnnotations } from './annotations.ts'
-import {
-  anyRecord,
-  makeCase,
-  makeRecord,
-  makeRecordWithEachResult,
-  sampleOutcomes,
-} from './testing/sample.ts'
+import { anyRecord, makeCase, makeRecord, makeRecordWithEachResult, sampleOutcomes } from './testing/sample.ts'
 
 const shape = /^::(error|warning) title=([^:,\r\n]*)::([^\r\n]*)$/u
 
@@ -45,9 +39,7 @@ describe('annotations', () => {
         for (const line of formatAnnotations(record)) {
           const [, , title, message] = shape.exec(line) ?? []
           expect(message).toBeDefined()
-          expect(
-            decodeURIComponent(title!.replaceAll(/%(?!0A|0D|25|3A|2C)/g, '%25')).length,
-          ).toBeLessThanOrEqual(255)
+          expect(decodeURIComponent(title!.replaceAll(/%(?!0A|0D|25|3A|2C)/g, '%25')).length).toBeLessThanOrEqual(255)
           expect(Buffer.byteLength(message!)).toBeLessThanOrEqual(4 * annotationLimits.message)
         }
       }),

@@ -1,13 +1,16 @@
 /**
- * GitHub Actions annotations: an error for each violation and each harness failure, and a warning for each case without a
- * verdict. GitHub silently drops all but the first ten of each kind, so the tenth says how many more there are. Titles and
- * messages are escaped so that they cannot inject workflow commands.
+ * GitHub Actions annotations: an error for each violation and each harness failure, and a warning for each case without
+ * a verdict. GitHub silently drops all but the first ten of each kind, so the tenth says how many more there are.
+ * Titles and messages are escaped so that they cannot inject workflow commands.
  */
 import { printableLine } from '../report/text.ts'
 import { describeRepeats, describeSkippedCases, describeVerdict } from './describe.ts'
 import { type CaseRecord, type CiRecord, sortWorstFirst } from './record.ts'
 
-/** Maximum annotations per kind and step, and characters per title and message. GitHub truncates messages at 4,096 bytes. */
+/**
+ * Maximum annotations per kind and step, and characters per title and message. GitHub truncates messages at 4,096
+ * bytes.
+ */
 export const annotationLimits = { each: 10, title: 200, message: 1000 }
 
 /** Formats the annotations as GitHub workflow commands, one per line. */
@@ -50,8 +53,6 @@ const formatCommand = (kind: 'error' | 'warning', { title, message }: Note): str
   `::${kind} title=${escapedProperty(printableLine(title, annotationLimits.title))}::` +
   `${escaped(printableLine(message, annotationLimits.message))}`
 
-const escaped = (text: string): string =>
-  text.replaceAll('%', '%25').replaceAll('\r', '%0D').replaceAll('\n', '%0A')
+const escaped = (text: string): string => text.replaceAll('%', '%25').replaceAll('\r', '%0D').replaceAll('\n', '%0A')
 
-const escapedProperty = (text: string): string =>
-  escaped(text).replaceAll(':', '%3A').replaceAll(',', '%2C')
+const escapedProperty = (text: string): string => escaped(text).replaceAll(':', '%3A').replaceAll(',', '%2C')

@@ -29,9 +29,7 @@ export const formatConsoleReport = (record: CiRecord): string => {
     ...detailed.map(detailOf),
     ...(rest.length === 0 ? [] : [rest.slice(0, MAX_CASE_LINES).map(formatCaseLine).join('\n')]),
     ...(left > 0 ? [`and ${left} more`] : []),
-    ...describeSkippedCases(record).map((text) =>
-      chalk.yellow(printableLine(text, MAX_SKIPPED_LENGTH)),
-    ),
+    ...describeSkippedCases(record).map((text) => chalk.yellow(printableLine(text, MAX_SKIPPED_LENGTH))),
     ...(untested.length === 0 ? [] : [chalk.yellow(untested.join('\n'))]),
     ...record.problems.map(({ message }) => chalk.red(printableLine(message))),
     `${shard === '' ? '' : `${shard}: `}${describeCounts(record.cases)} in ${Math.round(record.tookMs / 1000)} s`,

@@ -5,7 +5,9 @@ import { listRuleTexts } from '../report/rules.ts'
 import { pluralize } from '../report/text.ts'
 import { type CaseRecord, type CiRecord, countByResult } from './record.ts'
 
-/** Counts the cases by result, as in `1 violation, 2 errors, 40 passed`. Zero counts are omitted, except for `passed`. */
+/**
+ * Counts the cases by result, as in `1 violation, 2 errors, 40 passed`. Zero counts are omitted, except for `passed`.
+ */
 export const describeCounts = (cases: readonly CaseRecord[]): string => {
   const counts = countByResult(cases)
   const parts = [
@@ -23,11 +25,8 @@ export const describeShard = ({ shard }: CiRecord): string =>
   shard === undefined ? '' : `shard ${shard.index} of ${shard.of}`
 
 /** Describes a case's verdict, the faults involved in its proof, and whether the verdict was expected. */
-export const describeVerdict = ({
-  says,
-  proofFaults = '',
-  expected = '',
-}: CaseRecord): readonly string[] => [says, proofFaults, expected].filter((part) => part !== '')
+export const describeVerdict = ({ says, proofFaults = '', expected = '' }: CaseRecord): readonly string[] =>
+  [says, proofFaults, expected].filter((part) => part !== '')
 
 /** Says how often the violation reproduced when the schedule was rerun; empty if it was not rerun. */
 export const describeRepeats = ({ again, backend }: CaseRecord): string => {
@@ -58,8 +57,7 @@ export const describeSkippedCases = ({ cases, shard, neededMs }: CiRecord): read
     names.set(says, some)
   }
   const all = shard === undefined ? 'all cases need' : 'all cases of this shard need'
-  const needed =
-    neededMs === undefined ? '' : ` (${all} a budget of about ${formatBudget(neededMs)})`
+  const needed = neededMs === undefined ? '' : ` (${all} a budget of about ${formatBudget(neededMs)})`
   return [...names].map(([says, some]) => {
     const more = some.length > MAX_NAMED_CASES ? ` and ${some.length - MAX_NAMED_CASES} more` : ''
     const named = some.slice(0, MAX_NAMED_CASES).join('; ')

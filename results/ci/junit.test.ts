@@ -7,13 +7,7 @@ import { describe, expect, test } from 'vitest'
 import { memoryPages, validateXML } from 'xmllint-wasm'
 import { junit, junitLimits } from './junit.ts'
 import type { CiRecord } from './record.ts'
-import {
-  anyRecord,
-  makeCase,
-  makeRecord,
-  makeRecordWithEachResult,
-  sampleOutcomes,
-} from './testing/sample.ts'
+import { anyRecord, makeCase, makeRecord, makeRecordWithEachResult, sampleOutcomes } from './testing/sample.ts'
 
 const schema = readFileSync(join(import.meta.dirname, 'testing', 'junit.xsd'), 'utf8')
 
@@ -37,13 +31,10 @@ interface Suite {
   readonly '@failures': string
   readonly 'system-out': string
   readonly properties: { readonly property: readonly { '@name': string; '@value': string }[] }
-  readonly testcase: Readonly<
-    Record<string, string | { readonly '@message': string; readonly '#text': string }>
-  >
+  readonly testcase: Readonly<Record<string, string | { readonly '@message': string; readonly '#text': string }>>
 }
 
-const suitesOf = (record: CiRecord): readonly Suite[] =>
-  parser.parse(junit(record)).testsuites.testsuite
+const suitesOf = (record: CiRecord): readonly Suite[] => parser.parse(junit(record)).testsuites.testsuite
 
 describe('a JUnit file', () => {
   test('is valid under the JUnit XML schema, and a broken document is not', async () => {
@@ -69,9 +60,7 @@ describe('a JUnit file', () => {
 
   test('includes the seed, command and environment that reproduce a case', () => {
     const [suite] = suitesOf(makeRecord([makeCase(sampleOutcomes.violation)]))
-    const properties = Object.fromEntries(
-      suite!.properties.property.map((one) => [one['@name'], one['@value']]),
-    )
+    const properties = Object.fromEntries(suite!.properties.property.map((one) => [one['@name'], one['@value']]))
     expect(properties).toMatchObject({
       seed: '4',
       command: makeCase().command,
@@ -129,9 +118,7 @@ describe('a JUnit file', () => {
 
   test("stays within GitLab's limits on bytes and objects", () => {
     const facts = Array.from({ length: 20 }, (_, nth) => [`fact ${nth}`, 'x'])
-    const one = makeRecord([
-      makeCase({ ...sampleOutcomes.violation, environment: Object.fromEntries(facts) }),
-    ])
+    const one = makeRecord([makeCase({ ...sampleOutcomes.violation, environment: Object.fromEntries(facts) })])
     const objects = junit(one).match(/<\w|="/g)!.length
     expect(objects).toBeGreaterThan(60)
     expect(objects * junitLimits.cases).toBeLessThan(250_000)

@@ -1,8 +1,8 @@
 /**
- * JUnit XML for Jenkins, GitLab and Ant. A violation is a failure, a harness or infrastructure failure is an error, and a
- * case without a verdict is skipped. Each case gets its own suite, because only suites have properties in every dialect.
- * Text may come from the system under test, so characters that XML forbids are replaced. The document stays within the size
- * limits of the strictest reader.
+ * JUnit XML for Jenkins, GitLab and Ant. A violation is a failure, a harness or infrastructure failure is an error, and
+ * a case without a verdict is skipped. Each case gets its own suite, because only suites have properties in every
+ * dialect. Text may come from the system under test, so characters that XML forbids are replaced. The document stays
+ * within the size limits of the strictest reader.
  */
 
 import { XMLBuilder } from 'fast-xml-parser'
@@ -11,10 +11,14 @@ import { printableLine } from '../report/text.ts'
 import { describeRepeats, describeVerdict, truncateBytes } from './describe.ts'
 import { type CaseRecord, type CiRecord, sortWorstFirst } from './record.ts'
 
-/** Size limits for the JUnit file. GitLab rejects 30 MB or 250,000 XML objects, and one case takes about 100 objects. */
+/**
+ * Size limits for the JUnit file. GitLab rejects 30 MB or 250,000 XML objects, and one case takes about 100 objects.
+ */
 export const junitLimits = { bytes: 25_000_000, cases: 2000, detail: 16_384 }
 
-/** Builds the document. If it is too large, shortens the details first, then drops the least severe cases and says so. */
+/**
+ * Builds the document. If it is too large, shortens the details first, then drops the least severe cases and says so.
+ */
 export const junit = (record: CiRecord, { bytes, ...limits } = junitLimits): string => {
   let cases = Math.min(limits.cases, record.cases.length)
   let detail = Math.min(limits.detail, Math.floor(bytes / (cases + 1) / MAX_ESCAPE_BYTES))
@@ -75,10 +79,7 @@ interface ResultElement {
   readonly text: string
 }
 
-const suiteOf = (
-  record: CiRecord,
-  { name, classname, tookMs, properties, output = '', ended }: Suite,
-): object => {
+const suiteOf = (record: CiRecord, { name, classname, tookMs, properties, output = '', ended }: Suite): object => {
   const time = (tookMs / 1000).toFixed(3)
   const count = (kind: ResultElement['kind']): number => (ended?.kind === kind ? 1 : 0)
   return {
@@ -145,12 +146,7 @@ const endOf = (one: CaseRecord, maxBytes: number): ResultElement | undefined => 
   const again = describeRepeats(one)
   const listed = describeVerdict(one)
   const message = [...listed, again].filter((part) => part !== '').join('; ')
-  const text = [
-    ...listed,
-    again,
-    ...one.retried.map((why) => `tried again: ${why}`),
-    `to play it again: ${command}`,
-  ]
+  const text = [...listed, again, ...one.retried.map((why) => `tried again: ${why}`), `to play it again: ${command}`]
   const whole = [...text, '', detail].filter((part, at) => part !== '' || at > 0).join('\n')
   return { kind, type: outcome, message, text: truncateBytes(whole, maxBytes) }
 }

@@ -8,14 +8,7 @@ import { upgradeStoredRun } from '../aliases.ts'
 import { readJson } from '../archive/read-json.ts'
 import { reasonSchema } from '../archive/verdict.ts'
 import { backendNames } from '../backends.ts'
-import {
-  type Conclusion,
-  conclusionFromReason,
-  deriveConclusion,
-  hasReason,
-  outcomes,
-  VALID,
-} from '../outcome.ts'
+import { type Conclusion, conclusionFromReason, deriveConclusion, hasReason, outcomes, VALID } from '../outcome.ts'
 import { judgedRule } from '../rules.ts'
 import { violationRateSchema } from '../violation-share.ts'
 
@@ -46,9 +39,7 @@ export const toCaseResult = (conclusion: Conclusion): CaseResult => {
 
 export const caseRecord = z.object({
   name: z.string().describe('unique name, also across shards'),
-  place: z
-    .string()
-    .describe('entry of the configuration, such as `runs.0`, or folder of the finding'),
+  place: z.string().describe('entry of the configuration, such as `runs.0`, or folder of the finding'),
   system: z.string(),
   workload: z.string(),
   faults: z.string().describe('`none`, faults separated by commas, a template, or a plan file'),
@@ -60,15 +51,8 @@ export const caseRecord = z.object({
   result: caseResult.describe('label in reports'),
   code: count.describe('exit code that this test would give alone'),
   says: z.string().describe('verdict in one sentence, or the reason why there is none'),
-  proofFaults: z
-    .string()
-    .optional()
-    .describe('for a violation: faults that were active during its proof'),
-  rules: z
-    .array(judgedRule)
-    .readonly()
-    .optional()
-    .describe('each rule, and whether it was tested and held'),
+  proofFaults: z.string().optional().describe('for a violation: faults that were active during its proof'),
+  rules: z.array(judgedRule).readonly().optional().describe('each rule, and whether it was tested and held'),
   expected: z.string().optional().describe('expected violation, and whether it was found'),
   detail: z.string().optional().describe('text report, if the test did not pass'),
   tookMs: z.number().nonnegative().describe('duration, including retries'),
@@ -86,24 +70,12 @@ export const ciRecord = z.object({
   tookMs: z.number().nonnegative(),
   host: z.string(),
   config: z.string().describe('configuration file'),
-  shard: z
-    .object({ index: count, of: count })
-    .optional()
-    .describe('part of the tests that was run; the first is 1'),
+  shard: z.object({ index: count, of: count }).optional().describe('part of the tests that was run; the first is 1'),
   matrix: count.describe('number of tests in all shards'),
-  matrixDigest: z
-    .string()
-    .optional()
-    .describe('digest of the names of all tests; shards must agree on it'),
-  unfinished: z
-    .enum(['unknown', 'pass'])
-    .optional()
-    .describe('how tests count that did not fit into the budget'),
+  matrixDigest: z.string().optional().describe('digest of the names of all tests; shards must agree on it'),
+  unfinished: z.enum(['unknown', 'pass']).optional().describe('how tests count that did not fit into the budget'),
   budgetMs: z.number().optional(),
-  neededMs: z
-    .number()
-    .optional()
-    .describe('if the budget was too short: estimated time for all tests'),
+  neededMs: z.number().optional().describe('if the budget was too short: estimated time for all tests'),
   problems: z.array(reasonSchema).describe('errors outside of the tests, such as a missing shard'),
   code: count.describe('exit code'),
   cases: z.array(z.preprocess(upgradeStoredRun, caseRecord)),
@@ -125,9 +97,7 @@ export const listConclusions = (
 }
 
 /** Counts the cases by result. */
-export const countByResult = (
-  cases: readonly CaseRecord[],
-): Readonly<Record<CaseResult, number>> => {
+export const countByResult = (cases: readonly CaseRecord[]): Readonly<Record<CaseResult, number>> => {
   const counts = { passed: 0, violation: 0, error: 0, unknown: 0, 'not-run': 0 }
   for (const { result } of cases) counts[result]++
   return counts

@@ -2,23 +2,14 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { formatMarkdownSummary } from './summary.ts'
-import {
-  anyRecord,
-  anyText,
-  makeCase,
-  makeRecord,
-  makeRecordWithEachResult,
-  sampleOutcomes,
-} from './testing/sample.ts'
+import { anyRecord, anyText, makeCase, makeRecord, makeRecordWithEachResult, sampleOutcomes } from './testing/sample.ts'
 
 const MIB = 1_048_576
 
 describe('the summary', () => {
   test('has the counts first, then the cases that need attention, worst first, then the passed ones', () => {
     const page = formatMarkdownSummary(makeRecordWithEachResult())
-    expect(page.split('\n')[0]).toBe(
-      '## schism: 1 violation, 1 error, 1 unknown, 1 not run, 1 passed',
-    )
+    expect(page.split('\n')[0]).toBe('## schism: 1 violation, 1 error, 1 unknown, 1 not run, 1 passed')
     const places = [
       'violation: violation',
       'error: error',
@@ -72,9 +63,7 @@ describe('the summary', () => {
 
   test('fences a report with more backticks than the report contains', () => {
     const detail = '````\n<b>not bold</b>\n```'
-    const page = formatMarkdownSummary(
-      makeRecord([makeCase({ ...sampleOutcomes.violation, detail })]),
-    )
+    const page = formatMarkdownSummary(makeRecord([makeCase({ ...sampleOutcomes.violation, detail })]))
     expect(page).toContain(`\`\`\`\`\`text\n${detail}\n\`\`\`\`\``)
   })
 

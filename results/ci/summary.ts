@@ -1,7 +1,7 @@
 /**
- * The Markdown summary of a CI run: a headline with the counts, the cases that need attention (worst first), and a table of
- * the passed cases. It becomes GitHub's job summary, which GitHub discards entirely if it exceeds 1 MiB. Untrusted text is
- * escaped, so a value from the system under test cannot inject markup or @-mention a user.
+ * The Markdown summary of a CI run: a headline with the counts, the cases that need attention (worst first), and a
+ * table of the passed cases. It becomes GitHub's job summary, which GitHub discards entirely if it exceeds 1 MiB.
+ * Untrusted text is escaped, so a value from the system under test cannot inject markup or @-mention a user.
  */
 import { pluralize, printableLine } from '../report/text.ts'
 import {
@@ -29,9 +29,7 @@ export const formatMarkdownSummary = (record: CiRecord, bytes = MAX_SUMMARY_BYTE
     ...describeSkippedCases(record).map(
       (text) => `\n### ${resultLabels['not-run']}\n\n${escapeMarkdown(text, MAX_SKIPPED_LENGTH)}\n`,
     ),
-    ...describeUntestedRules(record).map(
-      (text, nth) => `${nth === 0 ? '\n' : ''}- ${escapeMarkdown(text, 500)}\n`,
-    ),
+    ...describeUntestedRules(record).map((text, nth) => `${nth === 0 ? '\n' : ''}- ${escapeMarkdown(text, 500)}\n`),
     ...(passed.length === 0 ? [] : [TABLE]),
     ...passed.map(rowOf),
   ]
@@ -94,9 +92,7 @@ const renderCase = (one: CaseRecord, isDetailed: boolean): string => {
     ...(run === undefined ? [] : [`Run: ${code(run)}\n`]),
   ]
   if (isDetailed && detail !== undefined && detail !== '')
-    rows.push(
-      `<details><summary>Report</summary>\n\n${block(truncateBytes(detail, DETAIL_BYTES))}\n</details>\n`,
-    )
+    rows.push(`<details><summary>Report</summary>\n\n${block(truncateBytes(detail, DETAIL_BYTES))}\n</details>\n`)
   return `${rows.join('\n')}\n`
 }
 

@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { readHistoryFrom } from './read.ts'
 
-const read = (lines: readonly string[], options = {}) =>
-  readHistoryFrom(lines.join('\n'), 'h.edn', options)
+const read = (lines: readonly string[], options = {}) => readHistoryFrom(lines.join('\n'), 'h.edn', options)
 const told = (lines: readonly string[], options = {}) =>
   [...read(lines, options).history].map(
     ({ process, type, f, value }) => `${process} ${type} ${f} ${JSON.stringify(value)}`,
@@ -45,8 +44,7 @@ describe('a history without invocations', () => {
 })
 
 describe('a history without processes', () => {
-  const line = (type: string, f: string, value: unknown): string =>
-    `{:type :${type}, :f :${f}, :value ${value}}`
+  const line = (type: string, f: string, value: unknown): string => `{:type :${type}, :f :${f}, :value ${value}}`
 
   test('pairs completions with invocations when the match is unambiguous', () => {
     expect(
@@ -85,12 +83,7 @@ describe('sorting by time', () => {
     [...read(lines, { sortByTime: true }).history].map(({ process, type }) => `${process} ${type}`)
 
   test('merges the logs of several clients into one history', () => {
-    const lines = [
-      line(0, 'invoke', 10),
-      line(0, 'ok', 30),
-      line(1, 'invoke', 20),
-      line(1, 'ok', 25),
-    ]
+    const lines = [line(0, 'invoke', 10), line(0, 'ok', 30), line(1, 'invoke', 20), line(1, 'ok', 25)]
     expect(order(lines)).toEqual(['0 invoke', '1 invoke', '1 ok', '0 ok'])
     expect(read(lines, { sortByTime: true }).notes).toEqual([])
   })
@@ -108,10 +101,7 @@ describe('sorting by time', () => {
   })
 
   test('accepts nanoseconds since 1970', () => {
-    const lines = [
-      line(1, 'invoke', '1766080000000002000'),
-      line(0, 'invoke', '1766080000000001000'),
-    ]
+    const lines = [line(1, 'invoke', '1766080000000002000'), line(0, 'invoke', '1766080000000001000')]
     expect(order(lines)).toEqual(['0 invoke', '1 invoke'])
   })
 

@@ -1,19 +1,14 @@
 /**
- * Turns the events of a file into a history: orders them and fills in what the file omits. Events are ordered by line, or by
- * time with `--sort-by-time`. Missing data is filled in conservatively, so that it adds no ordering constraints: an
- * operation without a process gets its own, and an operation without an invocation begins right after its process's previous
- * operation.
+ * Turns the events of a file into a history: orders them and fills in what the file omits. Events are ordered by line,
+ * or by time with `--sort-by-time`. Missing data is filled in conservatively, so that it adds no ordering constraints:
+ * an operation without a process gets its own, and an operation without an invocation begins right after its process's
+ * previous operation.
  *
  * `jepsen.independent` wraps every value in a pair [key value]. A history is split into independent keys only if every
- * client event has such a pair ([key [from to]] for a compare-and-set) and at least one of them cannot be a plain value: an
- * invocation [key nil], a compare-and-set, or an insert into one of two tables.
+ * client event has such a pair ([key [from to]] for a compare-and-set) and at least one of them cannot be a plain
+ * value: an invocation [key nil], a compare-and-set, or an insert into one of two tables.
  */
-import {
-  type EventInput,
-  type History,
-  HistoryBuilder,
-  HistoryError,
-} from '../../checkers/core/history/history.ts'
+import { type EventInput, type History, HistoryBuilder, HistoryError } from '../../checkers/core/history/history.ts'
 import { primitive } from '../../checkers/core/model.ts'
 import { RUN_IN_PROGRESS_EVENT } from '../../checkers/shared/quiescence.ts'
 import { type EventSink, excerpt, type RawEvent, type ReadOptions } from './format.ts'
@@ -83,7 +78,10 @@ export class HistoryAssembler implements EventSink {
     this.kept = undefined
   }
 
-  /** Builds the history; call it after the last event. @throws FormatError if independent keys were requested but are absent */
+  /**
+   * Builds the history; call it after the last event.
+   * @throws FormatError if independent keys were requested but are absent
+   */
   end(): { readonly history: History; readonly notes: readonly string[] } {
     const { name, options, kept } = this
     if (kept !== undefined && options.isGrowing === true)
@@ -96,15 +94,10 @@ export class HistoryAssembler implements EventSink {
         `${name}:${this.firstBackwardsLine}: times run backwards: the order of the lines counts (--sort-by-time)`,
       )
     if (options.independent === true && !this.hasOnlyPairs)
-      throw new FormatError(
-        `${name}: not every value is [key value]: expected an independent history`,
-      )
+      throw new FormatError(`${name}: not every value is [key value]: expected an independent history`)
     const keyed = this.hasOnlyPairs && this.hasKeyValuePair && !this.hasNullKey
     const told = this.jepsen && keyed && options.independent === undefined
-    if (told)
-      this.note(
-        `${name}: every value is [key value]: taken for independent keys (--no-independent)`,
-      )
+    if (told) this.note(`${name}: every value is [key value]: taken for independent keys (--no-independent)`)
     if (told || options.independent === true) this.builder.separate(splitKeyValue)
     if (this.jepsen && options.failedCas !== 'observe') this.builder.explainFailures()
     if (options.isGrowing === true) this.markAsGrowing()
@@ -125,9 +118,7 @@ export class HistoryAssembler implements EventSink {
 
   private release(kept: readonly HeldEvent[]): void {
     const sorted = this.options.sortByTime === true ? this.sorted(kept) : kept
-    const complete = sorted.some(
-      ({ event }) => event.type === 'invoke' && event.process !== 'nemesis',
-    )
+    const complete = sorted.some(({ event }) => event.type === 'invoke' && event.process !== 'nemesis')
     if (!complete)
       this.note(
         `${this.name}: no invocations: an operation may have begun at any time since the one before it of its process`,
@@ -142,20 +133,17 @@ export class HistoryAssembler implements EventSink {
   }
 
   /**
-   * Sorts events by time. Ties are broken so that operations that may have overlapped do overlap: invocations come first, as
-   * far as each process's own order allows.
+   * Sorts events by time. Ties are broken so that operations that may have overlapped do overlap: invocations come
+   * first, as far as each process's own order allows.
    *
-   * Among events with the same time, each gets the smallest turn after its process's previous event: even for an invocation,
-   * odd for a completion. If process 0 has `ok, invoke` (turns 1, 2) and process 1 has `invoke, ok` (turns 0, 1), the order
-   * is 1 invoke, 0 ok, 1 ok, 0 invoke. O(n log n) for n events.
+   * Among events with the same time, each gets the smallest turn after its process's previous event: even for an
+   * invocation, odd for a completion. If process 0 has `ok, invoke` (turns 1, 2) and process 1 has `invoke, ok` (turns
+   * 0, 1), the order is 1 invoke, 0 ok, 1 ok, 0 invoke. O(n log n) for n events.
    */
   private sorted(kept: readonly HeldEvent[]): readonly HeldEvent[] {
     for (const { event, line } of kept)
       if (event.time === undefined)
-        throw new FormatError(
-          `${this.name}:${line}: no field "time": expected one to sort by`,
-          line,
-        )
+        throw new FormatError(`${this.name}:${line}: no field "time": expected one to sort by`, line)
     const byTime = kept.toSorted((a, b) => a.event.time! - b.event.time!)
     const last = new Map<unknown, { readonly time: number; readonly turn: number }>()
     const turns = new Map<HeldEvent, number>()
@@ -206,9 +194,7 @@ export class HistoryAssembler implements EventSink {
   private processOf(event: RawEvent, line: number): number {
     const process = this.hasProcessIds ? undefined : this.missingProcesses.process(event)
     if (process !== undefined) return process
-    const why = this.hasProcessIds
-      ? 'as other events have'
-      : `for it may complete any of several operations ${event.f}`
+    const why = this.hasProcessIds ? 'as other events have' : `for it may complete any of several operations ${event.f}`
     throw new FormatError(`${this.name}:${line}: no field "process": expected one, ${why}`, line)
   }
 
@@ -224,7 +210,9 @@ export class HistoryAssembler implements EventSink {
   }
 }
 
-/** Whether an operation inserts a row into one of two tables: `[id nil]` or `[nil id]`, as Jepsen's `adya.g2` has it. */
+/**
+ * Whether an operation inserts a row into one of two tables: `[id nil]` or `[nil id]`, as Jepsen's `adya.g2` has it.
+ */
 const isRow = (f: string, value: unknown): boolean =>
   f === 'insert' && isPair(value) && (value[0] === null) !== (value[1] === null)
 
@@ -233,7 +221,9 @@ class MissingProcesses {
   private readonly open: (RawEvent & { readonly process: number })[] = []
   private next = 0
 
-  /** Returns the process ID for an event; undefined if the event is a completion that matches several open invocations. */
+  /**
+   * Returns the process ID for an event; undefined if the event is a completion that matches several open invocations.
+   */
   process(event: RawEvent): number | undefined {
     if (event.type === 'invoke') {
       this.open.push({ ...event, process: this.next })
@@ -241,9 +231,7 @@ class MissingProcesses {
     }
     const alike = this.open.filter(({ f, key }) => f === event.f && key === event.key)
     const [one, ...others] =
-      alike.length < 2
-        ? alike
-        : alike.filter(({ value }) => primitive(value) === primitive(event.value))
+      alike.length < 2 ? alike : alike.filter(({ value }) => primitive(value) === primitive(event.value))
     // The history builder will reject this completion, which has no invocation.
     if (alike.length === 0) return this.next
     if (one === undefined || others.length > 0) return undefined
@@ -253,8 +241,8 @@ class MissingProcesses {
 }
 
 /**
- * Drops the times. If the file lists one process after another, interleaves them; otherwise the file's order is the better
- * guess.
+ * Drops the times. If the file lists one process after another, interleaves them; otherwise the file's order is the
+ * better guess.
  */
 const guessOrder = (events: readonly HeldEvent[]): readonly HeldEvent[] => {
   const untimed = events.map(({ event: { time: _, ...event }, line }) => ({ event, line }))

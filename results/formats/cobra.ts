@@ -1,7 +1,8 @@
 /**
- * The logs of Cobra (Tan et al., OSDI 2020): a folder with a binary file `T….log` for each session. A record is a letter
- * and numbers of 64 bits: `S transaction`, `W write key value`, `R transaction write key value`, `C transaction`. Keys and
- * values are hashes. A read names the write that it saw, so the ID of a write serves as the value.
+ * The logs of Cobra (Tan et al., OSDI 2020): a folder with a binary file `T….log` for each session. A record is a
+ * letter and numbers of 64 bits: `S transaction`, `W write key value`, `R transaction write key value`,
+ * `C transaction`. Keys and values are hashes. A read names the write that it saw, so the ID of a write serves as the
+ * value.
  */
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -59,7 +60,10 @@ class Versions {
     return this.reads.at(-1)!
   }
 
-  /** Gives each read the value of the write that it saw. Call it after the last log, since any session may have the write. */
+  /**
+   * Gives each read the value of the write that it saw. Call it after the last log, since any session may have the
+   * write.
+   */
   resolveReads(): void {
     for (const read of this.reads) read[2] = this.values.get(`${read[1]} ${read[2]}`) ?? read[2]
   }
@@ -78,8 +82,7 @@ const readTransaction = (reader: BinaryReader, versions: Versions): Transaction 
   const letter = (): string => String.fromCharCode(reader.byte('a record'))
   const long = (): Long => reader.signedBigEndian('the rest of a record')
   const first = letter()
-  if (first !== 'S')
-    throw reader.error(`found ${JSON.stringify(first)}: expected S, the start of a transaction`)
+  if (first !== 'S') throw reader.error(`found ${JSON.stringify(first)}: expected S, the start of a transaction`)
   const id = long()
   const accesses: RegisterAccess[] = []
   while (reader.left > 0) {

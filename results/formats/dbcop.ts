@@ -8,13 +8,7 @@ import { toExactValue } from './edn-numbers.ts'
 import { excerpt, type HistoryFormat, truncate } from './format.ts'
 import { FormatError } from './format-error.ts'
 import { parseExactJson } from './rounded-numbers.ts'
-import {
-  addSessions,
-  type RegisterAccess,
-  type Sessions,
-  type Transaction,
-  zeroAsNull,
-} from './sessions.ts'
+import { addSessions, type RegisterAccess, type Sessions, type Transaction, zeroAsNull } from './sessions.ts'
 
 export const dbcop: HistoryFormat = {
   name: 'dbcop',
@@ -22,18 +16,15 @@ export const dbcop: HistoryFormat = {
   jepsen: false,
   // The file begins with five small 64-bit numbers, a description, and the date of the run.
   recognises: (head) => /^.{1,12}\0{4}.{0,1000}\0\d{4}-\d\d-\d\dT/s.test(head),
-  read: (source, sink) =>
-    addSessions(readBincode(new BinaryReader(source.name, source.rest())), sink),
+  read: (source, sink) => addSessions(readBincode(new BinaryReader(source.name, source.rest())), sink),
 }
 
 export const dbcopJson: HistoryFormat = {
   name: 'dbcop-json',
   summary: `dbcop's sessions of {"events", "committed"}`,
   jepsen: false,
-  recognises: (head) =>
-    /^\s*(\{\s*"params"\s*:\s*\{|\[[\s[\],]*\[\s*\{\s*"(events|committed)")/.test(head),
-  read: (source, sink) =>
-    addSessions(withInitialZeros(readJson(source.rest().toString(), source.name)), sink),
+  recognises: (head) => /^\s*(\{\s*"params"\s*:\s*\{|\[[\s[\],]*\[\s*\{\s*"(events|committed)")/.test(head),
+  read: (source, sink) => addSessions(withInitialZeros(readJson(source.rest().toString(), source.name)), sink),
 }
 
 export const dbcopText: HistoryFormat = {
@@ -41,11 +32,13 @@ export const dbcopText: HistoryFormat = {
   summary: "dbcop's lines such as [x:=1 y==2]",
   jepsen: false,
   recognises: (head) => /^\s*(\/\/.*\n\s*)*\[\s*\w+(:=|==)/.test(head),
-  read: (source, sink) =>
-    addSessions(withInitialZeros(readText(source.rest().toString(), source.name)), sink),
+  read: (source, sink) => addSessions(withInitialZeros(readText(source.rest().toString(), source.name)), sink),
 }
 
-/** The size of the header with dbcop's generator parameters: an ID, and the numbers of nodes, keys, transactions and events. */
+/**
+ * The size of the header with dbcop's generator parameters: an ID, and the numbers of nodes, keys, transactions and
+ * events.
+ */
 const PARAMETER_BYTES = 5 * 8
 
 const readBincode = (reader: BinaryReader): Sessions => {
@@ -66,8 +59,7 @@ const readBincode = (reader: BinaryReader): Sessions => {
     outcome: reader.flag('whether a transaction committed') ? 'ok' : 'fail',
   })
   reader.skip(PARAMETER_BYTES, "dbcop's parameters")
-  for (const text of ['the description', 'the start', 'the end'])
-    reader.skip(length(`bytes of ${text}`), text)
+  for (const text of ['the description', 'the start', 'the end']) reader.skip(length(`bytes of ${text}`), text)
   const sessions = list('sessions', () => list('transactions', readTransaction))
   if (reader.left === 0) return new Map(sessions.entries())
   reader.byte('more')
@@ -76,14 +68,8 @@ const readBincode = (reader: BinaryReader): Sessions => {
 
 const readJson = (text: string, name: string): Sessions => {
   const wrong = (place: string, found: unknown, expected: string): FormatError =>
-    new FormatError(
-      `${name}: ${place}: found ${truncate(JSON.stringify(found) ?? 'nothing')}: expected ${expected}`,
-    )
-  const list = <T>(
-    value: unknown,
-    place: string,
-    read: (one: unknown, place: string) => T,
-  ): T[] => {
+    new FormatError(`${name}: ${place}: found ${truncate(JSON.stringify(found) ?? 'nothing')}: expected ${expected}`)
+  const list = <T>(value: unknown, place: string, read: (one: unknown, place: string) => T): T[] => {
     if (!Array.isArray(value)) throw wrong(place, value, 'a list')
     return value.map((one, nth) => read(one, `${place}[${nth}]`))
   }
@@ -93,16 +79,11 @@ const readJson = (text: string, name: string): Sessions => {
     const [kind, key, value] = Array.isArray(event) ? event : [Read ? 'r' : 'w', variable, version]
     const isKnown = kind === 'r' ? value === null || isName(value) : kind === 'w' && isName(value)
     if (isKnown && isName(key)) return [kind, key, value]
-    throw wrong(
-      place,
-      event,
-      '{"Read": {"variable", "version"}}, the same with "Write", or ["r", 1, 2]',
-    )
+    throw wrong(place, event, '{"Read": {"variable", "version"}}, the same with "Write", or ["r", 1, 2]')
   }
   const readTransaction = (transaction: unknown, place: string): Transaction => {
     const { events, committed } = Object(transaction)
-    if (typeof committed !== 'boolean')
-      throw wrong(`${place}.committed`, committed, 'true or false')
+    if (typeof committed !== 'boolean') throw wrong(`${place}.committed`, committed, 'true or false')
     return {
       accesses: list(events, `${place}.events`, readEvent),
       outcome: committed ? 'ok' : 'fail',
@@ -139,17 +120,16 @@ const readText = (text: string, name: string): Sessions => {
 
 const TRANSACTION = /\[([^[\]]*)\](!?)/g
 
-/** Treats a read of 0 as a read of the initial state, unless a transaction writes 0 to that key. For dbcop's newer formats. */
+/**
+ * Treats a read of 0 as a read of the initial state, unless a transaction writes 0 to that key. For dbcop's newer
+ * formats.
+ */
 const withInitialZeros = (sessions: Sessions): Sessions => {
   const written = new Set<Key>()
   for (const { accesses } of [...sessions.values()].flat())
     for (const [kind, key, value] of accesses) if (kind === 'w' && value === 0) written.add(key)
   const convert = ({ accesses, outcome }: Transaction): Transaction => ({
-    accesses: accesses.map(([kind, key, value]) => [
-      kind,
-      key,
-      value === 0 && !written.has(key) ? null : value,
-    ]),
+    accesses: accesses.map(([kind, key, value]) => [kind, key, value === 0 && !written.has(key) ? null : value]),
     outcome,
   })
   return new Map([...sessions].map(([process, all]) => [process, all.map(convert)]))

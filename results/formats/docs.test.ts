@@ -5,10 +5,7 @@ import { expect, test } from 'vitest'
 import { formatNames } from './format.ts'
 import { readHistoryFrom } from './read.ts'
 
-const page = readFileSync(
-  join(import.meta.dirname, '../../docs/reference/history-format.md'),
-  'utf8',
-)
+const page = readFileSync(join(import.meta.dirname, '../../docs/reference/history-format.md'), 'utf8')
 const examples = [...page.matchAll(/```(edn|json)\n([\s\S]*?)```/g)].map(
   ([, format, text]) => [format!, text!] as const,
 )

@@ -1,10 +1,9 @@
 /**
- * Parses Clojure's number literals. Equal numbers give equal values however they are written. A number that a double cannot
- * hold becomes a canonical string, so that different numbers never compare equal.
+ * Parses Clojure's number literals. Equal numbers give equal values however they are written. A number that a double
+ * cannot hold becomes a canonical string, so that different numbers never compare equal.
  */
 
-const INTEGER =
-  /^([+-]?)(?:0[xX]([\da-fA-F]+)|0([0-7]+)|(\d{1,2})[rR]([\da-zA-Z]+)|(0|[1-9]\d*))N?$/
+const INTEGER = /^([+-]?)(?:0[xX]([\da-fA-F]+)|0([0-7]+)|(\d{1,2})[rR]([\da-zA-Z]+)|(0|[1-9]\d*))N?$/
 /** Matches invalid octal numbers such as `08`. It also matches valid ones, so try `INTEGER` first. */
 const INVALID_OCTAL = /^[+-]?0\d+N?$/
 const RATIO = /^([+-]?\d+)\/(\d+)$/
@@ -25,9 +24,7 @@ export const parseNumber = (token: string): number | string | undefined => {
           : digits !== undefined
             ? parseDigits(digits, Number(radix))
             : BigInt(decimal!)
-    return integerPart === undefined
-      ? undefined
-      : toExactValue(sign === '-' ? -integerPart : integerPart)
+    return integerPart === undefined ? undefined : toExactValue(sign === '-' ? -integerPart : integerPart)
   }
   const ratio = RATIO.exec(token)
   if (ratio !== null) return reduceRatio(BigInt(ratio[1]!), BigInt(ratio[2]!))
@@ -53,19 +50,17 @@ const reduceRatio = (numerator: bigint, denominator: bigint): number | string | 
   if (denominator === 0n) return undefined
   let [divisor, rest] = [denominator, numerator < 0n ? -numerator : numerator]
   while (rest !== 0n) [divisor, rest] = [rest, divisor % rest]
-  return denominator === divisor
-    ? toExactValue(numerator / divisor)
-    : `${numerator / divisor}/${denominator / divisor}`
+  return denominator === divisor ? toExactValue(numerator / divisor) : `${numerator / divisor}/${denominator / divisor}`
 }
 
-/** Parses a double or a BigDecimal (suffix `M`). A BigDecimal becomes a double if it is short enough, and a string otherwise. */
+/**
+ * Parses a double or a BigDecimal (suffix `M`). A BigDecimal becomes a double if it is short enough, and a string
+ * otherwise.
+ */
 const parseDecimal = (token: string, parts: readonly (string | undefined)[]): number | string => {
   const [, sign, integerPart, fraction = '', exponent, exact] = parts
   const number = Number.parseFloat(token)
-  if (
-    exact === '' ||
-    (integerPart!.length + fraction.length <= MAX_EXACT_DIGITS && Number.isFinite(number))
-  )
+  if (exact === '' || (integerPart!.length + fraction.length <= MAX_EXACT_DIGITS && Number.isFinite(number)))
     return Number.isFinite(number) ? number + 0 : number < 0 ? '##-Inf' : '##Inf'
   const power = exponent === undefined ? '' : `e${Number(exponent)}`
   return `${sign === '-' ? '-' : ''}${integerPart}${fraction === '' ? '' : `.${fraction}`}${power}`

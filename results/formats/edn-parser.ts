@@ -1,8 +1,8 @@
 /**
- * Parses EDN, and the other forms that Clojure prints and reads, from bytes into plain JSON values. Keywords, characters and
- * regular expressions become strings; lists and vectors become arrays; sets become sorted arrays; maps become objects; a
- * tagged value becomes `{"#tag": value}`. It makes one pass without copying, because a history can have a million events,
- * which consist mostly of keywords, short numbers and vectors.
+ * Parses EDN, and the other forms that Clojure prints and reads, from bytes into plain JSON values. Keywords,
+ * characters and regular expressions become strings; lists and vectors become arrays; sets become sorted arrays; maps
+ * become objects; a tagged value becomes `{"#tag": value}`. It makes one pass without copying, because a history can
+ * have a million events, which consist mostly of keywords, short numbers and vectors.
  */
 
 import { fieldNames } from '../../checkers/shared/key-names.ts'
@@ -110,10 +110,7 @@ export class EdnParser {
   /** Parses a map key that is not a keyword, and converts it to a field name. */
   private key(): string {
     if (++this.keyDepth > MAX_KEY_DEPTH)
-      throw this.source.error(
-        this.at,
-        `keys nested more than ${MAX_KEY_DEPTH} deep: expected fewer levels`,
-      )
+      throw this.source.error(this.at, `keys nested more than ${MAX_KEY_DEPTH} deep: expected fewer levels`)
     const name = fieldNames.of(this.value())
     this.keyDepth--
     return name
@@ -371,8 +368,7 @@ export class EdnParser {
     const known = ednCharacterNames.get(name)
     if (known !== undefined) return known
     const code = /^(?:u([\da-fA-F]{4})|o([0-3]?[0-7]{1,2}))$/.exec(name)
-    if (code !== null)
-      return String.fromCharCode(Number.parseInt(code[1] ?? code[2]!, code[1] ? 16 : 8))
+    if (code !== null) return String.fromCharCode(Number.parseInt(code[1] ?? code[2]!, code[1] ? 16 : 8))
     if ([...name].length === 1) return name
     throw this.unexpected(start, 'a character')
   }

@@ -11,7 +11,9 @@ export const ednLiterals = new Map<string, unknown>([
 ])
 
 const SYMBOL = /^[\p{L}*+!_?$%&=<>/.-][\p{L}\p{N}*+!_?$%&=<>/.:#'-]*$/u
-/** Matches other languages' spellings of nil, true and false. Accepting them as symbols would cause false violations. */
+/**
+ * Matches other languages' spellings of nil, true and false. Accepting them as symbols would cause false violations.
+ */
 const FOREIGN_LITERAL = /^(?:nil|null?|none|undefined|true|false)$/i
 
 export const isSymbol = (word: string): boolean => SYMBOL.test(word) && !FOREIGN_LITERAL.test(word)

@@ -33,14 +33,8 @@ describe("Jepsen's EDN", () => {
     ['records', register.map((line) => `#jepsen.history.Op${line}`).join('\n')],
     ['pretty-printed maps', register.join('\n').replaceAll(', ', ',\n  ')],
     ['comments', register.join('\n; the value is 3 { [\n')],
-    [
-      'maps that contain comments',
-      register.join('\n').replaceAll(', :value', ' ;"\n #_ #_ (1) 2 :value'),
-    ],
-    [
-      'a vector between discarded forms',
-      `#_ {:a 1} #_[2]\n[#_ 3 ${register.join('\n')} #_ 4] #_ [5]\n`,
-    ],
+    ['maps that contain comments', register.join('\n').replaceAll(', :value', ' ;"\n #_ #_ (1) 2 :value')],
+    ['a vector between discarded forms', `#_ {:a 1} #_[2]\n[#_ 3 ${register.join('\n')} #_ 4] #_ [5]\n`],
     ['a vector that begins with a discarded form', `[#_ "a" ${register.join('\n')}]`],
     ['maps that begin with a discarded form', register.join('\n').replaceAll('{', '{#_ :a ')],
     ['a vector with metadata and a tag', `^{:a 1} #^:b #my-app/history [${register.join('\n')}]`],
@@ -53,9 +47,7 @@ describe("Jepsen's EDN", () => {
   })
 
   test('may contain discarded forms', () => {
-    expect(events(`#_ #_ {:a [1 "}"]} {} ${register.join('\n#_{:type :what} #_x\n')}`)).toEqual(
-      expected,
-    )
+    expect(events(`#_ #_ {:a [1 "}"]} {} ${register.join('\n#_{:type :what} #_x\n')}`)).toEqual(expected)
   })
 
   test('converts every kind of form to a plain value', () => {
@@ -135,8 +127,7 @@ describe("Jepsen's EDN", () => {
   })
 
   test('distinguishes integers that are equal as doubles', () => {
-    const line = (value: string) =>
-      `{:type :invoke, :process ${value.at(-1)}, :f :write, :value ${value}}`
+    const line = (value: string) => `{:type :invoke, :process ${value.at(-1)}, :f :write, :value ${value}}`
     const [one, other] = events(`${line('1478892817846283001')}\n${line('1478892817846283002')}`)
     expect(one!.value).not.toEqual(other!.value)
   })
@@ -155,9 +146,7 @@ describe("Jepsen's EDN", () => {
       `{:type :invoke, :process ${process}, :f :read, :value nil, :time ${time}}`
     const { history, notes } = read([line(-3, 0), line(9, 1), line(7, 2), line(12, 3)].join('\n'))
     expect([...history].map(({ time }) => time)).toEqual([0, 9, 9, 12])
-    expect(notes).toEqual([
-      'h.edn:1: times run backwards: the order of the lines counts (--sort-by-time)',
-    ])
+    expect(notes).toEqual(['h.edn:1: times run backwards: the order of the lines counts (--sort-by-time)'])
   })
 
   test('drops a truncated last line, with a note', () => {
@@ -217,10 +206,7 @@ describe('independent keys', () => {
     ['a history in which one value is not a pair', `${keyed}\n${line(5, 'invoke', 'read', 'nil')}`],
     ['writes of pairs, which could be plain values', line(0, 'invoke', 'write', '[1 2]')],
     ['transactions of two operations', line(0, 'invoke', 'txn', '[[:r 1 nil] [:w 2 3]]')],
-    [
-      'an event that has a :key field',
-      '{:type :invoke, :process 0, :f :read, :key 1, :value [2 nil]}',
-    ],
+    ['an event that has a :key field', '{:type :invoke, :process 0, :f :read, :key 1, :value [2 nil]}'],
   ])('are not inferred from %s', (_, text) => {
     const { history, notes } = read(text)
     expect(notes).toEqual([])
@@ -246,16 +232,8 @@ describe('independent keys', () => {
 describe('the EDN reader rejects, with the location,', () => {
   const whole = '{:type :invoke, :process 0, :f :read, :value nil}'
   test.each([
-    [
-      'a value without a key',
-      '{:type :invoke, :process}',
-      '1:25: found "}": expected a value behind its key',
-    ],
-    [
-      'a duplicate key',
-      '{:type :ok, :type :ok}',
-      '1:1: field "type" twice: expected every key once',
-    ],
+    ['a value without a key', '{:type :invoke, :process}', '1:25: found "}": expected a value behind its key'],
+    ['a duplicate key', '{:type :ok, :type :ok}', '1:1: field "type" twice: expected every key once'],
     ['a mismatched closing bracket', `${whole}\n{:type [1 }}`, '2:11: found "}": expected a value'],
     ['an extra closing bracket', `${whole}\n }\n${whole}`, '2:2: found "}\\n{:type'],
     ['an event that is not a map', `${whole}\n 5 ${whole}`, '2:2: found "5 {:type'],
@@ -269,29 +247,13 @@ describe('the EDN reader rejects, with the location,', () => {
       '{:type :invoke, :process 0, :f :read, :value 08}',
       '1:46: found "08": expected a number',
     ],
-    [
-      'a map that is never closed',
-      `${whole}\n{:type :ok,\n${whole}\n`,
-      '2:1: "{:type :ok,\\n{:type',
-    ],
-    [
-      'a vector that is never closed',
-      `[${whole}\n`,
-      '2:1: found the end of the file: expected "]"',
-    ],
-    [
-      'text after the closing bracket',
-      `[${whole}] {}`,
-      `1:53: found "{}": expected the end of the file`,
-    ],
+    ['a map that is never closed', `${whole}\n{:type :ok,\n${whole}\n`, '2:1: "{:type :ok,\\n{:type'],
+    ['a vector that is never closed', `[${whole}\n`, '2:1: found the end of the file: expected "]"'],
+    ['text after the closing bracket', `[${whole}] {}`, `1:53: found "{}": expected the end of the file`],
     ['a tag without an event', `[${whole} #a]`, '1:54: found "]": expected a map'],
     ['a tag without a value', '{:type #a}', '1:10: found "}": expected a value'],
     ['an escape that Clojure does not know', '{:type "\\q"}', '1:8: found'],
-    [
-      'an unknown event type',
-      '{:type :okay}',
-      '1:1: field "type" is "okay": expected invoke, ok, fail or info',
-    ],
+    ['an unknown event type', '{:type :okay}', '1:1: field "type" is "okay": expected invoke, ok, fail or info'],
     [
       'a client process that is not an integer',
       '{:type :invoke, :process :a, :f :read}',
@@ -308,11 +270,7 @@ describe('the EDN reader rejects, with the location,', () => {
       [whole, whole.replace('invoke', 'info'), whole].join('\n'),
       '3: process 0 invokes read after an info: an indeterminate process never invokes again',
     ],
-    [
-      'brackets that are nested too deeply',
-      `{:type ${'['.repeat(300)}`,
-      '1:264: nested more than 256 deep',
-    ],
+    ['brackets that are nested too deeply', `{:type ${'['.repeat(300)}`, '1:264: nested more than 256 deep'],
     ['tags that are nested too deeply', `{:type ${'#a '.repeat(300)} 1}`, '1:7'],
     ['an empty vector', '[]', 'no event in 1 lines'],
   ])('%s', (_, text, says) => {
@@ -337,15 +295,7 @@ describe('any EDN value', () => {
       .maxSafeInteger()
       .chain((one) => fc.constantFrom([`${one}`, one], [`${one}N`, one], [radix(one), one]))
     const parts = fc.array(tie('value'), { maxLength: 4 })
-    const between = fc.constantFrom(
-      ' ',
-      ', ',
-      '\n',
-      ' ;)\n',
-      ' #_(1 #_2 3) ',
-      ' ^:a ',
-      ' #_ #_ 1 "]" ',
-    )
+    const between = fc.constantFrom(' ', ', ', '\n', ' ;)\n', ' #_(1 #_2 3) ', ' ^:a ', ' #_ #_ 1 "]" ')
     const joined = (all: readonly (readonly [string, unknown])[], space: string): string =>
       all.map(([text]) => space + text).join(' ')
     return {
@@ -354,12 +304,8 @@ describe('any EDN value', () => {
         fc.constantFrom(['nil', null] as const, ['true', true] as const, ['false', false] as const),
         word,
         number as fc.Arbitrary<readonly [string, unknown]>,
-        fc
-          .double({ noNaN: true, noDefaultInfinity: true })
-          .map((one) => [doubled(one), one + 0] as const),
-        fc
-          .string({ unit: 'grapheme', maxLength: 5 })
-          .map((one) => [JSON.stringify(one), one] as const),
+        fc.double({ noNaN: true, noDefaultInfinity: true }).map((one) => [doubled(one), one + 0] as const),
+        fc.string({ unit: 'grapheme', maxLength: 5 }).map((one) => [JSON.stringify(one), one] as const),
         fc.tuple(parts, between, fc.constantFrom('[]', '()')).map(([all, space, pair]) => {
           const text = `${pair[0]}${joined(all, space)}${pair[1]}`
           return [text, all.map(([, value]) => value)] as const
@@ -367,9 +313,7 @@ describe('any EDN value', () => {
         fc
           .tuple(fc.uniqueArray(word, { selector: ([, key]) => key, maxLength: 4 }), parts, between)
           .map(([keys, values, space]) => {
-            const entries = values
-              .slice(0, keys.length)
-              .map((value, at) => [keys[at]!, value] as const)
+            const entries = values.slice(0, keys.length).map((value, at) => [keys[at]!, value] as const)
             const text = entries.map(([key, value]) => joined([key, value], space)).join(',')
             const object = Object.fromEntries(entries.map(([key, value]) => [key[1], value[1]]))
             return [`{${text}}`, object] as const
@@ -379,8 +323,7 @@ describe('any EDN value', () => {
   }).value
   const radix = (one: number): string =>
     `${one < 0 ? '-' : ''}${one % 2 === 0 ? '0x' : '36r'}${Math.abs(one).toString(one % 2 === 0 ? 16 : 36)}`
-  const doubled = (one: number): string =>
-    Number.isInteger(one) ? one.toExponential() : String(one)
+  const doubled = (one: number): string => (Number.isInteger(one) ? one.toExponential() : String(one))
 
   test(
     'parses to the same value in every notation',
@@ -402,10 +345,9 @@ describe('any EDN value', () => {
     fc.assert(
       fc.property(fc.array(written, { maxLength: 6 }), fc.gen(), (elements, draw) => {
         const set = (all: typeof elements): unknown =>
-          events(
-            `{:type :invoke, :process 0, :f :write, :value #{${all.map(([text]) => text).join(' ')}}}`,
-            { independent: false },
-          )[0]!.value
+          events(`{:type :invoke, :process 0, :f :write, :value #{${all.map(([text]) => text).join(' ')}}}`, {
+            independent: false,
+          })[0]!.value
         const other = draw(fc.shuffledSubarray, elements, { minLength: elements.length })
         expect(set(other)).toEqual(set(elements))
       }),

@@ -1,6 +1,6 @@
 /**
- * Reads Jepsen's `history.edn`: one map per event, either at the top level or all in one vector or list. Comments, discarded
- * forms and records (`#jepsen.history.Op{…}`) may appear anywhere.
+ * Reads Jepsen's `history.edn`: one map per event, either at the top level or all in one vector or list. Comments,
+ * discarded forms and records (`#jepsen.history.Op{…}`) may appear anywhere.
  */
 import { EdnParser, INCOMPLETE_FORM } from './edn-parser.ts'
 import type { EventSink, HistoryFormat, RawEvent } from './format.ts'
@@ -13,8 +13,7 @@ export const edn: HistoryFormat = {
   name: 'edn',
   summary: "Jepsen's history.edn: maps {:type :invoke, :process 0, :f :read, …}",
   jepsen: true,
-  recognises: (head) =>
-    /^[\s,]*(?:[[(][\s,]*)?(?:[#^']|\{[\s,]*(?:[:#^]|$))/.test(head.replaceAll(/;[^\n]*/g, '')),
+  recognises: (head) => /^[\s,]*(?:[[(][\s,]*)?(?:[#^']|\{[\s,]*(?:[:#^]|$))/.test(head.replaceAll(/;[^\n]*/g, '')),
   read: (source, sink) => new Reader(source, sink).read(),
 }
 
@@ -30,7 +29,9 @@ const brackets = new Map([
 
 class Reader {
   private readonly parser = new EdnParser()
-  /** Whether the reader is before, within or behind the list that encloses the events; `bare` if there is no such list. */
+  /**
+   * Whether the reader is before, within or behind the list that encloses the events; `bare` if there is no such list.
+   */
   private state: 'before' | 'bare' | 'within' | 'behind' = 'before'
   /** The closing bracket of the enclosing vector or list. */
   private close: number | undefined
@@ -95,7 +96,9 @@ class Reader {
     }
   }
 
-  /** Runs `piece`, and retries it with more input if the buffer ends. Returns false if the file is truncated inside it. */
+  /**
+   * Runs `piece`, and retries it with more input if the buffer ends. Returns false if the file is truncated inside it.
+   */
   private parse(piece: (this: Reader) => void): boolean {
     const { source, parser } = this
     for (;;)
@@ -141,7 +144,9 @@ class Reader {
     sink.add(event, line)
   }
 
-  /** Handles a file that ends inside a form. A truncated last line is dropped with a note; anything else is an error. */
+  /**
+   * Handles a file that ends inside a form. A truncated last line is dropped with a note; anything else is an error.
+   */
   private handleTruncation(): boolean {
     const { source, sink } = this
     const newline = source.bytes.indexOf(NEWLINE, source.at)

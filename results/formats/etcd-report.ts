@@ -1,7 +1,7 @@
 /**
- * The reports of etcd's robustness tests (`tests/robustness` in its repository): a folder `client-N` for each client, with
- * `operations.json` and `watch.json`. Each file is a sequence of JSON objects. Requests and responses become the values of
- * events as they are, without their empty fields. The checker `etcd-report` knows what they mean.
+ * The reports of etcd's robustness tests (`tests/robustness` in its repository): a folder `client-N` for each client,
+ * with `operations.json` and `watch.json`. Each file is a sequence of JSON objects. Requests and responses become the
+ * values of events as they are, without their empty fields. The checker `etcd-report` knows what they mean.
  */
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,8 +16,7 @@ export const etcdReport: FolderFormat = {
   name: 'etcd-report',
   summary: "etcd's client-N/operations.json and client-N/watch.json",
   recognises: (names) => names.some(isClient),
-  recognisesFile: (head) =>
-    /^\{\s*("ClientId":\s*\d+,\s*"Input"|"Request":\s*\{\s*"Key")/.test(head),
+  recognisesFile: (head) => /^\{\s*("ClientId":\s*\d+,\s*"Input"|"Request":\s*\{\s*"Key")/.test(head),
   read: (folder, sink) => {
     const clients = readdirSync(folder)
       .filter(isClient)
@@ -53,7 +52,9 @@ interface Operation {
   readonly response: Fields
 }
 
-/** Reads a file of JSON objects. A missing file counts as empty, because etcd omits files that would have no entries. */
+/**
+ * Reads a file of JSON objects. A missing file counts as empty, because etcd omits files that would have no entries.
+ */
 const readObjects = (path: string): Found[] => {
   if (!existsSync(path)) return []
   let line = 1
@@ -65,13 +66,14 @@ const readObjects = (path: string): Found[] => {
       const place = `${path}:${line}`
       line += text.split('\n').length - 1
       if (text.trim() === '') return []
-      if (text.startsWith('{'))
-        return [{ place, fields: withoutEmptyFields(parseExactJson(text, place)) as Fields }]
+      if (text.startsWith('{')) return [{ place, fields: withoutEmptyFields(parseExactJson(text, place)) as Fields }]
       throw new FormatError(`${place}: found ${truncate(JSON.stringify(text))}: expected an object`)
     })
 }
 
-/** Removes empty fields recursively. Go writes every field of a struct, including fields that a request does not use. */
+/**
+ * Removes empty fields recursively. Go writes every field of a struct, including fields that a request does not use.
+ */
 const withoutEmptyFields = (value: unknown): unknown => {
   if (Array.isArray(value)) return value.map(withoutEmptyFields)
   if (typeof value !== 'object' || value === null) return value
@@ -96,8 +98,7 @@ const readOperation = ({ place, fields }: Found): Operation => {
   const request = Object(fields.Input)
   if (typeof request.Type !== 'string')
     throw new FormatError(`${place}: found no Input.Type: expected a request such as range or txn`)
-  if (to <= from)
-    throw new FormatError(`${place}: Return is ${to}: expected more than Call, ${from}`)
+  if (to <= from) throw new FormatError(`${place}: Return is ${to}: expected more than Call, ${from}`)
   return { place, stream, from, to, request, response: Object(fields.Output) }
 }
 
@@ -115,8 +116,7 @@ const toEvents = (operations: readonly Operation[]): TimedEvent[] => {
       const f = request.Type
       const type = response.Error === undefined ? 'ok' : f === 'range' ? 'fail' : 'info'
       streams.set(stream, { process: type === 'info' ? free++ : process, to })
-      const outcome =
-        type === 'ok' ? { value: response } : { value: request, error: String(response.Error) }
+      const outcome = type === 'ok' ? { value: response } : { value: request, error: String(response.Error) }
       return [
         { type: 'invoke', process, f, time: from, value: request },
         { type, process, f, time: to, ...outcome },

@@ -10,13 +10,19 @@ export interface FolderFormat {
   readonly summary: string
   /** Whether a folder with these entries is in this format. */
   recognises(names: readonly string[]): boolean
-  /** Whether a file with this beginning belongs to such a folder. Checking one client's file alone would give false positives. */
+  /**
+   * Whether a file with this beginning belongs to such a folder. Checking one client's file alone would give false
+   * positives.
+   */
   recognisesFile(head: string): boolean
   /** @throws FormatError with the location */
   read(folder: string, sink: EventSink): void
 }
 
-/** Reads a file of a history folder. Rejects links and devices, because the folder may be untrusted. @throws StoreError */
+/**
+ * Reads a file of a history folder. Rejects links and devices, because the folder may be untrusted.
+ * @throws StoreError
+ */
 export const readWholeFile = (path: string): Buffer =>
   withFileError(path, 'cannot be read', () => {
     const file = openRegularFile(path)

@@ -22,32 +22,32 @@ export const formatNames = [
 ] as const
 export type FormatName = (typeof formatNames)[number]
 
-/** The formats that list register transactions by session. They define their own initial state, and have no real-time order. */
-export const sessionFormats: readonly FormatName[] = [
-  'dbcop',
-  'dbcop-json',
-  'dbcop-text',
-  'polysi',
-  'cobra',
-]
+/**
+ * The formats that list register transactions by session. They define their own initial state, and have no real-time
+ * order.
+ */
+export const sessionFormats: readonly FormatName[] = ['dbcop', 'dbcop-json', 'dbcop-text', 'polysi', 'cobra']
 
 /** How a history is to be read. */
 export interface ReadOptions {
   /** The format of the file. If absent, it is detected from the file's beginning. */
   readonly format?: FormatName
   /**
-   * Whether every value is a pair [key value], as `jepsen.independent` writes it. Jepsen's formats only. If absent, it is
-   * inferred from the whole history.
+   * Whether every value is a pair [key value], as `jepsen.independent` writes it. Jepsen's formats only. If absent, it
+   * is inferred from the whole history.
    */
   readonly independent?: boolean
   /**
-   * With `observe`, a compare-and-set that failed without an error proves that the register held a different value, even in
-   * the formats `edn` and `json`. By default, a failure in those formats only means that the operation had no effect.
+   * With `observe`, a compare-and-set that failed without an error proves that the register held a different value,
+   * even in the formats `edn` and `json`. By default, a failure in those formats only means that the operation had no
+   * effect.
    */
   readonly failedCas?: 'observe' | 'drop' | undefined
   /** Whether to order events by time instead of by line, for files that concatenate the logs of several clients. */
   readonly sortByTime?: boolean
-  /** Whether the file is still being written: only whole lines count, and the history ends with `RUN_IN_PROGRESS_EVENT`. */
+  /**
+   * Whether the file is still being written: only whole lines count, and the history ends with `RUN_IN_PROGRESS_EVENT`.
+   */
   readonly isGrowing?: boolean
   /** False if the file's order of events is meaningful only within each process. */
   readonly realTime?: boolean
@@ -88,5 +88,4 @@ export interface EventSink {
 export const excerpt = (text: string): string => truncate(JSON.stringify(text))
 
 /** Truncates single-line text for an error message. */
-export const truncate = (text: string): string =>
-  text.length <= 60 ? text : `${text.slice(0, 57)}…`
+export const truncate = (text: string): string => (text.length <= 60 ? text : `${text.slice(0, 57)}…`)

@@ -55,13 +55,13 @@ INFO [2018-07-04 12:34:56,789] jepsen worker 0 - jepsen.util 0\t:invoke\t:cas\t[
 describe('deep nesting', () => {
   const deep = '['.repeat(50_000) + ']'.repeat(50_000)
   const ednWith = (value: string): string => `{:type :invoke, :process 0, :f :w, :value ${value}}\n`
-  const jsonWith = (field: string, value: string): string =>
-    `{"type":"invoke","process":0,"f":"w","${field}":${value}}`
+  const jsonWith = (field: string, value: string): string => `{"type":"invoke","process":0,"f":"w","${field}":${value}}`
 
   test.each(['type', 'process', 'f', 'time', 'key', 'value', 'node', 'error'])(
     'is refused in the JSON field %s',
     (field) => {
-      // Put a large number first, to test that the depth check continues after the reader finds a possibly rounded number.
+      // Put a large number first, to test that the depth check continues after the reader finds a possibly rounded
+      // number.
       const event = jsonWith(field, `[1e17,${deep}]`)
       for (const text of [`${event}\n`, `[${event}]`])
         expect(() => readHistoryFrom(text, 'h')).toThrow(/^h:1:.* nested more than 256 deep/)
@@ -96,10 +96,7 @@ describe.each(Object.entries(samples))('a mutated history in the format %s', (fo
   const bytes = Buffer.from(text)
 
   /** Generates one byte, preferring bytes that have a meaning in the syntax. */
-  const one = fc.oneof(
-    fc.nat(255),
-    fc.constantFrom(...Buffer.from('{}[]()"\\;:#_,nt019-. \n\t\r\u0000')),
-  )
+  const one = fc.oneof(fc.nat(255), fc.constantFrom(...Buffer.from('{}[]()"\\;:#_,nt019-. \n\t\r\u0000')))
   const place = fc.nat(bytes.length - 1)
   const mutation = fc.oneof(
     fc.record({ kind: fc.constant('replace' as const), at: place, one }),
@@ -137,20 +134,16 @@ describe.each(Object.entries(samples))('a mutated history in the format %s', (fo
   test('is either read or rejected with a one-line error that names the location', () => {
     let refused = 0
     assertWithCoverage(
-      fc.property(
-        fc.array(mutation, { minLength: 1, maxLength: 4 }),
-        fc.boolean(),
-        (changes, told) => {
-          const changed = changes.reduce(mutate, bytes)
-          try {
-            readHistoryFrom(changed, 'h', told ? { format: name } : {})
-          } catch (error) {
-            refused++
-            assert(error instanceof FormatError, String(error))
-            assert.match(error.message, /^h:(\d+:(\d+:)?)? [^\n]+$/)
-          }
-        },
-      ),
+      fc.property(fc.array(mutation, { minLength: 1, maxLength: 4 }), fc.boolean(), (changes, told) => {
+        const changed = changes.reduce(mutate, bytes)
+        try {
+          readHistoryFrom(changed, 'h', told ? { format: name } : {})
+        } catch (error) {
+          refused++
+          assert(error instanceof FormatError, String(error))
+          assert.match(error.message, /^h:(\d+:(\d+:)?)? [^\n]+$/)
+        }
+      }),
       { numRuns: runs },
       () => expect(refused).toBeGreaterThan(0),
     )

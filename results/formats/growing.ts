@@ -4,7 +4,9 @@ import type { FillBuffer } from './source.ts'
 
 const CHUNK_BYTES = 1 << 16
 
-/** Reads the file only up to its last newline. A partial line could parse wrongly: `read 1` may still become `read 12`. */
+/**
+ * Reads the file only up to its last newline. A partial line could parse wrongly: `read 1` may still become `read 12`.
+ */
 export const fillWithWholeLines = (file: number): FillBuffer => {
   const end = findLastLineEnd(file)
   let done = 0

@@ -29,8 +29,7 @@ test.each([
   ],
   [
     'console output with spaces instead of tabs',
-    (line: string) =>
-      `INFO [2018-07-04 12:34:56,789] jepsen worker 3 - jepsen.util ${line.replaceAll('\t', ' ')}`,
+    (line: string) => `INFO [2018-07-04 12:34:56,789] jepsen worker 3 - jepsen.util ${line.replaceAll('\t', ' ')}`,
   ],
 ])('%s is read as a history', (_, print) => {
   const { history, format } = readHistoryFrom(operations.map(print).join('\n'), 'h')

@@ -1,7 +1,7 @@
 /**
  * Reads operations as Jepsen logs them, one per line: PROCESS, TYPE, F, VALUE and optionally ERROR, separated by tabs.
- * `history.txt` has only such lines. In `jepsen.log` and in console output, they follow a timestamp and a logger name, and
- * are mixed with other lines. The events get no times. Porcupine's etcd logs have the same format.
+ * `history.txt` has only such lines. In `jepsen.log` and in console output, they follow a timestamp and a logger name,
+ * and are mixed with other lines. The events get no times. Porcupine's etcd logs have the same format.
  */
 import { EdnParser, INCOMPLETE_FORM } from './edn-parser.ts'
 import { excerpt, type RawEvent } from './format.ts'
@@ -17,8 +17,7 @@ const PROCESS = /^(?:\d+|:nemesis)\t/
 const event = (line: string): RawEvent | undefined => {
   const match = OPERATION.exec(line)
   if (match === null) {
-    if (PROCESS.test(line))
-      throw new FormatError(`found ${excerpt(line)}: expected PROCESS, :TYPE, :F and VALUE`)
+    if (PROCESS.test(line)) throw new FormatError(`found ${excerpt(line)}: expected PROCESS, :TYPE, :F and VALUE`)
     return undefined
   }
   const [before, process, type, f] = match
@@ -32,16 +31,15 @@ const event = (line: string): RawEvent | undefined => {
   })
 }
 
-/** Matches `nil`, a small integer or a pair of integers. Most values have these forms, and can skip the slower EDN parser. */
+/**
+ * Matches `nil`, a small integer or a pair of integers. Most values have these forms, and can skip the slower EDN
+ * parser.
+ */
 const PLAIN_VALUE = /^(?:nil|0|[1-9]\d{0,8}|\[(?:0|[1-9]\d{0,8}) (?:0|[1-9]\d{0,8})\])$/
 
 /** Parses a value and the error after it. An operation that is not ok may have its error in place of the value. */
-const valueAndError = (
-  text: string,
-  ok: boolean,
-): { readonly value: unknown; readonly error?: string } => {
-  if (PLAIN_VALUE.test(text))
-    return { value: text === 'nil' ? null : JSON.parse(text.replace(' ', ',')) }
+const valueAndError = (text: string, ok: boolean): { readonly value: unknown; readonly error?: string } => {
+  if (PLAIN_VALUE.test(text)) return { value: text === 'nil' ? null : JSON.parse(text.replace(' ', ',')) }
   parser.begin(sourceOf(`${text}\n`))
   let value: unknown
   try {

@@ -1,4 +1,7 @@
-/** Converts events from Jepsen and related tools to ours, in any notation: handles missing fields and their different names. */
+/**
+ * Converts events from Jepsen and related tools to ours, in any notation: handles missing fields and their different
+ * names.
+ */
 import type { Key, OpType, Process } from '../../checkers/core/history/history.ts'
 import { keyNames } from '../../checkers/shared/key-names.ts'
 import { type RawEvent, truncate } from './format.ts'
@@ -47,16 +50,14 @@ const RESULT_NAMES = ['result', 'output', 'return', 'response', 'val']
 export const toEvent = (map: EventFields): RawEvent => {
   const type = parseType(map.type)
   const other = type === 'ok' && !('value' in map) && RESULT_NAMES.find((name) => name in map)
-  if (other)
-    throw new FormatError(`found "${other}" and no "value": expected the result in "value"`)
+  if (other) throw new FormatError(`found "${other}" and no "value": expected the result in "value"`)
   const pair = tupleOf(map.value)
   const key = pair?.[0] ?? (isPresent(map.key) ? keyNames.of(map.key) : undefined)
   const { index, node, servedBy, error = map.exception } = map
   // Elle's histories, which contain only transactions, may omit `:f :txn`.
   const f = map.f ?? (isTransaction(map.value) ? 'txn' : undefined)
   if (typeof f !== 'string' || f === '') throw fieldError('f', f, 'the name of an operation')
-  if (isPresent(index) && !isNonNegativeInteger(index))
-    throw fieldError('index', index, 'a whole number')
+  if (isPresent(index) && !isNonNegativeInteger(index)) throw fieldError('index', index, 'a whole number')
   const event: { -readonly [K in keyof RawEvent]: RawEvent[K] } = {
     type,
     process: isPresent(map.process) ? parseProcess(map.process, type) : undefined,
@@ -73,7 +74,9 @@ export const toEvent = (map: EventFields): RawEvent => {
   return event
 }
 
-/** Jepsen's Kafka tests record seeks and rebalances in extra fields. Moves them into the value, for the `log` checker. */
+/**
+ * Jepsen's Kafka tests record seeks and rebalances in extra fields. Moves them into the value, for the `log` checker.
+ */
 const withLogFields = (map: EventFields): unknown => {
   const { value = null, 'rebalance-log': rebalances } = map
   if (!Array.isArray(value)) return value
@@ -88,14 +91,11 @@ const withLogFields = (map: EventFields): unknown => {
 
 /** Whether a value is a list of micro-operations [f key value]. */
 const isTransaction = (value: unknown): boolean =>
-  Array.isArray(value) &&
-  value.length > 0 &&
-  value.every((step) => Array.isArray(step) && typeof step[0] === 'string')
+  Array.isArray(value) && value.length > 0 && value.every((step) => Array.isArray(step) && typeof step[0] === 'string')
 
 const isPresent = (value: unknown): boolean => value !== undefined && value !== null
 
-const isNonNegativeInteger = (value: unknown): boolean =>
-  Number.isSafeInteger(value) && (value as number) >= 0
+const isNonNegativeInteger = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0
 
 const text = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value))
 
@@ -111,7 +111,9 @@ const parseTime = (time: unknown): number => {
   throw fieldError('time', time, 'nanoseconds')
 }
 
-/** Parses a process ID. An integer is a client. `nemesis` is the nemesis, and so is any other name on an `info` event. */
+/**
+ * Parses a process ID. An integer is a client. `nemesis` is the nemesis, and so is any other name on an `info` event.
+ */
 const parseProcess = (process: unknown, type: OpType): Process => {
   if (isNonNegativeInteger(process) && (process as number) < 2 ** 31) return process as number
   if (typeof process === 'string' && (type === 'info' || process === 'nemesis')) return 'nemesis'

@@ -19,10 +19,7 @@ describe("elle-cli's JSON", () => {
   test.each([
     ['in one line', JSON.stringify(objects)],
     ['pretty-printed', JSON.stringify(objects, null, 2)],
-    [
-      'with line ends of Windows',
-      `\r\n${JSON.stringify(objects, null, 1).replaceAll('\n', '\r\n')}`,
-    ],
+    ['with line ends of Windows', `\r\n${JSON.stringify(objects, null, 1).replaceAll('\n', '\r\n')}`],
   ])('is parsed when written %s', (_, text) => {
     expect(detectFormat(text)).toBe('json')
     const { history, notes } = read(text)
@@ -61,16 +58,8 @@ describe("elle-cli's JSON", () => {
 
   const whole = '{"type":"invoke","process":0,"f":"read","value":null}'
   test.each([
-    [
-      'an array that is never closed',
-      `[${whole}`,
-      '1:55: found the end of the file: expected , or ]',
-    ],
-    [
-      'an object that is never closed',
-      `[${whole},\n{"type":"ok"`,
-      '2:1: "{\\"type\\":\\"ok\\"" is never closed',
-    ],
+    ['an array that is never closed', `[${whole}`, '1:55: found the end of the file: expected , or ]'],
+    ['an object that is never closed', `[${whole},\n{"type":"ok"`, '2:1: "{\\"type\\":\\"ok\\"" is never closed'],
     ['a missing comma', `[${whole} ${whole}]`, '1:56: found'],
     ['a trailing comma', `[${whole},\n ]`, '2:2: found "]": expected an object'],
     ['an event that is not an object', `[${whole},\n 5]`, '2:2: found "5]": expected an object'],
@@ -81,11 +70,7 @@ describe("elle-cli's JSON", () => {
       `[{"type":"invoke","process":0,"f":"write","value":12345678901234567}]`,
       '1:2: the number 12345678901234567 is beyond 2^53',
     ],
-    [
-      'an unknown type',
-      '[{"type":"okay"}]',
-      '1:2: field "type" is "okay": expected invoke, ok, fail or info',
-    ],
+    ['an unknown type', '[{"type":"okay"}]', '1:2: field "type" is "okay": expected invoke, ok, fail or info'],
     [
       'a second completion',
       `[${whole},\n${whole.replace('invoke', 'ok')},\n${whole.replace('invoke', 'ok')}]`,
@@ -135,10 +120,7 @@ describe('JSON lines', () => {
         .map((fields) => JSON.stringify(Object.fromEntries(fields))),
     )
   const mutated = fc
-    .tuple(
-      line,
-      fc.array(fc.tuple(fc.nat(), fc.constantFrom(...' ,"\\:{}[]01-nt\u0000é')), { maxLength: 1 }),
-    )
+    .tuple(line, fc.array(fc.tuple(fc.nat(), fc.constantFrom(...' ,"\\:{}[]01-nt\u0000é')), { maxLength: 1 }))
     .map(([text, changes]) =>
       changes.reduce((changed, [at, one]) => {
         const place = 1 + (at % (changed.length - 1))

@@ -1,6 +1,6 @@
 /**
- * Reads elle-cli's format: one JSON array with an object per event, using Jepsen's field names. The objects are parsed one
- * at a time, so the file need not fit into a string.
+ * Reads elle-cli's format: one JSON array with an object per event, using Jepsen's field names. The objects are parsed
+ * one at a time, so the file need not fit into a string.
  */
 
 import type { EventSink, HistoryFormat, RawEvent } from './format.ts'
@@ -70,10 +70,7 @@ const objectEnd = (source: ByteSource): number => {
     const end = bracketsEnd(source.bytes, source.at, source.end)
     if (end > 0) return end
     if (!source.readMore())
-      throw source.error(
-        source.at,
-        `${source.excerptAt(source.at)} is never closed: expected an object`,
-      )
+      throw source.error(source.at, `${source.excerptAt(source.at)} is never closed: expected an object`)
   }
 }
 

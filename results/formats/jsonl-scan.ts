@@ -1,18 +1,10 @@
 /**
- * The fast path for JSON lines: parses one line's object straight from the bytes, with its fields in any order. It gives up
- * on white space, escapes, nested objects and fractions; the caller then falls back to `JSON.parse`.
+ * The fast path for JSON lines: parses one line's object straight from the bytes, with its fields in any order. It
+ * gives up on white space, escapes, nested objects and fractions; the caller then falls back to `JSON.parse`.
  */
 import type { OpType } from '../../checkers/core/history/history.ts'
 import { keyNames } from '../../checkers/shared/key-names.ts'
-import {
-  EventDraft,
-  MAX_DEPTH,
-  MAX_EXACT_DIGITS,
-  matchesAt,
-  SCAN_FAILED,
-  TextCache,
-  toByte,
-} from './scan.ts'
+import { EventDraft, MAX_DEPTH, MAX_EXACT_DIGITS, matchesAt, SCAN_FAILED, TextCache, toByte } from './scan.ts'
 
 const NEWLINE = 10
 const QUOTE = toByte('"')
@@ -59,8 +51,7 @@ export class JsonLineScanner extends EventDraft {
     switch (name) {
       case 'index':
       case 'time': {
-        const number =
-          this[name] === undefined && bytes[this.at] !== MINUS ? this.integer(bytes) : undefined
+        const number = this[name] === undefined && bytes[this.at] !== MINUS ? this.integer(bytes) : undefined
         this[name] = number
         return number !== undefined
       }
@@ -134,8 +125,7 @@ export class JsonLineScanner extends EventDraft {
   private string(bytes: Buffer): string | undefined {
     const from = this.at + 1
     let at = from
-    for (let one = bytes[at]!; one !== QUOTE; one = bytes[++at]!)
-      if (one < 32 || one === BACKSLASH) return undefined
+    for (let one = bytes[at]!; one !== QUOTE; one = bytes[++at]!) if (one < 32 || one === BACKSLASH) return undefined
     this.at = at + 1
     return this.names.of(bytes, from, at)
   }
@@ -146,11 +136,9 @@ export class JsonLineScanner extends EventDraft {
     const from = negative ? this.at + 1 : this.at
     let at = from
     let number = 0
-    for (let digit = bytes[at]! - 48; digit >= 0 && digit <= 9; digit = bytes[++at]! - 48)
-      number = number * 10 + digit
+    for (let digit = bytes[at]! - 48; digit >= 0 && digit <= 9; digit = bytes[++at]! - 48) number = number * 10 + digit
     const digits = at - from
-    if (digits === 0 || digits > MAX_EXACT_DIGITS || (digits > 1 && bytes[from] === 48))
-      return undefined
+    if (digits === 0 || digits > MAX_EXACT_DIGITS || (digits > 1 && bytes[from] === 48)) return undefined
     this.at = at
     return negative ? -number : number
   }

@@ -29,11 +29,7 @@ export const jsonl: HistoryFormat = {
 }
 
 /** The slow path: parses one line with `JSON.parse`. */
-const parseLineSlowly = (
-  line: string,
-  source: ByteSource,
-  sink: EventSink,
-): RawEvent | undefined => {
+const parseLineSlowly = (line: string, source: ByteSource, sink: EventSink): RawEvent | undefined => {
   if (line.trim() === '') return undefined
   let parsed: unknown
   try {

@@ -19,20 +19,8 @@ interface Written {
 
 const same = (text: string): Written => ({ text, ways: [text] })
 const scalar = fc.constantFrom(
-  ...['1', '"1"', '1.5', '"1.5"', 'true', '"true"', 'nil', '"null"', '"nil"', '-1', '"-1"'].map(
-    same,
-  ),
-  ...[
-    '[]',
-    '{}',
-    '[1]',
-    '{1 2}',
-    '"[]"',
-    '"{}"',
-    '"[1]"',
-    '"\\"1\\""',
-    '"\\"\\\\\\"1\\\\\\"\\""',
-  ].map(same),
+  ...['1', '"1"', '1.5', '"1.5"', 'true', '"true"', 'nil', '"null"', '"nil"', '-1', '"-1"'].map(same),
+  ...['[]', '{}', '[1]', '{1 2}', '"[]"', '"{}"', '"[1]"', '"\\"1\\""', '"\\"\\\\\\"1\\\\\\"\\""'].map(same),
   { text: '"a"', ways: [':a', '"a"'] },
   { text: '"1"', ways: [':1', '"1"'] },
 )
@@ -127,12 +115,8 @@ describe('keys that are maps, lists or booleans', () => {
     ['true', 'false', 'true'],
   ])('the keys %s and %s refer to separate registers', (one, other, again) => {
     const text = [
-      ...['invoke', 'ok'].map(
-        (type) => `{:type :${type}, :f :write, :value [${one} 1], :process 0}`,
-      ),
-      ...['invoke', 'ok'].map(
-        (type) => `{:type :${type}, :f :write, :value [${other} 5], :process 0}`,
-      ),
+      ...['invoke', 'ok'].map((type) => `{:type :${type}, :f :write, :value [${one} 1], :process 0}`),
+      ...['invoke', 'ok'].map((type) => `{:type :${type}, :f :write, :value [${other} 5], :process 0}`),
       `{:type :invoke, :f :read, :value [${again} nil], :process 0}`,
       `{:type :ok, :f :read, :value [${again} 1], :process 0}`,
     ].join('\n')
@@ -152,8 +136,7 @@ describe('keys that are maps, lists or booleans', () => {
 })
 
 test('a read of [nil nil] is a plain value, not a key and a value', () => {
-  const line = (type: string, held: string) =>
-    `{:type :${type}, :f :read, :process 0, :value ${held}}`
+  const line = (type: string, held: string) => `{:type :${type}, :f :read, :process 0, :value ${held}}`
   const text = `${line('invoke', '[nil nil]')}\n${line('ok', '[1 9]')}`
   expect(readHistoryFrom(text, 'h.edn').history.keys).toEqual([])
 })

@@ -107,7 +107,5 @@ test('a failed compare-and-set is an observation only with failedCas: observe, a
   const silent = text.replace(', :error nil', '')
   expect(valid(silent, 'observe')).toBe(false)
   expect(valid(silent)).toBe(true)
-  expect(
-    valid(silent.replace(':fail, :f :cas, :value [1 2]', ':fail, :f :cas, :value [1 2 3]')),
-  ).toBe(false)
+  expect(valid(silent.replace(':fail, :f :cas, :value [1 2]', ':fail, :f :cas, :value [1 2 3]'))).toBe(false)
 })

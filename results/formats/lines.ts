@@ -24,12 +24,7 @@ export const lineFormat = ({ event, ...format }: LineFormat): HistoryFormat => (
  * Reads a source line by line.
  * @param fast an optional fast path that consumes as many lines as it can; `event` parses the lines that it leaves
  */
-export const readLines = (
-  source: ByteSource,
-  sink: EventSink,
-  event: LineFormat['event'],
-  fast?: () => void,
-): void => {
+export const readLines = (source: ByteSource, sink: EventSink, event: LineFormat['event'], fast?: () => void): void => {
   for (;;) {
     fast?.()
     const newline = source.bytes.indexOf(NEWLINE, source.at)
@@ -54,11 +49,7 @@ const take = (source: ByteSource, sink: EventSink, event: RawEvent | undefined):
   if (event !== undefined) sink.add(event, source.line)
 }
 
-const parse = (
-  source: ByteSource,
-  end: number,
-  event: LineFormat['event'],
-): RawEvent | undefined => {
+const parse = (source: ByteSource, end: number, event: LineFormat['event']): RawEvent | undefined => {
   try {
     return event(source.text(source.at, end))
   } catch (error) {

@@ -1,17 +1,11 @@
 /**
- * The text format of PolySI (Huang et al., VLDB 2023): one access a line, `w(key,value,session,transaction)` or the same
- * with `r`. Plume and AWDIT use it too, and give the writes of aborted transactions the transaction -1.
+ * The text format of PolySI (Huang et al., VLDB 2023): one access a line, `w(key,value,session,transaction)` or the
+ * same with `r`. Plume and AWDIT use it too, and give the writes of aborted transactions the transaction -1.
  */
 import { toExactValue } from './edn-numbers.ts'
 import { excerpt, type HistoryFormat } from './format.ts'
 import { FormatError } from './format-error.ts'
-import {
-  addSessions,
-  type RegisterAccess,
-  type Sessions,
-  type Transaction,
-  zeroAsNull,
-} from './sessions.ts'
+import { addSessions, type RegisterAccess, type Sessions, type Transaction, zeroAsNull } from './sessions.ts'
 
 export const polysi: HistoryFormat = {
   name: 'polysi',

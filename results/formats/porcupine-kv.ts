@@ -1,6 +1,6 @@
 /**
- * Porcupine's key-value histories: one EDN map per line, such as `{:process 9, :type :invoke, :f :append, :key "0", :value
- * "x 9 0 y"}`. The invocation of a get has `:value nil`. Events have no times.
+ * Porcupine's key-value histories: one EDN map per line, such as `{:process 9, :type :invoke, :f :append, :key "0",
+ * :value "x 9 0 y"}`. The invocation of a get has `:value nil`. Events have no times.
  */
 import { edn } from './edn.ts'
 import type { HistoryFormat } from './format.ts'

@@ -92,15 +92,11 @@ describe('the JSON lines reader rejects, with the location,', () => {
     },
     'a second open operation of one process': {
       lines: [line({}), line({}), ''],
-      says:
-        'h.jsonl:2: process 0 invokes read while its read is still open: ' +
-        'a process has one open operation',
+      says: 'h.jsonl:2: process 0 invokes read while its read is still open: ' + 'a process has one open operation',
     },
     'an invocation after an info': {
       lines: [line({}), line({ type: 'info' }), line({})],
-      says:
-        'h.jsonl:3: process 0 invokes read after an info: ' +
-        'an indeterminate process never invokes again',
+      says: 'h.jsonl:3: process 0 invokes read after an info: ' + 'an indeterminate process never invokes again',
     },
     'a completion of another operation': {
       lines: [line({}), line({ type: 'ok', f: 'write' })],
@@ -139,11 +135,7 @@ describe('the JSON lines reader rejects, with the location,', () => {
       says: 'h.jsonl: the file is empty: expected a history, one event a line',
     },
     'a result in a field of another name': {
-      lines: [
-        '{"type":"invoke","process":0,"f":"read"}',
-        '{"type":"ok","process":0,"f":"read","result":1}',
-        '',
-      ],
+      lines: ['{"type":"invoke","process":0,"f":"read"}', '{"type":"ok","process":0,"f":"read","result":1}', ''],
       says: 'h.jsonl:2: found "result" and no "value"',
     },
     'a file of another kind': {
@@ -167,9 +159,7 @@ describe('the JSON lines reader rejects, with the location,', () => {
 
   test('any other malformed input: mutated bytes only ever cause a FormatError', () => {
     const text = Buffer.from(
-      [line({ key: 1 }), line({ type: 'ok', key: 1, value: [1, 'a'] }), line({ time: 7 })].join(
-        '\n',
-      ),
+      [line({ key: 1 }), line({ type: 'ok', key: 1, value: [1, 'a'] }), line({ time: 7 })].join('\n'),
     )
     const mutation = fc.record({ at: fc.nat(text.length - 1), byte: fc.nat(255), cut: fc.nat(9) })
     fc.assert(
@@ -224,10 +214,7 @@ describe("Porcupine's formats", () => {
   })
 
   test('keep string keys and values unchanged', () => {
-    expect([...read(...kv).history]).toMatchObject([
-      { key: '0', value: 'x "9" y' },
-      { value: null },
-    ])
+    expect([...read(...kv).history]).toMatchObject([{ key: '0', value: 'x "9" y' }, { value: null }])
   })
 
   test('reject a malformed line with its location', () => {

@@ -1,6 +1,7 @@
 /**
- * Reads a history in any supported format, which is detected from the file's beginning. Most formats are read in chunks, so
- * memory use depends on the history and not on the size of its text. Every error names the file and the location.
+ * Reads a history in any supported format, which is detected from the file's beginning. Most formats are read in
+ * chunks, so memory use depends on the history and not on the size of its text. Every error names the file and the
+ * location.
  */
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,13 +13,7 @@ import { dbcop, dbcopJson, dbcopText } from './dbcop.ts'
 import { edn } from './edn.ts'
 import { etcdReport } from './etcd-report.ts'
 import type { FolderFormat } from './folder-format.ts'
-import {
-  excerpt,
-  type FormatName,
-  formatNames,
-  type HistoryFormat,
-  type ReadOptions,
-} from './format.ts'
+import { excerpt, type FormatName, formatNames, type HistoryFormat, type ReadOptions } from './format.ts'
 import { FormatError } from './format-error.ts'
 import { fillWithWholeLines } from './growing.ts'
 import { jepsenLog, porcupineEtcd } from './jepsen-log.ts'
@@ -53,8 +48,7 @@ export const detectFormat = (head: string): FormatName | undefined =>
   formats.find((format) => format.recognises(head))?.name
 
 /** Reads a history. @throws FormatError; file system errors are passed through */
-export const readHistory = (path: string, options: ReadOptions = {}) =>
-  readAndClose(openSync(path, 'r'), path, options)
+export const readHistory = (path: string, options: ReadOptions = {}) => readAndClose(openSync(path, 'r'), path, options)
 
 /** Whether a folder contains the history of another tool. */
 export const isHistoryFolder = (folder: string): boolean => {
@@ -85,8 +79,7 @@ export const readRunHistory = (path: string, options: ReadOptions = {}) => {
 
 const readAndClose = (file: number, path: string, options: ReadOptions) => {
   try {
-    const fill: FillBuffer = (buffer, from, maxBytes) =>
-      readSync(file, buffer, from, maxBytes, null)
+    const fill: FillBuffer = (buffer, from, maxBytes) => readSync(file, buffer, from, maxBytes, null)
     return readFrom(options.isGrowing ? fillWithWholeLines(file) : fill, path, options)
   } finally {
     closeSync(file)
@@ -112,11 +105,7 @@ const STANDARD_INPUT = 0
 const PAUSE_MS = 10
 
 /** Reads a history from bytes. Errors use `name` as the file name. @throws FormatError */
-export const readHistoryFrom = (
-  bytes: Uint8Array | string,
-  name: string,
-  options: ReadOptions = {},
-) => {
+export const readHistoryFrom = (bytes: Uint8Array | string, name: string, options: ReadOptions = {}) => {
   const all = Buffer.from(bytes as string)
   let done = 0
   const fill: FillBuffer = (buffer, from, maxBytes) => {
@@ -139,21 +128,15 @@ const readFrom = (fill: FillBuffer, name: string, options: ReadOptions) => {
   // A growing file may still be empty. Read it as EDN, which accepts every option.
   const format = isEmpty ? edn : formatOf(head, name, options.format)
   if (options.isGrowing && format === json)
-    throw new FormatError(
-      `${name}: found one JSON array: expected one event a line in a growing history`,
-    )
+    throw new FormatError(`${name}: found one JSON array: expected one event a line in a growing history`)
   if (options.independent !== undefined && !format.jepsen)
-    throw new FormatError(
-      `${name}: only Jepsen's formats have independent keys: found ${format.name}`,
-    )
+    throw new FormatError(`${name}: only Jepsen's formats have independent keys: found ${format.name}`)
   const assembler = new HistoryAssembler(name, options, format.jepsen)
   format.read(source, assembler)
   // Notes do not affect the verdict. For example, a note says that a truncated last line was dropped.
   const { history, notes } = assembler.end()
   if (history.length > 0) return { history, notes, format: format.name }
-  throw new FormatError(
-    `${name}: no event in ${source.line} lines: expected a history in the format ${format.name}`,
-  )
+  throw new FormatError(`${name}: no event in ${source.line} lines: expected a history in the format ${format.name}`)
 }
 
 const formatOf = (head: string, name: string, wanted: FormatName | undefined): HistoryFormat => {
@@ -162,9 +145,7 @@ const formatOf = (head: string, name: string, wanted: FormatName | undefined): H
   )
   if (ofFolders !== undefined)
     throw new FormatError(`${name}: found one file: expected the folder with ${ofFolders.summary}`)
-  const found = formats.find((format) =>
-    wanted === undefined ? format.recognises(head) : format.name === wanted,
-  )
+  const found = formats.find((format) => (wanted === undefined ? format.recognises(head) : format.name === wanted))
   if (found !== undefined) return found
   const first = head.split('\n').find((line) => line.trim() !== '') ?? ''
   const expected = formats
@@ -172,9 +153,7 @@ const formatOf = (head: string, name: string, wanted: FormatName | undefined): H
     .map((format) => `${format.name} (${format.summary})`)
     .join('; ')
   if (/\.[cm]?[jt]s$/.test(name))
-    throw new FormatError(
-      `${name}: found code, expected a history; "schism test ${name}" runs a test file`,
-    )
+    throw new FormatError(`${name}: found code, expected a history; "schism test ${name}" runs a test file`)
   if (/^\s*\[?\{'/.test(first))
     throw new FormatError(
       `${name}:1: found ${excerpt(first)}, expected JSON with double quotes; in Python, write json.dumps(event)`,

@@ -1,4 +1,7 @@
-/** Transactions recorded from real databases still satisfy and violate the same isolation levels as when they were recorded. */
+/**
+ * Transactions recorded from real databases still satisfy and violate the same isolation levels as when they were
+ * recorded.
+ */
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -10,7 +13,9 @@ import { readHistory } from './read.ts'
 
 const folder = join(import.meta.dirname, '../../corpus/histories/recorded/transactions')
 
-/** The strongest level that a history satisfies, the weakest that it violates, and an anomaly that proves the violation. */
+/**
+ * The strongest level that a history satisfies, the weakest that it violates, and an anomaly that proves the violation.
+ */
 interface ExpectedLevels {
   readonly keeps: string
   readonly breaks?: readonly [level: string, anomaly: string]

@@ -1,4 +1,7 @@
-/** Histories recorded from real systems still satisfy and violate the same consistency levels as when they were recorded. */
+/**
+ * Histories recorded from real systems still satisfy and violate the same consistency levels as when they were
+ * recorded.
+ */
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -9,9 +12,7 @@ import { levels } from '../../checkers/weak-consistency/spectrum/levels.ts'
 import { readHistory } from './read.ts'
 
 const folder = join(import.meta.dirname, '../../corpus/histories/recorded')
-const expectedLevels: Readonly<
-  Record<string, readonly [strongest: string, weakestBroken: string]>
-> = {
+const expectedLevels: Readonly<Record<string, readonly [strongest: string, weakestBroken: string]>> = {
   'etcd.jsonl': ['linearizable', 'none'],
   'etcd-serializable-reads.jsonl': ['sequential', 'linearizable'],
   'redis-replica-reads.jsonl': ['none', 'consistent-prefix, monotonic-reads, read-your-writes'],

@@ -1,6 +1,6 @@
 /**
- * Rejects valid JSON that checkers cannot handle. Beyond 2^53, two different numbers may parse as equal, which would give a
- * wrong verdict. Deep nesting overflows the stack.
+ * Rejects valid JSON that checkers cannot handle. Beyond 2^53, two different numbers may parse as equal, which would
+ * give a wrong verdict. Deep nesting overflows the stack.
  */
 import { repairPrimitiveConversion } from './convertible.ts'
 import { truncate } from './format.ts'
@@ -37,7 +37,9 @@ export const parseExactJson = (text: string, place: string): unknown => {
   }
 }
 
-/** Throws a FormatError if a value is nested so deeply that recursive code, such as a schema, could overflow the stack. */
+/**
+ * Throws a FormatError if a value is nested so deeply that recursive code, such as a schema, could overflow the stack.
+ */
 export const refuseDeepNesting = <T>(value: T): T => {
   inspect(value, 0)
   return value
@@ -57,18 +59,18 @@ const STRING_OR_LONG = new RegExp(`${STRING.source}|(?<![\\d.])-?\\d{16,}(?![\\d
 
 const isLarge = (number: number): boolean => Math.abs(number) > Number.MAX_SAFE_INTEGER
 
-/** Checks a value's depth, and calls `repairPrimitiveConversion` on its objects. Returns whether a number may have been rounded. */
+/**
+ * Checks a value's depth, and calls `repairPrimitiveConversion` on its objects. Returns whether a number may have been
+ * rounded.
+ */
 const inspect = (value: unknown, depth: number): boolean => {
   if (typeof value === 'number') {
     if (Number.isFinite(value)) return isLarge(value)
     throw new FormatError(`found a number beyond ${Number.MAX_VALUE}: expected a string`)
   }
   if (typeof value !== 'object' || value === null) return false
-  if (depth === MAX_DEPTH)
-    throw new FormatError(`nested more than ${MAX_DEPTH} deep: expected fewer levels`)
-  const parts: readonly unknown[] = Array.isArray(value)
-    ? value
-    : Object.values(repairPrimitiveConversion(value))
+  if (depth === MAX_DEPTH) throw new FormatError(`nested more than ${MAX_DEPTH} deep: expected fewer levels`)
+  const parts: readonly unknown[] = Array.isArray(value) ? value : Object.values(repairPrimitiveConversion(value))
   let hasLarge = false
   for (const part of parts) if (inspect(part, depth + 1)) hasLarge = true
   return hasLarge

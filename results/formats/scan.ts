@@ -1,6 +1,6 @@
 /**
- * Shared parts of the fast byte scanners: a reusable event, a string cache and byte helpers. A scanner parses only the input
- * that it is sure about and leaves the rest to a slower reader, so it never reports an error itself.
+ * Shared parts of the fast byte scanners: a reusable event, a string cache and byte helpers. A scanner parses only the
+ * input that it is sure about and leaves the rest to a slower reader, so it never reports an error itself.
  */
 import type { EventInput, Key, OpType, Process } from '../../checkers/core/history/history.ts'
 
@@ -50,12 +50,13 @@ export const toByte = (character: string): number => character.charCodeAt(0)
 
 /** Whether `word` occurs in `bytes` at offset `at`. */
 export const matchesAt = (bytes: Buffer, at: number, word: Uint8Array): boolean => {
-  for (let place = 0; place < word.length; place++)
-    if (bytes[at + place] !== word[place]) return false
+  for (let place = 0; place < word.length; place++) if (bytes[at + place] !== word[place]) return false
   return true
 }
 
-/** A direct-mapped cache of short strings. A history repeats a few names many times, so this saves decoding them again. */
+/**
+ * A direct-mapped cache of short strings. A history repeats a few names many times, so this saves decoding them again.
+ */
 export class TextCache {
   private readonly bytes: (Uint8Array | undefined)[] = new Array<undefined>(SLOTS)
   private readonly texts: string[] = new Array<string>(SLOTS).fill('')
@@ -67,8 +68,7 @@ export class TextCache {
     for (let at = from; at < to; at++) hash = (Math.imul(hash, 31) + bytes[at]!) | 0
     const slot = (hash ^ (hash >>> 8)) & (SLOTS - 1)
     const known = this.bytes[slot]
-    if (known !== undefined && known.length === length && matchesAt(bytes, from, known))
-      return this.texts[slot]!
+    if (known !== undefined && known.length === length && matchesAt(bytes, from, known)) return this.texts[slot]!
     this.bytes[slot] = Uint8Array.prototype.slice.call(bytes, from, to)
     this.texts[slot] = bytes.toString('utf8', from, to)
     return this.texts[slot]

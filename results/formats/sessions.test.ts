@@ -17,11 +17,7 @@ const folderOf = (files: Readonly<Record<string, Buffer>>): string => {
 
 const transactions = ({ history }: { readonly history: History }) => {
   expect(history.hasRealTime).toBe(false)
-  return [...history.operations()].map(({ outcome, completion }) => [
-    completion!.process,
-    outcome,
-    completion!.value,
-  ])
+  return [...history.operations()].map(({ outcome, completion }) => [completion!.process, outcome, completion!.value])
 }
 
 const LARGE = 2n ** 63n + 1n
@@ -38,8 +34,7 @@ const expected = [
   [0, 'fail', [['w', 2, 5]]],
 ]
 
-const long = (value: number | bigint): Buffer =>
-  Buffer.from(BigUint64Array.of(BigInt(value)).buffer)
+const long = (value: number | bigint): Buffer => Buffer.from(BigUint64Array.of(BigInt(value)).buffer)
 const list = (...items: readonly Buffer[]): Buffer => Buffer.concat([long(items.length), ...items])
 const text = (value: string): Buffer => Buffer.concat([long(value.length), Buffer.from(value)])
 const event = (writes: number, key: number, value: number | bigint, succeeded = 1): Buffer =>
@@ -66,19 +61,14 @@ test.each([
   ['dbcop-json', sessions],
   ['dbcop-json', `{"params": {"id": 0}, "data": ${sessions}}`],
   ['polysi', `w(1,${LARGE},0,0)\nr(1,${LARGE},1,1)\r\nr(2,0,0,0)\nw(2,5,0,-1)\n`],
-])(
-  'the %s reader preserves 64-bit values, aborts and initial reads, and interleaves the sessions',
-  (format, bytes) => {
-    const read = readHistoryFrom(bytes, 'h')
-    expect(read.format).toBe(format)
-    expect(transactions(read)).toEqual(expected)
-  },
-)
+])('the %s reader preserves 64-bit values, aborts and initial reads, and interleaves the sessions', (format, bytes) => {
+  const read = readHistoryFrom(bytes, 'h')
+  expect(read.format).toBe(format)
+  expect(transactions(read)).toEqual(expected)
+})
 
 test("dbcop's folder is read like its file", () =>
-  expect(transactions(readHistoryFolder(folderOf({ 'history.bincode': bincode })))).toEqual(
-    expected,
-  ))
+  expect(transactions(readHistoryFolder(folderOf({ 'history.bincode': bincode })))).toEqual(expected))
 
 test("in dbcop's text, a read of 0 sees the initial state unless a transaction writes 0", () =>
   expect(transactions(readHistoryFrom('// two\n[x:=0 y==0]!\n---\n[x==0 x==?]', 'h'))).toEqual([
@@ -102,8 +92,7 @@ test("in dbcop's text, a read of 0 sees the initial state unless a transaction w
 
 test('a binary file that is truncated anywhere, or has trailing bytes, is rejected', () => {
   const read = (bytes: Buffer) => () => readHistoryFrom(bytes, 'h', { format: 'dbcop' })
-  for (let end = 0; end < bincode.length; end++)
-    expect(read(bincode.subarray(0, end))).toThrow(FormatError)
+  for (let end = 0; end < bincode.length; end++) expect(read(bincode.subarray(0, end))).toThrow(FormatError)
   expect(read(Buffer.concat([bincode, bincode]))).toThrow(`h: byte ${bincode.length}: found more`)
 })
 
@@ -120,36 +109,14 @@ test.each([
 const log = (...fields: readonly (string | number | bigint)[]): Buffer =>
   Buffer.concat(
     fields.map((field) =>
-      typeof field === 'string'
-        ? Buffer.from(field)
-        : Buffer.from(BigInt64Array.of(BigInt(field)).buffer).reverse(),
+      typeof field === 'string' ? Buffer.from(field) : Buffer.from(BigInt64Array.of(BigInt(field)).buffer).reverse(),
     ),
   )
 
 test("a read in Cobra's logs is linked to a write only if all their fields match", () => {
   const [key, initial] = [-(2n ** 62n) - 1n, 0xbebeebee]
   const folder = folderOf({
-    'T2.log': log(
-      'S',
-      1,
-      'R',
-      7,
-      70,
-      key,
-      5,
-      'R',
-      7,
-      70,
-      key,
-      6,
-      'R',
-      initial,
-      initial,
-      3,
-      9,
-      'C',
-      1,
-    ),
+    'T2.log': log('S', 1, 'R', 7, 70, key, 5, 'R', 7, 70, key, 6, 'R', initial, initial, 3, 9, 'C', 1),
     'T10.log': log('S', 7, 'W', 70, key, 5, 'C', 7, 'S', 8, 'W', 70, key, 5),
     'T10.debug': Buffer.from('text'),
   })
@@ -178,9 +145,7 @@ test('a single Cobra log without its folder is rejected, and so is a corrupt log
 test('without real time, processes are interleaved only if the file lists them one after another', () => {
   const order = (processes: readonly number[]) => {
     const events = processes.flatMap((process, nth) =>
-      ['invoke', 'ok'].map((type) =>
-        JSON.stringify({ type, process, f: 'write', value: nth, time: 9 - nth }),
-      ),
+      ['invoke', 'ok'].map((type) => JSON.stringify({ type, process, f: 'write', value: nth, time: 9 - nth })),
     )
     const read = readHistoryFrom(events.join('\n'), 'h', { realTime: false })
     return transactions(read).map(([, , value]) => value)

@@ -1,7 +1,7 @@
 /**
  * Histories without real time record the order within each session, but no order between sessions. A history is still a
- * single list, so the sessions are interleaved in proportion to their lengths. Sessions usually ran concurrently, so this is
- * close to the true order and a good first guess for a search.
+ * single list, so the sessions are interleaved in proportion to their lengths. Sessions usually ran concurrently, so
+ * this is close to the true order and a good first guess for a search.
  */
 import type { Key } from '../../checkers/core/history/history.ts'
 import type { EventSink } from './format.ts'
@@ -34,10 +34,7 @@ export const addSessions = (sessions: Sessions, sink: EventSink): void => {
   for (const { process, accesses, outcome } of interleave(lists)) {
     const asked = accesses.map((access) => (access[0] === 'r' ? ['r', access[1], null] : access))
     sink.add({ type: 'invoke', process, f: 'txn', value: asked }, NO_LINE)
-    sink.add(
-      { type: outcome, process, f: 'txn', value: outcome === 'ok' ? accesses : asked },
-      NO_LINE,
-    )
+    sink.add({ type: outcome, process, f: 'txn', value: outcome === 'ok' ? accesses : asked }, NO_LINE)
   }
 }
 
@@ -45,5 +42,4 @@ export const addSessions = (sessions: Sessions, sink: EventSink): void => {
 const NO_LINE = 0
 
 /** Converts the initial value of dbcop and PolySI (0) to schism's initial value (null). */
-export const zeroAsNull = (value: number | string): number | string | null =>
-  value === 0 ? null : value
+export const zeroAsNull = (value: number | string): number | string | null => (value === 0 ? null : value)

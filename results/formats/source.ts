@@ -1,10 +1,13 @@
 /**
- * A buffer over a file that is read in chunks. It holds the unconsumed bytes and tracks the line number. A zero sentinel
- * always follows the last byte, so scanners need no bounds checks.
+ * A buffer over a file that is read in chunks. It holds the unconsumed bytes and tracks the line number. A zero
+ * sentinel always follows the last byte, so scanners need no bounds checks.
  */
 import { FormatError } from './format-error.ts'
 
-/** Reads up to `maxBytes` bytes into the buffer at `from`. Returns the number of bytes read, or 0 at the end of the file. */
+/**
+ * Reads up to `maxBytes` bytes into the buffer at `from`. Returns the number of bytes read, or 0 at the end of the
+ * file.
+ */
 export type FillBuffer = (buffer: Buffer, from: number, maxBytes: number) => number
 
 /** The size of the first chunk. It is small because most files are small; larger files are read in larger chunks. */
@@ -38,7 +41,10 @@ export class ByteSource {
     if (this.bytes[0] === 0xef && this.bytes[1] === 0xbb && this.bytes[2] === 0xbf) this.at = 3
   }
 
-  /** Reads another chunk; returns false at the end of the file. Discards the consumed bytes, which invalidates saved offsets. */
+  /**
+   * Reads another chunk; returns false at the end of the file. Discards the consumed bytes, which invalidates saved
+   * offsets.
+   */
   readMore(): boolean {
     if (this.at > 0) {
       this.bytes.copyWithin(0, this.at, this.end)
@@ -46,9 +52,9 @@ export class ByteSource {
       this.lineStart -= this.at
       this.at = 0
     }
-    // Grow the buffer if it is full. Also grow it if the file filled the first chunk, because the file is then probably large.
-    if (this.end + 1 >= this.bytes.length || (this.filled && this.bytes.length < CHUNK_BYTES))
-      this.grow()
+    // Grow the buffer if it is full. Also grow it if the file filled the first chunk, because the file is then probably
+    // large.
+    if (this.end + 1 >= this.bytes.length || (this.filled && this.bytes.length < CHUNK_BYTES)) this.grow()
     const maxBytes = this.bytes.length - this.end - 1
     const length = this.fill(this.bytes, this.end, maxBytes)
     this.filled = length === maxBytes
@@ -94,18 +100,12 @@ export class ByteSource {
   /** Builds an error with the line and column of an offset. The offset must not have been consumed yet. */
   error(offset: number, message: string): FormatError {
     this.advance(offset)
-    return new FormatError(
-      `${this.name}:${this.line}:${offset - this.lineStart + 1}: ${message}`,
-      this.line,
-    )
+    return new FormatError(`${this.name}:${this.line}:${offset - this.lineStart + 1}: ${message}`, this.line)
   }
 
   private grow(): void {
     if (this.bytes.length >= MAX_BUFFER_BYTES)
-      throw this.error(
-        this.at,
-        `nothing ends within ${MAX_BUFFER_BYTES >> 20} MiB: expected an event`,
-      )
+      throw this.error(this.at, `nothing ends within ${MAX_BUFFER_BYTES >> 20} MiB: expected an event`)
     const larger = Buffer.allocUnsafe(Math.max(CHUNK_BYTES, this.bytes.length * 2))
     this.bytes.copy(larger, 0, 0, this.end)
     this.bytes = larger

@@ -4,7 +4,9 @@ import { unlimited } from '../../checkers/core/checker.ts'
 import { createListAppendChecker } from '../../checkers/transactions/list-append.ts'
 import { readHistoryFrom } from './read.ts'
 
-/** Elle's `paper-example.edn`: an anomaly from TiDB's transaction retries. Its events have no `:f` and no `:process`. */
+/**
+ * Elle's `paper-example.edn`: an anomaly from TiDB's transaction retries. Its events have no `:f` and no `:process`.
+ */
 const paper = `
 {:index 0 :type :invoke  :value [[:append 253 1] [:append 253 3] [:append 253 4] [:append 255 2] \
 [:append 255 3] [:append 255 4] [:append 255 5] [:append 256 1] [:append 256 2]]}

@@ -1,33 +1,17 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import {
-  type EventInput,
-  History,
-  HistoryError,
-  NO_REASON_GIVEN,
-} from '../../checkers/core/history/history.ts'
+import { type EventInput, History, HistoryError, NO_REASON_GIVEN } from '../../checkers/core/history/history.ts'
 import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { FormatError, readHistoryFrom } from './read.ts'
 import { historyWriters, type WriterName } from './write.ts'
 
 const runs = propertyRuns(400)
 const patience = 60_000 + runs
-const written = (format: WriterName, history: History): string =>
-  [...historyWriters[format](history)].join('')
+const written = (format: WriterName, history: History): string => [...historyWriters[format](history)].join('')
 
 const value = fc.oneof(
   fc.jsonValue({ maxDepth: 3 }),
-  fc.constantFrom(
-    2 ** 53,
-    -(2 ** 60),
-    1e300,
-    1e-7,
-    1e21,
-    '12345678901234567',
-    ':x',
-    '',
-    '\u0000\u2028"\\',
-  ),
+  fc.constantFrom(2 ** 53, -(2 ** 60), 1e300, 1e-7, 1e21, '12345678901234567', ':x', '', '\u0000\u2028"\\'),
   fc.array(fc.nat(5), { maxLength: 3 }),
   fc.dictionary(fc.constantFrom('1', '"1"', '"\\"1\\""', '[1]', '[ 1]', 'true'), fc.nat(2), {
     noNullPrototype: true,
@@ -35,23 +19,8 @@ const value = fc.oneof(
 )
 const text = fc.oneof(fc.string({ unit: 'binary' }), fc.constantFrom('timeout', ':a b'))
 /** Strings that look like other values, or like quoted forms of such strings. */
-const alike = fc.constantFrom(
-  '1',
-  '"1"',
-  '"\\"1\\""',
-  '1.50',
-  '[1,2]',
-  '[1, 2]',
-  '{"a":1}',
-  'true',
-  'nil',
-)
-const key = fc.oneof(
-  fc.integer(),
-  fc.string(),
-  fc.double({ noNaN: true, noDefaultInfinity: true }),
-  alike,
-)
+const alike = fc.constantFrom('1', '"1"', '"\\"1\\""', '1.50', '[1,2]', '[1, 2]', '{"a":1}', 'true', 'nil')
+const key = fc.oneof(fc.integer(), fc.string(), fc.double({ noNaN: true, noDefaultInfinity: true }), alike)
 
 /** Generates histories in which either all client events have keys or none does. */
 const histories = fc.boolean().chain((keyed) =>
@@ -60,10 +29,7 @@ const histories = fc.boolean().chain((keyed) =>
       fc.record(
         {
           process: fc.oneof({ weight: 5, arbitrary: fc.nat(4) }, fc.constant('nemesis' as const)),
-          f: fc.oneof(
-            fc.constantFrom('read', 'write', 'compare-and-set'),
-            fc.string({ minLength: 1 }),
-          ),
+          f: fc.oneof(fc.constantFrom('read', 'write', 'compare-and-set'), fc.string({ minLength: 1 })),
           type: fc.constantFrom('ok' as const, 'fail' as const, 'info' as const),
           key,
           value,
@@ -129,11 +95,10 @@ describe('a history survives a round trip', () => {
           const clients = [...history].some(({ process }) => process !== 'nemesis')
           const options = { format: 'edn', independent: keyed && clients } as const
           const again = readHistoryFrom(written('edn', history), 'h', options)
-          // The EDN reader adds an error to each failed operation, because a failure in EDN says nothing about the state.
+          // The EDN reader adds an error to each failed operation, because a failure in EDN says nothing about the
+          // state.
           const told = [...history].map((event) =>
-            event.type === 'fail' && event.process !== 'nemesis'
-              ? { error: NO_REASON_GIVEN, ...event }
-              : event,
+            event.type === 'fail' && event.process !== 'nemesis' ? { error: NO_REASON_GIVEN, ...event } : event,
           )
           expect(plain(again.history)).toEqual(plain(told))
           expect(again.notes).toEqual([])
@@ -167,8 +132,6 @@ describe('EDN', () => {
       { type: 'invoke', process: 1, f: 'read', value: null },
     ])
     expect(() => historyWriters.edn(mixed)).toThrow(FormatError)
-    expect(() => historyWriters.edn(mixed)).toThrow(
-      'operation 1 (invoked) has no key, unlike those before',
-    )
+    expect(() => historyWriters.edn(mixed)).toThrow('operation 1 (invoked) has no key, unlike those before')
   })
 })

@@ -1,15 +1,9 @@
 /**
- * Writes histories as JSON lines, or as Jepsen's EDN for Knossos, Elle and similar tools. Reading the output gives the same
- * history, with two exceptions (see `docs/reference/history-format.md`): nemesis events lose their key in EDN, and the reader needs the
- * option `independent` if the values alone do not reveal the keys.
+ * Writes histories as JSON lines, or as Jepsen's EDN for Knossos, Elle and similar tools. Reading the output gives the
+ * same history, with two exceptions (see `docs/reference/history-format.md`): nemesis events lose their key in EDN, and
+ * the reader needs the option `independent` if the values alone do not reveal the keys.
  */
-import {
-  type History,
-  type HistoryEvent,
-  INVOKE,
-  NEMESIS,
-  NONE,
-} from '../../checkers/core/history/history.ts'
+import { type History, type HistoryEvent, INVOKE, NEMESIS, NONE } from '../../checkers/core/history/history.ts'
 import { fieldNames, keyNames } from '../../checkers/shared/key-names.ts'
 import { FormatError } from './format-error.ts'
 
@@ -33,10 +27,7 @@ const writeEdn = (history: History): Iterable<string> => {
 }
 
 /** Joins lines into chunks that are large enough to write efficiently. */
-function* toChunks(
-  history: History,
-  lineOf: (event: HistoryEvent) => string,
-): Generator<string, void, undefined> {
+function* toChunks(history: History, lineOf: (event: HistoryEvent) => string): Generator<string, void, undefined> {
   let text = ''
   for (const event of history) {
     text += lineOf(event)
@@ -84,8 +75,7 @@ const ednLine = (event: HistoryEvent, value: unknown = event.value): string => {
 }
 
 /** Writes a name as a keyword if every EDN reader accepts it as one, and as a string otherwise. */
-const formatName = (name: string): string =>
-  /^[A-Za-z][\w.*+!?<>=-]*$/.test(name) ? `:${name}` : JSON.stringify(name)
+const formatName = (name: string): string => (/^[A-Za-z][\w.*+!?<>=-]*$/.test(name) ? `:${name}` : JSON.stringify(name))
 
 /** Writes a JSON value as EDN. Field names become strings, unless they encode a key of another type. */
 const formatEdn = (value: unknown): string => {
@@ -93,14 +83,10 @@ const formatEdn = (value: unknown): string => {
   if (typeof value === 'number') return number(value)
   if (Array.isArray(value)) return `[${value.map(formatEdn).join(' ')}]`
   if (typeof value !== 'object') return JSON.stringify(value)
-  const entries = Object.entries(value).map(
-    ([name, part]) => `${formatEdn(fieldNames.back(name))} ${formatEdn(part)}`,
-  )
+  const entries = Object.entries(value).map(([name, part]) => `${formatEdn(fieldNames.back(name))} ${formatEdn(part)}`)
   return `{${entries.join(', ')}}`
 }
 
 /** Integers beyond 2^53 may have been rounded, so they are written as doubles. */
 const number = (value: number): string =>
-  Number.isInteger(value) && !Number.isSafeInteger(value) && !String(value).includes('e')
-    ? `${value}.0`
-    : String(value)
+  Number.isInteger(value) && !Number.isSafeInteger(value) && !String(value).includes('e') ? `${value}.0` : String(value)

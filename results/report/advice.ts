@@ -1,4 +1,7 @@
-/** Suggests next steps for a run without a verdict. A known mistake (`causes.ts`) goes before the advice for a reason's code. */
+/**
+ * Suggests next steps for a run without a verdict. A known mistake (`causes.ts`) goes before the advice for a reason's
+ * code.
+ */
 import { backendTraits } from '../backends.ts'
 import { hasReason, isLimitOfBackend, listErrorReasons, type ReasonCode } from '../outcome.ts'
 import { findCause, OPERATION_CAUSES, RUN_CAUSES } from './causes.ts'
@@ -35,15 +38,12 @@ export const suggestNextSteps = (findings: ReportInput): readonly string[] => {
   // After an error or an interrupt, hide the checkers' reasons: a run that ended early always has too few operations.
   const reasons = verdict.outcome === 'error' ? listErrorReasons(verdict) : verdict.reasons
   const shown = verdict.outcome === 'interrupted' ? reasons.slice(0, 1) : reasons
-  const overrides =
-    run === undefined ? adviceForFiles : backendTraits[run.backend].isExternal ? adviceForHosts : {}
+  const overrides = run === undefined ? adviceForFiles : backendTraits[run.backend].isExternal ? adviceForHosts : {}
   const table = { ...advice, ...overrides }
   const name = printableLine(run?.id ?? verdict.input, 200)
   const texts = shown.flatMap(({ code }) => {
     const lacksOperations = [TOO_FEW_OPERATIONS, advice['rule-not-tested']].includes(table[code])
-    return lacksOperations && findings.lastingErrors.length > 0
-      ? NEVER_SUCCEEDS
-      : (table[code] ?? [])
+    return lacksOperations && findings.lastingErrors.length > 0 ? NEVER_SUCCEEDS : (table[code] ?? [])
   })
   return [...new Set(texts)].map((text) => text.replace('RUN', () => name))
 }
@@ -86,23 +86,19 @@ const advice: AdviceTable = {
     'Look at the errors below and at the logs of the nodes. If the system is only slow to recover, give it more ' +
     'time to recover (--recovery-timeout) and for each operation (--operation-timeout).',
   'faults-beyond-tolerance': 'Use fewer faults, or more nodes (--nodes).',
-  'starved-host':
-    'Run the test again on a machine that is less busy, or with a lower rate (--rate).',
+  'starved-host': 'Run the test again on a machine that is less busy, or with a lower rate (--rate).',
   'differs-from-linux':
     'Run the same command with the backend that the reason names. If the failure stays, it is real.',
   'killed-from-outside': 'Find out which process has killed the node, and run the test again.',
   'repeated-job': "List the service in the test's jobs, so that it ends before the first fault.",
   'unexpected-answer':
     'If the application may answer so, let the query or its check handle that. Otherwise this is a bug.',
-  'unexpected-error':
-    'Look at the logs of the application: it should work while there is no fault.',
+  'unexpected-error': 'Look at the logs of the application: it should work while there is no fault.',
   'stopped-working':
     'On virtual time (--backend virtual-time), schism finds out whether a fault has caused this. ' +
     'If an action may be refused for good, as when a stock sells out, give it mayRunOut: true.',
-  'check-cannot-fail':
-    'Let a check end with "return true" if it is right as it is. Let a model return a result.',
-  'shared-state':
-    'Read what the actions have done from the second argument of the check: (answer, { calls }) => …',
+  'check-cannot-fail': 'Let a check end with "return true" if it is right as it is. Let a model return a result.',
+  'shared-state': 'Read what the actions have done from the second argument of the check: (answer, { calls }) => …',
   'lost-contact': 'Check the connection to the engine with schism doctor, and run the test again.',
   undecided: undefined,
   'out-of-time':
@@ -143,8 +139,7 @@ const adviceForHosts: Partial<AdviceTable> = {
   infrastructure: undefined,
   'not-ready': 'Check the addresses in --hosts, and that the servers are running.',
   'fault-failed': 'Check the commands of the fault by hand.',
-  'fault-not-healed':
-    'The fault may still be in effect on your hosts: check them, and heal it yourself.',
+  'fault-not-healed': 'The fault may still be in effect on your hosts: check them, and heal it yourself.',
 }
 
 const RECORD_MORE = 'Record a longer history, in which writes and reads complete with the type ok.'
@@ -153,6 +148,5 @@ const RECORD_MORE = 'Record a longer history, in which writes and reads complete
 const adviceForFiles: Partial<AdviceTable> = {
   vacuous: RECORD_MORE,
   'too-few-operations': RECORD_MORE,
-  'no-final-reads':
-    'End the history with a successful read on every node, after all other operations have ended.',
+  'no-final-reads': 'End the history with a successful read on every node, after all other operations have ended.',
 }

@@ -1,6 +1,7 @@
 /**
- * Ordinary mistakes in a test's set-up, known by the standard words of their errors: status codes of HTTP, error codes of the operating
- * system, and messages of container runtimes. A longer run or a second attempt cannot help with any of them.
+ * Ordinary mistakes in a test's set-up, known by the standard words of their errors: status codes of HTTP, error codes
+ * of the operating system, and messages of container runtimes. A longer run or a second attempt cannot help with any of
+ * them.
  */
 
 export interface Cause {
@@ -12,14 +13,15 @@ export interface Cause {
 
 /** Matches the status of an answer, as `--client http` and test files report it. Its body may name other codes. */
 const status = (codes: string): RegExp =>
-  new RegExp(
-    String.raw`(^|succeeded: |last one: (refused with ")?)(HTTP|[A-Z]+ /\S*:) (${codes})\b`,
-  )
+  new RegExp(String.raw`(^|succeeded: |last one: (refused with ")?)(HTTP|[A-Z]+ /\S*:) (${codes})\b`)
 
 const REDIRECT =
   "A redirect does not say whether a write has succeeded. Send it with app.fetch(url, { method: 'POST', body }), and look at the response."
 
-/** Errors of operations. Any of them may also be a right answer, so they count only for an operation that never succeeds. */
+/**
+ * Errors of operations. Any of them may also be a right answer, so they count only for an operation that never
+ * succeeds.
+ */
 export const OPERATION_CAUSES: readonly Cause[] = [
   {
     pattern: status('401'),
@@ -47,8 +49,7 @@ export const OPERATION_CAUSES: readonly Cause[] = [
   },
   {
     pattern: status('500'),
-    advice:
-      "The service fails on every such request. Its log, in the run's folder under logs/, should say why.",
+    advice: "The service fails on every such request. Its log, in the run's folder under logs/, should say why.",
   },
   {
     pattern: /fetch failed.*(ECONNREFUSED (127\.0\.0\.1|::1):|ENOTFOUND|EAI_AGAIN)/,
@@ -74,13 +75,11 @@ export const RUN_CAUSES: readonly Cause[] = [
   },
   {
     pattern: /setting up \S+ failed: [A-Z]+ \S+ [45]\d\d/,
-    advice:
-      'The application has refused this request of "setup". Correct it; the logs of the run may say why.',
+    advice: 'The application has refused this request of "setup". Correct it; the logs of the run may say why.',
   },
   {
     pattern: /has no data folder/,
-    advice:
-      'A disk fault needs the data in a volume. Give the service a volume of its own, or choose other faults.',
+    advice: 'A disk fault needs the data in a volume. Give the service a volume of its own, or choose other faults.',
   },
   {
     pattern: /listens only on (127\.|::1)/,
@@ -98,8 +97,7 @@ export const RUN_CAUSES: readonly Cause[] = [
   {
     pattern:
       /^\S+ (printed .*: expected |did not answer init |answered init with |(did not answer|answered) .*: expected \w+_ok)/,
-    advice:
-      'Correct the program, as the first line says. docs/reference/maelstrom.md describes its messages.',
+    advice: 'Correct the program, as the first line says. docs/reference/maelstrom.md describes its messages.',
   },
   {
     pattern: /is not ready: .*\(exit code \d+.*\) ended/,

@@ -24,9 +24,7 @@ const findings = readdirSync(root, { recursive: true, encoding: 'utf8' })
   })
 
 test('the legend counts as many lost elements as the headline', () => {
-  const losses = findings.filter(
-    ({ page }) => page.fates && / lost \d/.test(page.headline.sentence),
-  )
+  const losses = findings.filter(({ page }) => page.fates && / lost \d/.test(page.headline.sentence))
   expect(losses.length).toBeGreaterThan(5)
   for (const { page, folder } of losses)
     expect(page.headline.sentence, folder).toContain(` lost ${page.fates!.totals.lost} `)

@@ -53,9 +53,7 @@ const operationRows = ({ kinds, totals }: RunDifference) => {
     total('leader changes', ({ leaderChanges }) =>
       leaderChanges === undefined ? 'unknown' : formatCount(leaderChanges),
     ),
-    total('recovery', ({ recoveryMs }) =>
-      recoveryMs === undefined ? '-' : formatDuration(recoveryMs),
-    ),
+    total('recovery', ({ recoveryMs }) => (recoveryMs === undefined ? '-' : formatDuration(recoveryMs))),
   ]
 }
 

@@ -12,7 +12,5 @@ export const formatRunDifference = (found: RunDifference, width: number): string
       `${'AB'[at]}  ${chalk.bold(outcome)}  ${printableLine(id, 128)}`,
       ...missing.map((text) => chalk.yellow(`   ${printableLine(text, 400)}`)),
     ]),
-    ...buildDifferenceTables(found).map(({ title, rows }) =>
-      textTable([title, 'A', 'B'], rows, { width, whole: 1 }),
-    ),
+    ...buildDifferenceTables(found).map(({ title, rows }) => textTable([title, 'A', 'B'], rows, { width, whole: 1 })),
   ])

@@ -2,8 +2,8 @@
  * Lays out a proof's operations as bars on a time axis.
  *
  * A proof may combine a 1 ms write with a read a minute later, and a linear axis cannot show both. This axis keeps the
- * order of all invocations and completions, but a gap of t ms takes 1 + log10(1 + t) units of width. Bars therefore overlap
- * exactly when their operations were concurrent.
+ * order of all invocations and completions, but a gap of t ms takes 1 + log10(1 + t) units of width. Bars therefore
+ * overlap exactly when their operations were concurrent.
  *
  * Example: events at 0, 9 and 10,008 ms have gaps of 9 and 9,999 ms, which are drawn 2 and 5 units wide.
  *
@@ -13,7 +13,9 @@ import type { OperationView, Proof } from './proof.ts'
 import { describeLeaderChange } from './run-events.ts'
 import { formatSeconds, printableLine } from './text.ts'
 
-/** The layout of a proof's operations on a time axis. Positions on the axis (`from`, `to`, `at`) are between 0 and 1. */
+/**
+ * The layout of a proof's operations on a time axis. Positions on the axis (`from`, `to`, `at`) are between 0 and 1.
+ */
 export type Drawing = NonNullable<ReturnType<typeof layOutProof>>
 
 /** A proof edge between two drawn operations. `from` and `to` are positions in the list of drawn operations. */
@@ -31,10 +33,7 @@ export const layOutProof = (found: Proof, contradicting?: number) => {
   const last = Math.max(...ends)
   const isInside = (ns: number) => ns > first && ns < last
   const changes = leaderChanges.filter(({ timeNs }) => isInside(timeNs))
-  const moments = [
-    ...active.flatMap(({ fromNs, toNs }) => [fromNs, toNs]),
-    ...changes.map(({ timeNs }) => timeNs),
-  ]
+  const moments = [...active.flatMap(({ fromNs, toNs }) => [fromNs, toNs]), ...changes.map(({ timeNs }) => timeNs)]
   const place = axis([...ends, ...moments.filter(isInside)])
   const hasKeys = new Set(operations.map(({ key }) => key)).size > 1
   const lanes = [...new Set(operations.map(laneOf))]
@@ -81,10 +80,7 @@ export const layOutProof = (found: Proof, contradicting?: number) => {
 }
 
 /** Keeps the edges that have both ends in the drawing. @param indexes the `index` of each drawn operation */
-export const selectDrawnEdges = (
-  edges: NonNullable<Proof['anomaly']['edges']>,
-  indexes: readonly number[],
-) =>
+export const selectDrawnEdges = (edges: NonNullable<Proof['anomaly']['edges']>, indexes: readonly number[]) =>
   edges
     .map(({ from, to, relation, why }) => ({
       from: indexes.indexOf(from),
@@ -104,13 +100,8 @@ const LABEL_MAX = 56
 const labelOf = (operation: OperationView): string => {
   const { f, outcome, error } = operation
   const value = operation.shortValue ?? operation.value
-  const call = value.startsWith(`${f} `)
-    ? value
-    : `${f} ${value.replace(/ \([\w,]+ items?\)$/, '')}`
-  return printableLine(
-    `${call}${outcome === 'ok' ? '' : `: ${outcome}${error && `, ${error}`}`}`,
-    LABEL_MAX,
-  )
+  const call = value.startsWith(`${f} `) ? value : `${f} ${value.replace(/ \([\w,]+ items?\)$/, '')}`
+  return printableLine(`${call}${outcome === 'ok' ? '' : `: ${outcome}${error && `, ${error}`}`}`, LABEL_MAX)
 }
 
 /** Returns the transitive reduction of the real-time order, omitting pairs within one process. */
@@ -118,9 +109,7 @@ const realTimeOrder = (operations: readonly OperationView[]) => {
   const isBefore = (a: OperationView, b: OperationView) => a.toNs !== undefined && a.toNs < b.fromNs
   return operations.flatMap((a, from) =>
     operations.flatMap((b, to) =>
-      isBefore(a, b) &&
-      a.process !== b.process &&
-      !operations.some((c) => isBefore(a, c) && isBefore(c, b))
+      isBefore(a, b) && a.process !== b.process && !operations.some((c) => isBefore(a, c) && isBefore(c, b))
         ? [{ from, to }]
         : [],
     ),

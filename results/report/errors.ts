@@ -1,4 +1,6 @@
-/** Groups the errors of fail and info operations. Errors that differ only in numbers, addresses or IDs form one group. */
+/**
+ * Groups the errors of fail and info operations. Errors that differ only in numbers, addresses or IDs form one group.
+ */
 import { FAIL, type History, INVOKE, NEMESIS, NONE } from '../../checkers/core/history/history.ts'
 import { printableLine } from './text.ts'
 

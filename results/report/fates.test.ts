@@ -6,10 +6,7 @@ import { createSetChecker, setChecker } from '../../checkers/data-types/set/inde
 import type { VerdictRecord } from '../run.ts'
 import { buildFatePlot, FATES, type FatePlot } from './fates.ts'
 
-const verdictOf = (
-  checkers: VerdictRecord['checkers'],
-  lost: readonly number[] = [],
-): VerdictRecord => ({
+const verdictOf = (checkers: VerdictRecord['checkers'], lost: readonly number[] = []): VerdictRecord => ({
   version: 1,
   input: 'x',
   valid: true,
@@ -17,8 +14,7 @@ const verdictOf = (
   reasons: [],
   notes: [],
   checkers,
-  anomalies:
-    lost.length === 0 ? [] : [{ checker: 'c', type: 'lost', summary: '', ops: [], elements: lost }],
+  anomalies: lost.length === 0 ? [] : [{ checker: 'c', type: 'lost', summary: '', ops: [], elements: lost }],
 })
 const ofSet = verdictOf({ set: { valid: true } })
 const ofReplicas = verdictOf({ eventual: { valid: true } })
@@ -55,8 +51,7 @@ describe('in a set workload', () => {
   ])
 
   test('equal elements under different keys are tracked separately', () => {
-    const keyed = (key: string, events: readonly EventInput[]) =>
-      events.map((event) => ({ ...event, key }))
+    const keyed = (key: string, events: readonly EventInput[]) => events.map((event) => ({ ...event, key }))
     const history = timed([
       ...keyed('x', call(0, 'add', 1)),
       ...keyed('y', call(0, 'add', 1)),
@@ -144,12 +139,7 @@ describe('in other replicated workloads', () => {
       ]),
       ofReplicas,
     )!
-    expect([1, 2, 3, 4].map((element) => fateOf(plot, element))).toEqual([
-      'kept',
-      'unknown',
-      'recovered',
-      'removed',
-    ])
+    expect([1, 2, 3, 4].map((element) => fateOf(plot, element))).toEqual(['kept', 'unknown', 'recovered', 'removed'])
   })
 
   test('an element is lost only if a checker reports it', () => {
@@ -162,9 +152,7 @@ describe('in other replicated workloads', () => {
 
 test('histories that are not about sets have no fate plot', () => {
   expect(buildFatePlot(timed(call(0, 'write', 1)), ofReplicas)).toBeUndefined()
-  expect(
-    buildFatePlot(timed([...call(0, 'add', 1), ...call(0, 'read', null, 'ok', 7)]), ofReplicas),
-  ).toBeUndefined()
+  expect(buildFatePlot(timed([...call(0, 'add', 1), ...call(0, 'read', null, 'ok', 7)]), ofReplicas)).toBeUndefined()
   expect(buildFatePlot(History.from([]), ofSet)).toBeUndefined()
 })
 
@@ -174,37 +162,16 @@ describe('the legend counts as many lost elements as the checker', () => {
     Array.from({ length: count }, (_, key) => read([1]).map((event) => ({ ...event, key }))).flat()
 
   test.each([
-    [
-      'unread initial strings and lists',
-      { beginning: { initial: ['a', 'b', [1]] } },
-      read(['a']),
-      2,
-    ],
-    [
-      'keys that lose an unread initial element',
-      { beginning: { initial: [1, 2] } },
-      readKeys(2),
-      2,
-    ],
+    ['unread initial strings and lists', { beginning: { initial: ['a', 'b', [1]] } }, read(['a']), 2],
+    ['keys that lose an unread initial element', { beginning: { initial: [1, 2] } }, readKeys(2), 2],
     ['more such keys than the verdict lists', { beginning: { initial: [1, 2] } }, readKeys(30), 30],
     ['initial elements', { beginning: { initial: [1, 2, 3] } }, [...read([1, 2]), ...read([1])], 2],
-    [
-      'an unacknowledged add',
-      { linearizable: true },
-      [...call(0, 'add', 1, 'info'), ...read([1]), ...read([])],
-      1,
-    ],
-    [
-      'an element that was also duplicated',
-      {},
-      [...call(0, 'add', 1), ...read([1, 1]), ...read([])],
-      1,
-    ],
+    ['an unacknowledged add', { linearizable: true }, [...call(0, 'add', 1, 'info'), ...read([1]), ...read([])], 1],
+    ['an element that was also duplicated', {}, [...call(0, 'add', 1), ...read([1, 1]), ...read([])], 1],
   ])('in a set with %s', async (_, options, events, lost) => {
     const history = timed(events)
     const checked = await createSetChecker(options)(history, unlimited)
-    const anomalies =
-      checked.valid === false ? checked.anomalies.map((one) => ({ ...one, checker: 'set' })) : []
+    const anomalies = checked.valid === false ? checked.anomalies.map((one) => ({ ...one, checker: 'set' })) : []
     const verdict = { ...verdictOf({ set: { valid: false, stats: checked.stats! } }), anomalies }
     expect(checked.stats!.lost).toBe(lost)
     expect(buildFatePlot(history, verdict)!.totals).toMatchObject({ lost, wrong: 0 })

@@ -1,23 +1,11 @@
 /**
- * Classifies each element of a set or broadcast workload as kept, lost, and so on. Sets use the set checker's own analysis
- * (checkers/data-types/set/element-fates.ts). In other workloads, an element is kept if every replica's last read contains
- * it, and lost only if a checker reports it as lost.
+ * Classifies each element of a set or broadcast workload as kept, lost, and so on. Sets use the set checker's own
+ * analysis (checkers/data-types/set/element-fates.ts). In other workloads, an element is kept if every replica's last
+ * read contains it, and lost only if a checker reports it as lost.
  */
 import { unlimited } from '../../checkers/core/checker.ts'
-import {
-  FAIL,
-  type History,
-  INVOKE,
-  NEMESIS,
-  NONE,
-  OK,
-} from '../../checkers/core/history/history.ts'
-import {
-  type Primitive,
-  primitive,
-  show,
-  UnsupportedOperationError,
-} from '../../checkers/core/model.ts'
+import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../checkers/core/history/history.ts'
+import { type Primitive, primitive, show, UnsupportedOperationError } from '../../checkers/core/model.ts'
 import {
   isLost,
   NEVER,
@@ -44,16 +32,7 @@ import { printableLine } from './text.ts'
  * - `lost`: acknowledged, and in the end missing everywhere
  * - `wrong`: read although it was never added, or read twice
  */
-export const FATES = [
-  'kept',
-  'recovered',
-  'removed',
-  'late',
-  'unknown',
-  'divergent',
-  'lost',
-  'wrong',
-] as const
+export const FATES = ['kept', 'recovered', 'removed', 'late', 'unknown', 'divergent', 'lost', 'wrong'] as const
 export type Fate = (typeof FATES)[number]
 
 export type FatePlot = NonNullable<ReturnType<typeof buildFatePlot>>
@@ -69,9 +48,7 @@ const ELEMENTS_MAX = 200_000
 export const buildFatePlot = (history: History, verdict: VerdictRecord) => {
   if (history.length === 0) return undefined
   const elements =
-    verdict.checkers.set === undefined
-      ? replicatedElements(history, verdict)
-      : setElements(history, verdict)
+    verdict.checkers.set === undefined ? replicatedElements(history, verdict) : setElements(history, verdict)
   if (elements.length === 0) return undefined
   const { time } = history.columns
   const endS = Math.max(1e-3, time[history.length - 1]! / 1e9)
@@ -113,8 +90,8 @@ interface Element {
 /** Builds an element's table row. Times are in seconds, and absent for events that did not occur. */
 const rowOf = ({ columns: { time, index } }: History, element: Element) => {
   const { name, fate, add, acked, firstSeen, lastSeen } = element
-  const [addedS, acknowledgedS, firstSeenS, lastSeenS] = [add, acked, firstSeen, lastSeen].map(
-    (position) => (position === NEVER ? undefined : Number((time[position]! / 1e9).toFixed(6))),
+  const [addedS, acknowledgedS, firstSeenS, lastSeenS] = [add, acked, firstSeen, lastSeen].map((position) =>
+    position === NEVER ? undefined : Number((time[position]! / 1e9).toFixed(6)),
   )
   // `op` is the `index` of the add's invocation.
   const op = add === NEVER ? undefined : index[add]!
@@ -138,9 +115,9 @@ const setElements = (history: History, verdict: VerdictRecord): readonly Element
     const elements = trace(false)
     if (countsAgree(elements)) return elements
     // The checker reports no loss if the run ended before the final reads.
-    if (lost === 0)
-      return elements.map((one) => (one.fate === 'lost' ? { ...one, fate: 'unknown' } : one))
-    // The verdict does not record the checker's options. A linearizable set can also lose an element that was only read.
+    if (lost === 0) return elements.map((one) => (one.fate === 'lost' ? { ...one, fate: 'unknown' } : one))
+    // The verdict does not record the checker's options. A linearizable set can also lose an element that was only
+    // read.
     const strict = trace(true)
     return countsAgree(strict) ? strict : [...elements, ...unlistedLosses(elements, Number(lost))]
   } catch (error) {
@@ -165,18 +142,20 @@ const unlistedLosses = (elements: readonly Element[], lost: number): readonly El
   return Array.from({ length }, () => lostUnseen('(an initial element)'))
 }
 
-/** Returns the elements of a key that the checker lists as lost. An anomaly has the key of the operations that prove it. */
+/**
+ * Returns the elements of a key that the checker lists as lost. An anomaly has the key of the operations that prove it.
+ */
 const listLostElements = (history: History, { anomalies }: VerdictRecord, { key }: KeyHistory) =>
   anomalies
     .filter(({ checker, type, ops }) => checker === 'set' && type === 'lost' && ops.length > 0)
     .filter(({ ops }) => operationAt(history, ops[0]!)?.invoke.key === key)
     .flatMap(({ elements = [] }) => elements)
 
-/** The verdict does not record the initial elements. They are those that no client added and that the checker accepts. */
+/**
+ * The verdict does not record the initial elements. They are those that no client added and that the checker accepts.
+ */
 const inferInitialElements = (fates: SetFates, verdict: VerdictRecord): readonly unknown[] =>
-  verdict.checkers.set?.stats?.unexpected === 0
-    ? fates.elements.filter((_, at) => fates.unexpected[at] !== NEVER)
-    : []
+  verdict.checkers.set?.stats?.unexpected === 0 ? fates.elements.filter((_, at) => fates.unexpected[at] !== NEVER) : []
 
 const elementsOfPart = (
   part: KeyHistory,
@@ -188,14 +167,10 @@ const elementsOfPart = (
   const meter = new ResourceMeter(unlimited)
   const fromEmpty = traceElements(history, seenIsKnown, meter)
   const initial = inferInitialElements(fromEmpty, verdict)
-  const fates =
-    initial.length === 0 ? fromEmpty : traceElements(history, seenIsKnown, meter, initial)
-  const divergent = new Set(
-    findFinalGaps(history, fates, meter).gaps.flatMap((gap) => gap.elements),
-  )
+  const fates = initial.length === 0 ? fromEmpty : traceElements(history, seenIsKnown, meter, initial)
+  const divergent = new Set(findFinalGaps(history, fates, meter).gaps.flatMap((gap) => gap.elements))
   const whole = (position: number): number => positions[position] ?? NEVER
-  const nameOf = (element: Primitive) =>
-    key === undefined ? show(element) : `${key}: ${show(element)}`
+  const nameOf = (element: Primitive) => (key === undefined ? show(element) : `${key}: ${show(element)}`)
   const unmatched = new Set(listedAsLost)
   const traced = fates.elements.flatMap((element, at): Element[] => {
     const isListed = unmatched.size > 0 && unmatched.delete(toElements([element])[0]!)
@@ -268,8 +243,7 @@ const replicatedElements = (history: History, verdict: VerdictRecord): readonly 
   for (let position = 0; position < history.length; position++) {
     if (process[position] === NEMESIS) continue
     if (fs[f[position]!] !== 'read') {
-      if (type[position] === INVOKE)
-        noteUpdate(history, draftOf(position, value.at(position)), position)
+      if (type[position] === INVOKE) noteUpdate(history, draftOf(position, value.at(position)), position)
     } else if (type[position] === OK) {
       const elements: unknown = value.at(position)
       if (!Array.isArray(elements)) return []
@@ -288,8 +262,7 @@ const replicatedElements = (history: History, verdict: VerdictRecord): readonly 
   for (const position of lastReads.values()) {
     const start = partner[position]!
     readsOfKey.set(key[start]!, (readsOfKey.get(key[start]!) ?? 0) + 1)
-    for (const element of new Set(value.at(position) as readonly unknown[]))
-      draftOf(start, element).lastReads++
+    for (const element of new Set(value.at(position) as readonly unknown[])) draftOf(start, element).lastReads++
   }
   const lost = reportedElements(verdict, ['lost'])
   const isListCut = verdict.anomalies.some(
@@ -307,8 +280,7 @@ const replicatedElements = (history: History, verdict: VerdictRecord): readonly 
         : divergent.has(text)
           ? 'divergent'
           : undefined
-    const fate =
-      reported !== undefined && add !== NEVER ? reported : fateOf(draft, readsOfKey.get(draft.key))
+    const fate = reported !== undefined && add !== NEVER ? reported : fateOf(draft, readsOfKey.get(draft.key))
     return [{ name, fate, add, acked, firstSeen, lastSeen }]
   })
 }
@@ -330,10 +302,7 @@ const noteUpdate = ({ columns, fs }: History, draft: Draft, position: number): v
 }
 
 /** Collects, as text, the elements that appear in anomalies of the given types. */
-const reportedElements = (
-  { anomalies }: VerdictRecord,
-  types: readonly string[],
-): ReadonlySet<string> =>
+const reportedElements = ({ anomalies }: VerdictRecord, types: readonly string[]): ReadonlySet<string> =>
   new Set(
     anomalies
       .filter(({ type }) => types.includes(type))

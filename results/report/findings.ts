@@ -19,11 +19,7 @@ export interface ReportInput {
 }
 
 /** Measures the history and reads its cluster events. O(events). */
-export const buildReportInput = (
-  run: RunRecord | undefined,
-  verdict: VerdictRecord,
-  history: History,
-): ReportInput => {
+export const buildReportInput = (run: RunRecord | undefined, verdict: VerdictRecord, history: History): ReportInput => {
   const measures = measureHistory(history)
   const failing = measures.kinds.filter(({ ok }) => ok === 0).map(({ f }) => printableLine(f, 60))
   const groups = failing.length === 0 ? [] : groupErrors(history)
@@ -42,17 +38,14 @@ export const VACUOUS: readonly ReasonCode[] = [
 
 /** If the verdict is unknown because the run did too little to be judged, returns that reason. */
 export const findVacuousRunReason = ({ verdict }: ReportInput): Reason | undefined =>
-  verdict.outcome === 'unknown'
-    ? verdict.reasons.find(({ code }) => VACUOUS.includes(code))
-    : undefined
+  verdict.outcome === 'unknown' ? verdict.reasons.find(({ code }) => VACUOUS.includes(code)) : undefined
 
 /** Whether the run failed before its first client operation, which leaves nothing to check. */
 export const neverStarted = ({ verdict, measures }: ReportInput): boolean =>
   verdict.outcome === 'error' && measures.operations === 0
 
 /** Whether the faults of the run are known: a history from another tool may not record them. */
-export const hasFaultRecords = ({ run, events }: ReportInput): boolean =>
-  run !== undefined || events.isRecorded
+export const hasFaultRecords = ({ run, events }: ReportInput): boolean => run !== undefined || events.isRecorded
 
 /** Names what was checked: `the register test of etcd`, or the name of the history file. */
 export const describeTestSubject = ({ run, verdict }: ReportInput): string =>

@@ -14,9 +14,7 @@ const findings = ({ run, verdict, history }: Sample, change: Partial<VerdictReco
   buildReportInput(run, { ...verdict, ...change }, history)
 
 const screen = (sample: Sample, change: Partial<VerdictRecord> = {}) =>
-  buildVerdictOverview(findings(sample, change), [
-    { node: 'n1', number: 1, text: 'the last words' },
-  ])
+  buildVerdictOverview(findings(sample, change), [{ node: 'n1', number: 1, text: 'the last words' }])
 
 describe('advice', () => {
   const adviceFor = (code: ReasonCode, message = 'a reason') =>
@@ -36,9 +34,7 @@ describe('advice', () => {
   test('depends on the reason code, not on the message, and so does the verdict in the headline', () => {
     const messages = ['out of time', 'the fault kill #1 had no effect', 'n1 does not build', '']
     for (const code of reasonCodes) {
-      const screens = messages.map((message) =>
-        screen(register, conclusionFromReason(code, message)),
-      )
+      const screens = messages.map((message) => screen(register, conclusionFromReason(code, message)))
       const told = screens.map(({ advice, headline, outcome }) => [advice, headline.word, outcome])
       expect(told).toEqual(Array(messages.length).fill(told[0]))
     }
@@ -106,22 +102,15 @@ test('a failed run does not claim that the system satisfies a consistency level'
 })
 
 test('a run that proves nothing says so in its headline', () => {
-  const { word, sentence } = screen(
-    register,
-    conclusionFromReason('vacuous', 'no ok operation'),
-  ).headline
+  const { word, sentence } = screen(register, conclusionFromReason('vacuous', 'no ok operation')).headline
   expect(word).toBe('PROVES NOTHING')
   expect(sentence).toBe('the register test of etcd tested too little: no ok operation')
 })
 
 test('a reason that several checkers give appears once', () => {
   const vacuous = deriveConclusion([
-    ...['stats', 'linearizable'].map(
-      (checker) => ({ code: 'vacuous', message: 'no ok operation', checker }) as const,
-    ),
-    ...['causal', 'sequential'].map(
-      (checker) => ({ code: 'out-of-time', message: 'too slow', checker }) as const,
-    ),
+    ...['stats', 'linearizable'].map((checker) => ({ code: 'vacuous', message: 'no ok operation', checker }) as const),
+    ...['causal', 'sequential'].map((checker) => ({ code: 'out-of-time', message: 'too slow', checker }) as const),
   ])
   const text = consoleReport({
     ...register,
@@ -137,10 +126,7 @@ test.each(['vacuous', 'too-few-operations', 'no-final-reads'] as const)(
   'the advice for %s names no option of a run if the history is from another tool',
   (code) => {
     const verdict = { ...register.verdict, ...conclusionFromReason(code, 'a reason') }
-    const { advice } = buildVerdictOverview(
-      buildReportInput(undefined, verdict, register.history),
-      [],
-    )
+    const { advice } = buildVerdictOverview(buildReportInput(undefined, verdict, register.history), [])
     expect(advice).toEqual([expect.not.stringContaining('--')])
   },
 )
@@ -189,12 +175,10 @@ describe('the consistency summary', () => {
       alsoNot: 'serializable',
     }
     const checkers = (valid: boolean | 'unknown') => ({ 'list-append': { valid, stats } })
-    expect(standing({ ...violation('list-append', 'G2-item'), checkers: checkers(false) })).toEqual(
-      {
-        kept: 'snapshot-isolation',
-        broken: 'repeatable-read',
-      },
-    )
+    expect(standing({ ...violation('list-append', 'G2-item'), checkers: checkers(false) })).toEqual({
+      kept: 'snapshot-isolation',
+      broken: 'repeatable-read',
+    })
     expect(standing({ checkers: checkers('unknown') })).toEqual({})
     const all = {
       'list-append': { valid: true, stats: { strongest: 'serializable', not: 'none' } },
@@ -209,29 +193,19 @@ describe('the consistency summary', () => {
 
 describe('the error of a node', () => {
   const place = 'uncaught-exception: 1 line in the logs; first n0, n0.log:9'
-  const notes = [
-    `${place}: Error: boom`,
-    'panic: 1 line in the logs; first n1, n1.log:2: panic: other',
-  ]
+  const notes = [`${place}: Error: boom`, 'panic: 1 line in the logs; first n1, n1.log:2: panic: other']
   const message = 'n0 ended with exit code 1; its log says: Error: boom'
 
   test('appears once on the console if the node crashed', () => {
-    const anomalies = [
-      { type: 'crash', checker: 'run-processes', summary: message, ops: [], rule: 'lost' },
-    ]
-    const rules = [
-      { ...set.verdict.rules![0]!, checker: 'run-processes', headline: `crashed: ${message}` },
-    ]
+    const anomalies = [{ type: 'crash', checker: 'run-processes', summary: message, ops: [], rule: 'lost' }]
+    const rules = [{ ...set.verdict.rules![0]!, checker: 'run-processes', headline: `crashed: ${message}` }]
     const verdict = { ...set.verdict, anomalies, rules, notes }
     expect(consoleReport({ ...set, verdict, folder: 'x' }).match(/boom/g)).toHaveLength(1)
     expect(screen(set, verdict).notes).toEqual([place, notes[1]])
   })
 
   test('leaves a whole sentence as the headline if the node did not start', () => {
-    const failure = conclusionFromReason(
-      'not-ready',
-      `${message}; last on standard error: ${'at main, '.repeat(9)}`,
-    )
+    const failure = conclusionFromReason('not-ready', `${message}; last on standard error: ${'at main, '.repeat(9)}`)
     const overview = screen(register, { ...failure, notes })
     expect(overview.headline.sentence).toBe('n0 ended with exit code 1')
     expect(overview.notes).toEqual([place, notes[1]])
@@ -249,8 +223,5 @@ test('the first broken rule is that of the first anomaly', () => {
     status: 'broken' as const,
   }))
   const anomalies = ['later', 'earlier'].map((rule) => ({ ...anomaly, rule }))
-  expect(screen(set, { rules, anomalies }).brokenRules).toEqual([
-    'later (a paper)',
-    'earlier (a paper)',
-  ])
+  expect(screen(set, { rules, anomalies }).brokenRules).toEqual(['later (a paper)', 'earlier (a paper)'])
 })

@@ -1,18 +1,13 @@
 /**
- * Data for the top of the page: the headline, the consistency levels, and the command that repeats the run. A vacuous run
- * leads with the reason and advice, so that it is not mistaken for a valid run.
+ * Data for the top of the page: the headline, the consistency levels, and the command that repeats the run. A vacuous
+ * run leads with the reason and advice, so that it is not mistaken for a valid run.
  */
 
 import type { Stats } from '../../checkers/core/checker.ts'
 import { listErrorReasons, outcomeOfReason, type ReasonCode } from '../outcome.ts'
 import type { Placement } from '../run.ts'
 import { suggestNextSteps } from './advice.ts'
-import {
-  describeTestSubject,
-  findVacuousRunReason,
-  neverStarted,
-  type ReportInput,
-} from './findings.ts'
+import { describeTestSubject, findVacuousRunReason, neverStarted, type ReportInput } from './findings.ts'
 import {
   formatPromise,
   groupByMessage,
@@ -48,9 +43,7 @@ export const buildVerdictOverview = (findings: ReportInput, lastLines: readonly 
     outcome,
     headline: shortHeadline(findings),
     /** What went wrong in the harness or the environment. */
-    problems: someLines(
-      listErrorReasons(verdict).flatMap(({ message, log = [] }) => [message, ...log]),
-    ),
+    problems: someLines(listErrorReasons(verdict).flatMap(({ message, log = [] }) => [message, ...log])),
     /** Why checkers could not decide. */
     reasons: hasStarted ? undecided(findings) : [],
     advice: isSettled ? [] : suggestNextSteps(findings),
@@ -58,22 +51,15 @@ export const buildVerdictOverview = (findings: ReportInput, lastLines: readonly 
     brokenRules: listBrokenRules(verdict),
     untestedRules: hasStarted && !isViolated ? listRuleTexts(verdict.rules, 'not-tested') : [],
     /** The rows of the table of all rules. */
-    rules: mergeRules(hasStarted ? (verdict.rules ?? []) : []).map(
-      ({ status, says, situation, tested, source }) =>
-        [
-          ruleLabels[status],
-          says,
-          situation,
-          tested === undefined ? '' : formatCount(tested),
-          source,
-        ].map((text) => printableLine(text, 400)),
+    rules: mergeRules(hasStarted ? (verdict.rules ?? []) : []).map(({ status, says, situation, tested, source }) =>
+      [ruleLabels[status], says, situation, tested === undefined ? '' : formatCount(tested), source].map((text) =>
+        printableLine(text, 400),
+      ),
     ),
-    // Omit the consistency levels of a failed run, because such a run does not show that the system satisfies any level.
+    // Omit the consistency levels of a failed run, because such a run does not show that the system satisfies any
+    // level.
     standing: isSettled || isViolated ? summarizeLevels(findings) : {},
-    found:
-      isSettled || isViolated || !hasStarted
-        ? listFindingSummaries(findings)
-        : listPassedCheckers(findings),
+    found: isSettled || isViolated || !hasStarted ? listFindingSummaries(findings) : listPassedCheckers(findings),
     notes: someLines(collectVerdictNotes(findings)),
     /** After a harness failure: the last log lines of each node, unless a problem already quotes a log. */
     lastLines: outcome === 'error' && verdict.reasons.every(({ log }) => !log) ? lastLines : [],
@@ -88,14 +74,13 @@ const someLines = (texts: readonly string[]): readonly string[] =>
 export const collectVerdictNotes = (findings: ReportInput): readonly string[] => [
   ...findings.verdict.notes.map((note) => omitRepeatedQuote(findings, note)),
   ...findings.events.warnings.filter(
-    (text) =>
-      !listErrorReasons(findings.verdict).some(({ message }) =>
-        text.endsWith(printableLine(message)),
-      ),
+    (text) => !listErrorReasons(findings.verdict).some(({ message }) => text.endsWith(printableLine(message))),
   ),
 ]
 
-/** A note about the logs ends with `FILE:LINE: TEXT`. If the headline quotes that text, the note keeps only its place. */
+/**
+ * A note about the logs ends with `FILE:LINE: TEXT`. If the headline quotes that text, the note keeps only its place.
+ */
 const omitRepeatedQuote = (findings: ReportInput, note: string): string => {
   const [, place, quote] = /^(.*?\.log:\d+): (.+)$/.exec(note) ?? []
   return quote !== undefined && isInHeadline(findings, quote) ? place! : note
@@ -115,7 +100,10 @@ const shortHeadline = (findings: ReportInput): Headline => {
     : whole
 }
 
-/** Reasons that are hidden after a violation: a crash ends the run early, so other checkers are bound to lack operations. */
+/**
+ * Reasons that are hidden after a violation: a crash ends the run early, so other checkers are bound to lack
+ * operations.
+ */
 const AFTER_VIOLATION: readonly ReasonCode[] = [
   'incomplete-run',
   'no-final-reads',
@@ -132,23 +120,19 @@ const undecided = (findings: ReportInput): readonly string[] => {
     // The headline of a vacuous run already gives this reason.
     .filter(({ message }) => message !== findVacuousRunReason(findings)?.message)
   return someLines(
-    groupByMessage(reasons).map(({ checkers, message }) =>
-      checkers === '' ? message : `${checkers}: ${message}`,
-    ),
+    groupByMessage(reasons).map(({ checkers, message }) => (checkers === '' ? message : `${checkers}: ${message}`)),
   )
 }
 
 /**
- * Summarizes which consistency levels the history satisfies and violates. Uses the result of a checker that tested several
- * levels (a `Placement`) if there is one, otherwise the verdicts of single-level checkers.
+ * Summarizes which consistency levels the history satisfies and violates. Uses the result of a checker that tested
+ * several levels (a `Placement`) if there is one, otherwise the verdicts of single-level checkers.
  */
 export const summarizeLevels = ({ verdict }: ReportInput): LevelSummary => {
   const { placement, checkers, anomalies } = verdict
   const placed =
     placement ??
-    Object.values(checkers).flatMap(({ valid, stats }) =>
-      valid === 'unknown' ? [] : placementIn(stats),
-    )[0]
+    Object.values(checkers).flatMap(({ valid, stats }) => (valid === 'unknown' ? [] : placementIn(stats)))[0]
   if (placed !== undefined) {
     const { strongest, weakestBroken, undecided } = placed
     return {
@@ -158,19 +142,18 @@ export const summarizeLevels = ({ verdict }: ReportInput): LevelSummary => {
     }
   }
   const isLevel = (name: string) => ['linearizable', 'sequential', 'causal'].includes(name)
-  const kept = Object.keys(checkers).filter(
-    (name) => isLevel(name) && checkers[name]!.valid === true,
-  )
+  const kept = Object.keys(checkers).filter((name) => isLevel(name) && checkers[name]!.valid === true)
   const broken = new Set(anomalies.map(({ checker }) => checker).filter(isLevel))
   return {
     ...(kept.length === 0 ? {} : { kept: kept.join(', ') }),
-    ...(broken.size === 0
-      ? {}
-      : { broken: [...broken].join(', '), open: 'weaker levels were not judged' }),
+    ...(broken.size === 0 ? {} : { broken: [...broken].join(', '), open: 'weaker levels were not judged' }),
   }
 }
 
-/** Reads the strongest satisfied and weakest violated level from a checker's stats. Transaction checkers call the latter `not`. */
+/**
+ * Reads the strongest satisfied and weakest violated level from a checker's stats. Transaction checkers call the latter
+ * `not`.
+ */
 const placementIn = (stats: Stats = {}): readonly Omit<Placement, 'anomalies'>[] => {
   const { strongest, weakestBroken = stats.not, undecided } = stats
   if (typeof strongest !== 'string' || typeof weakestBroken !== 'string') return []

@@ -12,7 +12,10 @@ export type Graph = NonNullable<ReturnType<typeof buildCycleGraph>>
 const NODES_MAX = 40
 const SUPPORT_MAX = 100
 
-/** Builds the graph of a proof's cycle. Returns undefined if there is no cycle or it has more than `NODES_MAX` operations. */
+/**
+ * Builds the graph of a proof's cycle. Returns undefined if there is no cycle or it has more than `NODES_MAX`
+ * operations.
+ */
 export const buildCycleGraph = ({ anomaly, operations }: Proof) => {
   const edges = anomaly.edges ?? []
   const length = cycleLength(edges)
@@ -25,8 +28,7 @@ export const buildCycleGraph = ({ anomaly, operations }: Proof) => {
     nodes: indexes.map((index, at) => {
       const operation = operations.find((one) => one.index === index)
       const name = `T${at + 1}`
-      if (operation === undefined)
-        return { index, name, label: `operation ${index}`, outcome: 'info' as const }
+      if (operation === undefined) return { index, name, label: `operation ${index}`, outcome: 'info' as const }
       const { key, f, value, shortValue, outcome } = operation
       const call = f === 'txn' ? (shortValue ?? value) : `${f} ${value}`
       return { index, name, label: `${key === '' ? '' : `${key}: `}${call}`, outcome }
@@ -37,7 +39,10 @@ export const buildCycleGraph = ({ anomaly, operations }: Proof) => {
   }
 }
 
-/** The `index` of the operation that reports mark as wrong. A cycle has none, because all its operations share the blame. */
+/**
+ * The `index` of the operation that reports mark as wrong. A cycle has none, because all its operations share the
+ * blame.
+ */
 export const findMarkedOperation = (found: Proof): number | undefined =>
   buildCycleGraph(found) === undefined ? found.wrong : undefined
 

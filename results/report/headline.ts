@@ -1,6 +1,6 @@
 /**
- * States the verdict in one sentence. A violation names the rule that broke, and the promised model only if the rule follows
- * from it. The checker's summary follows below the headline.
+ * States the verdict in one sentence. A violation names the rule that broke, and the promised model only if the rule
+ * follows from it. The checker's summary follows below the headline.
  */
 
 import { getOwnValue } from '../../checkers/core/maps.ts'
@@ -54,7 +54,9 @@ const nameError = (findings: ReportInput): string => {
   return hasUserTestError(findings) ? 'SET-UP ERROR' : 'INFRASTRUCTURE FAILURE'
 }
 
-/** Anomalies that are expected if the vendor promises only best effort. They result from lost writes or an unsafe lock. */
+/**
+ * Anomalies that are expected if the vendor promises only best effort. They result from lost writes or an unsafe lock.
+ */
 const DOCUMENTED_AT_BEST_EFFORT: ReadonlySet<string> = new Set([
   'lost',
   'divergence',
@@ -68,15 +70,23 @@ const DOCUMENTED_AT_BEST_EFFORT: ReadonlySet<string> = new Set([
   'two-holders',
 ])
 
-/** Whether the first anomaly is one that the vendor documents. It then breaks the rule that schism checks, but no promise. */
+/**
+ * Whether the first anomaly is one that the vendor documents. It then breaks the rule that schism checks, but no
+ * promise.
+ */
 const isDocumented = ({ run, verdict: { anomalies } }: ReportInput): boolean =>
   run?.claim.model === 'best-effort' && DOCUMENTED_AT_BEST_EFFORT.has(anomalies[0]?.type ?? '')
 
-/** Whether the system's claim bears on the verdict. It does not if another rule broke, such as one about cancelled jobs. */
+/**
+ * Whether the system's claim bears on the verdict. It does not if another rule broke, such as one about cancelled jobs.
+ */
 const isClaimAtStake = ({ verdict }: ReportInput): boolean =>
   verdict.anomalies.length === 0 || findRuleOf(verdict, verdict.anomalies[0])?.isOfModel === true
 
-/** Formats the vendor's promise for the headline. It also says so if the workload checked a stronger level than promised. */
+/**
+ * Formats the vendor's promise for the headline. It also says so if the workload checked a stronger level than
+ * promised.
+ */
 const describePromise = (findings: ReportInput): string => {
   const { run, verdict } = findings
   if (run === undefined || !isClaimAtStake(findings)) return ''
@@ -129,9 +139,7 @@ export const listFindingSummaries = (findings: ReportInput): readonly string[] =
   const undecided = groupByMessage(reasons).flatMap(({ checkers, message }) =>
     checkers === ''
       ? []
-      : [
-          `${checkers}: unknown${isInHeadline(findings, message) ? '' : `, ${printableLine(message)}`}`,
-        ],
+      : [`${checkers}: unknown${isInHeadline(findings, message) ? '' : `, ${printableLine(message)}`}`],
   )
   return [...listPassedCheckers(findings), ...undecided]
 }
@@ -155,16 +163,14 @@ export const listPassedCheckers = ({ verdict }: ReportInput): readonly string[] 
 /** Lists the checkers that passed, except those that only collect statistics or check the run's health. */
 const passedCheckers = ({ checkers }: VerdictRecord): readonly string[] =>
   Object.keys(checkers).filter(
-    (name) =>
-      checkers[name]!.valid === true && !/^(stats|availability|performance|run-.*)$/.test(name),
+    (name) => checkers[name]!.valid === true && !/^(stats|availability|performance|run-.*)$/.test(name),
   )
 
 const describeViolation = (findings: ReportInput): string => {
   const { run, verdict } = findings
   const anomaly = verdict.anomalies[0]
   if (anomaly === undefined) return `${describeTestSubject(findings)} found a violation`
-  const system =
-    run === undefined ? printableLine(verdict.input, 120) : printableLine(run.system, 60)
+  const system = run === undefined ? printableLine(verdict.input, 120) : printableLine(run.system, 60)
   const title = findTitle(findings)
   if (title !== undefined) return `${system}: ${printableLine(title)}`
   const others = verdict.anomalies.length - 1

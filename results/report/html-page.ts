@@ -3,10 +3,7 @@ import { createHash } from 'node:crypto'
 import type { PageFiles } from './page-build.ts'
 
 /** A Content-Security-Policy that admits the page's script and style by their hashes. */
-export const contentPolicy = (
-  { script, style }: PageFiles,
-  directives: readonly string[],
-): string =>
+export const contentPolicy = ({ script, style }: PageFiles, directives: readonly string[]): string =>
   [
     `default-src 'none'`,
     `script-src ${hash(script)}`,
@@ -16,16 +13,10 @@ export const contentPolicy = (
     ...directives,
   ].join('; ')
 
-const hash = (code: string): string =>
-  `'sha256-${createHash('sha256').update(code).digest('base64')}'`
+const hash = (code: string): string => `'sha256-${createHash('sha256').update(code).digest('base64')}'`
 
 /** Assembles an HTML document. `head` and `body` are lists of HTML elements, written one per line. */
-export const htmlPage = (
-  title: string,
-  style: string,
-  head: readonly string[],
-  body: readonly string[],
-): string =>
+export const htmlPage = (title: string, style: string, head: readonly string[], body: readonly string[]): string =>
   [
     '<!doctype html>',
     '<html lang="en">',

@@ -6,7 +6,9 @@ interface Versioned {
   readonly userSystem?: unknown
 }
 
-/** Returns a run's version of the system, or the empty string for a placeholder or the image tag of a compose project. */
+/**
+ * Returns a run's version of the system, or the empty string for a placeholder or the image tag of a compose project.
+ */
 export const knownVersion = ({ systemVersion, userSystem }: Versioned): string => {
   const isCompose = typeof userSystem === 'object' && userSystem !== null && 'compose' in userSystem
   return isCompose || PLACEHOLDER_VERSIONS.includes(systemVersion) ? '' : systemVersion

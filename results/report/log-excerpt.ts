@@ -46,11 +46,7 @@ const DOCKER_TIME = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?Z /
 const SIMULATED_TIME = /^(\d{1,9}\.\d{1,9}) /
 
 /** Selects at most `linesMax` lines of one node's log. O(characters + lines × spans). */
-export const logExcerpt = (
-  name: string,
-  text: string,
-  options: ExcerptOptions,
-): Omit<NodeLog, 'unreadBytes'> => {
+export const logExcerpt = (name: string, text: string, options: ExcerptOptions): Omit<NodeLog, 'unreadBytes'> => {
   const node = printableLine(name, 40)
   const all = text === '' ? [] : text.replace(/\n$/, '').split('\n')
   const times = all.map((one) => timeOf(one, Date.parse(options.origin)))

@@ -1,16 +1,9 @@
 /**
- * Computes outcome counts and latencies per `f`. Only ok operations count towards latency: a timed-out operation would only
- * measure the timeout, and a failed one may have done no work.
+ * Computes outcome counts and latencies per `f`. Only ok operations count towards latency: a timed-out operation would
+ * only measure the timeout, and a failed one may have done no work.
  */
 
-import {
-  FAIL,
-  type History,
-  INVOKE,
-  NEMESIS,
-  NONE,
-  OK,
-} from '../../checkers/core/history/history.ts'
+import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../checkers/core/history/history.ts'
 import { readObservations } from '../../checkers/shared/fault-events.ts'
 import { findQuantile } from '../../checkers/shared/quantiles.ts'
 import type { VerdictRecord } from '../run.ts'
@@ -22,9 +15,7 @@ export type HistoryMetrics = ReturnType<typeof measureHistory>
 export const measureHistory = (history: History) => {
   const { time, type, process, partner, f } = history.columns
   const { timed } = history
-  const recovery = readObservations(history).find(
-    (one) => one.kind === 'phase' && one.phase === 'recovery',
-  )
+  const recovery = readObservations(history).find((one) => one.kind === 'phase' && one.phase === 'recovery')
   const until = recovery?.time ?? Number.POSITIVE_INFINITY
   const tallies = history.fs.map(() => ({ ok: 0, fail: 0, info: 0, latencies: [] as number[] }))
   let first = -1
@@ -72,15 +63,7 @@ const quantiles = (latencies: readonly number[]) => {
 }
 
 /** The headers of the table of outcomes and latencies per `f`, on the console and on the page. */
-export const outcomeTableHeaders: readonly string[] = [
-  'f',
-  'ok',
-  'fail',
-  'info',
-  'p50',
-  'p99',
-  'max',
-]
+export const outcomeTableHeaders: readonly string[] = ['f', 'ok', 'fail', 'info', 'p50', 'p99', 'max']
 
 export const formatOutcomeRows = ({ kinds }: HistoryMetrics): readonly (readonly string[])[] =>
   kinds.map(({ f, ok, fail, info, latency }) => [
@@ -96,9 +79,7 @@ export const formatOutcomeRows = ({ kinds }: HistoryMetrics): readonly (readonly
 /** Returns the performance figures that Maelstrom users optimize, where they were measured. */
 export const listPerformanceFigures = ({ checkers }: VerdictRecord) => {
   const stats = checkers.performance?.stats ?? {}
-  const stable = ['p50', 'p99', 'max'].map(
-    (one) => `${one} ${formatDuration(Number(stats[`stableMs.${one}`]))}`,
-  )
+  const stable = ['p50', 'p99', 'max'].map((one) => `${one} ${formatDuration(Number(stats[`stableMs.${one}`]))}`)
   return [
     ...('messagesPerOp' in stats
       ? [

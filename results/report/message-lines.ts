@@ -9,7 +9,10 @@
  */
 
 export const MESSAGE_LOG = 'messages.log'
-/** Beside the message log of a finding: that of the nearest run without a violation. Its first line says how that run differs. */
+/**
+ * Beside the message log of a finding: that of the nearest run without a violation. Its first line says how that run
+ * differs.
+ */
 export const PASSING_LOG = 'passing-messages.log'
 /** Beside the message log of real servers on virtual time: their packets, for Wireshark. */
 export const PCAP_FILE = 'traffic.pcap'
@@ -21,7 +24,10 @@ export interface MessageLine {
   /** Undefined for an event within a node: it starts, prints a line, or writes to its disk. */
   readonly to: string | undefined
   readonly isLost: boolean
-  /** How long the message took, or why it was lost. On TCP, the connection's number follows, and `back` if it goes to the opener. */
+  /**
+   * How long the message took, or why it was lost. On TCP, the connection's number follows, and `back` if it goes to
+   * the opener.
+   */
   readonly fate: string
   /** The message type, which is the first word of `text`. */
   readonly type: string
@@ -41,8 +47,8 @@ export const parseMessageLine = (text: string): MessageLine | undefined => {
 export const isClient = (name: string): boolean => /^c(\d+|lients)$/.test(name)
 
 /**
- * Returns a filter that drops repeated messages, such as heartbeats. A message is a repeat if it equals the previous message
- * of the same type between the same two nodes. Client requests are always kept, except status requests.
+ * Returns a filter that drops repeated messages, such as heartbeats. A message is a repeat if it equals the previous
+ * message of the same type between the same two nodes. Client requests are always kept, except status requests.
  */
 export const dropRepeats = (): ((line: MessageLine) => boolean) => {
   const last = new Map<string, string>()

@@ -23,16 +23,12 @@ export const nodeLogs = (
   spans: readonly Span[],
 ): readonly NodeLog[] => {
   const all = withFileError(folder, 'cannot be read', () => listRegularFiles(folder))
-  const names = all.filter(
-    (name) => name.endsWith('.log') && ![MESSAGE_LOG, PASSING_LOG].includes(name),
-  )
+  const names = all.filter((name) => name.endsWith('.log') && ![MESSAGE_LOG, PASSING_LOG].includes(name))
   const linesMax = Math.min(LINES_MAX, Math.floor(ALL_LINES_MAX / Math.max(1, names.length)))
   const options = { origin: clockOrigin ?? startedAt, spans, linesMax }
   return names.map((name) => {
     const path = join(folder, name)
-    const { text, unreadBytes } = withFileError(path, 'cannot be read', () =>
-      readTail(path, READ_MAX),
-    )
+    const { text, unreadBytes } = withFileError(path, 'cannot be read', () => readTail(path, READ_MAX))
     return { unreadBytes, ...logExcerpt(basename(name, '.log'), text, options) }
   })
 }
@@ -42,10 +38,7 @@ const OPS_MAX = 40
 const NEAR_NS = 2e9
 
 /** Returns the time ranges around each fault's start and end, each leader change, and each operation of a proof. */
-export const findRelevantSpans = (
-  history: History,
-  { anomalies }: VerdictRecord,
-): readonly Span[] => {
+export const findRelevantSpans = (history: History, { anomalies }: VerdictRecord): readonly Span[] => {
   const { faults, leaderChanges } = readRunEvents(history)
   const proven = new Set(anomalies.slice(0, PROOFS_MAX).flatMap(({ ops }) => ops.slice(0, OPS_MAX)))
   const { index, time } = history.columns

@@ -1,6 +1,6 @@
 /**
- * Per-node time series for the charts: clock offsets, and the number of elements that each replica's reads returned. They
- * are downsampled, so their size does not depend on the length of the run.
+ * Per-node time series for the charts: clock offsets, and the number of elements that each replica's reads returned.
+ * They are downsampled, so their size does not depend on the length of the run.
  */
 
 import { type History, NEMESIS, OK } from '../../checkers/core/history/history.ts'
@@ -59,8 +59,8 @@ export interface Convergence extends NodeSeries {
 }
 
 /**
- * Plots, per node, the size of its latest read of each key, summed over the keys. Undefined if reads do not return lists of
- * elements or updates, or if only one node was read.
+ * Plots, per node, the size of its latest read of each key, summed over the keys. Undefined if reads do not return
+ * lists of elements or updates, or if only one node was read.
  */
 export const buildConvergenceSeries = (
   history: History,
@@ -92,9 +92,7 @@ export const buildConvergenceSeries = (
       .slice(0, NODES_MAX)
       .map((name, number) => ({ name: printableLine(name, 40), values: values[number]! })),
     ...(restS === undefined ? {} : { restS }),
-    ...(restS === undefined || typeof convergenceMs !== 'number'
-      ? {}
-      : { agreedS: restS + convergenceMs / 1e3 }),
+    ...(restS === undefined || typeof convergenceMs !== 'number' ? {} : { agreedS: restS + convergenceMs / 1e3 }),
   }
 }
 

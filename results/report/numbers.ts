@@ -1,12 +1,9 @@
 /** Arithmetic that reports and their pages share. */
 
-/** Binary search: returns the first index in [low, high) whose value is at least `wanted`, or `high` if there is none. */
-export const lowerBound = (
-  column: ArrayLike<number>,
-  wanted: number,
-  low = 0,
-  high = column.length,
-): number => {
+/**
+ * Binary search: returns the first index in [low, high) whose value is at least `wanted`, or `high` if there is none.
+ */
+export const lowerBound = (column: ArrayLike<number>, wanted: number, low = 0, high = column.length): number => {
   let [first, end] = [low, high]
   while (first < end) {
     const middle = (first + end) >> 1

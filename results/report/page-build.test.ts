@@ -38,7 +38,5 @@ test('a page carries the licence of each package in it, and a package without on
   writeFileSync(join(library, 'index.js'), 'console.log(1)')
   await expect(buildPage(sources)).rejects.toThrow(/library cannot be bundled: it has no licence/)
   writeFileSync(join(library, 'LICENSE.md'), 'Copyright Somebody\r\n')
-  expect((await buildPage(sources)).script).toContain(
-    '/*! @some/library 1.2.3\n\nCopyright Somebody\n*/',
-  )
+  expect((await buildPage(sources)).script).toContain('/*! @some/library 1.2.3\n\nCopyright Somebody\n*/')
 })

@@ -1,7 +1,7 @@
 /**
  * Bundles a page's sources into one script, one style sheet and one worker script, which each report inlines. `npm run
- * build` does this once, so an installed schism never bundles. When schism runs from source, the first report builds the
- * bundle and caches it with the hashes of its inputs.
+ * build` does this once, so an installed schism never bundles. When schism runs from source, the first report builds
+ * the bundle and caches it with the hashes of its inputs.
  */
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
@@ -40,8 +40,7 @@ export const cachedPage = async (sources: string, cache: string): Promise<PageFi
   const name = createHash('sha256').update(resolve(sources)).digest('hex').slice(0, 16)
   const path = join(cache, `${name}.json`)
   const kept = existsSync(path) ? (JSON.parse(await readFile(path, 'utf8')) as Build) : undefined
-  if (kept && isDeepStrictEqual(await hashFiles(Object.keys(kept.inputs)), kept.inputs))
-    return kept.files
+  if (kept && isDeepStrictEqual(await hashFiles(Object.keys(kept.inputs)), kept.inputs)) return kept.files
   const made = await build(sources)
   await mkdir(cache, { recursive: true })
   // Several tests may build at the same time, so each writes a file of its own and renames it.

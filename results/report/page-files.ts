@@ -1,4 +1,6 @@
-/** Loads the page's code: prebuilt files in a built schism, or a cached bundle when running from source, as tests do. */
+/**
+ * Loads the page's code: prebuilt files in a built schism, or a cached bundle when running from source, as tests do.
+ */
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -16,11 +16,7 @@ const call = (process: number, f: string, value: unknown, seen = value): EventIn
 const timed = (events: readonly EventInput[]): History =>
   History.from(events.map((event, at) => ({ ...event, time: at * 1e6 })))
 
-const proofsOf = (
-  history: History,
-  anomaly: Partial<FoundAnomaly>,
-  change: Partial<VerdictRecord> = {},
-) =>
+const proofsOf = (history: History, anomaly: Partial<FoundAnomaly>, change: Partial<VerdictRecord> = {}) =>
   pageProofs(
     history,
     {
@@ -164,9 +160,7 @@ describe('sessions', () => {
     const [session, ...others] = proofsOf(history, proof).proofs[0]!.sessions
     expect(others).toEqual([])
     expect(session).toMatchObject({ process: 0, omitted: 0 })
-    expect(
-      session!.operations.map(({ index }) => [index, session!.inProof.includes(index)]),
-    ).toEqual([
+    expect(session!.operations.map(({ index }) => [index, session!.inProof.includes(index)])).toEqual([
       [0, true],
       [4, true],
       [6, true],

@@ -1,6 +1,7 @@
 /**
- * Prepares the proofs for the page. Each has a table and a drawing of its operations, a graph of its cycle, the sessions
- * involved, and the faults around it. Also prepares the longest linearizable prefix and the consistency levels.
+ * Prepares the proofs for the page. Each has a table and a drawing of its operations, a graph of its cycle, the
+ * sessions involved, and the faults around it. Also prepares the longest linearizable prefix and the consistency
+ * levels.
  */
 import type { History } from '../../checkers/core/history/history.ts'
 import type { FoundAnomaly, VerdictRecord } from '../run.ts'
@@ -28,8 +29,7 @@ export const pageProofs = (
   replayCommand?: string,
 ) => {
   const partial = witness?.valid === false ? witness.partial : undefined
-  const view = (anomaly: FoundAnomaly) =>
-    pageProof(history, anomaly, events, { stuck: partial?.stuck, replayCommand })
+  const view = (anomaly: FoundAnomaly) => pageProof(history, anomaly, events, { stuck: partial?.stuck, replayCommand })
   const shown = anomalies.slice(0, PROOFS_MAX)
   const shownOperations = new Set(shown.map(({ ops }) => ops.join()))
   return {
@@ -48,7 +48,9 @@ export const pageProofs = (
   }
 }
 
-/** Lists each fault and leader change only below the first proof that it concerns. The drawings still show all of them. */
+/**
+ * Lists each fault and leader change only below the first proof that it concerns. The drawings still show all of them.
+ */
 const omitRepeatedContext = (proofs: readonly PageProof[]): readonly PageProof[] =>
   proofs.map((one, at) => {
     const earlier = new Set(proofs.slice(0, at).flatMap(({ context }) => context.texts))
@@ -68,10 +70,7 @@ const pageProof = (
   history: History,
   anomaly: FoundAnomaly,
   events: RunEvents,
-  {
-    stuck,
-    replayCommand,
-  }: { readonly stuck: number | undefined; readonly replayCommand: string | undefined },
+  { stuck, replayCommand }: { readonly stuck: number | undefined; readonly replayCommand: string | undefined },
 ) => {
   const found = buildProof(history, anomaly, events, { limit: 40, width: 120, stuck })
   const { operations, digits, total } = found
@@ -85,18 +84,13 @@ const pageProof = (
     checker: printableLine(anomaly.checker, 60),
     summary: printableLine(anomaly.summary, 2000),
     /** A note on how many operations are shown; empty if all are. */
-    more:
-      total > operations.length
-        ? `${operations.length} of ${formatCount(total)} operations are shown`
-        : '',
+    more: total > operations.length ? `${operations.length} of ${formatCount(total)} operations are shown` : '',
     operations,
     digits,
     span: found.span,
     graph: cycle,
     /** For a run on virtual time: per operation, the command that replays the run up to its invocation. */
-    stopCommands: replayCommand
-      ? operations.map(({ index }) => `${replayCommand} --stop-at event:${index}`)
-      : [],
+    stopCommands: replayCommand ? operations.map(({ index }) => `${replayCommand} --stop-at event:${index}`) : [],
     // If there is a graph of the cycle, omit the edges from the drawing, because the graph shows them better.
     drawing: drawn && cycle ? { ...drawn, bars: nameTransactions(drawn, cycle), edges: [] } : drawn,
     /** The reason for each edge, if there is no graph to show them. */
@@ -104,9 +98,7 @@ const pageProof = (
       cycle === undefined
         ? edges
             .slice(0, LINES_MAX)
-            .map(
-              ({ why, relation }) => `${printableLine(why, 1000)} (${printableLine(relation, 24)})`,
-            )
+            .map(({ why, relation }) => `${printableLine(why, 1000)} (${printableLine(relation, 24)})`)
         : [],
     reasoning: reasoning.slice(0, ELEMENTS_MAX).map((step) => ({
       text: printableLine(step.trimStart(), 1000),
@@ -130,7 +122,5 @@ const pageProof = (
 const nameTransactions = ({ bars }: Drawing, { nodes, cycle }: Graph): Drawing['bars'] =>
   bars.map((bar) => {
     const node = nodes.slice(0, cycle.length).find(({ index }) => index === bar.index)
-    return node === undefined
-      ? bar
-      : { ...bar, label: bar.label.replace(/^txn /, `${node.name}: `) }
+    return node === undefined ? bar : { ...bar, label: bar.label.replace(/^txn /, `${node.name}: `) }
   })

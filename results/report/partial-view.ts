@@ -1,6 +1,6 @@
 /**
- * Prepares the longest linearizable prefix that the checker found for a key: its last operations with the state after each,
- * the operation that cannot be linearized, and the other pending operations.
+ * Prepares the longest linearizable prefix that the checker found for a key: its last operations with the state after
+ * each, the operation that cannot be linearized, and the other pending operations.
  */
 import type { History } from '../../checkers/core/history/history.ts'
 import type { LongestPrefix } from '../../checkers/strong-consistency/linearizable/longest-prefix.ts'
@@ -13,7 +13,9 @@ const STEPS_MAX = 60
 const PENDING_MAX = 40
 const WIDTH = 120
 
-/** Prepares a linearizable prefix for display. Returns undefined if `partial.stuck` is not an operation of the history. */
+/**
+ * Prepares a linearizable prefix for display. Returns undefined if `partial.stuck` is not an operation of the history.
+ */
 export const buildPrefixView = (history: History, partial: LongestPrefix) => {
   const view = (index: number): readonly OperationView[] => {
     const operation = operationAt(history, index)

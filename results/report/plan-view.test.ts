@@ -32,14 +32,7 @@ test('the start and end triggers of episodes are described in words', () => {
     '9 s',
     'when late is healed',
   ])
-  expect(episodes.rows[3]).toEqual([
-    '4',
-    'late',
-    '9 s',
-    '1 s, or until n1 prints /elected|became/',
-    'pause',
-    '"all"',
-  ])
+  expect(episodes.rows[3]).toEqual(['4', 'late', '9 s', '1 s, or until n1 prints /elected|became/', 'pause', '"all"'])
   expect(more).toEqual(['no faults for 2 s from 1 s on', 'clients make 1 planned call'])
 })
 

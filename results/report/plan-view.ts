@@ -94,8 +94,7 @@ export const listRunSettings = (run: RunRecord | undefined): readonly Fact[] => 
 }
 
 /** Software versions and details of the host. */
-export const environment = (run: RunRecord | undefined): readonly Fact[] =>
-  printable(run?.environment ?? {})
+export const environment = (run: RunRecord | undefined): readonly Fact[] => printable(run?.environment ?? {})
 
 const printable = (facts: Readonly<Record<string, string>>): readonly Fact[] =>
   Object.entries(facts).map(([name, text]) => ({

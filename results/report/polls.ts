@@ -1,4 +1,7 @@
-/** Formats the polls of Kafka-style logs in proofs. Their values nest so deeply that `formatValue` would elide every message. */
+/**
+ * Formats the polls of Kafka-style logs in proofs. Their values nest so deeply that `formatValue` would elide every
+ * message.
+ */
 import type { Operation } from '../../checkers/core/history/history.ts'
 import { formatValue } from './text.ts'
 
@@ -18,7 +21,9 @@ const listKeys = ({ invoke, completion }: Operation): readonly string[] => {
   return f === 'send' ? [String(key)] : Object.keys(readPoll(completion?.value) ?? {})
 }
 
-/** Removes irrelevant keys from a proof's polls. Keeps only the keys that appear in every send and every non-empty poll. */
+/**
+ * Removes irrelevant keys from a proof's polls. Keeps only the keys that appear in every send and every non-empty poll.
+ */
 export const narrowPolls = (operations: readonly Operation[]): readonly Operation[] => {
   const [first = [], ...others] = operations.map(listKeys).filter(({ length }) => length > 0)
   const common = first.filter((key) => others.every((keys) => keys.includes(key)))
@@ -45,8 +50,8 @@ const formatRanges = (offsets: readonly number[]): string =>
     .join('')
 
 /**
- * Formats a poll as [offset, message] pairs (`poll 3 [0, 7] [1, 8]`) or, if there are many, as ranges (`poll 3 offsets 0-4
- * 6-9`). Returns undefined if the value is not a poll.
+ * Formats a poll as [offset, message] pairs (`poll 3 [0, 7] [1, 8]`) or, if there are many, as ranges
+ * (`poll 3 offsets 0-4 6-9`). Returns undefined if the value is not a poll.
  */
 export const formatPoll = (value: unknown): string | undefined => {
   const logs = readPoll(value)
@@ -62,9 +67,7 @@ export const formatPoll = (value: unknown): string | undefined => {
 type Assignment = readonly (readonly [key: unknown, offset: unknown])[]
 
 const isAssignment = (value: unknown): value is Assignment =>
-  Array.isArray(value) &&
-  value.length > 0 &&
-  value.every((pair) => Array.isArray(pair) && pair.length === 2)
+  Array.isArray(value) && value.length > 0 && value.every((pair) => Array.isArray(pair) && pair.length === 2)
 
 /** Moves the proof's keys to the front of an `assign`, so that truncating its text cannot hide them. */
 const reorderAssignment = (operation: Operation, keys: readonly string[]): Operation => {
@@ -78,7 +81,5 @@ const reorderAssignment = (operation: Operation, keys: readonly string[]): Opera
 /** `2 from offset 0 · 9 from offset 4` for an `assign` of keys with their start offsets; undefined for other values. */
 export const formatAssignment = (value: unknown): string | undefined =>
   isAssignment(value)
-    ? value
-        .map(([key, offset]) => `${formatValue(key, 24)} from offset ${formatValue(offset, 20)}`)
-        .join(' · ')
+    ? value.map(([key, offset]) => `${formatValue(key, 24)} from offset ${formatValue(offset, 20)}`).join(' · ')
     : undefined

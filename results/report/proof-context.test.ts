@@ -51,8 +51,7 @@ const told = (history: History, ops = indexesOf(history)): readonly string[] => 
   ]
 }
 
-const indexesOf = (history: History): readonly number[] =>
-  [...history.operations()].map(({ invoke }) => invoke.index)
+const indexesOf = (history: History): readonly number[] => [...history.operations()].map(({ invoke }) => invoke.index)
 
 test('every report names the faults between a write and the read that lacks it', () => {
   const history = historyOf(

@@ -11,15 +11,14 @@ import { describeFault, describeLeaderChange } from './run-events.ts'
 import { formatSeconds, pluralize } from './text.ts'
 
 /**
- * Describes the faults and leader changes during a proof. `isRecorded` says whether the history records faults; if it does
- * not, the result never claims that no fault was active.
+ * Describes the faults and leader changes during a proof. `isRecorded` says whether the history records faults; if it
+ * does not, the result never claims that no fault was active.
  */
 export const describeProofContext = (
   { active, lastBefore, leaderChanges, total, anomaly }: Proof,
   isRecorded: boolean,
 ) => {
-  const span =
-    ['at that time', 'during the operation'][total] ?? 'between the first and the last operation'
+  const span = ['at that time', 'during the operation'][total] ?? 'between the first and the last operation'
   const before =
     lastBefore === undefined
       ? ''

@@ -1,6 +1,6 @@
 /**
- * Looks up the operations that prove an anomaly, by the `index` values that the checker reported, and the faults and leader
- * changes around them. This is enough to verify the violation by hand.
+ * Looks up the operations that prove an anomaly, by the `index` values that the checker reported, and the faults and
+ * leader changes around them. This is enough to verify the violation by hand.
  */
 
 import type { History, Operation } from '../../checkers/core/history/history.ts'
@@ -10,11 +10,7 @@ import { lowerBound } from './numbers.ts'
 import { formatAssignment, formatPoll, narrowPolls } from './polls.ts'
 import type { RunEvents } from './run-events.ts'
 import { formatDuration, formatSeconds, formatValue, pluralize, printableLine } from './text.ts'
-import {
-  findProofRelevantParts,
-  formatTransaction,
-  type ProofRelevantParts,
-} from './transactions.ts'
+import { findProofRelevantParts, formatTransaction, type ProofRelevantParts } from './transactions.ts'
 
 /** One operation as reports show it; texts are printable lines, empty if unknown. */
 export type OperationView = Omit<ReturnType<typeof operationView>, 'shortValue'> & {
@@ -37,15 +33,9 @@ export const buildProof = (
   history: History,
   anomaly: FoundAnomaly,
   events: RunEvents,
-  {
-    limit,
-    width,
-    stuck,
-  }: { readonly limit: number; readonly width: number; readonly stuck?: number | undefined },
+  { limit, width, stuck }: { readonly limit: number; readonly width: number; readonly stuck?: number | undefined },
 ) => {
-  const all = [...new Set(anomaly.ops)]
-    .sort((a, b) => a - b)
-    .flatMap((index) => operationAt(history, index) ?? [])
+  const all = [...new Set(anomaly.ops)].sort((a, b) => a - b).flatMap((index) => operationAt(history, index) ?? [])
   const isOfTest = anomaly.checker.startsWith(INVARIANT_PREFIX) || anomaly.checker === 'actions'
   const wrong =
     all.find(({ invoke }) => invoke.index === stuck) ??
@@ -61,19 +51,15 @@ export const buildProof = (
     const view = isOfTest
       ? actionView(history, operation, width)
       : operationView(history, operation, width, findProofRelevantParts(operation, shown, anomaly))
-    const element =
-      view.index === wrong?.invoke.index ? pointAtElement(operation, all, anomaly) : undefined
+    const element = view.index === wrong?.invoke.index ? pointAtElement(operation, all, anomaly) : undefined
     return element === undefined ? view : { ...view, value: element, shortValue: element }
   })
   // An anomaly such as a crash has a time instead of operations.
   const moment = anomaly.time === undefined ? [] : [anomaly.time]
   const first = Math.min(...moment, ...all.map(({ invoke }) => invoke.time))
-  const last = Math.max(
-    ...moment,
-    ...all.map(({ invoke, completion }) => completion?.time ?? invoke.time),
-  )
-  // Include every fault from the first invocation to the last completion. The fault that loses a write often starts after
-  // the write is acknowledged and heals before the next read.
+  const last = Math.max(...moment, ...all.map(({ invoke, completion }) => completion?.time ?? invoke.time))
+  // Include every fault from the first invocation to the last completion. The fault that loses a write often starts
+  // after the write is acknowledged and heals before the next read.
   const active = events.faults.filter(({ fromNs, toNs }) => fromNs <= last && toNs >= first)
   const isQuiet = active.length === 0 && all.length + moment.length > 0
   return {
@@ -108,7 +94,9 @@ const BLAMES_LAST = ['stale-read', 'lost', 'duplicated', 'phantom', 'read-your-w
 /** Operations that only observe the system's state. */
 const READ = /^(read|get|poll|scan|dequeue|drain|contains|peek)$/
 
-/** Returns the successful read that completed last. A proof is minimal, so that read contradicts the other operations. */
+/**
+ * Returns the successful read that completed last. A proof is minimal, so that read contradicts the other operations.
+ */
 const findWrongRead = (operations: readonly Operation[]): Operation | undefined =>
   findLastToEnd(operations.filter(({ invoke }) => READ.test(invoke.f)))
 
@@ -122,8 +110,8 @@ const findLastToEnd = (operations: readonly Operation[]): Operation | undefined 
 const SHORT_LIST = 4
 
 /**
- * Describes a read by the anomaly's element that it lacks, repeats or should not have, because nobody can spot that in a list of
- * thousands.
+ * Describes a read by the anomaly's element that it lacks, repeats or should not have, because nobody can spot that in
+ * a list of thousands.
  */
 const pointAtElement = (
   { completion }: Operation,
@@ -137,15 +125,13 @@ const pointAtElement = (
   const count = read.filter((item) => item === element).length
   if (count === 0 ? !isWritten(element) : read.length <= SHORT_LIST) return undefined
   const name = formatValue(element, 24)
-  const told =
-    [`without ${name}`, `with ${name}`, `${name} twice`][count] ?? `${name} ${count} times`
+  const told = [`without ${name}`, `with ${name}`, `${name} twice`][count] ?? `${name} ${count} times`
   return `${told} (${pluralize(read.length, 'item')})`
 }
 
 const digitsFor = (operations: readonly OperationView[]): number => {
   const ends = new Set(operations.flatMap(({ fromNs, toNs }) => [fromNs, toNs ?? fromNs]))
-  const areDistinct = (digits: number) =>
-    new Set([...ends].map((ns) => formatSeconds(ns, digits))).size === ends.size
+  const areDistinct = (digits: number) => new Set([...ends].map((ns) => formatSeconds(ns, digits))).size === ends.size
   return [3, 4, 5].find(areDistinct) ?? 6
 }
 
@@ -183,31 +169,19 @@ export const operationView = (
   toNs: completion?.time,
 })
 
-/** Like `operationView`, with both the input and the result, because the result of a user's action does not repeat its input. */
-export const actionView = (
-  history: History,
-  operation: Operation,
-  width: number,
-): OperationView => {
+/**
+ * Like `operationView`, with both the input and the result, because the result of a user's action does not repeat its
+ * input.
+ */
+export const actionView = (history: History, operation: Operation, width: number): OperationView => {
   const { invoke, completion, outcome } = operation
-  const parts = [invoke.value, outcome === 'ok' ? completion!.value : null].filter(
-    (part) => part != null,
-  )
+  const parts = [invoke.value, outcome === 'ok' ? completion!.value : null].filter((part) => part != null)
   const value = parts.map((part) => formatValue(part, Math.floor(width / parts.length))).join(' → ')
   return { ...operationView(history, operation, width), value }
 }
 
 /** The columns of a table of operations, on the console and on the page. */
-export const operationHeaders: readonly string[] = [
-  'time s',
-  'process',
-  'f',
-  'key',
-  'value',
-  'outcome',
-  'node',
-  'took',
-]
+export const operationHeaders: readonly string[] = ['time s', 'process', 'f', 'key', 'value', 'outcome', 'node', 'took']
 
 /** The cells for times are empty if the history has no timestamps. Tables omit empty columns. */
 export const formatOperationCells = (
@@ -224,12 +198,7 @@ export const formatOperationCells = (
   toNs === undefined ? 'never' : isTimed ? formatDuration((toNs - fromNs) / 1e6) : '',
 ]
 
-const valueText = (
-  f: string,
-  value: unknown,
-  width: number,
-  focus?: ProofRelevantParts,
-): string => {
+const valueText = (f: string, value: unknown, width: number, focus?: ProofRelevantParts): string => {
   const text = f === 'assign' ? formatAssignment(value) : formatPoll(value)
   if (text !== undefined) return printableLine(text, width)
   return formatTransaction(value, width, focus) ?? formatValue(value, width)

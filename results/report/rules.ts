@@ -3,12 +3,15 @@ import type { JudgedRule } from '../rules.ts'
 import type { FoundAnomaly, VerdictRecord } from '../run.ts'
 import { formatCount, printableLine } from './text.ts'
 
-/** A rule that one checker or run has tested counts as tested. A run that ended early must not hide that the others missed it. */
+/**
+ * A rule that one checker or run has tested counts as tested. A run that ended early must not hide that the others
+ * missed it.
+ */
 const PRECEDENCE: readonly JudgedRule['status'][] = ['broken', 'held', 'not-tested', 'undecided']
 
 /**
- * Merges the entries with the same sentence, such as those of each channel of a broadcast, or of each run of a hunt. It keeps the
- * highest count.
+ * Merges the entries with the same sentence, such as those of each channel of a broadcast, or of each run of a hunt. It
+ * keeps the highest count.
  */
 export const mergeRules = (rules: Iterable<JudgedRule>): readonly JudgedRule[] => {
   const merged = new Map<string, JudgedRule>()
@@ -21,12 +24,13 @@ export const mergeRules = (rules: Iterable<JudgedRule>): readonly JudgedRule[] =
   return [...merged.values()]
 }
 
-/** The rule that an anomaly breaks. Undefined if its checker declares no rules, or the verdict is from an older version. */
+/**
+ * The rule that an anomaly breaks. Undefined if its checker declares no rules, or the verdict is from an older version.
+ */
 export const findRuleOf = (
   { rules }: Pick<VerdictRecord, 'rules'>,
   anomaly: FoundAnomaly | undefined,
-): JudgedRule | undefined =>
-  rules?.find(({ checker, name }) => checker === anomaly?.checker && name === anomaly.rule)
+): JudgedRule | undefined => rules?.find(({ checker, name }) => checker === anomaly?.checker && name === anomaly.rule)
 
 /** The status of a rule in words. */
 export const ruleLabels = {
@@ -37,13 +41,7 @@ export const ruleLabels = {
 } as const
 
 /** The sentence of a rule, with its source if it is broken, and otherwise with what has tested it or would have. */
-export const describeRule = ({
-  says,
-  source,
-  situation,
-  tested = 0,
-  status,
-}: JudgedRule): string => {
+export const describeRule = ({ says, source, situation, tested = 0, status }: JudgedRule): string => {
   const detail = {
     broken: ` (${source})`,
     held: ` (${formatCount(tested)}×)`,
@@ -54,16 +52,14 @@ export const describeRule = ({
 }
 
 /** Describes the rules with one status. */
-export const listRuleTexts = (
-  rules: readonly JudgedRule[] = [],
-  status: JudgedRule['status'],
-): readonly string[] =>
+export const listRuleTexts = (rules: readonly JudgedRule[] = [], status: JudgedRule['status']): readonly string[] =>
   mergeRules(rules).flatMap((rule) => (rule.status === status ? [describeRule(rule)] : []))
 
-/** Describes the broken rules in the order of their anomalies, so that the first one belongs to the headline and the proof. */
-export const listBrokenRules = (
-  verdict: Pick<VerdictRecord, 'rules' | 'anomalies'>,
-): readonly string[] => {
+/**
+ * Describes the broken rules in the order of their anomalies, so that the first one belongs to the headline and the
+ * proof.
+ */
+export const listBrokenRules = (verdict: Pick<VerdictRecord, 'rules' | 'anomalies'>): readonly string[] => {
   const ordered = verdict.anomalies.flatMap((anomaly) => findRuleOf(verdict, anomaly) ?? [])
   return listRuleTexts([...ordered, ...(verdict.rules ?? [])], 'broken')
 }

@@ -1,14 +1,9 @@
 /**
- * Reads cluster events from a history's nemesis entries: faults, leader changes and phases. A history may come from another
- * tool, so fields of the wrong type count as absent.
+ * Reads cluster events from a history's nemesis entries: faults, leader changes and phases. A history may come from
+ * another tool, so fields of the wrong type count as absent.
  */
 import type { History } from '../../checkers/core/history/history.ts'
-import {
-  type Episode,
-  type Json,
-  readEpisodes,
-  readObservations,
-} from '../../checkers/shared/fault-events.ts'
+import { type Episode, type Json, readEpisodes, readObservations } from '../../checkers/shared/fault-events.ts'
 import { readSkippedEpisodes } from '../../checkers/shared/idle-episodes.ts'
 import { formatSeconds, formatValue, pluralize, printableLine } from './text.ts'
 
@@ -71,25 +66,17 @@ export const readRunEvents = (history: History): RunEvents => {
     isLeaderInferred: seen.some((one) => one.kind === 'primaries' && one.isInferred === true),
     leaderChanges: leaderChanges(leaders, faults),
     phases: seen.flatMap((one) =>
-      one.kind === 'phase'
-        ? [{ timeNs: one.time, phase: printableLine(String(one.phase), 20) }]
-        : [],
+      one.kind === 'phase' ? [{ timeNs: one.time, phase: printableLine(String(one.phase), 20) }] : [],
     ),
     recoveryMs: recoveries.at(-1),
     warnings: seen.flatMap((one) =>
-      one.kind === 'warning'
-        ? [`${formatSeconds(one.time, 1)} s: ${printableLine(String(one.message))}`]
-        : [],
+      one.kind === 'warning' ? [`${formatSeconds(one.time, 1)} s: ${printableLine(String(one.message))}`] : [],
     ),
   }
 }
 
 /** Formats the number of leader changes: `2 leader changes`, or `leader changes unknown`. */
-export const countLeaderChanges = ({
-  leaders,
-  leaderChanges,
-  isLeaderInferred,
-}: RunEvents): string =>
+export const countLeaderChanges = ({ leaders, leaderChanges, isLeaderInferred }: RunEvents): string =>
   leaders.length > 0
     ? `${pluralize(leaderChanges.length, 'leader change')}${isLeaderInferred ? ' (inferred from the traffic)' : ''}`
     : 'leader changes unknown'
@@ -103,19 +90,14 @@ export const describeLeaderChange = ({ timeNs, from, to, during }: LeaderChange)
 export const describeFault = ({ name, targets, planned, fromNs, healedNs }: FaultView): string => {
   const plan = planned === '' ? '' : ` (${planned})`
   const from = `${name} on ${targets}${plan} from ${formatSeconds(fromNs, 1)}`
-  return healedNs === undefined
-    ? `${from} s, never healed`
-    : `${from} to ${formatSeconds(healedNs, 1)} s`
+  return healedNs === undefined ? `${from} s, never healed` : `${from} to ${formatSeconds(healedNs, 1)} s`
 }
 
 /** `partition #2`. Reports number episodes from 1; the history numbers them from 0. */
-const faultName = (fault: string, episode: number): string =>
-  `${printableLine(fault, 40)} #${Number(episode) + 1}`
+const faultName = (fault: string, episode: number): string => `${printableLine(fault, 40)} #${Number(episode) + 1}`
 
 const faultView = (episode: Episode, endNs: number) => {
-  const nodes = Array.isArray(episode.targets)
-    ? episode.targets.map((t) => printableLine(String(t)))
-    : []
+  const nodes = Array.isArray(episode.targets) ? episode.targets.map((t) => printableLine(String(t))) : []
   const { installedAt, installMs, error } = episode
   return {
     name: faultName(episode.fault, episode.episode),
@@ -147,7 +129,10 @@ const describeEvidence = (evidence: Episode['evidence']): string | undefined => 
   return `${evidence.held ? '' : 'NOT SHOWN: '}${printableLine(evidence.summary)}`
 }
 
-/** Formats a fault's plan, such as `halves, left n1 n2, right n3`. String fields come first; other fields follow with their names. */
+/**
+ * Formats a fault's plan, such as `halves, left n1 n2, right n3`. String fields come first; other fields follow with
+ * their names.
+ */
 const describePlan = (plan: Json): string => {
   if (typeof plan !== 'object' || plan === null || Array.isArray(plan))
     return typeof plan === 'string' ? printableLine(plan, 80) : formatValue(plan, 80)
@@ -163,10 +148,7 @@ const describePlan = (plan: Json): string => {
 }
 
 /** Finds the leader changes. Periods without a leader are ignored, so re-electing the same leader is not a change. */
-const leaderChanges = (
-  sightings: RunEvents['leaders'],
-  faults: readonly FaultView[],
-): readonly LeaderChange[] => {
+const leaderChanges = (sightings: RunEvents['leaders'], faults: readonly FaultView[]): readonly LeaderChange[] => {
   const seen = sightings.filter(({ leaders }) => leaders.length > 0)
   return seen.flatMap(({ timeNs, leaders: to }, at) => {
     const from = seen[at - 1]?.leaders

@@ -3,11 +3,7 @@
  * isolate the leader, failovers, timeouts and lost writes.
  */
 
-import {
-  type EventInput,
-  type History,
-  HistoryBuilder,
-} from '../../checkers/core/history/history.ts'
+import { type EventInput, type History, HistoryBuilder } from '../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
 import { parameterValues } from '../parameter-values.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../run.ts'
@@ -105,7 +101,10 @@ const partition = (at: number, episode: number): readonly EventInput[] => {
 
 type Clients = (seconds: number, rate: number, cuts: readonly number[]) => EventInput[]
 
-/** Generates the events of the client threads, which share the rate equally. A timeout takes a second and retires the process. */
+/**
+ * Generates the events of the client threads, which share the rate equally. A timeout takes a second and retires the
+ * process.
+ */
 const threads = (
   [seconds, rate, cuts]: Parameters<Clients>,
   call: (n: number, random: () => number) => Pick<EventInput, 'f' | 'key' | 'value'>,

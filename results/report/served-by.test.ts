@@ -26,12 +26,7 @@ test('a stored history keeps the node that served an operation', () => {
     for (const event of history) writer.append(event)
     writer.close()
     const stored = readHistoryFrom(readFileSync(path, 'utf8'), 'history.jsonl').history
-    expect([...stored].map(({ servedBy }) => servedBy)).toEqual([
-      undefined,
-      'r1',
-      undefined,
-      undefined,
-    ])
+    expect([...stored].map(({ servedBy }) => servedBy)).toEqual([undefined, 'r1', undefined, undefined])
   } finally {
     rmSync(folder, { recursive: true })
   }

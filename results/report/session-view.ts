@@ -13,8 +13,7 @@ const WIDTH = 80
 export const buildSessionViews = (history: History, { anomaly, operations }: Proof) => {
   if (!anomaly.edges?.some(({ relation }) => relation === 'process')) return []
   const sessions = new Map<number, number[]>()
-  for (const { process, index } of operations)
-    sessions.set(process, [...(sessions.get(process) ?? []), index])
+  for (const { process, index } of operations) sessions.set(process, [...(sessions.get(process) ?? []), index])
   return [...sessions]
     .filter(([, inProof]) => inProof.length > 1)
     .slice(0, SESSIONS_MAX)
@@ -25,11 +24,8 @@ const sessionView = (history: History, process: number, inProof: readonly number
   const { columns } = history
   const positions: number[] = []
   for (let position = 0; position < history.length; position++)
-    if (columns.process[position] === process && columns.type[position] === INVOKE)
-      positions.push(position)
-  const marks = inProof.map((index) =>
-    positions.findIndex((position) => columns.index[position] === index),
-  )
+    if (columns.process[position] === process && columns.type[position] === INVOKE) positions.push(position)
+  const marks = inProof.map((index) => positions.findIndex((position) => columns.index[position] === index))
   const first = Math.max(0, Math.min(...marks) - 2)
   const around = positions.slice(first, Math.max(...marks) + 3)
   // In a long session, show only the operations near the proof's.

@@ -3,9 +3,7 @@ import { History } from '../../checkers/core/history/history.ts'
 import { listSentStatements } from './statements.ts'
 
 const historyOf = (...observations: readonly unknown[]) =>
-  History.from(
-    observations.map((value) => ({ type: 'info', process: 'nemesis', f: 'observe', value })),
-  )
+  History.from(observations.map((value) => ({ type: 'info', process: 'nemesis', f: 'observe', value })))
 
 const proof = [{ index: 4, process: 1 }]
 
@@ -22,9 +20,6 @@ test('a proof shows the statements of its operations, and only the tables that t
 })
 
 test('observations with fields of the wrong type show nothing', () => {
-  const history = historyOf(
-    { kind: 'setup', definitions: null },
-    { kind: 'sent', operation: 4, statements: 7 },
-  )
+  const history = historyOf({ kind: 'setup', definitions: null }, { kind: 'sent', operation: 4, statements: 7 })
   expect(listSentStatements(history, proof)).toEqual([])
 })

@@ -1,6 +1,6 @@
 /**
- * Finds the statements that clients sent for the operations of a proof, and the definitions of the tables that they mention.
- * A history may come from anywhere, so fields of the wrong type count as absent.
+ * Finds the statements that clients sent for the operations of a proof, and the definitions of the tables that they
+ * mention. A history may come from anywhere, so fields of the wrong type count as absent.
  */
 import type { History } from '../../checkers/core/history/history.ts'
 import { findObservations } from '../../checkers/shared/fault-events.ts'
@@ -14,15 +14,11 @@ export const listSentStatements = (
   history: History,
   operations: readonly { readonly index: number; readonly process: number }[],
 ): readonly { readonly heading: string; readonly texts: readonly string[] }[] => {
-  const sent = new Map(
-    findObservations(history, 'sent').map((one) => [one.operation, one.statements]),
-  )
+  const sent = new Map(findObservations(history, 'sent').map((one) => [one.operation, one.statements]))
   const groups = operations.flatMap(({ index, process }) => {
     const statements = sent.get(index)
     if (!Array.isArray(statements) || statements.length === 0) return []
-    const texts = statements
-      .slice(0, STATEMENTS_MAX)
-      .map((text) => printableLine(String(text), LINE_MAX))
+    const texts = statements.slice(0, STATEMENTS_MAX).map((text) => printableLine(String(text), LINE_MAX))
     const more = statements.length - texts.length
     if (more > 0) texts.push(`and ${pluralize(more, 'more statement')} in the history`)
     return [{ heading: `operation ${index} of process ${process} sent`, texts }]

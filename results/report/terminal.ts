@@ -4,13 +4,14 @@ import chalk from 'chalk'
 
 const require = createRequire(import.meta.url)
 
-/** Matches text that has only single-width characters. Such text avoids the Unicode width libraries, which are slow to load. */
+/**
+ * Matches text that has only single-width characters. Such text avoids the Unicode width libraries, which are slow to
+ * load.
+ */
 const NARROW = /^[ -~…→←×µ–—]*$/
 
 const stringWidth = (text: string): number =>
-  NARROW.test(text)
-    ? text.length
-    : (require('string-width') as typeof import('string-width')).default(text)
+  NARROW.test(text) ? text.length : (require('string-width') as typeof import('string-width')).default(text)
 
 /** Breaks text into lines of at most `width` columns at spaces; longer words stay whole. */
 export const wrap = (text: string, width: number): readonly string[] => {
@@ -30,13 +31,13 @@ export const wrapHard = (text: string, width: number): readonly string[] =>
 
 const OUTPUT_WIDTH = { min: 60, usual: 100, max: 140 }
 
-/** The columns that a line of output may take. The command line sets `COLUMNS` on a terminal, so that its threads know it too. */
+/**
+ * The columns that a line of output may take. The command line sets `COLUMNS` on a terminal, so that its threads know
+ * it too.
+ */
 export const findOutputWidth = (): number => {
   const { min, usual, max } = OUTPUT_WIDTH
-  return Math.min(
-    max,
-    Math.max(min, Number.parseInt(globalThis.process?.env.COLUMNS ?? '', 10) || usual),
-  )
+  return Math.min(max, Math.max(min, Number.parseInt(globalThis.process?.env.COLUMNS ?? '', 10) || usual))
 }
 
 /** Joins the non-empty blocks with a blank line. */

@@ -27,19 +27,20 @@ describe('a value from a tested system', () => {
     Number.NaN,
   ]
 
-  test.each(hostile.map((value, at) => [at, value] as const))(
-    'becomes one short printable line (%i)',
-    (_, value) => {
-      const text = formatValue(value, 60)
-      expect(text).toMatch(SAFE)
-      expect(stringWidth(text)).toBeLessThan(180)
-    },
-  )
+  test.each(hostile.map((value, at) => [at, value] as const))('becomes one short printable line (%i)', (_, value) => {
+    const text = formatValue(value, 60)
+    expect(text).toMatch(SAFE)
+    expect(stringWidth(text)).toBeLessThan(180)
+  })
 
   test('reads as JSON when it is small', () => {
-    expect(
-      [[0, 1], 'a"b', null, { from: 1, to: [2] }, true].map((value) => formatValue(value)),
-    ).toEqual(['[0, 1]', '"a\\"b"', 'null', '{from: 1, to: [2]}', 'true'])
+    expect([[0, 1], 'a"b', null, { from: 1, to: [2] }, true].map((value) => formatValue(value))).toEqual([
+      '[0, 1]',
+      '"a\\"b"',
+      'null',
+      '{from: 1, to: [2]}',
+      'true',
+    ])
   })
 
   test('shows its full size when it is truncated', () => {
@@ -53,12 +54,7 @@ describe('a value from a tested system', () => {
 })
 
 test('wrapping keeps long words whole', () => {
-  expect(wrap('one two three xxxxxxxxxxxx four', 9)).toEqual([
-    'one two',
-    'three',
-    'xxxxxxxxxxxx',
-    'four',
-  ])
+  expect(wrap('one two three xxxxxxxxxxxx four', 9)).toEqual(['one two', 'three', 'xxxxxxxxxxxx', 'four'])
 })
 
 test('a table stays aligned with wide and combining characters', () => {

@@ -1,11 +1,13 @@
 /**
- * Formats values, times and numbers for reports. Values come from the tested system and are untrusted. The output is always
- * one printable line of bounded length, so it cannot move a terminal's cursor or hide or reorder adjacent text. It is not
- * HTML-escaped: pages must insert it as text.
+ * Formats values, times and numbers for reports. Values come from the tested system and are untrusted. The output is
+ * always one printable line of bounded length, so it cannot move a terminal's cursor or hide or reorder adjacent text.
+ * It is not HTML-escaped: pages must insert it as text.
  */
 import { formatCount } from '../../checkers/shared/format.ts'
 
-/** Formats a value as JSON-like text of about `max` characters at most. A truncated string or list shows its full size. */
+/**
+ * Formats a value as JSON-like text of about `max` characters at most. A truncated string or list shows its full size.
+ */
 export const formatValue = (value: unknown, max = 60): string => {
   if (typeof value === 'string') return quoted(value, max)
   if (Array.isArray(value)) return list(value, max)
@@ -14,8 +16,7 @@ export const formatValue = (value: unknown, max = 60): string => {
 }
 
 /** Turns untrusted text (an error, a summary, a name) into one printable line of at most `max` characters. */
-export const printableLine = (text: string, max = 500): string =>
-  clip(printable(cut(text, max)), max)
+export const printableLine = (text: string, max = 500): string => clip(printable(cut(text, max)), max)
 
 /** Returns the number of leading spaces, up to 40. */
 export const countLeadingSpaces = (text: string): number => /^ {0,40}/.exec(text)![0].length
@@ -84,7 +85,10 @@ const list = (items: readonly unknown[], max: number): string => {
   return `[${[...parts, '…'].join(', ')}] ${formatCount(items.length)} items`
 }
 
-/** Formats a nested value in at most half the width. At the minimum width objects become `…`, which bounds the recursion. */
+/**
+ * Formats a nested value in at most half the width. At the minimum width objects become `…`, which bounds the
+ * recursion.
+ */
 const inner = (item: unknown, room: number, max: number): string =>
   max <= NARROWEST && typeof item === 'object' && item !== null
     ? '…'

@@ -10,8 +10,7 @@ import { recordedRun } from './testing/recorded-runs.ts'
 const open = setUpReportBrowser()
 
 /** Waits until the timeline is drawn. */
-const drawn = (page: Page) =>
-  page.waitForSelector('.timeline-frame canvas[style*="height"]', pollOptions)
+const drawn = (page: Page) => page.waitForSelector('.timeline-frame canvas[style*="height"]', pollOptions)
 
 const details = (page: Page) => page.locator('.timeline .selected')
 const status = (page: Page) => page.textContent('.timeline-tools [role=status]')
@@ -49,12 +48,9 @@ describe('the timeline of a violating run of Redis', () => {
     await expect.poll(() => fragment(page), pollOptions).toMatch(/op=\d+/)
     const op = Number(/op=(\d+)/.exec(fragment(page))![1])
     expect(violating.verdict.anomalies.some(({ ops }) => ops.includes(op))).toBe(true)
-    const { invoke, completion } = [...violating.history.operations()].find(
-      ({ invoke }) => invoke.index === op,
-    )!
+    const { invoke, completion } = [...violating.history.operations()].find(({ invoke }) => invoke.index === op)!
     const told = await details(page).innerText()
-    for (const fact of [`#${op}`, invoke.node!, `${(invoke.time / 1e9).toFixed(9)} s`])
-      expect(told).toContain(fact)
+    for (const fact of [`#${op}`, invoke.node!, `${(invoke.time / 1e9).toFixed(9)} s`]) expect(told).toContain(fact)
     expect(told).toContain(JSON.stringify(completion?.value))
     // Opening the link restores the same view.
     const again = await open(html, { address: fragment(page) })
@@ -115,9 +111,7 @@ describe('the timeline of a violating run of Redis', () => {
     const all = [...violating.history.operations()]
     const failed = all.filter(({ outcome }) => outcome === 'fail').length
     const of = ` of ${all.length.toLocaleString('en-US')} operations`
-    await expect
-      .poll(() => status(page), pollOptions)
-      .toBe(`${failed.toLocaleString('en-US')}${of}`)
+    await expect.poll(() => status(page), pollOptions).toBe(`${failed.toLocaleString('en-US')}${of}`)
     await expect.poll(() => inked(page, 'ok'), pollOptions).toBe(0)
     await page.click('text=Show all')
     const error = all.find(({ completion }) => completion?.error !== undefined)!.completion!.error!
@@ -125,16 +119,12 @@ describe('the timeline of a violating run of Redis', () => {
     const having = all.filter(({ completion }) =>
       completion?.error?.toLowerCase().includes(error.slice(0, 12).toLowerCase()),
     ).length
-    await expect
-      .poll(() => status(page), pollOptions)
-      .toBe(`${having.toLocaleString('en-US')}${of}`)
+    await expect.poll(() => status(page), pollOptions).toBe(`${having.toLocaleString('en-US')}${of}`)
     const { index } = all[0]!.invoke
     await page.fill('.timeline-tools .search', `#${index}`)
     await expect.poll(() => status(page), pollOptions).toBe(`1${of}`)
     await page.click('.visible-operations summary')
-    await expect
-      .poll(() => page.locator('.visible-operations tbody tr').count(), pollOptions)
-      .toBe(1)
+    await expect.poll(() => page.locator('.visible-operations tbody tr').count(), pollOptions).toBe(1)
     await page.click('.visible-operations tbody button')
     await expect.poll(() => details(page).innerText(), pollOptions).toContain(`#${index} `)
     expect(complaints).toEqual([])
@@ -142,9 +132,7 @@ describe('the timeline of a violating run of Redis', () => {
   })
 
   test('supports hovering, selecting, panning and zooming with the mouse', async () => {
-    const { invoke } = [...violating.history.operations()].filter(
-      ({ invoke }) => invoke.process === 0,
-    )[5]!
+    const { invoke } = [...violating.history.operations()].filter(({ invoke }) => invoke.process === 0)[5]!
     const [from, to] = [invoke.time / 1e9 - 0.05, invoke.time / 1e9 + 0.05]
     const { page, complaints } = await open(html, { address: `#process=0&from=${from}&to=${to}` })
     await drawn(page)
@@ -156,9 +144,7 @@ describe('the timeline of a violating run of Redis', () => {
     // The operation starts in the middle of the axis, which lies to the right of the 104 px of labels.
     const middle = box.x + 104 + (box.width - 104) / 2 + 1
     await page.mouse.move(middle, row)
-    await expect
-      .poll(() => page.locator('.tip').innerText(), pollOptions)
-      .toContain(`#${invoke.index}, process 0`)
+    await expect.poll(() => page.locator('.tip').innerText(), pollOptions).toContain(`#${invoke.index}, process 0`)
     await page.mouse.click(middle, row)
     await expect.poll(() => details(page).innerText(), pollOptions).toContain(`#${invoke.index} `)
     const window = () => {

@@ -6,9 +6,7 @@ import { readRunEvents } from './run-events.ts'
 /** Returns the values that a proof of these operations shows in 40 characters. */
 const shownValues = (summary: string, calls: readonly (readonly [f: string, value: unknown])[]) => {
   const history = History.from(
-    calls.flatMap(([f, value]) =>
-      (['invoke', 'ok'] as const).map((type) => ({ process: 0, type, f, value })),
-    ),
+    calls.flatMap(([f, value]) => (['invoke', 'ok'] as const).map((type) => ({ process: 0, type, f, value }))),
   )
   const anomaly = { checker: 'c', type: 't', summary, ops: calls.map((_, at) => 2 * at) }
   return buildProof(history, anomaly, readRunEvents(history), {
@@ -20,9 +18,7 @@ const shownValues = (summary: string, calls: readonly (readonly [f: string, valu
 const padding = Array.from({ length: 20 }, (_, key) => ['append', 100 + key, 1])
 
 test('a long transaction shows the micro-operation that the checker names', () => {
-  const [value] = shownValues('T1 read x = [7]', [
-    ['txn', [...padding, ['r', 'x', [7]], ...padding]],
-  ])
+  const [value] = shownValues('T1 read x = [7]', [['txn', [...padding, ['r', 'x', [7]], ...padding]]])
   expect(value).toContain('… · r x [7] · …')
 })
 

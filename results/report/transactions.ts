@@ -1,6 +1,6 @@
 /**
- * Formats a transaction as its micro-operations: `append x 1 · r y [1]`. If a transaction is too long, the text keeps the
- * micro-operations and list elements that the proof depends on, and puts `…` in place of the others.
+ * Formats a transaction as its micro-operations: `append x 1 · r y [1]`. If a transaction is too long, the text keeps
+ * the micro-operations and list elements that the proof depends on, and puts `…` in place of the others.
  */
 import type { Anomaly } from '../../checkers/core/checker.ts'
 import type { Operation } from '../../checkers/core/history/history.ts'
@@ -42,11 +42,7 @@ export const findProofRelevantParts = (
 }
 
 /** Returns at most `width` characters, or undefined if the value is not a transaction. */
-export const formatTransaction = (
-  value: unknown,
-  width: number,
-  focus = NO_FOCUS,
-): string | undefined => {
+export const formatTransaction = (value: unknown, width: number, focus = NO_FOCUS): string | undefined => {
   const steps = readTransaction(value)
   if (steps === undefined) return undefined
   const listWidth = Math.max(12, Math.floor(width / steps.length))
@@ -68,7 +64,9 @@ export const formatTransaction = (
 const readTransaction = (value: unknown): readonly MicroOperation[] | undefined =>
   Array.isArray(value) && value.length > 0 && value.every(isMicroOperation) ? value : undefined
 
-/** Accepts `[f, key, value]`, Elle's `["delete", key]` and `["rp", predicate, rows]`, and Kafka's `["poll", messages]`. */
+/**
+ * Accepts `[f, key, value]`, Elle's `["delete", key]` and `["rp", predicate, rows]`, and Kafka's `["poll", messages]`.
+ */
 const isMicroOperation = (step: unknown): step is MicroOperation =>
   Array.isArray(step) &&
   (formatPoll([step]) !== undefined ||
@@ -84,11 +82,11 @@ const isMentioned = (value: unknown, { words }: ProofRelevantParts): boolean => 
   return parts.length > 0 && parts.every((part) => words.has(part))
 }
 
-/** A micro-operation matters most if the explanation names its key, and next if it conflicts with another transaction. */
+/**
+ * A micro-operation matters most if the explanation names its key, and next if it conflicts with another transaction.
+ */
 const relevance = ([f, key, argument]: MicroOperation, focus: ProofRelevantParts): number => {
-  const conflicts = focus.others.some(
-    (other) => other[1] === key && (f !== 'r' || other[0] !== 'r'),
-  )
+  const conflicts = focus.others.some((other) => other[1] === key && (f !== 'r' || other[0] !== 'r'))
   const hasNamedValue = [argument].flat().some((element) => isMentioned(element, focus))
   return (isMentioned(key, focus) ? 4 : 0) + (conflicts ? 2 : 0) + (hasNamedValue ? 1 : 0)
 }
@@ -103,10 +101,11 @@ const formatStep = (step: MicroOperation, width: number, focus: ProofRelevantPar
   return argument == null ? target : `${target} ${formatArgument(argument, width, focus)}`
 }
 
-/** A long list keeps its last element, which identifies the version that was read, and two that the explanation names. */
+/**
+ * A long list keeps its last element, which identifies the version that was read, and two that the explanation names.
+ */
 const formatArgument = (argument: unknown, width: number, focus: ProofRelevantParts): string => {
-  if (!Array.isArray(argument) || argument.some((item) => typeof item === 'object'))
-    return formatValue(argument, width)
+  if (!Array.isArray(argument) || argument.some((item) => typeof item === 'object')) return formatValue(argument, width)
   const texts = argument.map((item) => formatValue(item, 20))
   const whole = `[${texts.join(', ')}]`
   if (whole.length <= width) return whole
@@ -117,8 +116,6 @@ const formatArgument = (argument: unknown, width: number, focus: ProofRelevantPa
 /** Joins the texts at the kept positions in their original order, with one `…` for each gap. */
 const joinKept = (texts: readonly string[], kept: readonly number[], separator: string): string => {
   const sorted = [...new Set(kept)].sort((a, b) => a - b)
-  const parts = sorted.flatMap((at, n) =>
-    at > (sorted[n - 1] ?? -1) + 1 ? ['…', texts[at]] : [texts[at]],
-  )
+  const parts = sorted.flatMap((at, n) => (at > (sorted[n - 1] ?? -1) + 1 ? ['…', texts[at]] : [texts[at]]))
   return [...parts, ...(sorted.at(-1)! < texts.length - 1 ? ['…'] : [])].join(separator)
 }

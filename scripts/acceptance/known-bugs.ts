@@ -11,17 +11,9 @@ const bugs = [...readKnownBugs(folder)]
 
 /** What the file says about the runs, without prose, statistics and what only hunts use. */
 const readInputs = (name: string): unknown => {
-  const {
-    title,
-    source,
-    fixedIn,
-    isDocumented,
-    recorded,
-    hunted,
-    signature,
-    virtualTime,
-    ...inputs
-  } = JSON.parse(readFileSync(join(folder, `${name}.json`), 'utf8'))
+  const { title, source, fixedIn, isDocumented, recorded, hunted, signature, virtualTime, ...inputs } = JSON.parse(
+    readFileSync(join(folder, `${name}.json`), 'utf8'),
+  )
   return { ...inputs, virtualTime: virtualTime && { ...virtualTime, recorded: undefined } }
 }
 

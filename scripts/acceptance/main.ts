@@ -69,8 +69,7 @@ const readNamed = () => readAll().filter(({ check }) => check.name.includes(requ
 
 const interruption = new AbortController()
 if (!request.list) {
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
-    process.on(signal, () => interruption.abort())
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interruption.abort())
   const isRepeated = request.again || limitMs !== undefined
   const checks = readNamed().filter(({ state }) => isRepeated || state !== 'passed')
   console.log(`${limitMs ? 'at most ' : ''}${checks.length} checks to run`)

@@ -1,6 +1,6 @@
 /**
- * Replays the discoveries in projects that schism does not ship. Such a project has a folder in corpus/discoveries/. The page of
- * each discovery gives the commands that replay its finding, and quotes their output.
+ * Replays the discoveries in projects that schism does not ship. Such a project has a folder in corpus/discoveries/.
+ * The page of each discovery gives the commands that replay its finding, and quotes their output.
  */
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'

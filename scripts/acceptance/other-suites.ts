@@ -1,7 +1,8 @@
 /**
- * `tsx scripts/acceptance/other-suites.ts SUITE…`: runs other people's tests of the operating system, first natively and then in a
- * jail on virtual time, and lists those that pass only natively. Both sides have no IPv6 and no route, like a container of schism.
- * It needs root and Debian's packages libpython3.11-testsuite, golang-1.19-go and golang-1.19-src.
+ * `tsx scripts/acceptance/other-suites.ts SUITE…`: runs other people's tests of the operating system, first natively
+ * and then in a jail on virtual time, and lists those that pass only natively. Both sides have no IPv6 and no route,
+ * like a container of schism. It needs root and Debian's packages libpython3.11-testsuite, golang-1.19-go and
+ * golang-1.19-src.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -98,13 +99,7 @@ export const otherSuites: Part = {
     name: suite,
     digest: digest([], suite),
     run: async ({ exec }) => {
-      const { exitCode, stdout } = await exec([
-        process.execPath,
-        '--import',
-        'tsx',
-        import.meta.filename,
-        suite,
-      ])
+      const { exitCode, stdout } = await exec([process.execPath, '--import', 'tsx', import.meta.filename, suite])
       return { passed: exitCode === 0, note: stdout.trim().split('\n').toReversed().join('; ') }
     },
   })),
@@ -114,9 +109,7 @@ if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href)
   for (const suite of process.argv.slice(2)) {
     const { expected, failed, log } = await compareSuite(suite)
     console.error(log)
-    for (const name of failed)
-      console.log(`${name}: ${VIRTUAL_TIME_EXCLUSIONS[name] ?? 'UNEXPLAINED'}`)
+    for (const name of failed) console.log(`${name}: ${VIRTUAL_TIME_EXCLUSIONS[name] ?? 'UNEXPLAINED'}`)
     console.log(`${expected.length - failed.length} of ${expected.length} tests pass`)
-    if (expected.length === 0 || failed.some((name) => !(name in VIRTUAL_TIME_EXCLUSIONS)))
-      process.exitCode = 1
+    if (expected.length === 0 || failed.some((name) => !(name in VIRTUAL_TIME_EXCLUSIONS))) process.exitCode = 1
   }

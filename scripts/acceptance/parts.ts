@@ -16,11 +16,7 @@ const listSystemParts = async (): Promise<readonly Part[]> =>
   [...(await loadPlugIns('systems'))]
     .filter(([, { program }]) => program === undefined)
     .map(([name, system]) => {
-      const checks = [
-        ...listTestChecks(name, system),
-        ...listKnownBugChecks(name),
-        ...listDiscoveryChecks(name),
-      ]
+      const checks = [...listTestChecks(name, system), ...listKnownBugChecks(name), ...listDiscoveryChecks(name)]
       return { name, checks }
     })
 

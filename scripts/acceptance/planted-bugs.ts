@@ -1,6 +1,7 @@
 /**
- * Checks that schism still detects bugs that it was not designed for. Each patch adds one bug to a correct reference system, and
- * the JSON file beside it is a finding that shows the bug. How soon a hunt finds a bug is not measured here.
+ * Checks that schism still detects bugs that it was not designed for. Each patch adds one bug to a correct reference
+ * system, and the JSON file beside it is a finding that shows the bug. How soon a hunt finds a bug is not measured
+ * here.
  *
  * After you add a patch, store its finding: `npx tsx scripts/acceptance/planted-bugs.ts PATCH…`.
  */
@@ -28,10 +29,12 @@ const findSystem = (patch: string): string =>
     .toSorted((a, b) => b.length - a.length)
     .find((name) => basename(patch).startsWith(`${name}-`))!
 
-/** Returns a catalog in which the system has the bug. Its patched copy in `folder` imports the same engine as this process. */
+/**
+ * Returns a catalog in which the system has the bug. Its patched copy in `folder` imports the same engine as this
+ * process.
+ */
 const plant = async (patch: string, folder: string): Promise<Catalog> => {
-  for (const name of [REFERENCE, 'package.json'])
-    cpSync(join(root, name), join(folder, name), { recursive: true })
+  for (const name of [REFERENCE, 'package.json']) cpSync(join(root, name), join(folder, name), { recursive: true })
   for (const name of ['checkers', 'harness', 'node_modules', 'results', 'systems/shared'])
     symlinkSync(join(root, name), join(folder, name))
   // Inside a repository, Git would skip the files of the patch in silence.
@@ -60,7 +63,10 @@ const replay = async (patch: string, folder: string): Promise<Outcome> => {
   return { passed: control.outcome === 'valid', note }
 }
 
-/** A patch without a finding gets no check, because no hunt has found its bug yet. @param name a folder of patches in corpus/ */
+/**
+ * A patch without a finding gets no check, because no hunt has found its bug yet.
+ * @param name a folder of patches in corpus/
+ */
 export const plantedBugs = (name: string): Part => {
   const checks = readdirSync(join(root, 'corpus', name))
     .map((file) => join(root, 'corpus', name, file))
@@ -94,6 +100,4 @@ const storeFinding = async (patch: string, folder: string): Promise<string> => {
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href)
   for (const patch of process.argv.slice(2))
-    console.log(
-      `${patch}: ${await withTempFolder((folder) => storeFinding(resolve(patch), folder))}`,
-    )
+    console.log(`${patch}: ${await withTempFolder((folder) => storeFinding(resolve(patch), folder))}`)

@@ -1,6 +1,6 @@
 /**
- * Hunts Gitea, Unleash and WordPress, unmodified and with no option. A hunt may report only what is known to be a real bug. The
- * projects are in `corpus/real-applications/`, and their images come from Debian, conda-forge and npm.
+ * Hunts Gitea, Unleash and WordPress, unmodified and with no option. A hunt may report only what is known to be a real
+ * bug. The projects are in `corpus/real-applications/`, and their images come from Debian, conda-forge and npm.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -47,11 +47,7 @@ const APPLICATIONS: Readonly<Record<string, Application>> = {
   },
 }
 
-const buildImages = async (
-  name: string,
-  { database, download }: Application,
-  { exec }: Context,
-) => {
+const buildImages = async (name: string, { database, download }: Application, { exec }: Context) => {
   const engine = openEngine()
   const request = { progress: () => {}, signal: new AbortController().signal }
   // This also builds the base image, which the other Dockerfiles start from.

@@ -67,8 +67,7 @@ export const readStatuses = (part: Part, engine: string, folder = RECORDS): read
     const current = attempts.filter((one) => one.engine === engine && one.digest === check.digest)
     const last = current.at(-1) ?? attempts.at(-1)
     const failures = current.filter(({ passed }) => !passed).length
-    if (current.length === 0)
-      return { part, check, state: last ? 'stale' : 'missing', last, failures }
+    if (current.length === 0) return { part, check, state: last ? 'stale' : 'missing', last, failures }
     return { part, check, state: last!.passed ? 'passed' : 'failed', last, failures }
   })
 }

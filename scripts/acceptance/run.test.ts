@@ -165,9 +165,7 @@ test('the digest of the engine follows all code and dependencies, but no prose, 
     'harness/search/hunt/search.ts',
     'tsconfig.json',
     'tsconfig.build.json',
-    ...'bin checkers locks nemesis results scripts systems workloads'
-      .split(' ')
-      .map((name) => `${name}/a.ts`),
+    ...'bin checkers locks nemesis results scripts systems workloads'.split(' ').map((name) => `${name}/a.ts`),
   ]
   const lock = (version: string, zod: string, bin = 'a.mjs'): string => {
     write('package.json', JSON.stringify({ version, bin }))

@@ -73,7 +73,9 @@ const runCheck = async ({ part, check }: Status, settings: Settings) => {
   return passed ? `passed  ${line}` : `failed  ${line}\n    see ${folder}`
 }
 
-/** Returns the first check that may start now. Nothing overtakes a check that must run alone, or it would never start. */
+/**
+ * Returns the first check that may start now. Nothing overtakes a check that must run alone, or it would never start.
+ */
 const chooseNext = (queue: readonly Status[], running: readonly Part[]): Status | undefined => {
   if (running.some(({ runsAlone }) => runsAlone)) return undefined
   const next = queue.find(({ part }) => !running.includes(part))
@@ -81,8 +83,8 @@ const chooseNext = (queue: readonly Status[], running: readonly Part[]): Status 
 }
 
 /**
- * Runs checks in the given order, whether or not some fail, and one of each part at a time. A check that `signal` interrupts
- * leaves no result.
+ * Runs checks in the given order, whether or not some fail, and one of each part at a time. A check that `signal`
+ * interrupts leaves no result.
  */
 export const runChecks = async (checks: readonly Status[], settings: Settings): Promise<void> => {
   const { jobs, limitMs = Infinity, signal, report } = settings

@@ -17,10 +17,7 @@ export interface RunResult {
 }
 
 /** Runs a command with `--json`, and returns what it printed. @throws if it printed nothing */
-export const runSchism = async <T>(
-  { exec, folder }: Context,
-  argv: readonly string[],
-): Promise<T> => {
+export const runSchism = async <T>({ exec, folder }: Context, argv: readonly string[]): Promise<T> => {
   const command = [process.execPath, join(root, 'bin/schism.mjs'), ...argv]
   const { stdout, stderr } = await exec([...command, '--store', join(folder, 'runs'), '--json'])
   if (stdout === '') throw new Error(stderr.trim().split('\n').at(-1))
@@ -28,11 +25,7 @@ export const runSchism = async <T>(
 }
 
 /** Executes one run of `test` or `replay` with this seed. */
-export const runOnce = async (
-  context: Context,
-  argv: readonly string[],
-  seed: number,
-): Promise<RunResult> => {
+export const runOnce = async (context: Context, argv: readonly string[], seed: number): Promise<RunResult> => {
   const seeds = argv[0] === 'replay' ? ['--seeds', `${seed}..${seed}`] : ['--seed', `${seed}`]
   const { results, error } = await runSchism<{
     readonly results?: readonly RunResult[]
@@ -48,8 +41,9 @@ export const describeRun = ({ outcome, anomalies: [anomaly], reasons }: RunResul
     : `${anomaly.type}: ${anomaly.summary}`
 
 /**
- * The number of runs in which a bug shows with a probability of 99 %, if it showed in `violations` of `runs` before. The rate is
- * estimated by Laplace's rule of succession, because a bug that showed in 2 of 2 runs need not show in every run.
+ * The number of runs in which a bug shows with a probability of 99 %, if it showed in `violations` of `runs` before.
+ * The rate is estimated by Laplace's rule of succession, because a bug that showed in 2 of 2 runs need not show in
+ * every run.
  */
 export const countRunsToReproduce = ({ violations, runs }: ViolationCount = ONE_OF_ONE): number =>
   Math.ceil(Math.log(0.01) / Math.log(1 - (violations + 1) / (runs + 2)))
@@ -72,7 +66,6 @@ export const runUntilReproduced = async (
     const seed = firstSeed + runs - 1
     const result = await runOnce(context, argv, seed)
     if (result.anomalies.some(isWanted)) return { seed, note: `shown in run ${runs}` }
-    if (runs === maxRuns)
-      return { note: `not shown in ${runs} of ${runs} runs; the last: ${describeRun(result)}` }
+    if (runs === maxRuns) return { note: `not shown in ${runs} of ${runs} runs; the last: ${describeRun(result)}` }
   }
 }

@@ -1,16 +1,10 @@
 /**
- * Tests the shop of `examples/shop` in each way that a user can: with its test file, with a test template, from pytest, from Go,
- * and from its Helm chart. It needs pytest, Go and helm.
+ * Tests the shop of `examples/shop` in each way that a user can: with its test file, with a test template, from pytest,
+ * from Go, and from its Helm chart. It needs pytest, Go and helm.
  */
 import { readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import {
-  installShop,
-  runInShop,
-  SCHISM,
-  SHOP_EXAMPLE,
-  SHOP_SEEDED_BUGS,
-} from '../../harness/testing/shop.ts'
+import { installShop, runInShop, SCHISM, SHOP_EXAMPLE, SHOP_SEEDED_BUGS } from '../../harness/testing/shop.ts'
 import type { Check, Outcome, Part } from './part.ts'
 import { digest } from './sources.ts'
 
@@ -19,28 +13,18 @@ const MAX_RUNS = 3
 const BACKENDS = ['docker', 'virtual-time']
 const TEMPLATE = '--compose compose.yaml compose.template.yaml --client antithesis'
 /** The correct shop gets every fault that shows a mistake, and the usual ones. */
-const ALL_FAULTS = [
-  ...SHOP_SEEDED_BUGS.map(({ fault }) => fault),
-  'partition',
-  'pause',
-  'kill',
-].join()
+const ALL_FAULTS = [...SHOP_SEEDED_BUGS.map(({ fault }) => fault), 'partition', 'pause', 'kill'].join()
 
 const sources = readdirSync(SHOP_EXAMPLE, { recursive: true, encoding: 'utf8' })
   .map((name) => join(SHOP_EXAMPLE, name))
-  .filter(
-    (path) =>
-      !/node_modules|results/.test(path.slice(SHOP_EXAMPLE.length)) && statSync(path).isFile(),
-  )
+  .filter((path) => !/node_modules|results/.test(path.slice(SHOP_EXAMPLE.length)) && statSync(path).isFile())
 
 /** The folders of the shop that only some checks use. The name of such a check begins with its folder's. */
 const OWN_FOLDERS = ['template', 'python', 'go', 'chart']
 
 const listSources = (check: string): readonly string[] =>
   sources.filter((path) =>
-    OWN_FOLDERS.every(
-      (folder) => check.startsWith(folder) || !path.startsWith(join(SHOP_EXAMPLE, folder)),
-    ),
+    OWN_FOLDERS.every((folder) => check.startsWith(folder) || !path.startsWith(join(SHOP_EXAMPLE, folder))),
   )
 
 const defineCheck = (name: string, run: (shop: string) => Promise<Outcome>): Check => ({
@@ -65,12 +49,7 @@ const pass = async (shop: string, words: string, runs: number): Promise<Outcome>
   return { passed: valid === runs, note: `${valid} of ${runs} runs are valid` }
 }
 
-const catchMistake = async (
-  shop: string,
-  bug: string,
-  words: string,
-  checker: string,
-): Promise<Outcome> => {
+const catchMistake = async (shop: string, bug: string, words: string, checker: string): Promise<Outcome> => {
   for (let seed = 1; seed <= MAX_RUNS; seed++) {
     const [result] = await test(shop, bug, `${words} --seed ${seed}`)
     if (result!.anomalies.some((one) => one.checker.endsWith(checker)))
@@ -80,11 +59,7 @@ const catchMistake = async (
 }
 
 /** The command must pass for the correct shop, and report a violation for the mistake. */
-const runOtherTest = async (
-  shop: string,
-  bug: string,
-  argv: readonly string[],
-): Promise<Outcome> => {
+const runOtherTest = async (shop: string, bug: string, argv: readonly string[]): Promise<Outcome> => {
   const correct = await runInShop(shop, 'none', argv)
   const broken = await runInShop(shop, bug, argv)
   const passed = correct.exitCode === 0 && broken.failed && broken.all.includes('VIOLATION')
@@ -103,30 +78,21 @@ const renderChart = async (shop: string, bug: string): Promise<void> => {
     'docker build -t schism-shop -f Dockerfile.chart .',
     `helm template shop chart --set image=schism-shop --set bugs=${bug} > compose.yaml`,
   ]
-  const { failed, all } = await runInShop(shop, bug, [
-    'sh',
-    '-c',
-    `rm -f .dockerignore && ${commands.join(' && ')}`,
-  ])
+  const { failed, all } = await runInShop(shop, bug, ['sh', '-c', `rm -f .dockerignore && ${commands.join(' && ')}`])
   if (failed) throw new Error(all.split('\n').at(-1))
 }
 
 /** A hunt with default faults must find the mistake, and `ci` must then fail on the finding that it has kept. */
 const huntAndKeep = async (shop: string, bug: string): Promise<Outcome> => {
   const schism = (words: string) => runInShop(shop, bug, `${SCHISM} ${words}`.split(' '))
-  const hunt = await schism(
-    'hunt --backend virtual-time --seed 1 --runs 5 --shrink 90s --keep findings',
-  )
+  const hunt = await schism('hunt --backend virtual-time --seed 1 --runs 5 --shrink 90s --keep findings')
   const entry = {
     system: './shop.schism.js',
     backend: 'virtual-time',
     timeLimit: 2,
     faults: 'none',
   }
-  writeFileSync(
-    join(shop, 'schism.config.json'),
-    JSON.stringify({ findings: 'findings', runs: [entry] }),
-  )
+  writeFileSync(join(shop, 'schism.config.json'), JSON.stringify({ findings: 'findings', runs: [entry] }))
   const { stdout, stderr } = await schism('ci --json')
   const cases: readonly { name: string; outcome: string }[] = JSON.parse(stdout || '{}').cases ?? []
   const finding = cases.find(({ name }) => name.startsWith('finding'))
@@ -150,40 +116,20 @@ export const shop: Part = {
             catchMistake(shop, bug, `${words} --faults ${fault}`, invariant),
           ),
         ),
-        defineCheck(`correct on ${backend}`, (shop) =>
-          pass(shop, `${words} --faults ${ALL_FAULTS}`, CORRECT_RUNS),
-        ),
-        defineCheck(`template: correct on ${backend}`, (shop) =>
-          pass(shop, `${TEMPLATE} ${words}`, 2),
-        ),
+        defineCheck(`correct on ${backend}`, (shop) => pass(shop, `${words} --faults ${ALL_FAULTS}`, CORRECT_RUNS)),
+        defineCheck(`template: correct on ${backend}`, (shop) => pass(shop, `${TEMPLATE} ${words}`, 2)),
         defineCheck(`template: no-lock on ${backend}`, (shop) =>
-          catchMistake(
-            shop,
-            NO_LOCK.bug,
-            `${TEMPLATE} ${words} --faults ${NO_LOCK.fault}`,
-            'antithesis',
-          ),
+          catchMistake(shop, NO_LOCK.bug, `${TEMPLATE} ${words} --faults ${NO_LOCK.fault}`, 'antithesis'),
         ),
       ]
     }),
     defineCheck('hunt and ci', (shop) => huntAndKeep(shop, NO_LOCK.bug)),
-    defineCheck('python: pytest', (shop) =>
-      runOtherTest(shop, 'no-payment-key', ['pytest', '-q', 'python']),
-    ),
-    defineCheck('go: go test', (shop) =>
-      runOtherTest(shop, 'no-lock', ['sh', '-c', 'cd go && go test -count=1']),
-    ),
-    defineCheck('chart: correct', (shop) =>
-      renderChart(shop, 'none').then(() => pass(shop, '--time-limit 10', 2)),
-    ),
+    defineCheck('python: pytest', (shop) => runOtherTest(shop, 'no-payment-key', ['pytest', '-q', 'python'])),
+    defineCheck('go: go test', (shop) => runOtherTest(shop, 'no-lock', ['sh', '-c', 'cd go && go test -count=1'])),
+    defineCheck('chart: correct', (shop) => renderChart(shop, 'none').then(() => pass(shop, '--time-limit 10', 2))),
     defineCheck('chart: no-lock', async (shop) => {
       await renderChart(shop, NO_LOCK.bug)
-      return catchMistake(
-        shop,
-        NO_LOCK.bug,
-        `--time-limit 10 --faults ${NO_LOCK.fault}`,
-        NO_LOCK.invariant,
-      )
+      return catchMistake(shop, NO_LOCK.bug, `--time-limit 10 --faults ${NO_LOCK.fault}`, NO_LOCK.invariant)
     }),
   ],
 }

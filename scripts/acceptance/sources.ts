@@ -7,8 +7,7 @@ import { join, relative, sep } from 'node:path'
 export const root = join(import.meta.dirname, '../..')
 
 /** Hidden files, tests and their records, prose, and what commands leave behind. */
-const IGNORED =
-  /(^|\/)(\.[^/]*|node_modules|__pycache__|results\/runs)$|(\.test\.ts|\.md|suite\/\w+\.json)$/
+const IGNORED = /(^|\/)(\.[^/]*|node_modules|__pycache__|results\/runs)$|(\.test\.ts|\.md|suite\/\w+\.json)$/
 
 /** The files in a folder, without tests and prose. */
 export const listSources = (folder: string): readonly string[] =>
@@ -21,28 +20,17 @@ export const listSources = (folder: string): readonly string[] =>
 /** A short hash of the names and contents of files, and of further inputs. It does not depend on where `home` is. */
 export const digest = (files: readonly string[], inputs: unknown = null, home = root): string => {
   const hash = (data: string | Buffer): string => createHash('sha256').update(data).digest('hex')
-  const entries = files.map(
-    (file) => `${relative(home, file).replaceAll(sep, '/')} ${hash(readFileSync(file))}`,
-  )
+  const entries = files.map((file) => `${relative(home, file).replaceAll(sep, '/')} ${hash(readFileSync(file))}`)
   return hash(JSON.stringify([entries.toSorted(), inputs])).slice(0, 16)
 }
 
-const ENGINE_FOLDERS = [
-  'bin',
-  'checkers',
-  'harness',
-  'locks',
-  'nemesis',
-  'results',
-  'scripts',
-  'systems',
-  'workloads',
-]
+const ENGINE_FOLDERS = ['bin', 'checkers', 'harness', 'locks', 'nemesis', 'results', 'scripts', 'systems', 'workloads']
 const ENGINE_FILES = ['tsconfig.json', 'tsconfig.build.json']
 
 /**
- * A digest of the engine, on which every check depends: all code and all pinned dependencies. Systems count too, because they
- * use each other as databases. The package's own version does not, so a release can set it after the acceptance run.
+ * A digest of the engine, on which every check depends: all code and all pinned dependencies. Systems count too,
+ * because they use each other as databases. The package's own version does not, so a release can set it after the
+ * acceptance run.
  */
 export const digestEngine = (home = root): string => {
   const files = ENGINE_FOLDERS.flatMap((name) => listSources(join(home, name)))

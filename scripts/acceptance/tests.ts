@@ -88,17 +88,14 @@ export const TESTS: readonly Tests[] = [
   },
 ]
 
-/** The first lines of each failure in Vitest's output. Its JSON report lacks the errors of hooks, which start the clusters. */
+/**
+ * The first lines of each failure in Vitest's output. Its JSON report lacks the errors of hooks, which start the
+ * clusters.
+ */
 const listFailures = (stderr: string): readonly string[] =>
-  [...stderr.matchAll(/^ FAIL .*?([^>\n]*)\n(?! FAIL)(.*)/gm)].map(
-    ([, title, error]) => `${title!.trim()}: ${error}`,
-  )
+  [...stderr.matchAll(/^ FAIL .*?([^>\n]*)\n(?! FAIL)(.*)/gm)].map(([, title, error]) => `${title!.trim()}: ${error}`)
 
-const runTests = async (
-  { exec, folder }: Context,
-  { file, title }: Tests,
-  system: string,
-): Promise<Outcome> => {
+const runTests = async ({ exec, folder }: Context, { file, title }: Tests, system: string): Promise<Outcome> => {
   const report = join(folder, 'report.json')
   const { exitCode, stderr } = await exec(
     [
@@ -114,8 +111,7 @@ const runTests = async (
     ],
     { SCHISM_SYSTEM: system },
   )
-  if (exitCode !== 0)
-    return { passed: false, note: listFailures(stderr).join('; ') || `exit code ${exitCode}` }
+  if (exitCode !== 0) return { passed: false, note: listFailures(stderr).join('; ') || `exit code ${exitCode}` }
   // Vitest also succeeds if no title matches.
   const { numPassedTests }: JsonTestResults = JSON.parse(readFileSync(report, 'utf8'))
   return { passed: numPassedTests > 0, note: `${pluralize(numPassedTests, 'test')} passed` }

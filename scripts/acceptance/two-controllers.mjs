@@ -1,7 +1,7 @@
 /**
- * Checks that two controllers in different PID namespaces can share one Docker engine, as CI jobs in containers do. One runs
- * to completion, while the other is repeatedly killed at random moments. The surviving run must be valid, and `schism clean`
- * must eventually remove everything that the killed runs left behind. Needs root.
+ * Checks that two controllers in different PID namespaces can share one Docker engine, as CI jobs in containers do. One
+ * runs to completion, while the other is repeatedly killed at random moments. The surviving run must be valid, and
+ * `schism clean` must eventually remove everything that the killed runs left behind. Needs root.
  *
  *   node scripts/acceptance/two-controllers.mjs [times]
  */
@@ -19,22 +19,18 @@ const job = `two-controllers-${process.pid}`
 
 /** Each victim is killed within this time, which covers cluster start-up, some faults and teardown. */
 const MAX_RUN_MS = 15_000
-/** How long to retry `schism clean`. It waits a minute before it removes a run that was started in another PID namespace. */
+/**
+ * How long to retry `schism clean`. It waits a minute before it removes a run that was started in another PID
+ * namespace.
+ */
 const CLEANUP_TIMEOUT_MS = 150_000
 
 const startInNewNamespace = (...args) =>
-  execa(
-    'unshare',
-    [
-      '--pid',
-      '--kill-child',
-      '--mount-proc',
-      process.execPath,
-      join(root, 'bin/schism.mjs'),
-      ...args,
-    ],
-    { reject: false, all: true, env: { SCHISM_JOB: job } },
-  )
+  execa('unshare', ['--pid', '--kill-child', '--mount-proc', process.execPath, join(root, 'bin/schism.mjs'), ...args], {
+    reject: false,
+    all: true,
+    env: { SCHISM_JOB: job },
+  })
 
 const startRun = (seconds) =>
   startInNewNamespace(
@@ -64,11 +60,7 @@ try {
   }
   const { exitCode, all } = await survivor
   if (exitCode !== 0) throw new Error(`the other run ended with ${exitCode}:\n${all}`)
-  for (
-    const end = Date.now() + CLEANUP_TIMEOUT_MS;
-    (await listLeftovers()).length > 0;
-    await sleep(5000)
-  ) {
+  for (const end = Date.now() + CLEANUP_TIMEOUT_MS; (await listLeftovers()).length > 0; await sleep(5000)) {
     if (Date.now() > end) throw new Error(`left behind: ${(await listLeftovers()).join(', ')}`)
     await startInNewNamespace('clean')
   }

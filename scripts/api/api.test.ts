@@ -1,4 +1,6 @@
-/** Tests the public API, which is every entry in `exports` of package.json. Uses the output of the last `npm run build`. */
+/**
+ * Tests the public API, which is every entry in `exports` of package.json. Uses the output of the last `npm run build`.
+ */
 import { rmSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
@@ -11,21 +13,14 @@ import {
   packageEntryPoints,
   packageManifest,
 } from './declarations.mjs'
-import {
-  compileProject,
-  findExamples,
-  listExamples,
-  runExamples,
-  writeExampleProject,
-} from './examples.ts'
+import { compileProject, findExamples, listExamples, runExamples, writeExampleProject } from './examples.ts'
 
 const exported = packageEntryPoints.flatMap(({ name: entry, types }) =>
   listExports(types).map(([name, declaration]) => ({ entry, name, declaration })),
 )
 
 const describeApi = (): string => {
-  const block = (title: string, lines: readonly string[]) =>
-    `## ${title}\n\n\`\`\`ts\n${lines.join('\n\n')}\n\`\`\`\n`
+  const block = (title: string, lines: readonly string[]) => `## ${title}\n\n\`\`\`ts\n${lines.join('\n\n')}\n\`\`\`\n`
   const sections = packageEntryPoints.map(({ name: title }) => {
     const entryExports = exported.filter(({ entry }) => entry === title)
     const lines = entryExports.map(({ name, declaration }) => {
@@ -76,9 +71,7 @@ test('the public types import only dependencies, peer dependencies and Node modu
   const missing = [...listTransitiveImports().packages]
     .filter(([name]) => !name.startsWith('node:') && !(name in installed))
     .map(([name, file]) => `${relative(root, file)} imports ${name}`)
-  expect(missing, 'Move the public types to a file whose exports do not name this package').toEqual(
-    [],
-  )
+  expect(missing, 'Move the public types to a file whose exports do not name this package').toEqual([])
 })
 
 describe('the examples in docstrings', async () => {
@@ -86,15 +79,15 @@ describe('the examples in docstrings', async () => {
   const { folder, project } = writeExampleProject(examples)
   afterAll(() => rmSync(folder, { recursive: true }))
   const errors = await compileProject(project, {})
-  const advice =
-    'A file here is an example, named FILE-DECLARATION. Correct it, then: npm run build'
+  const advice = 'A file here is an example, named FILE-DECLARATION. Correct it, then: npm run build'
 
   test('compile in a strict Node project, together with the types of all entry points', () => {
     expect(errors, advice).toEqual([])
   })
 
   test('compile in a strict project for a bundler', async () => {
-    // Skip checking the declaration files, which the previous test did. This test only checks that a bundler resolves them.
+    // Skip checking the declaration files, which the previous test did. This test only checks that a bundler resolves
+    // them.
     const options = { module: 'esnext', moduleResolution: 'bundler', skipLibCheck: true }
     expect(await compileProject(project, { ...options, noEmit: true }), advice).toEqual([])
   })

@@ -1,6 +1,6 @@
 /**
- * Reads the package's declaration files to find each entry point's exports and all types that they reference. API Extractor
- * could do this too, but it installs a second, older compiler and reruns it for each entry point.
+ * Reads the package's declaration files to find each entry point's exports and all types that they reference. API
+ * Extractor could do this too, but it installs a second, older compiler and reruns it for each entry point.
  */
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -49,8 +49,7 @@ const listUses = (program, statement) => {
     TSInterfaceHeritage: (node) => add(node.expression),
     TSClassImplements: (node) => add(node.expression),
     ClassDeclaration: (node) => add(node.superClass),
-    TSImportType: ({ source, qualifier }) =>
-      uses.push(`${source.value}#${qualifier ? leftmost(qualifier) : '*'}`),
+    TSImportType: ({ source, qualifier }) => uses.push(`${source.value}#${qualifier ? leftmost(qualifier) : '*'}`),
   }).visit({ ...program, body: [statement] })
   return uses
 }
@@ -65,10 +64,7 @@ const addDeclaration = (module, statement, node, { program, comments, source }) 
   const docstring = isAttached ? source.slice(comment.start, comment.end) : ''
   const code = source.slice(statement.start, statement.end)
   const documented = code
-    .replaceAll(
-      /^( *\/\*\*((?!\*\/)[\s\S])*\*\/\n)? *private .*\n|import\(["'][^"']*["']\)\./gm,
-      '',
-    )
+    .replaceAll(/^( *\/\*\*((?!\*\/)[\s\S])*\*\/\n)? *private .*\n|import\(["'][^"']*["']\)\./gm, '')
     .replace(/^(export )?(declare )?/, '')
   const signature = documented.replaceAll(/^ *\/\*\*[\s\S]*?\*\/\n/gm, '')
   const earlier = module.declared.get(name)
@@ -110,8 +106,7 @@ const readModule = (file) => {
       if (exported) module.exported.set(exported.name, from ? `${from}#${local.name}` : local.name)
       else module.imported.set(local.name, `${from}#${imported?.name ?? '*'}`)
     const node = statement.declaration ?? statement
-    if (node.id ?? node.declarations)
-      addDeclaration(module, statement, node, { program, comments, source })
+    if (node.id ?? node.declarations) addDeclaration(module, statement, node, { program, comments, source })
   }
   for (const { uses } of module.declared.values())
     module.sources.push(...uses.filter((use) => use.includes('#')).map((use) => use.split('#')[0]))
@@ -123,8 +118,8 @@ const isRelativeImport = (source) => source.startsWith('.')
 const locate = (source, from) => join(dirname(from), source.replace(/\.[jt]s$/, '.d.ts'))
 
 /**
- * Finds the declaration of a name that is used in `file`. Returns undefined for type parameters, globals and types from npm
- * packages.
+ * Finds the declaration of a name that is used in `file`. Returns undefined for type parameters, globals and types from
+ * npm packages.
  */
 const resolve = (use, file) => {
   const { declared, imported } = readModule(file)
@@ -141,9 +136,7 @@ const findExport = (name, file) => {
 
 const listExportNames = (file) => {
   const { exported, stars } = readModule(file)
-  const others = stars
-    .filter(isRelativeImport)
-    .flatMap((source) => listExportNames(locate(source, file)))
+  const others = stars.filter(isRelativeImport).flatMap((source) => listExportNames(locate(source, file)))
   return [...exported.keys(), ...others]
 }
 
@@ -155,9 +148,7 @@ export const listExports = (file) =>
  * Lists the declarations that one declaration references directly.
  * @type {(declaration: Declaration) => Declaration[]}
  */
-export const listUsed = ({ uses, file }) => [
-  ...new Set(uses.flatMap((use) => resolve(use, file) ?? [])),
-]
+export const listUsed = ({ uses, file }) => [...new Set(uses.flatMap((use) => resolve(use, file) ?? []))]
 
 /**
  * Returns the given declarations and every declaration that they reference, directly or indirectly.

@@ -14,7 +14,10 @@ export interface DocstringExample {
   readonly needs: 'node' | 'docker' | 'vitest' | 'jest'
 }
 
-/** Returns the `ts` code blocks of an `@example` that import schism. Blocks without such an import are fragments and cannot run. */
+/**
+ * Returns the `ts` code blocks of an `@example` that import schism. Blocks without such an import are fragments and
+ * cannot run.
+ */
 export const findExamples = (comments: string): readonly string[] =>
   [...comments.replaceAll(/^ *\* ?/gm, '').matchAll(/^```ts\n([\s\S]*?)^```/gm)]
     .map(([, code]) => code!)
@@ -27,8 +30,7 @@ const findNeeds = (code: string): DocstringExample['needs'] => {
 }
 
 /** Matches a docstring and the name of the declaration after it. */
-const DOCSTRING =
-  /(\/\*\*[\s\S]*?\*\/)\s*(?:(?:export|declare|readonly|const|function|class|interface|type) )*(\w*)/g
+const DOCSTRING = /(\/\*\*[\s\S]*?\*\/)\s*(?:(?:export|declare|readonly|const|function|class|interface|type) )*(\w*)/g
 
 /** Lists the docstring examples in all of the package's declaration files. */
 export const listExamples = (): readonly DocstringExample[] =>
@@ -51,9 +53,7 @@ export const writeExampleProject = (examples: readonly DocstringExample[]) => {
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'))
   symlinkSync(root, join(project, 'node_modules/schism'))
   writeFileSync(join(project, 'package.json'), '{ "type": "module" }')
-  const imports = packageEntryPoints.map(
-    ({ name }, at) => `export * as entry${at} from '${name}'\n`,
-  )
+  const imports = packageEntryPoints.map(({ name }, at) => `export * as entry${at} from '${name}'\n`)
   writeFileSync(join(project, 'entries.ts'), imports.join(''))
   for (const { name, code } of examples) writeFileSync(join(project, `${name}.ts`), code)
   return { folder, project }
@@ -63,10 +63,7 @@ export const writeExampleProject = (examples: readonly DocstringExample[]) => {
  * Compiles the project in strict mode, and checks the declaration files too.
  * @returns the errors, except those inside other packages
  */
-export const compileProject = async (
-  project: string,
-  options: object,
-): Promise<readonly string[]> => {
+export const compileProject = async (project: string, options: object): Promise<readonly string[]> => {
   const compilerOptions = {
     target: 'ES2023',
     lib: ['ES2023', 'ESNext.Disposable'],
@@ -97,9 +94,7 @@ export const runExamples = async (
   examples: readonly DocstringExample[],
   timeoutMs: number,
 ): Promise<string | undefined> => {
-  const lines = examples.map(
-    ({ name }) => `await import('./${name}.js').catch((error) => fail('${name}', error))`,
-  )
+  const lines = examples.map(({ name }) => `await import('./${name}.js').catch((error) => fail('${name}', error))`)
   const fail = `const fail = (name, error) => {
     console.error('The example', name, 'failed:', error)
     process.exitCode = 1

@@ -1,7 +1,7 @@
 /**
- * The second step of `npm run build`: bundles the compiler's output. Besides the code that schism runs, there are three bundles
- * of `schism/check` and `schism/races`. Both packages ship those for browsers and for CommonJS; only `packages/check` needs the
- * third.
+ * The second step of `npm run build`: bundles the compiler's output. Besides the code that schism runs, there are three
+ * bundles of `schism/check` and `schism/races`. Both packages ship those for browsers and for CommonJS; only
+ * `packages/check` needs the third.
  */
 import { dirname, join, relative, sep } from 'node:path'
 import { build } from 'rolldown'

@@ -1,4 +1,7 @@
-/** The last step of `npm run build`: adds the assets and the types to both packages, and removes what has lost its source. */
+/**
+ * The last step of `npm run build`: adds the assets and the types to both packages, and removes what has lost its
+ * source.
+ */
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
 import { generateJsonSchema } from '../../dist/results/archive/json-schema.js'
@@ -35,8 +38,7 @@ const copyTypes = (entries, to) => {
     cpSync(file, join(root, to, relative(join(root, 'dist/types'), file)))
 }
 
-const pickEntries = (...names) =>
-  packageEntryPoints.filter(({ name }) => names.includes(name.replace('schism/', '')))
+const pickEntries = (...names) => packageEntryPoints.filter(({ name }) => names.includes(name.replace('schism/', '')))
 
 /** An old module would be loaded as a plug-in, and an old C file would be compiled into the supervisor. */
 const isLeftOver = (file) => {
@@ -52,8 +54,7 @@ for (const file of listFiles('dist').filter(isLeftOver)) remove(`dist/${file}`)
 
 for (const page of [REPORT_PAGE, 'harness/commands/serve/page']) {
   const files = await cachedPage(join(root, page), join(root, 'node_modules/.cache/schism-page'))
-  for (const [part, name] of Object.entries(pageFileNames))
-    write(`dist/${page}/${name}`, files[part])
+  for (const [part, name] of Object.entries(pageFileNames)) write(`dist/${page}/${name}`, files[part])
 }
 
 const programs = listFiles('harness/backends')
@@ -64,11 +65,11 @@ copy('node_modules/zod/LICENSE', 'dist/packed/joined/zod.LICENSE')
 write('dist/json-schema.json', generateJsonSchema())
 
 copyTypes(packageEntryPoints, 'dist/packed')
-// TypeScript reads the files above as ES modules, so the entries with a CommonJS build need a copy that is marked as CommonJS.
+// TypeScript reads the files above as ES modules, so the entries with a CommonJS build need a copy that is marked as
+// CommonJS.
 copyTypes(pickEntries('check', 'races', 'jest'), 'dist/commonjs/types')
 write('dist/commonjs/types/package.json', '{ "type": "commonjs" }\n')
 
-for (const path of ['LICENSE', 'dist/browser', 'dist/commonjs', `dist/${REPORT_PAGE}`])
-  copy(path, `${CHECK}/${path}`)
+for (const path of ['LICENSE', 'dist/browser', 'dist/commonjs', `dist/${REPORT_PAGE}`]) copy(path, `${CHECK}/${path}`)
 remove(`${CHECK}/dist/types`)
 copyTypes(pickEntries('check', 'races', 'jest', 'vitest'), `${CHECK}/dist/types`)

@@ -1,4 +1,7 @@
-/** Formats the project's C files as `.clang-format` says. clang-format is compiled to WebAssembly, so it runs wherever Node does. */
+/**
+ * Formats the project's C files as `.clang-format` says. clang-format is compiled to WebAssembly, so it runs wherever
+ * Node does.
+ */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'

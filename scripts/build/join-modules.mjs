@@ -2,8 +2,8 @@
  * The part of `bundle.mjs` for `dist/packed/`, the copy of the code that runs. Node takes about a millisecond to load a
  * module, and a command needs hundreds, so modules that are always loaded together are joined into one file.
  *
- * Every module keeps its path and has a single instance: the file of a joined module only re-exports it. A user's plug-in
- * therefore shares all classes and state with schism. See `harness/base/packed.ts` for how code finds files.
+ * Every module keeps its path and has a single instance: the file of a joined module only re-exports it. A user's
+ * plug-in therefore shares all classes and state with schism. See `harness/base/packed.ts` for how code finds files.
  *
  * Of the npm packages, only those in `BUNDLED` are joined too.
  */
@@ -17,9 +17,9 @@ const dist = join(root, 'dist')
 const BUNDLED = ['zod', 'yargs', 'execa']
 
 /**
- * The phases in which commands load code. Each pattern matches the modules that a phase loads, together with their imports.
- * Modules that belong to exactly the same phases are joined into one file, so no phase loads more than it needs. More phases
- * give more and smaller files.
+ * The phases in which commands load code. Each pattern matches the modules that a phase loads, together with their
+ * imports. Modules that belong to exactly the same phases are joined into one file, so no phase loads more than it
+ * needs. More phases give more and smaller files.
  */
 const loadPhases = {
   start: /^harness\/(cli\/command-line|base\/uncaught)$/,
@@ -43,14 +43,14 @@ const isInPackage = (file) => toModuleName(file).includes('/node_modules/')
 const hasSource = (file) => existsSync(join(root, `${toModuleName(file)}.ts`))
 
 const files = ['checkers', 'results', 'harness', 'workloads', 'nemesis', 'systems']
-  .flatMap((folder) =>
-    readdirSync(join(dist, folder), { recursive: true }).map((file) => join(dist, folder, file)),
-  )
+  .flatMap((folder) => readdirSync(join(dist, folder), { recursive: true }).map((file) => join(dist, folder, file)))
   .filter((file) => file.endsWith('.js') && !/\/(page|testing)\//.test(toModuleName(file)))
   .filter(hasSource)
   .toSorted()
 
-/** Whether a module is loaded directly: as the entry point of a process or thread, by a dynamic import, or as a plug-in. */
+/**
+ * Whether a module is loaded directly: as the entry point of a process or thread, by a dynamic import, or as a plug-in.
+ */
 const isEntry = ({ importers, dynamicImporters, exports }) =>
   importers.length === 0 || dynamicImporters.length > 0 || exports.includes('default')
 
@@ -59,8 +59,8 @@ const isProgram = ({ importers, dynamicImporters, exports }) =>
   importers.length + dynamicImporters.length + exports.length === 0
 
 /**
- * Maps each file to the load phases that need it. An entry point outside `loadPhases` gets a phase of its own. A module's
- * imports belong to all of the module's phases, so the joined files never import each other in a cycle.
+ * Maps each file to the load phases that need it. An entry point outside `loadPhases` gets a phase of its own. A
+ * module's imports belong to all of the module's phases, so the joined files never import each other in a cycle.
  */
 const assignPhases = (getModuleInfo) => {
   const phasesByFile = new Map()
@@ -87,7 +87,10 @@ const joinedNames = new Map()
 /** The modules that use `import.meta`. */
 const usesImportMeta = new Set()
 
-/** Matches a file that only re-exports from joined files. The groups are the name of its default export, and the file that has it. */
+/**
+ * Matches a file that only re-exports from joined files. The groups are the name of its default export, and the file
+ * that has it.
+ */
 const RE_EXPORTED_DEFAULT = /\b([\w$]+) as default\b[^}]*\} from "[./]*(joined\/[^"]+)"/
 
 /** For `importDefault` in `harness/base/packed.ts`. */
@@ -101,8 +104,8 @@ const listJoinedDefaults = (bundle) =>
 
 const schism = {
   name: 'schism',
-  // Rewrites `import.meta` so that it still names the module's original location. The new paths are relative to `joined/`, so
-  // such a module is always placed in `joined/`, even if it shares its file with no other module.
+  // Rewrites `import.meta` so that it still names the module's original location. The new paths are relative to
+  // `joined/`, so such a module is always placed in `joined/`, even if it shares its file with no other module.
   transform: {
     filter: { code: 'import.meta.' },
     handler: (code, file) => {
@@ -143,13 +146,14 @@ const schism = {
 
 const isZod = (file) => toModuleName(file).includes('/node_modules/zod/')
 
-/** To import CommonJS, Node first parses every file that it re-exports. That doubles the time that bullmq takes to load. */
+/**
+ * To import CommonJS, Node first parses every file that it re-exports. That doubles the time that bullmq takes to load.
+ */
 const requireBullmq = {
   name: 'require-bullmq',
   transform: {
     filter: { code: /from ['"]bullmq['"]/ },
-    handler: (code) =>
-      code.replace(/import (\{[^}]*\}) from ['"]bullmq['"]/, "const $1 = require('bullmq')"),
+    handler: (code) => code.replace(/import (\{[^}]*\}) from ['"]bullmq['"]/, "const $1 = require('bullmq')"),
   },
 }
 
@@ -157,11 +161,7 @@ export const joinedModules = {
   input: Object.fromEntries(files.map((file) => [toModuleName(file), file])),
   platform: 'node',
   external: (name, from, isResolved) =>
-    from !== undefined &&
-    !isResolved &&
-    !name.startsWith('.') &&
-    !BUNDLED.includes(name) &&
-    !isInPackage(from),
+    from !== undefined && !isResolved && !name.startsWith('.') && !BUNDLED.includes(name) && !isInPackage(from),
   preserveEntrySignatures: 'allow-extension',
   plugins: [schism, requireBullmq],
   output: {
@@ -170,9 +170,7 @@ export const joinedModules = {
     minifyInternalExports: false,
     codeSplitting: {
       includeDependenciesRecursively: false,
-      groups: [
-        { debugName: 'steps', name: (file) => (isZod(file) ? 'zod' : joinedNames.get(file)) },
-      ],
+      groups: [{ debugName: 'steps', name: (file) => (isZod(file) ? 'zod' : joinedNames.get(file)) }],
     },
   },
 }

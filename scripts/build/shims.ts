@@ -7,16 +7,13 @@
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import {
-  assembleCommand,
-  parseShim,
-  shimSources,
-} from '../../harness/backends/docker/clocks/testing/assemble.ts'
+import { assembleCommand, parseShim, shimSources } from '../../harness/backends/docker/clocks/testing/assemble.ts'
 
 const folder = join(import.meta.dirname, '../../harness/backends/docker/clocks')
 
 const header = `/**
- * The assembled code that a process runs when its clock is shifted. Generated from asm/*.s by scripts/build/shims.ts: do not edit.
+ * The assembled code that a process runs when its clock is shifted. Generated from asm/*.s by scripts/build/shims.ts:
+ * do not edit.
  */
 
 /** Code that runs at any address. */
@@ -29,8 +26,7 @@ export interface Shim {
 
 `
 
-const lines = (code: string): string =>
-  (code.match(/.{1,92}/g) ?? []).map((part) => `    '${part}'`).join(' +\n')
+const lines = (code: string): string => (code.match(/.{1,92}/g) ?? []).map((part) => `    '${part}'`).join(' +\n')
 
 const shims = Object.entries(shimSources).map(([name, { file, tools }]) => {
   const command = assembleCommand(join(folder, 'asm', file), tools)

@@ -1,6 +1,6 @@
 /**
- * Generates the TypeScript type of each fault's plan from its schema, for `schism/cluster`. The types are generated because
- * code in harness/ is not allowed to import from nemesis/.
+ * Generates the TypeScript type of each fault's plan from its schema, for `schism/cluster`. The types are generated
+ * because code in harness/ is not allowed to import from nemesis/.
  */
 import { z } from 'zod'
 import type { Catalog } from '../../harness/base/catalog.ts'

@@ -2,12 +2,9 @@ import { expect, test } from 'vitest'
 import { loadCatalog } from '../../harness/base/catalog.ts'
 import { generatedPageNames, generatePage, readPage } from './generate.ts'
 
-test.each(generatedPageNames)(
-  'docs/%s is up to date (update with npx tsx scripts/docs/generate.ts)',
-  async (name) => {
-    expect(await generatePage(name, await loadCatalog())).toBe(readPage(name))
-  },
-)
+test.each(generatedPageNames)('docs/%s is up to date (update with npx tsx scripts/docs/generate.ts)', async (name) => {
+  expect(await generatePage(name, await loadCatalog())).toBe(readPage(name))
+})
 
 const COMPLETENESS = /^## Which checkers are complete$[\s\S]*?(?=^## )/m
 

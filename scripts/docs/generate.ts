@@ -1,6 +1,6 @@
 /**
- * `npx tsx scripts/docs/generate.ts`: generates pages and tables in docs/, and a few source files, from the catalog, the findings,
- * the commands and the schemas, so that they cannot go stale.
+ * `npx tsx scripts/docs/generate.ts`: generates pages and tables in docs/, and a few source files, from the catalog,
+ * the findings, the commands and the schemas, so that they cannot go stale.
  */
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
@@ -12,20 +12,9 @@ import {
   type OptionDeclaration,
   type OptionDeclarations,
 } from '../../checkers/core/options.ts'
-import {
-  type Catalog,
-  findPlugInFile,
-  listKinds,
-  loadCatalog,
-  loadFaultGroups,
-} from '../../harness/base/catalog.ts'
+import { type Catalog, findPlugInFile, listKinds, loadCatalog, loadFaultGroups } from '../../harness/base/catalog.ts'
 import { listWorkloadsWithClient } from '../../harness/run/choose-workload.ts'
-import {
-  parameterNames,
-  runParameters,
-  toConfigName,
-  toOptionName,
-} from '../../results/run-parameters.ts'
+import { parameterNames, runParameters, toConfigName, toOptionName } from '../../results/run-parameters.ts'
 import { describeLastRun } from '../acceptance/describe.ts'
 import { listParts } from '../acceptance/parts.ts'
 import { describeDifferences } from './differences.ts'
@@ -66,17 +55,11 @@ const describePlugIns = async (catalog: Catalog): Promise<string> => {
     ),
     '',
     // Skip the reference systems (those with a `program`), whose options are listed in reference-systems.md.
-    ...foldOptions('systems', catalog.systems, ({ program, options }) =>
-      program === undefined ? options : undefined,
-    ),
+    ...foldOptions('systems', catalog.systems, ({ program, options }) => (program === undefined ? options : undefined)),
     ...fold('workloads', catalog.workloads),
     ...foldOptions('workloads', catalog.workloads, ({ options }) => options),
     ...fold('workloads for Maelstrom programs', catalog.programWorkloads),
-    ...foldOptions(
-      'workloads for Maelstrom programs',
-      catalog.programWorkloads,
-      ({ options }) => options,
-    ),
+    ...foldOptions('workloads for Maelstrom programs', catalog.programWorkloads, ({ options }) => options),
     ...fold('templates of fault schedules', catalog.templates),
     ...fold('checkers', catalog.checkers),
     ...foldOptions('checkers', catalog.checkers, ({ configurable }) => configurable?.options),
@@ -94,7 +77,10 @@ const describeOption = (name: string, option: OptionDeclaration): readonly strin
   describeDefault(option) ?? '',
 ]
 
-/** Formats a collapsible table with the options of all plug-ins of one kind. Plug-ins that declare the same option share a row. */
+/**
+ * Formats a collapsible table with the options of all plug-ins of one kind. Plug-ins that declare the same option share
+ * a row.
+ */
 const foldOptions = <P>(
   kind: string,
   plugIns: ReadonlyMap<string, P>,
@@ -133,8 +119,7 @@ const describeFaults = (): string => {
   const faults = faultGroups.flatMap(({ group, name, fault }) =>
     listKinds(name, fault).map((kind) => [group, ...kind] as const),
   )
-  const latency = (name: string): string =>
-    measured[name] === undefined ? '' : `${measured[name]} ms`
+  const latency = (name: string): string => (measured[name] === undefined ? '' : `${measured[name]} ms`)
   return formatTable(
     ['group', 'fault', 'what it does', 'verified by', 'needs', 'installed in'],
     faults.map(([group, name, { summary, needs, evidence }]) => [
@@ -158,10 +143,7 @@ const describeTemplates = ({ templates }: Catalog): string =>
     ...formatTable(
       ['template', 'parameter', 'meaning', 'values', 'default'],
       [...templates].flatMap(([name, { parameters }]) =>
-        Object.entries(parameters).map(([key, parameter]) => [
-          `\`${name}\``,
-          ...describeOption(key, parameter),
-        ]),
+        Object.entries(parameters).map(([key, parameter]) => [`\`${name}\``, ...describeOption(key, parameter)]),
       ),
     ),
   ].join('\n')
@@ -202,15 +184,13 @@ const generateNameTypes = ({ workloads, checkers, models }: Catalog): string =>
     ...[...workloads.keys()].toSorted().map((name) => `  | '${name}'`),
     '',
     'export type ModelName =',
-    ...[...new Set([...models.keys(), ...checkers.keys()])]
-      .toSorted()
-      .map((name) => `  | '${name}'`),
+    ...[...new Set([...models.keys(), ...checkers.keys()])].toSorted().map((name) => `  | '${name}'`),
     '',
   ].join('\n')
 
 /**
- * Generates a module that imports every built-in checker and model by path. Browsers and bundlers cannot discover plug-ins by
- * scanning folders.
+ * Generates a module that imports every built-in checker and model by path. Browsers and bundlers cannot discover
+ * plug-ins by scanning folders.
  */
 const generateBuiltInImports = ({ checkers, models }: Catalog): string => {
   const table = (name: string, kind: 'checkers' | 'models', names: Iterable<string>) => [
@@ -231,9 +211,7 @@ const generateBuiltInImports = ({ checkers, models }: Catalog): string => {
   ].join('\n')
 }
 
-const fullyGeneratedPages: Readonly<
-  Record<string, (catalog: Catalog) => string | Promise<string>>
-> = {
+const fullyGeneratedPages: Readonly<Record<string, (catalog: Catalog) => string | Promise<string>>> = {
   '../harness/plugin/names.ts': generateNameTypes,
   '../harness/judge/built-in.ts': generateBuiltInImports,
   '../harness/library/cluster/fault-plans.ts': generatePlanTypes,
@@ -241,10 +219,7 @@ const fullyGeneratedPages: Readonly<
   'reference/json.md': generateJsonPage,
 }
 
-export const generatedPageNames: readonly string[] = [
-  ...Object.keys(tables),
-  ...Object.keys(fullyGeneratedPages),
-]
+export const generatedPageNames: readonly string[] = [...Object.keys(tables), ...Object.keys(fullyGeneratedPages)]
 
 export const readPage = (name: string): string => readFileSync(join(folder, name), 'utf8')
 
@@ -261,6 +236,5 @@ export const generatePage = async (name: string, catalog: Catalog): Promise<stri
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
   const catalog = await loadCatalog()
-  for (const name of generatedPageNames)
-    writeFileSync(join(folder, name), await generatePage(name, catalog))
+  for (const name of generatedPageNames) writeFileSync(join(folder, name), await generatePage(name, catalog))
 }

@@ -54,11 +54,6 @@ export const describeHuntedProjects = (): string => {
   const groups: Record<string, readonly HuntedProject[]> = JSON.parse(readFileSync(RECORDS, 'utf8'))
   return [
     summarize(Object.values(groups).flat()),
-    ...Object.entries(groups).flatMap(([heading, projects]) => [
-      '',
-      `## ${heading}`,
-      '',
-      ...formatProjects(projects),
-    ]),
+    ...Object.entries(groups).flatMap(([heading, projects]) => ['', `## ${heading}`, '', ...formatProjects(projects)]),
   ].join('\n')
 }

@@ -1,6 +1,7 @@
 /**
  * Generates docs/reference/json.md, which describes the `--json` output of every command, from the same
- * schemas that the tests validate real output against. Also generates docs/reference/commands.md from the commands' help.
+ * schemas that the tests validate real output against. Also generates docs/reference/commands.md from the commands'
+ * help.
  */
 
 import { commands } from '../../harness/cli/commands.ts'
@@ -16,9 +17,7 @@ export const generateJsonPage = (): string => {
   const section = (name: string): string => {
     const { description } = all[name]!
     const paragraph = description === undefined ? '' : `\n${description}\n`
-    const same = Object.keys(jsonOutputSchemas).find(
-      (other) => jsonOutputSchemas[other] === jsonOutputSchemas[name],
-    )
+    const same = Object.keys(jsonOutputSchemas).find((other) => jsonOutputSchemas[other] === jsonOutputSchemas[name])
     if (same !== undefined && same !== name) return `### ${name}\n\nAs \`schism ${same}\`.`
     return `### ${name}\n${paragraph}\n${fieldTable(all[name]!)}`
   }
@@ -83,9 +82,7 @@ const listNestedFields = (field: Schema, path: string): readonly (readonly strin
   const either = field.anyOf ?? field.oneOf
   if (field.prefixItems !== undefined) return listNestedFields(field.prefixItems[0]!, `${path}[]`)
   if (either !== undefined)
-    return either.flatMap((one) =>
-      one.properties === undefined ? [] : listNestedFields(one, path),
-    )
+    return either.flatMap((one) => (one.properties === undefined ? [] : listNestedFields(one, path)))
   if (typeof field.additionalProperties === 'object' && field.properties === undefined)
     return listNestedFields(field.additionalProperties, `${path}.*`)
   return listFields(field, `${path}.`)
@@ -98,8 +95,7 @@ const describeType = (schema: Schema): string => {
     return Object.hasOwn(sharedSchemas, name) ? `[${name}](#${name})` : 'any JSON'
   }
   if (schema.const !== undefined) return `\`${JSON.stringify(schema.const)}\``
-  if (schema.enum !== undefined)
-    return schema.enum.map((one) => `\`${JSON.stringify(one)}\``).join(', ')
+  if (schema.enum !== undefined) return schema.enum.map((one) => `\`${JSON.stringify(one)}\``).join(', ')
   const either = anyOf ?? oneOf
   if (either !== undefined) return [...new Set(either.map(describeType))].join(' or ')
   if (prefixItems !== undefined) return `[${prefixItems.map(describeType).join(', ')}]`
@@ -129,8 +125,7 @@ const formatCommand = (name: string, help: string, seen: Map<string, string>): s
     })
     .replaceAll(/^[A-Z].*:\n(\n|$(?!\n|.))/gm, '')
   const others = [...shared].map(
-    ([other, options]) =>
-      `Options shared with [${other}](#schism-${other}): ${options.join(', ')}.`,
+    ([other, options]) => `Options shared with [${other}](#schism-${other}): ${options.join(', ')}.`,
   )
   return [`## schism ${name}`, `\`\`\`\n${own.trimEnd()}\n\`\`\``, ...others].join('\n\n')
 }
@@ -147,9 +142,7 @@ export const generateCommandsPage = async (): Promise<string> => {
     return { name, help: help.trimEnd() }
   })
   const seen = new Map<string, string>()
-  const sections = (await Promise.all(helps)).map(({ name, help }) =>
-    formatCommand(name, help, seen),
-  )
+  const sections = (await Promise.all(helps)).map(({ name, help }) => formatCommand(name, help, seen))
   return `${['# Commands', COMMANDS_INTRO, `\`\`\`\n${await formatOverview()}\n\`\`\``, ...sections].join('\n\n')}\n`
 }
 

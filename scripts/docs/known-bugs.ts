@@ -1,11 +1,8 @@
-/** The generated part of docs/reference/known-bugs.md: every known bug, with the results of its last recorded replay. */
+/**
+ * The generated part of docs/reference/known-bugs.md: every known bug, with the results of its last recorded replay.
+ */
 import { join } from 'node:path'
-import {
-  describeControl,
-  formatBugOptions,
-  type KnownBug,
-  readKnownBugs,
-} from '../../results/known-bug.ts'
+import { describeControl, formatBugOptions, type KnownBug, readKnownBugs } from '../../results/known-bug.ts'
 import { pluralize } from '../../results/report/text.ts'
 import { formatTable } from './markdown.ts'
 
@@ -16,9 +13,7 @@ const formatSource = (source: string): string => {
   if (issue !== undefined) return `[${issue}](https://issues.apache.org/jira/browse/${issue})`
   if (/^SERVER-\d+$/.test(source)) return `[${source}](https://jira.mongodb.org/browse/${source})`
   const [, repository, number] = /^([\w.-]+\/[\w.-]+)#(\d+)$/.exec(source) ?? []
-  return repository === undefined
-    ? source
-    : `[${source}](https://github.com/${repository}/issues/${number})`
+  return repository === undefined ? source : `[${source}](https://github.com/${repository}/issues/${number})`
 }
 
 type ReplayedBug = readonly [name: string, bug: KnownBug & Required<Pick<KnownBug, 'recorded'>>]
@@ -74,9 +69,7 @@ const describeBug = ([name, bug]: ReplayedBug): readonly string[] => {
     '```',
     '',
     ...(schedule === undefined
-      ? [
-          `An ordinary test finds it: \`npx schism test ${system} --version ${bug.affected} ${formatBugOptions(bug)}\``,
-        ]
+      ? [`An ordinary test finds it: \`npx schism test ${system} --version ${bug.affected} ${formatBugOptions(bug)}\``]
       : [`[Its plan](../../corpus/known-bugs/${name}.json) has the steps.`]),
   ]
 }
@@ -89,9 +82,7 @@ export const describeKnownBugs = (): string => {
   const documented = bugs.filter(([, { isDocumented }]) => isDocumented)
   const ordinary = bugs.filter(([, { schedule }]) => schedule === undefined)
   const hunted = bugs.flatMap(([, bug]) => (bug.hunted ? [bug.hunted] : []))
-  const seeds = hunted.map(
-    (all) => new Set(all.flatMap(({ isFound, seed }) => (isFound ? seed : []))),
-  )
+  const seeds = hunted.map((all) => new Set(all.flatMap(({ isFound, seed }) => (isFound ? seed : []))))
   const countFound = (least: number): number => seeds.filter(({ size }) => size >= least).length
   return [
     `schism reproduces ${bugs.length - documented.length} bugs, and ${documented.length} behaviours that their vendors document. ` +
@@ -102,15 +93,7 @@ export const describeKnownBugs = (): string => {
       `${countFound(2)} of them with two seeds.`,
     '',
     ...formatTable(
-      [
-        'what clients see',
-        'affected',
-        'control',
-        'found by',
-        'after',
-        'virtual time',
-        'default hunt',
-      ],
+      ['what clients see', 'affected', 'control', 'found by', 'after', 'virtual time', 'default hunt'],
       bugs.map(([name, bug]) => [
         `[${bug.title}](#${name})${bug.isDocumented ? ' (documented)' : ''}`,
         `${bug.system} ${bug.affected}`,

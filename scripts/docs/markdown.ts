@@ -4,5 +4,4 @@
 export const formatTable = (
   headings: readonly string[],
   rows: readonly (readonly (string | number)[])[],
-): readonly string[] =>
-  [headings, headings.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`)
+): readonly string[] => [headings, headings.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`)

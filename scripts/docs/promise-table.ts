@@ -8,9 +8,7 @@ import { formatTable } from './markdown.ts'
 const describeLevels = (workload: Workload): string => {
   if (workload.promises === undefined) return 'any promise'
   const levels = Object.keys(workload.promises).map((level) => {
-    const same = consistencyModels.filter(
-      (one) => one !== level && findLevel(workload, one) === level,
-    )
+    const same = consistencyModels.filter((one) => one !== level && findLevel(workload, one) === level)
     return same.length === 0 ? `**${level}**` : `**${level}** (${same.join(', ')})`
   })
   return levels.join('<br>')

@@ -1,4 +1,6 @@
-/** Lists the rules of all built-in checkers, for docs/reference/rules.md and for the test that each rule has a mutant. */
+/**
+ * Lists the rules of all built-in checkers, for docs/reference/rules.md and for the test that each rule has a mutant.
+ */
 import type { Rule } from '../../checkers/core/rule.ts'
 import { runRules } from '../../checkers/rules/run.ts'
 import type { Catalog } from '../../harness/base/catalog.ts'
@@ -30,11 +32,7 @@ const listRulesOf = (workload: Workload): readonly Rule[] =>
   })
 
 /** Lists each sentence once, or twice if it is a main rule of only some workloads. */
-export const listBuiltInRules = ({
-  workloads,
-  programWorkloads,
-  checkers,
-}: Catalog): readonly ListedRule[] => {
+export const listBuiltInRules = ({ workloads, programWorkloads, checkers }: Catalog): readonly ListedRule[] => {
   const listed = new Map<string, ListedRule>()
   const add = (rule: Rule, user: string): void => {
     const key = `${rule.says} ${rule.isMain === true}`
@@ -43,15 +41,12 @@ export const listBuiltInRules = ({
     known.users.add(user)
   }
   for (const rule of Object.values(runRules)) add(rule, 'every run')
-  for (const [name, workload] of workloads)
-    for (const rule of listRulesOf(workload)) add(rule, `\`${name}\``)
+  for (const [name, workload] of workloads) for (const rule of listRulesOf(workload)) add(rule, `\`${name}\``)
   for (const [name, workload] of programWorkloads)
-    for (const rule of listRulesOf(workload))
-      add(rule, `${workloads.has(name) ? "Maelstrom's " : ''}\`${name}\``)
+    for (const rule of listRulesOf(workload)) add(rule, `${workloads.has(name) ? "Maelstrom's " : ''}\`${name}\``)
   const sentences = new Set([...listed.values()].map(({ rule }) => rule.says))
   for (const [name, { check }] of checkers)
-    for (const rule of check.rules ?? [])
-      if (!sentences.has(rule.says)) add(rule, `\`check --model ${name}\``)
+    for (const rule of check.rules ?? []) if (!sentences.has(rule.says)) add(rule, `\`check --model ${name}\``)
   return [...listed.values()]
 }
 
@@ -68,11 +63,7 @@ export const describeRules = (catalog: Catalog): string => {
       '',
       ...formatTable(
         ['rule', 'tested by', 'source'],
-        rules.map(({ says, isMain, situation, source }) => [
-          isMain ? `**${says}**` : says,
-          situation.text,
-          source,
-        ]),
+        rules.map(({ says, isMain, situation, source }) => [isMain ? `**${says}**` : says, situation.text, source]),
       ),
       '',
     ])

@@ -1,6 +1,6 @@
 /**
- * `npx tsx scripts/docs/screenshots.ts [FOLDER]`: takes the documentation's screenshots of the report, in light and dark mode, from
- * recorded runs. Run it again whenever the report changes.
+ * `npx tsx scripts/docs/screenshots.ts [FOLDER]`: takes the documentation's screenshots of the report, in light and
+ * dark mode, from recorded runs. Run it again whenever the report changes.
  */
 import { mkdir, mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -8,11 +8,7 @@ import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { htmlReport } from '../../results/report/render/html.ts'
 import { launchChromium } from '../../results/report/testing/chromium.ts'
-import {
-  type RecordedRunName,
-  recordedDoubleCharge,
-  recordedRun,
-} from '../../results/report/testing/recorded-runs.ts'
+import { type RecordedRunName, recordedDoubleCharge, recordedRun } from '../../results/report/testing/recorded-runs.ts'
 
 interface Picture {
   readonly name: string
@@ -58,11 +54,7 @@ const take = async (browser: Browser, picture: Picture, scheme: 'light' | 'dark'
   if (size > BYTES_MAX) throw new Error(`${path} is larger than ${BYTES_MAX / 1000} kB`)
 }
 
-const shoot = async (
-  page: Page,
-  { section, maxHeight = HIGH }: Picture,
-  path: string,
-): Promise<void> => {
+const shoot = async (page: Page, { section, maxHeight = HIGH }: Picture, path: string): Promise<void> => {
   if (section === undefined) {
     await page.screenshot({ path })
     return
@@ -84,10 +76,7 @@ try {
   await mkdir(folder, { recursive: true })
   for (const run of new Set(pictures.map((picture) => picture.run))) {
     const html = join(scratch, 'report.html')
-    await writeFile(
-      html,
-      await htmlReport(await (run === 'shop' ? recordedDoubleCharge() : recordedRun(run))),
-    )
+    await writeFile(html, await htmlReport(await (run === 'shop' ? recordedDoubleCharge() : recordedRun(run))))
     for (const picture of pictures.filter((one) => one.run === run))
       for (const scheme of ['light', 'dark'] as const) await take(browser, picture, scheme, html)
   }

@@ -1,13 +1,14 @@
 /**
- * The commands for the documentation site. The site's tools have their own package, docs/package.json, which this script installs
- * on first use.
+ * The commands for the documentation site. The site's tools have their own package, docs/package.json, which this
+ * script installs on first use.
  *
  *   npm run docs:links     checks the links in all Markdown files and the pages that source files name; needs no build
  *   npm run docs:build     also builds the site into docs/.vitepress/dist/, and checks its links
  *   npm run docs:preview   serves the built site
  *   npm run docs:dev       serves the site, and reloads a page when its file changes
  *
- * `-- --no-build` reuses the last build of schism. Other options go to VitePress. DOCS_BASE=/NAME/ builds for a URL with that path.
+ * `-- --no-build` reuses the last build of schism. Other options go to VitePress. DOCS_BASE=/NAME/ builds for a URL
+ * with that path.
  */
 import { build, installDocsTools, run } from '../setup.mjs'
 

@@ -1,6 +1,6 @@
 /**
- * The generated part of docs/reference/reference-systems.md: every reference system with its claims, options and seeded bugs, and how
- * fast a hunt found each bug, from the records under corpus/findings/.
+ * The generated part of docs/reference/reference-systems.md: every reference system with its claims, options and seeded
+ * bugs, and how fast a hunt found each bug, from the records under corpus/findings/.
  */
 
 import { existsSync, readFileSync } from 'node:fs'
@@ -10,12 +10,7 @@ import { describeDefault, describeValidValues } from '../../checkers/core/option
 import type { Catalog } from '../../harness/base/catalog.ts'
 import { collectDefaults } from '../../harness/base/define.ts'
 import type { Claim, Promised, System } from '../../harness/plugin/system.ts'
-import {
-  type ContainersRecord,
-  type FindingPlan,
-  findingFiles,
-  type HuntRecord,
-} from '../../results/finding.ts'
+import { type ContainersRecord, type FindingPlan, findingFiles, type HuntRecord } from '../../results/finding.ts'
 import { formatTable } from './markdown.ts'
 
 const root = join(import.meta.dirname, '../..')
@@ -72,9 +67,7 @@ export const describeReferenceSystems = async (catalog: Catalog): Promise<string
       ['paper', 'system', 'promise', 'bugs', 'read first'],
       await Promise.all(
         [...systems].map(async ([name, bugs]) => {
-          const { reading } = await import(
-            pathToFileURL(join(root, 'systems/reference', name, 'index.ts')).href
-          )
+          const { reading } = await import(pathToFileURL(join(root, 'systems/reference', name, 'index.ts')).href)
           const system = catalog.systems.get(name)!
           const models = new Set(listClaims(system).map(({ model }) => model))
           return [
@@ -89,23 +82,18 @@ export const describeReferenceSystems = async (catalog: Catalog): Promise<string
     ),
     '',
     summarize(systems),
-    ...[...systems].flatMap(([name, bugs]) =>
-      describeReference(name, catalog.systems.get(name)!, bugs),
-    ),
+    ...[...systems].flatMap(([name, bugs]) => describeReference(name, catalog.systems.get(name)!, bugs)),
   ].join('\n')
 }
 
 /** Returns a system's summary without the suffix "optional seeded bugs", which is true of every system on this page. */
-const describeSystem = ({ summary }: System): string =>
-  summary.replace(/; optional seeded bugs$/, '')
+const describeSystem = ({ summary }: System): string => summary.replace(/; optional seeded bugs$/, '')
 
 const listClaims = (system: System): readonly Claim<Promised>[] =>
   Object.values(system.claims(collectDefaults(system.options)))
 
 const summarize = (systems: SeededBugs): string => {
-  const all = [...systems].flatMap(([name, bugs]) =>
-    Object.keys(bugs).map((bug) => readFinding(name, bug)),
-  )
+  const all = [...systems].flatMap(([name, bugs]) => Object.keys(bugs).map((bug) => readFinding(name, bug)))
   const found = all.flatMap((finding) => finding ?? [])
   const fast = found.filter(({ hunt }) => hunt.huntS <= 60).length
   const small = found.filter(({ hunt: { after } }) => after.operations <= 10 && after.episodes <= 3)
@@ -115,11 +103,7 @@ const summarize = (systems: SeededBugs): string => {
   )
 }
 
-const describeReference = (
-  name: string,
-  system: System,
-  bugs: Readonly<Record<string, string>>,
-): readonly string[] => {
+const describeReference = (name: string, system: System, bugs: Readonly<Record<string, string>>): readonly string[] => {
   const claims = listClaims(system)
   const models = (source: string): string =>
     [...new Set(claims.flatMap(({ model, says }) => (says === source ? [model] : [])))].join(', ')
@@ -142,11 +126,7 @@ const describeReference = (
     '',
     ...formatTable(
       ['bug', 'description', 'anomaly', 'violates', 'found in', 'minimized run', 'in containers'],
-      Object.entries(bugs).map(([bug, description]) => [
-        `\`${bug}\``,
-        description,
-        ...describeFinding(name, bug),
-      ]),
+      Object.entries(bugs).map(([bug, description]) => [`\`${bug}\``, description, ...describeFinding(name, bug)]),
     ),
   ]
 }
@@ -178,5 +158,4 @@ const describeFinding = (system: string, bug: string): readonly string[] => {
   ]
 }
 
-const formatCount = (count: number, noun: string): string =>
-  `${count} ${noun}${count === 1 ? '' : 's'}`
+const formatCount = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`

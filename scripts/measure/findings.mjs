@@ -1,10 +1,11 @@
 /**
- * Hunts every seeded bug of the reference systems and saves the findings in corpus/findings/. `npx tsx scripts/docs/generate.ts`
- * builds the track record in docs/reference/reference-systems.md from them. Bugs that already have a result are skipped unless
- * `--again` is given, so the script can be interrupted and resumed.
+ * Hunts every seeded bug of the reference systems and saves the findings in corpus/findings/.
+ * `npx tsx scripts/docs/generate.ts` builds the track record in docs/reference/reference-systems.md from them. Bugs
+ * that already have a result are skipped unless `--again` is given, so the script can be interrupted and resumed.
  *
- *   node scripts/measure/findings.mjs [--again] [--budget 60s] [--shrink 60s] [--jobs 2] [SYSTEM | SYSTEM:BUG | SYSTEM:none …]
- *   node scripts/measure/findings.mjs --containers 5 SYSTEM:BUG …     replay the findings in containers, five times each
+ *   node scripts/measure/findings.mjs [--again] [--budget 60s] [--shrink 60s] [--jobs 2]
+ *     [SYSTEM | SYSTEM:BUG | SYSTEM:none …]
+ *   node scripts/measure/findings.mjs --containers 5 SYSTEM:BUG …     replay each finding five times in containers
  *
  * `SYSTEM:none` hunts the correct build (--seeds 1..1000), which must produce no violation.
  */
@@ -78,26 +79,21 @@ const huntCorrect = async (system) => {
 
 const replayInContainers = async (system, bug) => {
   const folder = join(findings, system, bug)
-  const document = await runSchismAsJson(
-    'replay',
-    folder,
-    '--backend',
-    'docker',
-    '--runs',
-    values.containers,
-  )
+  const document = await runSchismAsJson('replay', folder, '--backend', 'docker', '--runs', values.containers)
   const { violations, runs } = document.repeated
   write(folder, 'containers.json', { violations, runs })
   return `in containers ${violations} of ${runs}`
 }
 
-/** Returns the `work` to do for one bug. If any of the files in `done` exists, an earlier invocation has already done the work. */
+/**
+ * Returns the `work` to do for one bug. If any of the files in `done` exists, an earlier invocation has already done
+ * the work.
+ */
 const planTask = (system, bug) => {
   const folder = join(findings, system, bug)
   if (values.containers !== undefined)
     return { work: () => replayInContainers(system, bug), done: [join(folder, 'containers.json')] }
-  if (bug === 'none')
-    return { work: () => huntCorrect(system), done: [join(findings, system, 'correct.json')] }
+  if (bug === 'none') return { work: () => huntCorrect(system), done: [join(findings, system, 'correct.json')] }
   const done = ['plan.json', 'missed.json'].map((name) => join(folder, name))
   return { work: () => huntBug(system, bug), done }
 }

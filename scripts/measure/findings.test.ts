@@ -10,14 +10,9 @@ import { makeClone } from '../suite/clone.ts'
 test('the script saves the finding of a bug and the record of a correct build, and skips what it has saved', async () => {
   const clone = makeClone()
   mkdirSync(join(clone, 'bin'))
-  writeFileSync(
-    join(clone, 'bin/schism.mjs'),
-    `await import('${pathToFileURL(join(root, 'bin/schism.mjs'))}')`,
-  )
+  writeFileSync(join(clone, 'bin/schism.mjs'), `await import('${pathToFileURL(join(root, 'bin/schism.mjs'))}')`)
   const words =
-    '--budget 10m --shrink-runs 0 --seeds 1..1 --jobs 1 broadcast:VC1 broadcast:VC1 outbox:none outbox:none'.split(
-      ' ',
-    )
+    '--budget 10m --shrink-runs 0 --seeds 1..1 --jobs 1 broadcast:VC1 broadcast:VC1 outbox:none outbox:none'.split(' ')
   const { stdout } = await execa('node', ['scripts/measure/findings.mjs', ...words], {
     cwd: clone,
     env: WITHOUT_ISOLATION,

@@ -17,8 +17,8 @@ const readRuns = (store) =>
     .toSorted((a, b) => a.endedMs - b.endedMs)
 
 /**
- * One version can have several bugs with the same anomaly. So a run counts only if it also has the workload of the bug, a
- * fault if the bug needs one, a single node if the bug needs that, and the bug's signature.
+ * One version can have several bugs with the same anomaly. So a run counts only if it also has the workload of the bug,
+ * a fault if the bug needs one, a single node if the bug needs that, and the bug's signature.
  */
 export const showsBug = (run, bug) => {
   const { anomaly, parameters, schedule, signature = {} } = bug
@@ -47,8 +47,7 @@ export const huntKnownBugs = async function* (bugs, { backend, budgetS, seed }) 
     const search = `--all --jobs 1 --budget ${budgetS}s --shrink 1ms --backend ${backend} --seed ${seed}`
     const hunt = ['hunt', system, '--version', affected, ...search.split(' '), '--store', store]
     const wanted = possible.filter(([, bug]) => `${bug.system} ${bug.affected}` === version)
-    const hasFoundAll = () =>
-      wanted.every(([, bug]) => readRuns(store).some((run) => showsBug(run, bug)))
+    const hasFoundAll = () => wanted.every(([, bug]) => readRuns(store).some((run) => showsBug(run, bug)))
     const { trials, tookMs } = await runSchismUntil(hasFoundAll, hunt).catch((error) => {
       console.error(`${version}: ${error.message}`)
       return {}

@@ -1,7 +1,7 @@
 /**
- * Tests real systems in configurations whose outcome is known, and reports how many seeds give that outcome. Some rows must
- * show a violation; their controls must stay valid under the same faults. Transactional rows name an isolation level that
- * the history must satisfy, one that it must violate, or both.
+ * Tests real systems in configurations whose outcome is known, and reports how many seeds give that outcome. Some rows
+ * must show a violation; their controls must stay valid under the same faults. Transactional rows name an isolation
+ * level that the history must satisfy, one that it must violate, or both.
  *
  *   node scripts/measure/known-answers.mjs [--seeds 10] [--first-seed 1] [--jobs 2] [--time-limit 60] [row …]
  *
@@ -20,7 +20,10 @@ const cancelled = '--option replication=synchronous --option cancel-after-ms=500
 /** Kills all nodes twice. The 12 s in between let three Galera nodes choose a bootstrap node and serve again. */
 const killAll = '--template kill-all-quickly:up=12,times=2'
 
-/** Many clients read several keys in one snapshot while others commit. The long lease prevents failovers on a busy machine. */
+/**
+ * Many clients read several keys in one snapshot while others commit. The long lease prevents failovers on a busy
+ * machine.
+ */
 const longFork =
   '--workload long-fork --rate 4000 --option replication=synchronous --option isolation=repeatable-read --option lease-s=30'
 const allWait = `${longFork} --concurrency 30 --option group-size=8`
@@ -146,8 +149,7 @@ const checkLevels = async (folder, wanted) => {
 
 /** A valid run needs at least this many acknowledged operations to count. */
 const MIN_OK_OPERATIONS = 50
-const isConclusive = ({ outcome }, ok) =>
-  outcome === 'violation' || (outcome === 'valid' && ok >= MIN_OK_OPERATIONS)
+const isConclusive = ({ outcome }, ok) => outcome === 'violation' || (outcome === 'valid' && ok >= MIN_OK_OPERATIONS)
 
 const test = async ({ wanted, args }, seed) => {
   const command = `test ${args} --time-limit ${values['time-limit']} --seed ${seed}`
@@ -197,9 +199,7 @@ const worker = async () => {
     const count = counts.get(name)
     if (judged) count.judged++
     if (judged && outcome === rows[name].wanted) count.found++
-    console.log(
-      `${name} seed ${seed}: ${judged ? '' : 'not counted: '}${outcome} (${line}) ${says ?? ''}`,
-    )
+    console.log(`${name} seed ${seed}: ${judged ? '' : 'not counted: '}${outcome} (${line}) ${says ?? ''}`)
   }
 }
 await Promise.all(Array.from({ length: Number(values.jobs) }, worker))

@@ -1,12 +1,14 @@
 /**
- * Measures how often known bugs show, and writes the results to corpus/known-bugs/. From there, `npx tsx scripts/docs/generate.ts` generates
- * docs/reference/known-bugs.md, and `npm run acceptance` learns how many runs a bug needs. Needs Docker.
+ * Measures how often known bugs show, and writes the results to corpus/known-bugs/. From there,
+ * `npx tsx scripts/docs/generate.ts` generates docs/reference/known-bugs.md, and `npm run acceptance` learns how many
+ * runs a bug needs. Needs Docker.
  *
  *   node scripts/measure/measure-known-bugs.mjs [--runs 3] [--backend virtual-time] NAME …
  *   node scripts/measure/measure-known-bugs.mjs --hunt SECONDS [--seed 1] [--backend virtual-time] NAME …
  *
- * Each bug runs on the affected version and, with the same seeds, on its control. Nothing is saved unless the bug shows and the
- * control is valid. `--hunt` replays nothing. It measures whether a default hunt of the affected version finds the bug in that time.
+ * Each bug runs on the affected version and, with the same seeds, on its control. Nothing is saved unless the bug shows
+ * and the control is valid. `--hunt` replays nothing. It measures whether a default hunt of the affected version finds
+ * the bug in that time.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -41,8 +43,8 @@ const saveResults = (name, results) => {
 const today = new Date().toISOString().slice(0, 10)
 
 /**
- * Returns when a violation happened, in seconds: the invocation of the last operation in its proof (`ops`), or the history's
- * last event if the proof is empty.
+ * Returns when a violation happened, in seconds: the invocation of the last operation in its proof (`ops`), or the
+ * history's last event if the proof is empty.
  */
 const findViolationTimeS = (run, ops) => {
   const lines = readFileSync(join(run, 'history.jsonl'), 'utf8').trimEnd().split('\n')
@@ -61,8 +63,7 @@ const replay = async (name, bug, ...more) => {
     return shown ? [{ foundS: findViolationTimeS(input, shown.ops), summary: shown.summary }] : []
   })
   const other = results.find(
-    ({ outcome, anomalies }) =>
-      outcome !== 'valid' && anomalies.every(({ type }) => type !== anomaly),
+    ({ outcome, anomalies }) => outcome !== 'valid' && anomalies.every(({ type }) => type !== anomaly),
   )
   return {
     runs: results.length,

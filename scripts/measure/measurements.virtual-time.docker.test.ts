@@ -10,9 +10,7 @@ const clone = makeClone('bin', 'dist')
 const run = (line: string) => execa('node', line.split(' '), { cwd: clone })
 
 test('known-answers.mjs counts the runs with the expected result', async () => {
-  const { stdout } = await run(
-    'scripts/measure/known-answers.mjs --seeds 1 --time-limit 5 postgres-bank',
-  )
+  const { stdout } = await run('scripts/measure/known-answers.mjs --seeds 1 --time-limit 5 postgres-bank')
   expect(stdout).toContain('| postgres-bank | violation | 1 of 1 |')
 })
 

@@ -6,7 +6,10 @@ import { root } from '../setup.mjs'
 /** How often `runSchismUntil` asks whether it is done, ms. */
 const POLL_MS = 2000
 
-/** Runs a command with `--json` and returns the parsed output. @throws if the command prints nothing on standard output */
+/**
+ * Runs a command with `--json` and returns the parsed output.
+ * @throws if the command prints nothing on standard output
+ */
 export const runSchismAsJson = (...args) => runSchismUntil(() => false, args)
 
 /** Like `runSchismAsJson`, but interrupts the command as soon as `isDone` returns true. */

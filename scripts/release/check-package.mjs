@@ -1,7 +1,8 @@
 /**
- * `npm run release:check`: builds and packs both packages, and checks them with publint and attw ("Are the types wrong?"). It also
- * requires that every check of the acceptance run has passed on this engine, builds the image `schism:VERSION`, and finds a bug
- * with it. `--only-packages` skips these steps, and NODE_IMAGE names another base image.
+ * `npm run release:check`: builds and packs both packages, and checks them with publint and attw ("Are the types
+ * wrong?"). It also requires that every check of the acceptance run has passed on this engine, builds the image
+ * `schism:VERSION`, and finds a bug with it. `--only-packages` skips these steps, and NODE_IMAGE names another base
+ * image.
  */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -38,7 +39,6 @@ if (isRelease) {
   run('docker', ['build', '--network', 'host', ...base, '--tag', image, '.'])
   // Docker's default profile forbids the supervisor's namespaces, so this also tries virtual time in the engine.
   const socket = '/var/run/docker.sock:/var/run/docker.sock'
-  const replay =
-    'replay etcd-stale-read --backend virtual-time --expect violation:stale-read'.split(' ')
+  const replay = 'replay etcd-stale-read --backend virtual-time --expect violation:stale-read'.split(' ')
   run('docker', ['run', '--rm', '--volume', socket, '--workdir', '/work', image, ...replay])
 }

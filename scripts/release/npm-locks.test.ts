@@ -12,10 +12,7 @@ test('all packages that schism installs on first use have a lock file (scripts/r
 })
 
 test('each lock file has a SHA-512 for every package, and names no registry', () => {
-  for (const file of [
-    ...files.map((name) => join(NPM_LOCKS, name)),
-    join(root, 'package-lock.json'),
-  ]) {
+  for (const file of [...files.map((name) => join(NPM_LOCKS, name)), join(root, 'package-lock.json')]) {
     const { packages }: NpmLock = JSON.parse(readFileSync(file, 'utf8'))
     for (const [path, entry] of Object.entries(packages)) {
       expect(entry, `${file}: ${path}`).not.toHaveProperty('resolved')

@@ -1,4 +1,7 @@
-/** Keeps one lock file in `locks/npm/` for each set of npm packages that a built-in system or client installs on first use. */
+/**
+ * Keeps one lock file in `locks/npm/` for each set of npm packages that a built-in system or client installs on first
+ * use.
+ */
 import { copyFileSync, existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { loadCatalog } from '../../harness/base/catalog.ts'
@@ -18,7 +21,9 @@ export const listNeededLocks = async (): Promise<ReadonlyMap<string, NpmPackages
   return new Map([...onHost, ...inImages].map((set) => [`${npmLockName(set)}.json`, set]))
 }
 
-/** Writes the missing lock files and removes the unused ones. To get newer indirect dependencies, change a set's `asOf`. */
+/**
+ * Writes the missing lock files and removes the unused ones. To get newer indirect dependencies, change a set's `asOf`.
+ */
 export const updateNpmLocks = async (): Promise<void> => {
   const needed = await listNeededLocks()
   for (const file of readdirSync(NPM_LOCKS)) if (!needed.has(file)) rmSync(join(NPM_LOCKS, file))

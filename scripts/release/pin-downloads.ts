@@ -1,23 +1,16 @@
 /**
- * `npx tsx scripts/release/pin-downloads.ts [amd64|arm64]`: adds missing digests to `locks/downloads.json` and missing lock files to
- * `locks/npm/`, and drops unused ones. It never changes a digest; to update one, remove its line first. Needs micromamba and,
- * for base images, Docker with access to a registry. Only conda-forge's files depend on the architecture, which defaults to amd64.
+ * `npx tsx scripts/release/pin-downloads.ts [amd64|arm64]`: adds missing digests to `locks/downloads.json` and missing
+ * lock files to `locks/npm/`, and drops unused ones. It never changes a digest; to update one, remove its line first.
+ * Needs micromamba and, for base images, Docker with access to a registry. Only conda-forge's files depend on the
+ * architecture, which defaults to amd64.
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { openEngine } from '../../harness/backends/shared/engine/engine.ts'
-import {
-  condaLockKey,
-  debianImageName,
-  PINS_FILE,
-  readPins,
-} from '../../harness/backends/shared/engine/pins.ts'
+import { condaLockKey, debianImageName, PINS_FILE, readPins } from '../../harness/backends/shared/engine/pins.ts'
 import { findImageSource, toCondaPlatform } from '../../harness/backends/shared/engine/processor.ts'
-import {
-  CONDA_NODE,
-  nameBundlerBinding,
-} from '../../harness/backends/virtual-time/in-engine/image.ts'
+import { CONDA_NODE, nameBundlerBinding } from '../../harness/backends/virtual-time/in-engine/image.ts'
 import { loadCatalog } from '../../harness/base/catalog.ts'
 import { messageOf } from '../../harness/base/errors.ts'
 import { withTempFolder } from '../../harness/base/temp-folder.ts'
@@ -29,10 +22,7 @@ const platform = toCondaPlatform(architecture)
 const old = readPins()
 const { systems } = await loadCatalog()
 const images: readonly Image[] = [
-  ...[...systems.values()].flatMap(({ image, versions = {} }) => [
-    image,
-    ...Object.values(versions),
-  ]),
+  ...[...systems.values()].flatMap(({ image, versions = {} }) => [image, ...Object.values(versions)]),
   // What the job containers of virtual time download.
   { conda: [CONDA_NODE] },
   { npm: nameBundlerBinding('amd64'), arm64: { npm: nameBundlerBinding('arm64') } },
@@ -106,9 +96,7 @@ const ownRequests = await withTempFolder((folder) =>
   ),
 )
 // Keep the pins of other architectures.
-const otherRequests = Object.entries(old.condaRequests).filter(
-  ([name]) => !name.startsWith(condaLockKey([], platform)),
-)
+const otherRequests = Object.entries(old.condaRequests).filter(([name]) => !name.startsWith(condaLockKey([], platform)))
 const condaRequests = { ...Object.fromEntries(otherRequests), ...ownRequests }
 const used = Object.values(condaRequests).flatMap((files) => files.split(' '))
 const pins = {

@@ -1,6 +1,6 @@
 /**
- * Finds the test files that a change can affect, for `npm test -- --changed`. Vitest's own option follows only imports, so it would
- * miss every test of a command, a plug-in or a page. In doubt, a test counts as affected.
+ * Finds the test files that a change can affect, for `npm test -- --changed`. Vitest's own option follows only imports,
+ * so it would miss every test of a command, a plug-in or a page. In doubt, a test counts as affected.
  */
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
@@ -10,14 +10,12 @@ import { root } from '../setup.mjs'
 const CONFIGURATION = /^(package(-lock)?\.json|tsconfig.*)$/
 /** Vitest loads these files, and what they import, for every test. */
 const SET_UP = ['vitest.config.ts', 'scripts/suite/set-up.ts', 'scripts/suite/test-folder.ts']
-const BUILT =
-  /^(bin|checkers|harness|locks|nemesis|results|systems|workloads)\/|^scripts\/(build\/)?[^/]*\.mjs$/
+const BUILT = /^(bin|checkers|harness|locks|nemesis|results|systems|workloads)\/|^scripts\/(build\/)?[^/]*\.mjs$/
 const FOR_TESTS = /\.test(-helper)?\.ts$|\/testing\//
 const MODULE = /\.(tsx?|mjs)$/
 
 /** The catalog finds plug-ins by scanning folders, and the rest is built code. */
-const USES_ALL_CODE =
-  /\bdist\/|['/]dist'|schism\.mjs|node_modules\W+schism|\bloadCatalog\b|\bloadPlugIns?\b/
+const USES_ALL_CODE = /\bdist\/|['/]dist'|schism\.mjs|node_modules\W+schism|\bloadCatalog\b|\bloadPlugIns?\b/
 
 interface Module {
   /** Without comments. */
@@ -42,10 +40,10 @@ export const selectAffected = (
 ): readonly string[] => {
   if (changed.some((file) => CONFIGURATION.test(file))) return tests
   const modules = new Map<string, Module>()
-  const load = (file: string): Module =>
-    modules.get(file) ?? modules.set(file, parse(file, read(file))).get(file)!
+  const load = (file: string): Module => modules.get(file) ?? modules.set(file, parse(file, read(file))).get(file)!
   const hasNewBuild = changed.some((file) => BUILT.test(file) && !FOR_TESTS.test(file))
-  // Code reaches other files by a path, which it often joins from parts. It names at least the file or one of its folders.
+  // Code reaches other files by a path, which it often joins from parts. It names at least the file or one of its
+  // folders.
   const words = changed.flatMap((file) => {
     if (file.endsWith('.test.ts')) return [basename(file)]
     if (!BUILT.test(file)) return [basename(file), file.split('/')[0]!]
@@ -59,9 +57,7 @@ export const selectAffected = (
     const isProduct = BUILT.test(file) && !FOR_TESTS.test(file)
     const readsFiles = !isProduct || hasNewBuild
     return (
-      changed.includes(file) ||
-      (hasNewBuild && USES_ALL_CODE.test(code)) ||
-      (readsFiles && isNamed(withoutImports))
+      changed.includes(file) || (hasNewBuild && USES_ALL_CODE.test(code)) || (readsFiles && isNamed(withoutImports))
     )
   }
   const listReached = (files: readonly string[]): readonly string[] => {
@@ -81,14 +77,16 @@ const listFiles = (...args: readonly string[]): readonly string[] =>
 export const listAffectedTests = (commit: string): readonly string[] => {
   const added = listFiles('ls-files', '-zo', '--exclude-standard')
   const changed = [...listFiles('diff', '-z', '--name-only', '--no-renames', commit), ...added]
-  const read = (file: string): string =>
-    existsSync(join(root, file)) ? readFileSync(join(root, file), 'utf8') : ''
-  const tests = [...listFiles('ls-files', '-z'), ...added].filter((file) =>
-    file.endsWith('.test.ts'),
-  )
+  const read = (file: string): string => (existsSync(join(root, file)) ? readFileSync(join(root, file), 'utf8') : '')
+  const tests = [...listFiles('ls-files', '-z'), ...added].filter((file) => file.endsWith('.test.ts'))
   // These read every source file of their kind.
   const always = changed.some((file) => /\.(tsx?|mjs|[ch])$/.test(file))
-    ? ['harness/tidy.test.ts', 'scripts/suite/mutations.test.ts', 'scripts/build/format-c.test.ts']
+    ? [
+        'harness/imports.test.ts',
+        'harness/tidy.test.ts',
+        'scripts/suite/mutations.test.ts',
+        'scripts/build/format-c.test.ts',
+      ]
     : []
   return [...new Set([...selectAffected(tests, changed, read), ...always])]
 }

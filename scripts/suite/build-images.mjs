@@ -1,6 +1,6 @@
 /**
- * Builds the images of the systems that CI tests, in their default versions, one after the other. `.ci/run` starts it beside
- * `npm test`, because the tests of containers would otherwise spend most of their time waiting for these builds.
+ * Builds the images of the systems that CI tests, in their default versions, one after the other. `.ci/run` starts it
+ * beside `npm test`, because the tests of containers would otherwise spend most of their time waiting for these builds.
  *
  *   node scripts/suite/build-images.mjs
  */

@@ -1,6 +1,6 @@
 /**
- * After a build, tests import schism from `dist/packed/`, the code that users run. Vitest then need not transform a thousand
- * modules, and a test shares the compiled functions of the commands that it calls.
+ * After a build, tests import schism from `dist/packed/`, the code that users run. Vitest then need not transform a
+ * thousand modules, and a test shares the compiled functions of the commands that it calls.
  */
 import { existsSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'

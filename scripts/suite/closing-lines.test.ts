@@ -39,7 +39,5 @@ test.each([
   ['a/queue.redis.test.ts', ['redis']],
   ['a/queue.redis.docker.test.ts', ['docker', 'redis']],
 ])('the name %s says which tools the file needs', (file, needs) => {
-  expect(allToolNames.filter((tool) => picomatch.isMatch(file, testGlobForTool(tool)))).toEqual(
-    needs,
-  )
+  expect(allToolNames.filter((tool) => picomatch.isMatch(file, testGlobForTool(tool)))).toEqual(needs)
 })

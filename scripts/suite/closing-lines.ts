@@ -17,15 +17,12 @@ export interface TestRunFacts {
   readonly unportable: readonly string[]
 }
 
-const countTests = ({ length }: readonly unknown[]): string =>
-  `${length} test${length === 1 ? '' : 's'}`
+const countTests = ({ length }: readonly unknown[]): string => `${length} test${length === 1 ? '' : 's'}`
 
-const lacksToolchain = ({ note }: TestOutcome): boolean =>
-  note?.startsWith(LACKS_TOOLCHAIN) === true
+const lacksToolchain = ({ note }: TestOutcome): boolean => note?.startsWith(LACKS_TOOLCHAIN) === true
 
 /** Whether a test was skipped although CI provides everything that it needs. */
-export const isAvoidableSkip = (test: TestOutcome): boolean =>
-  test.state === 'skipped' && !lacksToolchain(test)
+export const isAvoidableSkip = (test: TestOutcome): boolean => test.state === 'skipped' && !lacksToolchain(test)
 
 export const formatSuiteSummary = (
   tests: readonly TestOutcome[],
@@ -46,11 +43,6 @@ export const formatSuiteSummary = (
     lines.push(`Skipped ${countTests(skipped.filter((test) => test.note === note))} ${note}`)
   const others = skipped.filter(isAvoidableSkip)
   if (others.length > 0)
-    lines.push(
-      `Skipped ${countTests(others)} because of the platform, a need for root, or a name filter.`,
-    )
-  return [
-    ...lines,
-    `${inState('passed').length} passed, ${inState('failed').length} failed, ${skipped.length} skipped`,
-  ]
+    lines.push(`Skipped ${countTests(others)} because of the platform, a need for root, or a name filter.`)
+  return [...lines, `${inState('passed').length} passed, ${inState('failed').length} failed, ${skipped.length} skipped`]
 }

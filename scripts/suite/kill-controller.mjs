@@ -1,6 +1,6 @@
 /**
- * Kills the controller with SIGKILL at random moments of a run. Then verifies that `schism clean` removes every container,
- * network and volume, and that `schism check` can still check the history.
+ * Kills the controller with SIGKILL at random moments of a run. Then verifies that `schism clean` removes every
+ * container, network and volume, and that `schism check` can still check the history.
  *
  *   node scripts/suite/kill-controller.mjs [times]
  */
@@ -19,18 +19,15 @@ const store = mkdtempSync(join(tmpdir(), 'schism-kill-'))
 /** The maximum duration of a run: set-up, 15 s of faults, recovery and teardown. */
 const MAX_RUN_MS = 35_000
 
-const runSchism = (...args) =>
-  spawnSync(process.execPath, [schism, ...args], { encoding: 'utf8', timeout: 120_000 })
+const runSchism = (...args) => spawnSync(process.execPath, [schism, ...args], { encoding: 'utf8', timeout: 120_000 })
 
 /** The containers, networks and volumes that still have the run's label. */
 const listLeftovers = (run) =>
   ['container', 'network', 'volume'].flatMap((kind) => {
     const all = kind === 'container' ? ['-a'] : []
-    const { stdout } = spawnSync(
-      'docker',
-      [kind, 'ls', ...all, '-q', '--filter', `label=schism.run=${run}`],
-      { encoding: 'utf8' },
-    )
+    const { stdout } = spawnSync('docker', [kind, 'ls', ...all, '-q', '--filter', `label=schism.run=${run}`], {
+      encoding: 'utf8',
+    })
     return stdout.split('\n').filter((line) => line !== '')
   })
 
@@ -39,15 +36,15 @@ const killOneRun = async (nth) => {
   const after = randomInt(200, MAX_RUN_MS)
   const controller = spawn(
     process.execPath,
-    [
-      schism,
-      'test',
-      'redis-sentinel',
-      '--workload',
-      'set',
-      '--faults',
-      'partition,kill,pause',
-    ].concat(['--time-limit', '15', '--seed', String(nth), '--store', store, '--quiet']),
+    [schism, 'test', 'redis-sentinel', '--workload', 'set', '--faults', 'partition,kill,pause'].concat([
+      '--time-limit',
+      '15',
+      '--seed',
+      String(nth),
+      '--store',
+      store,
+      '--quiet',
+    ]),
     { stdio: 'ignore' },
   )
   const ended = new Promise((resolve) => controller.once('exit', resolve))
@@ -56,8 +53,7 @@ const killOneRun = async (nth) => {
   await ended
   const run = readdirSync(store).find((name) => name !== 'latest' && !before.has(name))
   const cleaned = runSchism('clean')
-  if (cleaned.status !== 0)
-    throw new Error(`clean exited with ${cleaned.status}: ${cleaned.stderr}`)
+  if (cleaned.status !== 0) throw new Error(`clean exited with ${cleaned.status}: ${cleaned.stderr}`)
   if (run === undefined) return `killed after ${after} ms, before the run began`
   const rest = listLeftovers(run)
   if (rest.length > 0) throw new Error(`${run}: left behind: ${rest.join(', ')}`)

@@ -1,22 +1,14 @@
 /**
- * `npm run mutations`: shows that the tests notice small mistakes in schism. It builds one copy that contains all mutations of
- * `mutations.json`, each behind a switch (mutant schemata: Untch, Offutt and Harrold, 1993). For each, it runs the tests that
- * must fail. Run it after you make those tests cheaper.
+ * `npm run mutations`: shows that the tests notice small mistakes in schism. It builds one copy that contains all
+ * mutations of `mutations.json`, each behind a switch (mutant schemata: Untch, Offutt and Harrold, 1993). For each, it
+ * runs the tests that must fail. Run it after you make those tests cheaper.
  *
  *   NAME…         only these mutations
  *   --commit REV  test that commit's suite in place of the working tree's
  *   --control     also run the same tests without a mutation; they must pass
  *   --folder DIR  keep the copy there, so that the next call builds less
  */
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { execa } from 'execa'
@@ -41,8 +33,7 @@ const copySources = async (folder: string): Promise<void> => {
 const build = async (folder: string): Promise<void> => {
   mkdirSync(folder, { recursive: true })
   await copySources(folder)
-  if (!existsSync(join(folder, 'node_modules')))
-    symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'))
+  if (!existsSync(join(folder, 'node_modules'))) symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'))
   for (const mutation of mutations) {
     const file = join(folder, mutation.file)
     writeFileSync(file, withSwitch(readFileSync(file, 'utf8'), mutation))
@@ -57,21 +48,20 @@ const build = async (folder: string): Promise<void> => {
   for (const step of ['bundle', 'copy-assets']) await run('node', [`scripts/build/${step}.mjs`])
 }
 
-/** Returns the first test that fails, or undefined if all pass. @throws if no test has run, or only a file has failed */
+/**
+ * Returns the first test that fails, or undefined if all pass.
+ * @throws if no test has run, or only a file has failed
+ */
 const findFailure = async (folder: string, { test, title = '' }: Mutation, active: string) => {
   const report = join(folder, 'mutation.json')
   rmSync(report, { force: true })
   const options = ['--bail=1', '--experimental.fsModuleCache', `--testNamePattern=${title}`]
-  await execa(
-    'vitest',
-    ['run', '--project=unit', test, ...options, '--reporter=json', `--outputFile=${report}`],
-    {
-      cwd: folder,
-      preferLocal: true,
-      reject: false,
-      env: { SCHISM_MUTATION: active, SCHISM_SEED: '1', SCHISM_IS_BUILT: 'true' },
-    },
-  )
+  await execa('vitest', ['run', '--project=unit', test, ...options, '--reporter=json', `--outputFile=${report}`], {
+    cwd: folder,
+    preferLocal: true,
+    reject: false,
+    env: { SCHISM_MUTATION: active, SCHISM_SEED: '1', SCHISM_IS_BUILT: 'true' },
+  })
   const [file] = JSON.parse(readFileSync(report, 'utf8')).testResults
   const tests: readonly { status: string; fullName: string }[] = file?.assertionResults ?? []
   const failed = tests.find(({ status }) => status === 'failed')

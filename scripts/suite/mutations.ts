@@ -21,12 +21,14 @@ export const mutations: readonly Mutation[] = JSON.parse(
   readFileSync(join(import.meta.dirname, 'mutations.json'), 'utf8'),
 )
 
-/** Returns a source that has the wrong expression if `SCHISM_MUTATION` names the mutation. @throws if the code has changed */
+/**
+ * Returns a source that has the wrong expression if `SCHISM_MUTATION` names the mutation.
+ * @throws if the code has changed
+ */
 export const withSwitch = (source: string, { name, file, code, wrong }: Mutation): string => {
   const [before, right, after] = code.split(/[«»]/)
   const parts = source.split(`${before}${right}${after}`)
-  if (parts.length !== 2)
-    throw new Error(`${name}: found ${code} ${parts.length - 1} times in ${file}, expected once`)
+  if (parts.length !== 2) throw new Error(`${name}: found ${code} ${parts.length - 1} times in ${file}, expected once`)
   const isActive = file.endsWith('.c')
     ? `!strcmp(getenv("SCHISM_MUTATION") ?: "", "${name}")`
     : `globalThis.process?.env.SCHISM_MUTATION === '${name}'`

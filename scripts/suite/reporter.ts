@@ -1,6 +1,6 @@
 /**
- * Vitest's default reporter, shortened so that a passing run fits a screen. Failures appear in full, with the console output
- * of the failed tests. In `.ci/run`, a skipped test fails the run, unless it lacks an optional toolchain.
+ * Vitest's default reporter, shortened so that a passing run fits a screen. Failures appear in full, with the console
+ * output of the failed tests. In `.ci/run`, a skipped test fails the run, unless it lacks an optional toolchain.
  */
 import { relative } from 'node:path'
 import {
@@ -12,12 +12,7 @@ import {
 } from 'vitest/node'
 import { withForwardSlashes } from '../../results/platform.ts'
 import { root } from '../setup.mjs'
-import {
-  formatSuiteSummary,
-  isAvoidableSkip,
-  type TestOutcome,
-  type TestRunFacts,
-} from './closing-lines.ts'
+import { formatSuiteSummary, isAvoidableSkip, type TestOutcome, type TestRunFacts } from './closing-lines.ts'
 import { estimateSeconds, estimateSecondsLeft, recordDurations } from './durations.ts'
 import { chooseSeed } from './seed.ts'
 import { allToolNames, mustRunEveryTest, type Tool } from './tools.ts'
@@ -51,8 +46,7 @@ export class ShortReporter extends DefaultReporter {
   override onTestRunStart(files: readonly TestSpecification[]): void {
     super.onTestRunStart(files)
     this.starts.clear()
-    for (const { moduleId } of files)
-      this.starts.set(withForwardSlashes(relative(root, moduleId)), Infinity)
+    for (const { moduleId } of files) this.starts.set(withForwardSlashes(relative(root, moduleId)), Infinity)
     this.scheduleProgress(0)
   }
 
@@ -61,7 +55,9 @@ export class ShortReporter extends DefaultReporter {
     this.starts.set(module.relativeModuleId, performance.now())
   }
 
-  /** Schedules the next progress line. The intervals grow with the elapsed time, so half an hour prints only 16 lines. */
+  /**
+   * Schedules the next progress line. The intervals grow with the elapsed time, so half an hour prints only 16 lines.
+   */
   private scheduleProgress(elapsedMs: number): void {
     const intervalMs = Math.max(MIN_PROGRESS_INTERVAL_MS, elapsedMs / 4)
     this.progressTimer = setTimeout(() => {
@@ -88,9 +84,7 @@ export class ShortReporter extends DefaultReporter {
     super.printTestModule(module)
     // A fix changes the code, and with it the seed.
     const project = module.project.name === 'unit' ? '' : ` --project=${module.project.name}`
-    this.log(
-      `   to repeat: SCHISM_SEED=${chooseSeed(module.moduleId)} npm test -- ${file}${project}`,
-    )
+    this.log(`   to repeat: SCHISM_SEED=${chooseSeed(module.moduleId)} npm test -- ${file}${project}`)
   }
 
   /** The default lists every test of a failed file. */
@@ -101,8 +95,7 @@ export class ShortReporter extends DefaultReporter {
   /** Adds the tools whose projects the command line left out, as `npm test` does. */
   private listUnusedTools(): readonly Tool[] {
     const isLeftOut = (tool: Tool): boolean =>
-      (tool === 'docker' || tool === 'browser') &&
-      !this.ctx.projects.some(({ name }) => name === tool)
+      (tool === 'docker' || tool === 'browser') && !this.ctx.projects.some(({ name }) => name === tool)
     return allToolNames.filter((tool) => this.facts.unusedTools.includes(tool) || isLeftOut(tool))
   }
 

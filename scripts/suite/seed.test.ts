@@ -13,8 +13,7 @@ test('the seed changes with the code below a folder, but not with prose, tests o
     return deriveSeed(join(home, 'tested'))
   }
   const first = seedAfter('tested/a.ts')
-  for (const file of ['tested/README.md', 'tested/a.test.ts', 'other.ts'])
-    expect(seedAfter(file), file).toBe(first)
+  for (const file of ['tested/README.md', 'tested/a.test.ts', 'other.ts']) expect(seedAfter(file), file).toBe(first)
   expect(seedAfter('tested/inner/b.c')).not.toBe(first)
 })
 

@@ -1,4 +1,7 @@
-/** The programs that some tests need besides Node. The name of a test file says which: `queue.redis.docker.test.ts` needs two. */
+/**
+ * The programs that some tests need besides Node. The name of a test file says which: `queue.redis.docker.test.ts`
+ * needs two.
+ */
 import { existsSync } from 'node:fs'
 import { whyNoEngine } from '../../harness/backends/shared/engine/engine.ts'
 import { whyNoVirtualTime } from '../../harness/backends/virtual-time/environment.ts'
@@ -17,8 +20,7 @@ export const tools = {
   },
   redis: {
     name: 'Redis',
-    whyMissing: async () =>
-      findOnPath('redis-server') ? undefined : 'redis-server is not on the PATH',
+    whyMissing: async () => (findOnPath('redis-server') ? undefined : 'redis-server is not on the PATH'),
   },
   'virtual-time': { name: 'virtual time', whyMissing: whyNoVirtualTime },
 } as const satisfies Record<string, { name: string; whyMissing(): Promise<string | undefined> }>

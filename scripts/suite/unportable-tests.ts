@@ -1,6 +1,6 @@
 /**
- * Test files that are skipped on macOS and Windows, because the tests themselves need features that these systems lack. The
- * lists come from a run under Wine and from reading the code, so they may be incomplete.
+ * Test files that are skipped on macOS and Windows, because the tests themselves need features that these systems lack.
+ * The lists come from a run under Wine and from reading the code, so they may be incomplete.
  */
 
 /** Tests that need Linux: they use /proc, 127.0.0.2, GNU tar, or the helper programs for Linux containers. */

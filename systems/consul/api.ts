@@ -1,6 +1,6 @@
 /**
- * A client for Consul's HTTP API, on one connection and without retries. Followers forward requests to the leader. Values are
- * base64 in responses and plain text in requests, except in transactions.
+ * A client for Consul's HTTP API, on one connection and without retries. Followers forward requests to the leader.
+ * Values are base64 in responses and plain text in requests, except in transactions.
  */
 import { type ClientContext, type ClusterNode, DefiniteError } from '../../harness/index.ts'
 import { parseJson } from '../shared/clients.ts'
@@ -38,10 +38,7 @@ export class ConsulApi extends HttpConnection {
   /** The query parameter that sets the consistency mode of each read. */
   private readonly mode: string
 
-  constructor(
-    node: Pick<ClusterNode, 'endpoint'>,
-    { reads = 'consistent' }: ClientContext['options'] = {},
-  ) {
+  constructor(node: Pick<ClusterNode, 'endpoint'>, { reads = 'consistent' }: ClientContext['options'] = {}) {
     super(node.endpoint(API_PORT))
     this.mode = reads === 'default' ? '' : `&${reads}`
   }
@@ -65,10 +62,7 @@ export class ConsulApi extends HttpConnection {
    * @returns the entries of those operations that return one
    * @throws DefiniteError when the transaction is rolled back; ConsulError for any other error status
    */
-  async transact(
-    operations: readonly TxnOperation[],
-    signal: AbortSignal,
-  ): Promise<readonly KvEntry[]> {
+  async transact(operations: readonly TxnOperation[], signal: AbortSignal): Promise<readonly KvEntry[]> {
     const content = operations.map((KV) => ({ KV }))
     const path = `/v1/txn?${this.mode}`
     const { status, body } = await this.request('PUT', path, content, signal)
@@ -107,5 +101,4 @@ const parseTxnErrors = (body: string): string => {
 }
 
 export const toBase64 = (text: string): string => Buffer.from(text).toString('base64')
-export const fromBase64 = (base64: string | null): string =>
-  Buffer.from(base64 ?? '', 'base64').toString()
+export const fromBase64 = (base64: string | null): string => Buffer.from(base64 ?? '', 'base64').toString()

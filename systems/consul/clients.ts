@@ -1,28 +1,13 @@
 /**
- * Register and set clients for Consul. A register is one key. Compare-and-set reads the key, and then writes it only if it
- * has not changed (Consul's `cas` parameter). A set has one key per element.
+ * Register and set clients for Consul. A register is one key. Compare-and-set reads the key, and then writes it only if
+ * it has not changed (Consul's `cas` parameter). A set has one key per element.
  */
-import {
-  type Client,
-  type ClientContext,
-  DefiniteError,
-  type RegisterCall,
-  type SetCall,
-} from '../../harness/index.ts'
-import {
-  adaptRegisters,
-  adaptSet,
-  createClient,
-  parseInteger,
-  readBeforeWrite,
-} from '../shared/clients.ts'
+import { type Client, type ClientContext, DefiniteError, type RegisterCall, type SetCall } from '../../harness/index.ts'
+import { adaptRegisters, adaptSet, createClient, parseInteger, readBeforeWrite } from '../shared/clients.ts'
 import { ConsulApi, fromBase64, type KvEntry } from './api.ts'
 import { classifyError } from './errors.ts'
 
-export const openRegister = async ({
-  node,
-  options,
-}: ClientContext): Promise<Client<RegisterCall>> => {
+export const openRegister = async ({ node, options }: ClientContext): Promise<Client<RegisterCall>> => {
   const api = new ConsulApi(node, options)
   const find = async (key: string, signal: AbortSignal): Promise<KvEntry | undefined> =>
     (await api.read(`register/${key}?`, signal)).found[0]

@@ -16,12 +16,12 @@ describe("Consul's errors", () => {
     expect(classifyError(new ConsulError(message))).toBeInstanceOf(DefiniteError)
   })
 
-  it.each([
-    'rpc error making call: leadership lost while committing log',
-    'rpc error making call: EOF',
-  ])('are indefinite if the request may be in the log: %s', (message) => {
-    expect(classifyError(new ConsulError(message))).not.toBeInstanceOf(DefiniteError)
-  })
+  it.each(['rpc error making call: leadership lost while committing log', 'rpc error making call: EOF'])(
+    'are indefinite if the request may be in the log: %s',
+    (message) => {
+      expect(classifyError(new ConsulError(message))).not.toBeInstanceOf(DefiniteError)
+    },
+  )
 })
 
 describe("Consul's compare-and-set", () => {
@@ -35,9 +35,7 @@ describe("Consul's compare-and-set", () => {
       ModifyIndex: 7,
       LockIndex: 0,
     }
-    const server = createServer(({ method }, answer) =>
-      answer.end(JSON.stringify(method === 'GET' ? [entry] : false)),
-    )
+    const server = createServer(({ method }, answer) => answer.end(JSON.stringify(method === 'GET' ? [entry] : false)))
     return openRegister(createLoopbackContext(await loopback.listen(server)))
   }
   const call: RegisterCall = { f: 'cas', key: 1, value: [5, 6] }
@@ -64,10 +62,7 @@ describe('a server of Consul', () => {
     [consul, '2', undefined],
     [{ ...consul, leader_addr: '' }, '2', 'knows no leader'],
     [consul, '1', 'knows 1 of 2 other servers'],
-  ])(
-    'is ready only if it knows the leader and all other servers (case %#)',
-    (consul, num_peers, reason) => {
-      expect(findUnreadyReason({ consul, raft: { num_peers } }, 3)).toBe(reason)
-    },
-  )
+  ])('is ready only if it knows the leader and all other servers (case %#)', (consul, num_peers, reason) => {
+    expect(findUnreadyReason({ consul, raft: { num_peers } }, 3)).toBe(reason)
+  })
 })

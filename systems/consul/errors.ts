@@ -7,8 +7,9 @@ import { isConnectFailure } from '../shared/http.ts'
 import { ConsulError } from './api.ts'
 
 /**
- * Errors that occur before the request is appended to the log. The list omits "leadership lost while committing log", "timed
- * out enqueuing operation" and errors on the connection to the leader, because such requests may still be applied.
+ * Errors that occur before the request is appended to the log. The list omits "leadership lost while committing log",
+ * "timed out enqueuing operation" and errors on the connection to the leader, because such requests may still be
+ * applied.
  */
 const notAppended: readonly RegExp[] = [
   // The server knew no leader for seven seconds.
@@ -20,9 +21,10 @@ const notAppended: readonly RegExp[] = [
   /rpc error getting client: /,
 ]
 
-/** Returns a DefiniteError (`fail`) if the request certainly was not applied. Returns other errors unchanged (`info`). */
+/**
+ * Returns a DefiniteError (`fail`) if the request certainly was not applied. Returns other errors unchanged (`info`).
+ */
 export const classifyError = (error: unknown): unknown =>
-  (error instanceof ConsulError && notAppended.some((text) => text.test(error.message))) ||
-  isConnectFailure(error)
+  (error instanceof ConsulError && notAppended.some((text) => text.test(error.message))) || isConnectFailure(error)
     ? new DefiniteError((error as Error).message)
     : error

@@ -1,14 +1,9 @@
 /**
- * Readiness and leader checks for Consul. It is ready when all servers report the same leader, know each other, and answer a
- * consistent read. During a partition, two servers may both claim to be the leader.
+ * Readiness and leader checks for Consul. It is ready when all servers report the same leader, know each other, and
+ * answer a consistent read. During a partition, two servers may both claim to be the leader.
  */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
-import {
-  findPrimaries,
-  prefixErrorsWithNode,
-  type TimeoutOptions,
-  withConnection,
-} from '../shared/health.ts'
+import { findPrimaries, prefixErrorsWithNode, type TimeoutOptions, withConnection } from '../shared/health.ts'
 import { readHttpDate } from '../shared/http.ts'
 import { API_PORT, ConsulApi } from './api.ts'
 
@@ -36,8 +31,7 @@ export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<vo
     ),
   )
   const other = leaders.findIndex((leader) => leader !== leaders[0])
-  if (other !== -1)
-    throw new Error(`${nodes[0]!.name} and ${nodes[other]!.name} name different leaders`)
+  if (other !== -1) throw new Error(`${nodes[0]!.name} and ${nodes[other]!.name} name different leaders`)
 }
 
 export const primaries = ({ nodes }: Cluster, signal: AbortSignal): Promise<readonly string[]> =>
@@ -52,10 +46,7 @@ export const wallTime: NonNullable<System['wallTime']> = (node, _, signal) =>
   readHttpDate(node.endpoint(API_PORT), '/v1/agent/self', signal)
 
 /** Returns the reason why a server is not ready, or undefined if it is ready. */
-export const findUnreadyReason = (
-  { consul, raft }: AgentSelfReply['Stats'],
-  expected: number,
-): string | undefined => {
+export const findUnreadyReason = ({ consul, raft }: AgentSelfReply['Stats'], expected: number): string | undefined => {
   if (consul.leader_addr === '') return 'knows no leader'
   const others = Number(raft.num_peers)
   return others === expected - 1 ? undefined : `knows ${others} of ${expected - 1} other servers`

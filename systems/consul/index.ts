@@ -1,6 +1,6 @@
 /**
- * Consul's key-value store from Debian 11, the last Debian release that packages it. Each client talks to one server only,
- * so partitioning that server also cuts off its clients.
+ * Consul's key-value store from Debian 11, the last Debian release that packages it. Each client talks to one server
+ * only, so partitioning that server also cuts off its clients.
  */
 
 import { type Claim, defineSystem } from '../../harness/index.ts'

@@ -1,21 +1,13 @@
 /**
- * List-append with optimistic concurrency control, one key per list. The client reads the lists one by one. It then writes
- * the modified lists in one Consul transaction, which fails if any list has changed since it was read.
+ * List-append with optimistic concurrency control, one key per list. The client reads the lists one by one. It then
+ * writes the modified lists in one Consul transaction, which fails if any list has changed since it was read.
  */
-import type {
-  Client,
-  ClientContext,
-  ListAppendCall,
-  ListAppendOperation,
-} from '../../harness/index.ts'
+import type { Client, ClientContext, ListAppendCall, ListAppendOperation } from '../../harness/index.ts'
 import { createClient, readBeforeWrite } from '../shared/clients.ts'
 import { ConsulApi, fromBase64, type KvEntry, type TxnOperation, toBase64 } from './api.ts'
 import { classifyError } from './errors.ts'
 
-export const openListAppend = async ({
-  node,
-  options,
-}: ClientContext): Promise<Client<ListAppendCall>> => {
+export const openListAppend = async ({ node, options }: ClientContext): Promise<Client<ListAppendCall>> => {
   const api = new ConsulApi(node, options)
   return createClient(api, (call, signal) => listAppend(api, call, signal), classifyError)
 }

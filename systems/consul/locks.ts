@@ -1,13 +1,9 @@
 /**
- * Consul's locks. A session holds a key's lock until it releases the lock or ends. Sessions have no health checks, so only
- * the lease can expire them: a health check would end a session as soon as the client's server is partitioned away.
+ * Consul's locks. A session holds a key's lock until it releases the lock or ends. Sessions have no health checks, so
+ * only the lease can expire them: a health check would end a session as soon as the client's server is partitioned
+ * away.
  */
-import {
-  type Client,
-  type ClientContext,
-  DefiniteError,
-  type LockCall,
-} from '../../harness/index.ts'
+import { type Client, type ClientContext, DefiniteError, type LockCall } from '../../harness/index.ts'
 import { createClient, readBeforeWrite } from '../shared/clients.ts'
 import { ConsulApi } from './api.ts'
 import { classifyError } from './errors.ts'

@@ -1,14 +1,10 @@
 /**
- * Implements watches with blocking queries, which return all keys under a prefix once any of them changes. Consul keeps no
- * history, so each transaction creates one key whose name encodes its changes. Every watch starts at the current revision.
+ * Implements watches with blocking queries, which return all keys under a prefix once any of them changes. Consul keeps
+ * no history, so each transaction creates one key whose name encodes its changes. Every watch starts at the current
+ * revision.
  */
 import { setTimeout } from 'node:timers/promises'
-import {
-  type Client,
-  type ClientContext,
-  monotonicMs,
-  type WatchCall,
-} from '../../harness/index.ts'
+import { type Client, type ClientContext, monotonicMs, type WatchCall } from '../../harness/index.ts'
 import { createClient } from '../shared/clients.ts'
 import { adaptWatches, BufferedWatch, decodeChanges, encodeChanges } from '../shared/watches.ts'
 import { ConsulApi } from './api.ts'

@@ -1,12 +1,7 @@
 /** Checks which outcome the client reports when a fake server responds, disconnects or hangs. */
 import { createServer, type RequestListener } from 'node:http'
 import { afterEach, describe, expect, it } from 'vitest'
-import {
-  type ClientContext,
-  DefiniteError,
-  Refused,
-  type RegisterCall,
-} from '../../harness/index.ts'
+import { type ClientContext, DefiniteError, Refused, type RegisterCall } from '../../harness/index.ts'
 import { createLoopbackContext, failureOf, Loopback } from '../../harness/testing/loopback.ts'
 import { openRegister, openSet } from './clients.ts'
 import { openCommands } from './commands.ts'
@@ -51,9 +46,7 @@ describe("etcd's client", () => {
 
   it('treats a missing succeeded field as a failed compare-and-set, and reports the actual value', async () => {
     const kvs = [{ key: toBase64('register/1'), value: toBase64('7') }]
-    const { context } = await serve(
-      answer({ header: {}, responses: [{ response_range: { header: {}, kvs } }] }),
-    )
+    const { context } = await serve(answer({ header: {}, responses: [{ response_range: { header: {}, kvs } }] }))
     const client = await openRegister(context)
     const error = await failureOf(client, { f: 'cas', key: 1, value: [5, 6] })
     expect(error).toBeInstanceOf(Refused)

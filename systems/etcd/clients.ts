@@ -3,13 +3,7 @@
  * comparison fails. A set has one key per element, and one range request reads all of them.
  */
 import type { Client, ClientContext, RegisterCall, SetCall } from '../../harness/index.ts'
-import {
-  adaptRegisters,
-  adaptSet,
-  createClient,
-  parseInteger,
-  parseIntegerOrNull,
-} from '../shared/clients.ts'
+import { adaptRegisters, adaptSet, createClient, parseInteger, parseIntegerOrNull } from '../shared/clients.ts'
 import { classifyError } from './errors.ts'
 import { EtcdGateway, fromBase64, type RangeReply, type TxnReply, toBase64 } from './gateway.ts'
 
@@ -17,8 +11,7 @@ export const openRegister = async (context: ClientContext): Promise<Client<Regis
   const session = new EtcdSession(context)
   const keyOf = (key: string): string => session.keyOf(`register/${key}`)
   const registers = adaptRegisters({
-    read: async (key, signal) =>
-      parseRegisterValue(await session.range({ key: keyOf(key) }, signal)),
+    read: async (key, signal) => parseRegisterValue(await session.range({ key: keyOf(key) }, signal)),
     write: (key, value, signal) => session.put(keyOf(key), toBase64(String(value)), signal),
     compareAndSet: async (key, from, to, signal) => {
       const reply = await session.txn(compareAndSet(keyOf(key), from, to), signal)
@@ -37,8 +30,7 @@ export const openSet = async (context: ClientContext): Promise<Client<SetCall>> 
   const all = { key: session.keyOf(SET_PREFIX), range_end: session.keyOf(SET_END), keys_only: true }
   const elements = adaptSet({
     read: async (signal) => parseSetElements(await session.range(all, signal)),
-    add: (element, signal) =>
-      session.put(session.keyOf(`${SET_PREFIX}${element}`), toBase64('1'), signal),
+    add: (element, signal) => session.put(session.keyOf(`${SET_PREFIX}${element}`), toBase64('1'), signal),
   })
   return createClient(session, elements, classifyError)
 }

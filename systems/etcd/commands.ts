@@ -39,9 +39,7 @@ const convertBase64Fields = (value: unknown, convert: (text: string) => string):
   return Object.fromEntries(
     Object.entries(value).map(([name, one]) => [
       name,
-      typeof one === 'string' && base64Fields.has(name)
-        ? convert(one)
-        : convertBase64Fields(one, convert),
+      typeof one === 'string' && base64Fields.has(name) ? convert(one) : convertBase64Fields(one, convert),
     ]),
   )
 }

@@ -27,7 +27,9 @@ const notProposed: ReadonlySet<string> = new Set([
   'etcdserver: rpc not supported for learner',
 ])
 
-/** Returns a DefiniteError (`fail`) if the request certainly was not applied. Returns other errors unchanged (`info`). */
+/**
+ * Returns a DefiniteError (`fail`) if the request certainly was not applied. Returns other errors unchanged (`info`).
+ */
 export const classifyError = (error: unknown): unknown =>
   (error instanceof EtcdError && notProposed.has(error.message)) || isConnectFailure(error)
     ? new DefiniteError((error as Error).message)

@@ -7,9 +7,7 @@ import system from './index.ts'
 import { toMemberList } from './membership.ts'
 
 const header = { member_id: '1' }
-const options = Object.fromEntries(
-  Object.entries(system.options).map(([name, option]) => [name, option.default]),
-)
+const options = Object.fromEntries(Object.entries(system.options).map(([name, option]) => [name, option.default]))
 const kv = (key: string, value: string) => ({ key: toBase64(key), value: toBase64(value) })
 
 describe("etcd's members", () => {
@@ -108,9 +106,7 @@ describe("etcd's range responses", () => {
   })
 
   it.each(['', 'x', '1.5'])('with the non-integer %j are rejected', (text) => {
-    expect(() => parseRegisterValue({ kvs: [kv('register/1', text)] })).toThrow(
-      'expected an integer',
-    )
+    expect(() => parseRegisterValue({ kvs: [kv('register/1', text)] })).toThrow('expected an integer')
   })
 
   it('for a set have one key per element', () => {
@@ -136,13 +132,9 @@ describe('an etcd member', () => {
 
   it('is not ready without a leader, with an alarm, or while another member has no client URL yet', () => {
     expect(findUnreadyReason({ header }, { members: three }, 3)).toBe('knows no leader')
-    expect(
-      findUnreadyReason({ header, leader: '2', errors: ['NOSPACE'] }, { members: three }, 3),
-    ).toBe('NOSPACE')
+    expect(findUnreadyReason({ header, leader: '2', errors: ['NOSPACE'] }, { members: three }, 3)).toBe('NOSPACE')
     const unpublished = [...three.slice(0, 2), { ID: '3' }]
-    expect(findUnreadyReason({ header, leader: '2' }, { members: unpublished }, 3)).toBe(
-      'knows 2 of 3 members',
-    )
+    expect(findUnreadyReason({ header, leader: '2' }, { members: unpublished }, 3)).toBe('knows 2 of 3 members')
   })
 })
 

@@ -4,20 +4,9 @@
  */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
 import { CLIENT_PORT } from '../shared/etcd-member.ts'
-import {
-  findPrimaries,
-  prefixErrorsWithNode,
-  type TimeoutOptions,
-  withConnection,
-} from '../shared/health.ts'
+import { findPrimaries, prefixErrorsWithNode, type TimeoutOptions, withConnection } from '../shared/health.ts'
 import { readHttpDate } from '../shared/http.ts'
-import {
-  EtcdGateway,
-  type MembersReply,
-  type RangeReply,
-  type StatusReply,
-  toBase64,
-} from './gateway.ts'
+import { EtcdGateway, type MembersReply, type RangeReply, type StatusReply, toBase64 } from './gateway.ts'
 
 const READY_LIMIT_MS = 500
 const STATUS_LIMIT_MS = 300
@@ -25,8 +14,7 @@ const STATUS_LIMIT_MS = 300
 export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<void> => {
   const leaders = await Promise.all(nodes.map((node) => checkMember(node, nodes.length, signal)))
   const other = leaders.findIndex((leader) => leader !== leaders[0])
-  if (other !== -1)
-    throw new Error(`${nodes[0]!.name} and ${nodes[other]!.name} name different leaders`)
+  if (other !== -1) throw new Error(`${nodes[0]!.name} and ${nodes[other]!.name} name different leaders`)
 }
 
 export const primaries = ({ nodes }: Cluster, signal: AbortSignal): Promise<readonly string[]> =>

@@ -1,6 +1,6 @@
 /**
- * etcd from Debian (3.4 unless another version is chosen), with default settings. Each client talks to one member only, so
- * partitioning that member also cuts off its clients.
+ * etcd from Debian (3.4 unless another version is chosen), with default settings. Each client talks to one member only,
+ * so partitioning that member also cuts off its clients.
  */
 
 import { type Claim, defineSystem } from '../../harness/index.ts'
@@ -45,8 +45,9 @@ export default defineSystem({
     commands: openCommands,
   },
   claims({ reads, set }) {
-    // etcd 3.4 documents no model for serializable reads, so use the claim of 3.3: sequential consistency. The claim holds
-    // because a client stays with one member, which applies a write before acknowledging it. Writes stay linearizable.
+    // etcd 3.4 documents no model for serializable reads, so use the claim of 3.3: sequential consistency. The claim
+    // holds because a client stays with one member, which applies a write before acknowledging it. Writes stay
+    // linearizable.
     const values: Claim =
       reads === 'serializable'
         ? {

@@ -1,7 +1,7 @@
 /**
  * List-append with optimistic concurrency control, one key per list, like the STM in etcd's client library. One etcd
- * transaction reads all lists at one revision. A second one writes the modified lists, and fails if any list has changed
- * since it was read.
+ * transaction reads all lists at one revision. A second one writes the modified lists, and fails if any list has
+ * changed since it was read.
  */
 import {
   type Client,

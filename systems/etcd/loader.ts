@@ -1,6 +1,6 @@
 /**
- * Generates background write load cheaply. It uses gRPC, because HTTP/2 multiplexes all requests on one connection. These
- * writes are not checked, so responses are awaited but not parsed.
+ * Generates background write load cheaply. It uses gRPC, because HTTP/2 multiplexes all requests on one connection.
+ * These writes are not checked, so responses are awaited but not parsed.
  */
 import { type ClientHttp2Session, connect } from 'node:http2'
 import type { ClusterNode } from '../../harness/index.ts'

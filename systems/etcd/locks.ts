@@ -1,17 +1,11 @@
 /**
- * etcd's locks, and a set that they protect. A lock is a key with a lease. It does not guarantee mutual exclusion ("Notes on
- * the usage of lock and lease", etcd 3.4, learning/why): a slow holder may continue after its lease has expired. Writes are
- * safe if they carry a fencing token: the revision at which the lock's key was created.
+ * etcd's locks, and a set that they protect. A lock is a key with a lease. It does not guarantee mutual exclusion
+ * ("Notes on the usage of lock and lease", etcd 3.4, learning/why): a slow holder may continue after its lease has
+ * expired. Writes are safe if they carry a fencing token: the revision at which the lock's key was created.
  */
 
 import { setTimeout } from 'node:timers/promises'
-import {
-  type Client,
-  type ClientContext,
-  DefiniteError,
-  type LockCall,
-  type SetCall,
-} from '../../harness/index.ts'
+import { type Client, type ClientContext, DefiniteError, type LockCall, type SetCall } from '../../harness/index.ts'
 import { getErrorMessage, parseJson } from '../shared/clients.ts'
 import { classifyError } from './errors.ts'
 import { EtcdGateway, fromBase64, type RangeReply, type TxnReply, toBase64 } from './gateway.ts'
@@ -22,13 +16,11 @@ const TTL_MS = 2000
 const KEY = toBase64('locked-set')
 
 /**
- * Opens a client of a set that is stored in one key. To add an element, it reads, extends and rewrites the value while it
- * holds a lock. With `set=locked` the lock is the only protection, as in Jepsen's lock-set (etcd 3.4.3, 2020). With
+ * Opens a client of a set that is stored in one key. To add an element, it reads, extends and rewrites the value while
+ * it holds a lock. With `set=locked` the lock is the only protection, as in Jepsen's lock-set (etcd 3.4.3, 2020). With
  * `set=fenced`, etcd rejects the write if the client has lost the lock.
  */
-export const openLockedSet = async (
-  context: ClientContext<typeof etcdOptions>,
-): Promise<Client<SetCall>> => {
+export const openLockedSet = async (context: ClientContext<typeof etcdOptions>): Promise<Client<SetCall>> => {
   const gateway = new EtcdGateway(context.node)
   // Renewals use a second connection, so that they do not queue behind the client's requests.
   const renewals = new EtcdGateway(context.node)
@@ -48,9 +40,7 @@ export const openLockedSet = async (
         await setTimeout(thinkMs, undefined, { signal })
         const request = {
           compare: isFenced ? [buildFencingGuard(lock)] : [],
-          success: [
-            { requestPut: { key: KEY, value: toBase64(JSON.stringify([...before, call.value])) } },
-          ],
+          success: [{ requestPut: { key: KEY, value: toBase64(JSON.stringify([...before, call.value])) } }],
         }
         const { succeeded } = await gateway.call<TxnReply>('/v3/kv/txn', request, signal)
         if (succeeded !== true) throw new DefiniteError('the lock was gone before the write')
@@ -71,22 +61,14 @@ export const openLockedSet = async (
 }
 
 /** Keeps a lease alive until aborted. */
-const renew = async (
-  gateway: EtcdGateway,
-  { lease }: HeldLock,
-  signal: AbortSignal,
-): Promise<void> => {
+const renew = async (gateway: EtcdGateway, { lease }: HeldLock, signal: AbortSignal): Promise<void> => {
   while (!signal.aborted) {
     await setTimeout(TTL_MS / 3, undefined, { signal }).catch(() => {})
-    if (!signal.aborted)
-      await gateway.call('/v3/lease/keepalive', { ID: lease }, signal).catch(() => {})
+    if (!signal.aborted) await gateway.call('/v3/lease/keepalive', { ID: lease }, signal).catch(() => {})
   }
 }
 
-const readElements = async (
-  gateway: EtcdGateway,
-  signal: AbortSignal,
-): Promise<readonly number[]> => {
+const readElements = async (gateway: EtcdGateway, signal: AbortSignal): Promise<readonly number[]> => {
   const { kvs } = await gateway.call<RangeReply>('/v3/kv/range', { key: KEY }, signal)
   const value = kvs?.[0]?.value
   return value === undefined ? [] : (parseJson(fromBase64(value)) as number[])
@@ -132,15 +114,10 @@ export const openLock = async (context: ClientContext): Promise<Client<LockCall>
 }
 
 /**
- * Waits for a lock. @throws DefiniteError if the client certainly did not get the lock, or another error if the outcome is
- * unknown
+ * Waits for a lock. @throws DefiniteError if the client certainly did not get the lock, or another error if the outcome
+ * is unknown
  */
-const acquire = async (
-  gateway: EtcdGateway,
-  name: string,
-  ttlMs: number,
-  signal: AbortSignal,
-): Promise<HeldLock> => {
+const acquire = async (gateway: EtcdGateway, name: string, ttlMs: number, signal: AbortSignal): Promise<HeldLock> => {
   const seconds = String(Math.ceil(ttlMs / 1000))
   const { ID: lease } = await gateway
     .call<{ readonly ID: string }>('/v3/lease/grant', { TTL: seconds }, signal)
@@ -160,17 +137,11 @@ const acquire = async (
     if (error instanceof DefiniteError) throw error
     // The lock request may still be in flight. Revoking the lease ensures that it cannot succeed later.
     await revoke(gateway, lease, signal)
-    throw new DefiniteError(
-      waited.aborted ? 'somebody else holds it' : String(classifyError(error)),
-    )
+    throw new DefiniteError(waited.aborted ? 'somebody else holds it' : String(classifyError(error)))
   }
 }
 
-const release = async (
-  gateway: EtcdGateway,
-  { key, lease }: HeldLock,
-  signal: AbortSignal,
-): Promise<void> => {
+const release = async (gateway: EtcdGateway, { key, lease }: HeldLock, signal: AbortSignal): Promise<void> => {
   await gateway.call('/v3/lock/unlock', { key }, signal)
   await revoke(gateway, lease, signal)
 }

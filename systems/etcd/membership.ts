@@ -29,9 +29,7 @@ export const membership: MembershipProtocol = {
     const { members, pending } = toMemberList(await listed(via, signal), nodes)
     const known = [...members, ...pending, node.name]
     return {
-      [JOINING_CLUSTER_FILE]: formatInitialCluster(
-        nodes.filter(({ name }) => known.includes(name)),
-      ),
+      [JOINING_CLUSTER_FILE]: formatInitialCluster(nodes.filter(({ name }) => known.includes(name))),
     }
   },
 }
@@ -42,7 +40,10 @@ const listed = (via: ClusterNode, signal: AbortSignal): Promise<readonly EtcdMem
     return reply.members
   })
 
-/** Whether a member runs on a node. It compares addresses, because a fault may copy a member's data and name to another node. */
+/**
+ * Whether a member runs on a node. It compares addresses, because a fault may copy a member's data and name to another
+ * node.
+ */
 const isOnNode = ({ peerURLs = [] }: EtcdMember, node: Pick<ClusterNode, 'address'>): boolean =>
   peerURLs.includes(peerUrl(node))
 

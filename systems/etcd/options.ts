@@ -4,15 +4,13 @@ import type { Options, OptionValues } from '../../harness/index.ts'
 export const etcdOptions = {
   reads: {
     type: 'choice',
-    summary:
-      "linearizable: reads go through Raft; serializable: read from the client's own member, which may be stale",
+    summary: "linearizable: reads go through Raft; serializable: read from the client's own member, which may be stale",
     choices: ['linearizable', 'serializable'],
     default: 'linearizable',
   },
   'snapshot-count': {
     type: 'integer',
-    summary:
-      'log entries between snapshots; use a small number with the template blackhole-until-snapshot',
+    summary: 'log entries between snapshots; use a small number with the template blackhole-until-snapshot',
     min: 1,
     max: 1_000_000_000,
     default: 100_000,

@@ -1,6 +1,6 @@
 /**
- * Watches on all keys with a prefix. Each watch has an HTTP connection of its own, on which the gateway sends one line of JSON
- * for each message of the watch.
+ * Watches on all keys with a prefix. Each watch has an HTTP connection of its own, on which the gateway sends one line
+ * of JSON for each message of the watch.
  */
 import type { Client, ClientContext, WatchCall, WatchedChange } from '../../harness/index.ts'
 import { createClient, parseInteger } from '../shared/clients.ts'
@@ -70,21 +70,13 @@ const write = async (
 ): Promise<{ readonly changes: readonly WatchedChange[]; readonly revision?: number }> => {
   const success = changes.map(([name, value]) => {
     const key = toBase64(`${PREFIX}${name}`)
-    return value === null
-      ? { requestDeleteRange: { key } }
-      : { requestPut: { key, value: toBase64(String(value)) } }
+    return value === null ? { requestDeleteRange: { key } } : { requestPut: { key, value: toBase64(String(value)) } }
   })
-  const { header, responses = [] } = (await session.txn(
-    { success },
-    signal,
-  )) as unknown as WriteReply
+  const { header, responses = [] } = (await session.txn({ success }, signal)) as unknown as WriteReply
   const applied = changes.filter(
-    ([, value], at) =>
-      value !== null || responses[at]?.response_delete_range?.deleted !== undefined,
+    ([, value], at) => value !== null || responses[at]?.response_delete_range?.deleted !== undefined,
   )
-  return applied.length === 0
-    ? { changes: applied }
-    : { changes: applied, revision: parseInteger(header.revision) }
+  return applied.length === 0 ? { changes: applied } : { changes: applied, revision: parseInteger(header.revision) }
 }
 
 /** Opens a watch, and waits until the server confirms that it has created the watch. */
@@ -118,10 +110,7 @@ const startWatch = async (
   }
 }
 
-const readMessages = async function* (
-  connection: HttpConnection,
-  body: string,
-): AsyncGenerator<Message, undefined> {
+const readMessages = async function* (connection: HttpConnection, body: string): AsyncGenerator<Message, undefined> {
   for await (const line of connection.lines('/v3/watch', body)) {
     const { result, error } = JSON.parse(line) as {
       readonly result?: Message
@@ -136,8 +125,7 @@ const readMessages = async function* (
 const follow = async (watch: BufferedWatch, messages: AsyncIterable<Message>): Promise<void> => {
   try {
     for await (const message of messages) {
-      if (message.compact_revision !== undefined)
-        watch.endCompacted(parseInteger(message.compact_revision))
+      if (message.compact_revision !== undefined) watch.endCompacted(parseInteger(message.compact_revision))
       else if (message.canceled) throw new EtcdError(message.cancel_reason ?? 'watch canceled')
       else report(watch, message)
     }

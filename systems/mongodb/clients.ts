@@ -12,13 +12,7 @@ import {
   type ReadWriteCall,
   type RwRegisterCall,
 } from '../../harness/index.ts'
-import {
-  adaptRegisters,
-  adaptSet,
-  type PerformCall,
-  parseInteger,
-  parseIntegerOrNull,
-} from '../shared/clients.ts'
+import { adaptRegisters, adaptSet, type PerformCall, parseInteger, parseIntegerOrNull } from '../shared/clients.ts'
 import type { Access } from './connection.ts'
 import { Router } from './router.ts'
 
@@ -26,8 +20,8 @@ import { Router } from './router.ts'
 export const COLLECTIONS = ['values', 'accounts', 'elements', 'rows_a', 'rows_b'] as const
 
 /**
- * Each write and compare-and-set increments `writes`. MongoDB skips an update that changes nothing, so an old primary could
- * acknowledge it without asking a majority.
+ * Each write and compare-and-set increments `writes`. MongoDB skips an update that changes nothing, so an old primary
+ * could acknowledge it without asking a majority.
  */
 const registers = (router: Router) =>
   adaptRegisters({
@@ -40,11 +34,7 @@ const registers = (router: Router) =>
       router.write((connection, options) =>
         connection
           .collection('values')
-          .updateOne(
-            { _id: key },
-            { $set: { value }, $inc: { writes: 1 } },
-            { ...options, upsert: true },
-          ),
+          .updateOne({ _id: key }, { $set: { value }, $inc: { writes: 1 } }, { ...options, upsert: true }),
       ),
     compareAndSet: (key, from, to) =>
       router.write(async (connection, options) => {
@@ -68,9 +58,7 @@ const set = (router: Router) =>
         return found.map(({ _id }) => parseInteger(_id))
       }),
     add: (element) =>
-      router.write((connection, options) =>
-        connection.collection('elements').insertOne({ _id: element }, options),
-      ),
+      router.write((connection, options) => connection.collection('elements').insertOne({ _id: element }, options)),
   })
 
 const parseList = (found: unknown = []): readonly number[] => {
@@ -106,13 +94,14 @@ const rwRegister =
         if (kind === 'w') {
           await values.updateOne({ _id }, { $set: { value } }, { ...options, upsert: true })
           done.push(operation)
-        } else
-          done.push(['r', _id, parseIntegerOrNull((await values.findOne({ _id }, options))?.value)])
+        } else done.push(['r', _id, parseIntegerOrNull((await values.findOne({ _id }, options))?.value)])
       }
       return done
     })
 
-/** A transfer computes the new balances in the client, so it relies on the transaction to prevent concurrent changes. */
+/**
+ * A transfer computes the new balances in the client, so it relies on the transaction to prevent concurrent changes.
+ */
 const bank =
   (router: Router): PerformCall<BankCall> =>
   (call) =>
@@ -169,9 +158,7 @@ const predicate =
     })
 
 /** Returns a client factory for each data type. */
-export const createClients = <Context extends ClientContext>(
-  accessOf: (context: Context) => Access,
-) => {
+export const createClients = <Context extends ClientContext>(accessOf: (context: Context) => Access) => {
   const open =
     <C extends Call>(performOf: (router: Router) => PerformCall<C>, isSession = false) =>
     async (context: Context): Promise<Client<C>> => {

@@ -1,19 +1,13 @@
 /**
- * Direct connections to single servers. In replica set mode, the driver would leave an old primary as soon as it saw a new one,
- * so a test would hardly ever use two primaries at once. It would also connect to the names in the replica set's configuration,
- * which this machine cannot resolve for a compose file.
+ * Direct connections to single servers. In replica set mode, the driver would leave an old primary as soon as it saw a
+ * new one, so a test would hardly ever use two primaries at once. It would also connect to the names in the replica
+ * set's configuration, which this machine cannot resolve for a compose file.
  */
 import { isIPv6 } from 'node:net'
 import { type ClusterNode, DefiniteError } from '../../harness/index.ts'
 import { getErrorMessage } from '../shared/clients.ts'
 import { prefixErrorsWithNode, type TimeoutOptions, withConnection } from '../shared/health.ts'
-import {
-  type Collection,
-  type Document,
-  driver,
-  type MongoClient,
-  type ServerType,
-} from './driver.ts'
+import { type Collection, type Document, driver, type MongoClient, type ServerType } from './driver.ts'
 
 export const PORT = 27017
 
@@ -101,10 +95,8 @@ const typesByPreference = {
 
 export type ReadPreference = keyof typeof typesByPreference
 
-export const isSuitable = (
-  { type }: Pick<Connection, 'type'>,
-  preference: ReadPreference,
-): boolean => typesByPreference[preference].some((suitable) => suitable === type)
+export const isSuitable = ({ type }: Pick<Connection, 'type'>, preference: ReadPreference): boolean =>
+  typesByPreference[preference].some((suitable) => suitable === type)
 
 /**
  * Connects to `first` if it suits the preference, and otherwise to the quickest of the other nodes that does.

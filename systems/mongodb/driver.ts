@@ -1,4 +1,7 @@
-/** MongoDB's own driver, and the few of its types that schism uses. Version 6 is the last that supports MongoDB 4.2 on Node 20. */
+/**
+ * MongoDB's own driver, and the few of its types that schism uses. Version 6 is the last that supports MongoDB 4.2 on
+ * Node 20.
+ */
 import { defineDriver } from '../../harness/index.ts'
 
 export type Document = Readonly<Record<string, unknown>>
@@ -20,11 +23,7 @@ export interface Collection {
   insertOne(document: Document, options: Document): Promise<unknown>
   updateOne(filter: Document, update: Document, options: Document): Promise<unknown>
   /** Returns the document as it was before. */
-  findOneAndUpdate(
-    filter: Document,
-    pipeline: readonly Document[],
-    options: Document,
-  ): Promise<Document | null>
+  findOneAndUpdate(filter: Document, pipeline: readonly Document[], options: Document): Promise<Document | null>
 }
 
 export interface Database {
@@ -32,7 +31,9 @@ export interface Database {
   command(command: Document, options?: Document): Promise<Document>
 }
 
-/** What a server was at its last heartbeat. `RSGhost` has no replica set yet, and `RSOther` is starting or recovering. */
+/**
+ * What a server was at its last heartbeat. `RSGhost` has no replica set yet, and `RSOther` is starting or recovering.
+ */
 export type ServerType =
   | 'Standalone'
   | 'Mongos'

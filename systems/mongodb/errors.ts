@@ -4,8 +4,8 @@ import { getErrorMessage } from '../shared/clients.ts'
 import type { DriverError, ServerType } from './driver.ts'
 
 /**
- * A server checks that it is the primary before it writes. The list omits the errors of a primary that steps down or shuts down
- * during an operation (189, 11602, 91, 11600), because the write may have been replicated by then.
+ * A server checks that it is the primary before it writes. The list omits the errors of a primary that steps down or
+ * shuts down during an operation (189, 11602, 91, 11600), because the write may have been replicated by then.
  */
 const NOT_PRIMARY: ReadonlySet<unknown> = new Set([
   10107, // NotWritablePrimary
@@ -13,7 +13,9 @@ const NOT_PRIMARY: ReadonlySet<unknown> = new Set([
   13436, // NotPrimaryOrSecondary
 ])
 
-/** Whether the server itself rejected the command. With a write concern error, it may have executed the command first. */
+/**
+ * Whether the server itself rejected the command. With a write concern error, it may have executed the command first.
+ */
 const isRejection = ({ name, writeConcernError }: DriverError): boolean =>
   name === 'MongoServerError' && writeConcernError === undefined
 
@@ -25,7 +27,10 @@ export const toDefiniteError = (error: unknown): DefiniteError => {
   return new DefiniteError(message, { cause: error })
 }
 
-/** Classifies the error of a write outside a transaction. A router passes on the errors of shards, perhaps after a retry. */
+/**
+ * Classifies the error of a write outside a transaction. A router passes on the errors of shards, perhaps after a
+ * retry.
+ */
 export const classifyWriteError = (error: unknown, server: ServerType): unknown => {
   const found = error as DriverError
   const { code } = (found.cause ?? {}) as { readonly code?: unknown }
@@ -35,9 +40,9 @@ export const classifyWriteError = (error: unknown, server: ServerType): unknown 
 }
 
 /**
- * Classifies the error of a commit. The driver sends a commit a second time after a retryable error, and has no setting against
- * that. So neither a failed server selection nor an error code proves anything. Only the server's label does: it tells
- * applications that the transaction was aborted, and that they may run it again.
+ * Classifies the error of a commit. The driver sends a commit a second time after a retryable error, and has no setting
+ * against that. So neither a failed server selection nor an error code proves anything. Only the server's label does:
+ * it tells applications that the transaction was aborted, and that they may run it again.
  */
 export const classifyCommitError = (error: unknown): unknown => {
   const found = error as DriverError

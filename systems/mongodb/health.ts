@@ -41,13 +41,9 @@ export const formReplicaSet = async (
 
 /** Returns once a write has reached `w` servers. A number counts the servers of the shard that gets the write. */
 export const writeProbe = (connection: Connection, w: number | 'majority'): Promise<unknown> =>
-  connection
-    .collection('ready')
-    .updateOne({ _id: 0 }, { $inc: { writes: 1 } }, { upsert: true, writeConcern: { w } })
+  connection.collection('ready').updateOne({ _id: 0 }, { $inc: { writes: 1 } }, { upsert: true, writeConcern: { w } })
 
-export const listMissingCollections = async (
-  connection: Connection,
-): Promise<readonly string[]> => {
+export const listMissingCollections = async (connection: Connection): Promise<readonly string[]> => {
   const { cursor } = await connection.run<{ cursor: { firstBatch: readonly { name: string }[] } }>(
     { listCollections: 1, nameOnly: true },
     connection.database,
@@ -59,8 +55,7 @@ export const listMissingCollections = async (
 export const createCollections = async (connection: Connection): Promise<void> => {
   const { database, type } = connection
   if (type !== 'Mongos') {
-    for (const name of await listMissingCollections(connection))
-      await connection.run({ create: name }, database)
+    for (const name of await listMissingCollections(connection)) await connection.run({ create: name }, database)
     return
   }
   // A collection may exist although an interrupted `shardCollection` has not sharded it.
@@ -78,9 +73,7 @@ export const findReplicaSetPrimaries = (
   nodes: readonly ClusterNode[],
   signal: AbortSignal,
 ): Promise<readonly string[]> =>
-  findPrimaries(nodes, (node) =>
-    queryServer(node, { limitMs: STATUS_MS, signal }, ({ type }) => type === 'RSPrimary'),
-  )
+  findPrimaries(nodes, (node) => queryServer(node, { limitMs: STATUS_MS, signal }, ({ type }) => type === 'RSPrimary'))
 
 export const readWallTime = (
   node: ClusterNode,

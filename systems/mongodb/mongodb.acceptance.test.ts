@@ -80,9 +80,7 @@ describe('a MongoDB replica set', () => {
   it('lets --client mongodb log in, keep its data in a namespace, and remove it', async () => {
     await send(primary, { run: { createUser: 'root', pwd: 'right', roles: ['root'] } })
     const target = targetOf(primary, { argument: 'right', namespace: 'schism_test' })
-    await expect(protocol.ready({ ...target, argument: 'wrong' }, never)).rejects.toThrow(
-      protocol.refusal,
-    )
+    await expect(protocol.ready({ ...target, argument: 'wrong' }, never)).rejects.toThrow(protocol.refusal)
     await protocol.ready(target, never)
     const set = await protocol.clients.set(target)
     await set.invoke({ f: 'add', value: 3 }, never)

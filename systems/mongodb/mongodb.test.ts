@@ -1,4 +1,6 @@
-/** Tests the parts of MongoDB's plug-in that need no server: outcomes of errors, promises, members and command lines. */
+/**
+ * Tests the parts of MongoDB's plug-in that need no server: outcomes of errors, promises, members and command lines.
+ */
 import { describe, expect, test } from 'vitest'
 import { DefiniteError, type Peer } from '../../harness/index.ts'
 import { classifyCommitError, classifyWriteError } from './errors.ts'
@@ -8,8 +10,7 @@ import sharded from './mongodb-sharded/index.ts'
 import type { SystemOptions } from './nodes.ts'
 import { claims } from './options.ts'
 
-const errorOf = (name: string, fields: object = {}): Error =>
-  Object.assign(new Error('message'), { name, ...fields })
+const errorOf = (name: string, fields: object = {}): Error => Object.assign(new Error('message'), { name, ...fields })
 
 const defaults: SystemOptions = {
   'write-concern': 'majority',
@@ -90,7 +91,5 @@ test('only routers serve clients, and each router knows all config servers', () 
   const peers = sharded.members(6).map((member) => ({ ...member, address: member.name }))
   const routers = peers.filter(({ serves }) => serves)
   expect(routers.map(({ name }) => name)).toEqual(['r1', 'r2'])
-  expect(sharded.spec(routers[0]!, peers, defaults).argv).toContain(
-    '--configdb=config/c1:27017,c2:27017,c3:27017',
-  )
+  expect(sharded.spec(routers[0]!, peers, defaults).argv).toContain('--configdb=config/c1:27017,c2:27017,c3:27017')
 })

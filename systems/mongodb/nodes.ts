@@ -11,9 +11,7 @@ const toImage = (version: string): Image => ({ conda: [`mongodb=${version}`], ar
 export const releases = {
   version: NEWEST,
   image: toImage(NEWEST),
-  versions: Object.fromEntries(
-    ['4.2.6', '4.2.8', '6.0.16', '7.0.34', '8.0.23'].map((one) => [one, toImage(one)]),
-  ),
+  versions: Object.fromEntries(['4.2.6', '4.2.8', '6.0.16', '7.0.34', '8.0.23'].map((one) => [one, toImage(one)])),
 }
 
 export const systemOptions = {
@@ -47,11 +45,7 @@ const shortenShutdown = ({ version }: Peer, parameter: string): readonly string[
   getMajorVersion(version) >= 5 ? setParameters({ [parameter]: 500 }) : []
 
 /** @param role the arguments that name the replica set, and its part in a sharded cluster */
-export const specifyServer = (
-  node: Peer,
-  options: SystemOptions,
-  role: readonly string[],
-): NodeSpec => ({
+export const specifyServer = (node: Peer, options: SystemOptions, role: readonly string[]): NodeSpec => ({
   argv: [
     ...['sh', '-c', `mkdir -p ${DATA_FOLDER}/db && exec mongod "$@"`, 'mongod'],
     ...role,
@@ -67,11 +61,7 @@ export const specifyServer = (
 })
 
 /** @param configServers the replica set with the cluster's metadata, as `NAME/HOST,HOST` */
-export const specifyRouter = (
-  node: Peer,
-  options: SystemOptions,
-  configServers: string,
-): NodeSpec => ({
+export const specifyRouter = (node: Peer, options: SystemOptions, configServers: string): NodeSpec => ({
   argv: [
     'mongos',
     `--configdb=${configServers}`,

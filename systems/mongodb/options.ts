@@ -4,8 +4,7 @@ import type { Claim, Options, OptionValues, System } from '../../harness/index.t
 export const clientOptions = {
   'write-concern': {
     type: 'choice',
-    summary:
-      'servers that must have a write or a commit before it is acknowledged; 1 was the default before 5.0',
+    summary: 'servers that must have a write or a commit before it is acknowledged; 1 was the default before 5.0',
     choices: ['majority', '1'],
     default: 'majority',
   },

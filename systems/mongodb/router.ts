@@ -1,20 +1,11 @@
-/** The connections of one client: it sends writes and transactions to a primary, and reads to a server that suits its preference. */
+/**
+ * The connections of one client: it sends writes and transactions to a primary, and reads to a server that suits its
+ * preference.
+ */
 import { setTimeout } from 'node:timers/promises'
-import {
-  type Call,
-  type Client,
-  type ClientContext,
-  type ClusterNode,
-  DefiniteError,
-} from '../../harness/index.ts'
+import { type Call, type Client, type ClientContext, type ClusterNode, DefiniteError } from '../../harness/index.ts'
 import { createClient, type PerformCall } from '../shared/clients.ts'
-import {
-  type Access,
-  type Connection,
-  findServer,
-  isSuitable,
-  type ReadPreference,
-} from './connection.ts'
+import { type Access, type Connection, findServer, isSuitable, type ReadPreference } from './connection.ts'
 import type { Document, DriverSession } from './driver.ts'
 import { classifyCommitError, classifyWriteError, toDefiniteError } from './errors.ts'
 import { type ClientOptions, readsLinearizably } from './options.ts'
@@ -105,11 +96,7 @@ export class Router {
   }
 
   /** A driver's session belongs to one connection, so a causal session passes its times from one to the next. */
-  private async runInSession<T>(
-    connection: Connection,
-    options: Document,
-    work: Work<T>,
-  ): Promise<T> {
+  private async runInSession<T>(connection: Connection, options: Document, work: Work<T>): Promise<T> {
     if (!this.isSession || !this.options['causal-sessions']) return work(connection, options)
     const session = connection.client.startSession({ causalConsistency: true })
     const before = (this.kept.get(CAUSAL_TIMES) ?? {}) as CausalTimes

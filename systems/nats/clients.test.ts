@@ -1,12 +1,7 @@
 /** Checks which outcome the client reports when a fake server responds, disconnects or hangs. */
 import { createServer, type Socket } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
-import {
-  type ClientContext,
-  DefiniteError,
-  Refused,
-  type RegisterCall,
-} from '../../harness/index.ts'
+import { type ClientContext, DefiniteError, Refused, type RegisterCall } from '../../harness/index.ts'
 import { createLoopbackContext, failureOf, Loopback } from '../../harness/testing/loopback.ts'
 import { openRegister, openSet } from './clients.ts'
 
@@ -64,9 +59,7 @@ describe("NATS' client", () => {
     const lost = { error: { err_code: 10071, description: 'wrong last sequence: 11' } }
     const { context } = await serve(answering({ message: { seq: 9, data: 'NQ==' } }, lost))
     const client = await openRegister(context)
-    expect(await failureOf(client, compareAndSet)).toEqual(
-      new DefiniteError(lost.error.description),
-    )
+    expect(await failureOf(client, compareAndSet)).toEqual(new DefiniteError(lost.error.description))
     await client.close()
   })
 
@@ -74,10 +67,7 @@ describe("NATS' client", () => {
     const { context } = await serve((message, socket) => {
       if (message.text.startsWith('$JS.API.CONSUMER.CREATE'))
         socket.write(delivery(message.inbox, JSON.stringify({ name: 'c', num_pending: 3 })))
-      else
-        socket.write(
-          `${delivery(message.inbox, '1')}${delivery(message.inbox, '2')}${status(message.inbox, 404)}`,
-        )
+      else socket.write(`${delivery(message.inbox, '1')}${delivery(message.inbox, '2')}${status(message.inbox, 404)}`)
     })
     const client = await openSet(context)
     const read = client.invoke({ f: 'read', value: null }, never)
@@ -103,7 +93,10 @@ interface Message {
   readonly inbox: string
 }
 
-/** Encodes a MSG frame for an inbox. It uses the inbox's subscription ID if there is one, or else the driver's default, 1. */
+/**
+ * Encodes a MSG frame for an inbox. It uses the inbox's subscription ID if there is one, or else the driver's
+ * default, 1.
+ */
 const delivery = (inbox: string, body: string): string =>
   `MSG ${inbox} ${subscriptions.get(inbox) ?? 1} ${body.length}\r\n${body}\r\n`
 

@@ -1,7 +1,7 @@
 /**
- * Register and set clients for NATS. A register is a subject whose last message is the value. Compare-and-set reads that
- * message from the stream's leader, and publishes a new message only if no other has been published since. A set consists of
- * all messages on one subject.
+ * Register and set clients for NATS. A register is a subject whose last message is the value. Compare-and-set reads
+ * that message from the stream's leader, and publishes a new message only if no other has been published since. A set
+ * consists of all messages on one subject.
  */
 import type { Client, ClientContext, RegisterCall, SetCall } from '../../harness/index.ts'
 import {

@@ -1,6 +1,6 @@
 /**
- * A connection to one NATS server that never retries. Reconnection is off, and the driver's JetStream client is not used,
- * because it republishes unacknowledged messages.
+ * A connection to one NATS server that never retries. Reconnection is off, and the driver's JetStream client is not
+ * used, because it republishes unacknowledged messages.
  */
 import type * as Nats from 'nats'
 import type { Msg, MsgHdrs } from 'nats'
@@ -8,10 +8,16 @@ import { type ClusterNode, DefiniteError } from '../../harness/index.ts'
 import { driver } from './driver.ts'
 import { CLIENT_PORT } from './nodes.ts'
 
-/** The connect timeout. It is shorter than the operation timeout, so that a failed connect is reported as `fail`, not `info`. */
+/**
+ * The connect timeout. It is shorter than the operation timeout, so that a failed connect is reported as `fail`, not
+ * `info`.
+ */
 const CONNECT_LIMIT_MS = 500
 
-/** The driver's request timeout. It is set so high that it never fires: the operation timeout closes the connection first. */
+/**
+ * The driver's request timeout. It is set so high that it never fires: the operation timeout closes the connection
+ * first.
+ */
 const ANSWER_LIMIT_MS = 600_000
 
 export class NatsServerConnection {

@@ -15,9 +15,7 @@ describe('a NATS error is definite', () => {
   })
 
   it('when there are no responders', () => {
-    expect(classifyError(NatsError.errorForCode(ErrorCode.NoResponders))).toEqual(
-      new DefiniteError('no responders'),
-    )
+    expect(classifyError(NatsError.errorForCode(ErrorCode.NoResponders))).toEqual(new DefiniteError('no responders'))
   })
 
   it('when it is a Refused (a failed compare-and-set), which is returned unchanged', () => {

@@ -1,10 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import {
-  findClusterUnreadyReason,
-  findStreamUnreadyReason,
-  leadsStream,
-  type ServerReport,
-} from './health.ts'
+import { findClusterUnreadyReason, findStreamUnreadyReason, leadsStream, type ServerReport } from './health.ts'
 
 /** Builds a server's report about the cluster and, optionally, the stream. */
 const buildReport = (
@@ -28,35 +23,23 @@ const buildReport = (
     name,
     state: {
       meta_cluster: { cluster_size: 3, ...(meta && { leader: meta }) },
-      account_details: stream
-        ? [{ stream_detail: [{ name: 'schism', cluster, ...messages }] }]
-        : [],
+      account_details: stream ? [{ stream_detail: [{ name: 'schism', cluster, ...messages }] }] : [],
     },
   }
 }
 
 describe('a NATS cluster', () => {
   it('is ready when all servers report the same leader', () => {
-    expect(
-      findClusterUnreadyReason(['n1', 'n2', 'n3'].map((name) => buildReport(name, 'n3'))),
-    ).toBeUndefined()
+    expect(findClusterUnreadyReason(['n1', 'n2', 'n3'].map((name) => buildReport(name, 'n3')))).toBeUndefined()
   })
 
   it('is ready even if it reports a wrong size, once the stream exists', () => {
-    expect(
-      findClusterUnreadyReason(['n1', 'n2'].map((name) => buildReport(name, 'n1', {}))),
-    ).toBeUndefined()
+    expect(findClusterUnreadyReason(['n1', 'n2'].map((name) => buildReport(name, 'n1', {})))).toBeUndefined()
   })
 
   it.each([
-    [
-      [buildReport('n1', 'n3'), buildReport('n2', undefined), buildReport('n3', 'n3')],
-      'n2 knows no leader',
-    ],
-    [
-      [buildReport('n1', 'n3'), buildReport('n2', 'n3'), buildReport('n3', 'n2')],
-      'n3 and n1 name different leaders',
-    ],
+    [[buildReport('n1', 'n3'), buildReport('n2', undefined), buildReport('n3', 'n3')], 'n2 knows no leader'],
+    [[buildReport('n1', 'n3'), buildReport('n2', 'n3'), buildReport('n3', 'n2')], 'n3 and n1 name different leaders'],
     [[buildReport('n1', 'n3'), buildReport('n2', 'n3')], 'n1 knows 3 of 2 servers'],
   ])('is not ready: $1', (states, reason) => {
     expect(findClusterUnreadyReason(states)).toContain(reason)
@@ -65,15 +48,11 @@ describe('a NATS cluster', () => {
 
 describe('a stream', () => {
   const views = (...leaders: readonly (string | undefined)[]): ServerReport[] =>
-    leaders.map((leader, n) =>
-      buildReport(`n${n + 1}`, 'n1', leader === undefined ? {} : { leader }),
-    )
+    leaders.map((leader, n) => buildReport(`n${n + 1}`, 'n1', leader === undefined ? {} : { leader }))
 
   it('is ready when a majority agrees on a leader whose replicas are up to date', () => {
     expect(findStreamUnreadyReason(views('n2', 'n2', 'n2'))).toBeUndefined()
-    expect(
-      findStreamUnreadyReason([...views('n2', 'n2', 'n2'), buildReport('n4', 'n1')]),
-    ).toBeUndefined()
+    expect(findStreamUnreadyReason([...views('n2', 'n2', 'n2'), buildReport('n4', 'n1')])).toBeUndefined()
     expect(findStreamUnreadyReason(views('n2', 'n2', 'n3'))).toBeUndefined()
   })
 
@@ -103,11 +82,7 @@ describe('a stream', () => {
     [views('n3', 'n3', 'n1'), 'no leader of the stream: n1 names n3'],
     [views('n1', 'n3', 'n2'), 'no leader of the stream: n1 names n1, n2 names n3'],
     [
-      [
-        ...views('n2'),
-        buildReport('n2', 'n1', { leader: 'n2', current: ['n3'] }),
-        views('n2', 'n2', 'n2')[2]!,
-      ],
+      [...views('n2'), buildReport('n2', 'n1', { leader: 'n2', current: ['n3'] }), views('n2', 'n2', 'n2')[2]!],
       'n2 finds 1 of 2 replicas up to date',
     ],
   ])('is not ready: $1', (states, reason) => {

@@ -2,13 +2,13 @@
  * Readiness and leader checks for NATS. It is ready when:
  * - all servers are healthy and agree on the cluster's leader;
  * - every server that has the stream is in the stream's Raft group;
- * - a majority of the stream's servers agree on the stream's leader (after a full restart, one server of 2.9 may report an
- *   old leader forever);
+ * - a majority of the stream's servers agree on the stream's leader (after a full restart, one server of 2.9 may report
+ *   an old leader forever);
  * - that leader considers itself the leader;
  * - every replica is up to date, according to the leader or to its own messages.
  *
- * If no server has the stream, the check creates it. So a run continues after a power failure destroys the stream, and its
- * final reads show the loss.
+ * If no server has the stream, the check creates it. So a run continues after a power failure destroys the stream, and
+ * its final reads show the loss.
  */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
 import { findPrimaries, prefixErrorsWithNode, withConnection } from '../shared/health.ts'
@@ -41,9 +41,7 @@ export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<vo
 
 export const primaries = ({ nodes }: Cluster, signal: AbortSignal): Promise<readonly string[]> => {
   const limit = AbortSignal.any([signal, AbortSignal.timeout(LEADER_LIMIT_MS)])
-  return findPrimaries(nodes, async (node) =>
-    leadsStream({ name: node.name, state: await fetchState(node, limit) }),
-  )
+  return findPrimaries(nodes, async (node) => leadsStream({ name: node.name, state: await fetchState(node, limit) }))
 }
 
 /** The fields of a server's /jsz response that the health checks use. */
@@ -74,7 +72,8 @@ export interface ServerReport {
 /** Returns the reason why the cluster is not ready, or undefined if it is ready. */
 export const findClusterUnreadyReason = (states: readonly ServerReport[]): string | undefined => {
   const [first] = states
-  // Check the cluster size only before the stream exists. After a full restart, NATS 2.9 may report a wrong size forever.
+  // Check the cluster size only before the stream exists. After a full restart, NATS 2.9 may report a wrong size
+  // forever.
   const isNew = states.every(({ state }) => findStream(state) === undefined)
   for (const { name, state } of states) {
     const { leader, cluster_size: size } = state.meta_cluster ?? {}
@@ -90,19 +89,13 @@ export const findClusterUnreadyReason = (states: readonly ServerReport[]): strin
 export const findStreamUnreadyReason = (states: readonly ServerReport[]): string | undefined => {
   const views = states.flatMap(({ name, state }) => {
     const stream = findStream(state)
-    return stream === undefined
-      ? []
-      : [{ ...stream.cluster, name, lastSequence: stream.state?.last_seq }]
+    return stream === undefined ? [] : [{ ...stream.cluster, name, lastSequence: stream.state?.last_seq }]
   })
-  if (views.length !== STREAM_REPLICAS)
-    return `${views.length} of ${STREAM_REPLICAS} servers have the stream`
+  if (views.length !== STREAM_REPLICAS) return `${views.length} of ${STREAM_REPLICAS} servers have the stream`
   const detached = states.find(isDetached)
-  if (detached !== undefined)
-    return `${detached.name} has the stream's files, but has not joined its Raft group`
+  if (detached !== undefined) return `${detached.name} has the stream's files, but has not joined its Raft group`
   const votes = (one: string): number => views.filter(({ leader }) => leader === one).length
-  const leading = views.find(
-    ({ name, leader }) => leader === name && 2 * votes(name) > STREAM_REPLICAS,
-  )
+  const leading = views.find(({ name, leader }) => leader === name && 2 * votes(name) > STREAM_REPLICAS)
   if (leading === undefined)
     return `no leader of the stream: ${views.map(({ name, leader = 'nobody' }) => `${name} names ${leader}`).join(', ')}`
   const { name: leader, replicas = [], lastSequence = Number.POSITIVE_INFINITY } = leading
@@ -110,17 +103,15 @@ export const findStreamUnreadyReason = (states: readonly ServerReport[]): string
   const followers = views.filter((view) => view.leader === leader)
   const hasAllMessages = (name: string): boolean =>
     followers.some((view) => view.name === name && view.lastSequence === lastSequence)
-  const current = replicas.filter(
-    ({ name, current, offline }) => offline !== true && (current || hasAllMessages(name)),
-  )
+  const current = replicas.filter(({ name, current, offline }) => offline !== true && (current || hasAllMessages(name)))
   return current.length === STREAM_REPLICAS - 1
     ? undefined
     : `${leader} finds ${current.length} of ${STREAM_REPLICAS - 1} replicas up to date`
 }
 
 /**
- * Whether a server holds the stream outside its Raft group. It then reports itself as a leader without replicas. That is normal
- * just after a start, but a killed server of 2.9.10 may stay so forever, and never receives another message.
+ * Whether a server holds the stream outside its Raft group. It then reports itself as a leader without replicas. That
+ * is normal just after a start, but a killed server of 2.9.10 may stay so forever, and never receives another message.
  */
 const isDetached = ({ name, state }: ServerReport): boolean => {
   const { leader, replicas = [] } = findStream(state)?.cluster ?? {}
@@ -132,9 +123,7 @@ export const leadsStream = (report: ServerReport): boolean =>
   findStream(report.state)?.cluster?.leader === report.name && !isDetached(report)
 
 const findStream = (state: JetStreamState): StreamState | undefined =>
-  state.account_details
-    ?.flatMap(({ stream_detail: streams = [] }) => streams)
-    .find(({ name }) => name === STREAM_NAME)
+  state.account_details?.flatMap(({ stream_detail: streams = [] }) => streams).find(({ name }) => name === STREAM_NAME)
 
 export const wallTime: NonNullable<System['wallTime']> = async (node, _, signal) => {
   const { now } = JSON.parse(await fetchMonitor(node, '/varz', signal)) as { readonly now: string }

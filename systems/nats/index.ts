@@ -1,8 +1,8 @@
 /**
- * NATS 2.9 with JetStream from Debian, with default settings: one stream on three servers. Clients use any server, which
- * forwards their messages to the stream's leader. This version has two known problems: several concurrent compare-and-sets
- * may succeed even without faults (github.com/nats-io/nats-server/issues/4320, fixed in 2.9.21), and an acknowledged
- * message is on a majority of the servers, but not necessarily on their disks.
+ * NATS 2.9 with JetStream from Debian, with default settings: one stream on three servers. Clients use any server,
+ * which forwards their messages to the stream's leader. This version has two known problems: several concurrent
+ * compare-and-sets may succeed even without faults (github.com/nats-io/nats-server/issues/4320, fixed in 2.9.21), and
+ * an acknowledged message is on a majority of the servers, but not necessarily on their disks.
  */
 import { defineSystem } from '../../harness/index.ts'
 import { servers } from '../shared/nodes.ts'
@@ -43,8 +43,7 @@ export default defineSystem({
     },
     sync: {
       type: 'choice',
-      summary:
-        'when data is flushed to disk: every two minutes, or after every write (from version 2.10 on)',
+      summary: 'when data is flushed to disk: every two minutes, or after every write (from version 2.10 on)',
       choices: ['periodically', 'always'],
       default: 'periodically',
     },

@@ -1,15 +1,9 @@
 /**
- * A log whose partitions are subjects of the stream. Each assignment creates one consumer per partition, and polls fetch from
- * these consumers. A message's offset is its stream sequence number. The consumer group has one durable consumer per
- * partition, and commits by acknowledging the last message.
+ * A log whose partitions are subjects of the stream. Each assignment creates one consumer per partition, and polls
+ * fetch from these consumers. A message's offset is its stream sequence number. The consumer group has one durable
+ * consumer per partition, and commits by acknowledging the last message.
  */
-import {
-  type Client,
-  type ClientContext,
-  DefiniteError,
-  type LogCall,
-  type LogPoll,
-} from '../../harness/index.ts'
+import { type Client, type ClientContext, DefiniteError, type LogCall, type LogPoll } from '../../harness/index.ts'
 import { createClient, parseInteger } from '../shared/clients.ts'
 import { NatsServerConnection } from './connection.ts'
 import { classifyError } from './errors.ts'
@@ -27,10 +21,7 @@ export const openLog = async ({ node }: ClientContext): Promise<Client<LogCall>>
     const polled = consumers.map(async ([partition, name]) => {
       const messages = await fetchBatch(connection, name)
       if (messages.length > 0) replies.set(partition, messages.at(-1)!.reply)
-      return [
-        partition,
-        messages.map(({ number, text }) => [number, parseInteger(text)] as const),
-      ] as const
+      return [partition, messages.map(({ number, text }) => [number, parseInteger(text)] as const)] as const
     })
     return Object.fromEntries(await Promise.all(polled))
   }
@@ -48,12 +39,10 @@ export const openLog = async ({ node }: ClientContext): Promise<Client<LogCall>>
           return call.value
         case 'subscribe':
           consumers = call.value.map((partition) => [partition, `group-${partition}`])
-          for (const [partition, name] of consumers)
-            await createGroupConsumer(connection, name, subjectOf(partition))
+          for (const [partition, name] of consumers) await createGroupConsumer(connection, name, subjectOf(partition))
           return call.value
         case 'commit':
-          for (const [partition] of call.value)
-            await connection.request(replies.get(partition)!, '+ACK')
+          for (const [partition] of call.value) await connection.request(replies.get(partition)!, '+ACK')
           return call.value
         case 'send': {
           const [[, partition, message]] = call.value

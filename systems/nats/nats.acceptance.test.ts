@@ -59,9 +59,7 @@ describe('a cluster of NATS servers', () => {
   })
 
   it('reads all elements of a large set', async () => {
-    const clients = await Promise.all(
-      cluster.nodes.map((node) => openSet({ cluster, node, options: {} })),
-    )
+    const clients = await Promise.all(cluster.nodes.map((node) => openSet({ cluster, node, options: {} })))
     const elements = Array.from({ length: 2000 }, (_, element) => element)
     await Promise.all(
       clients.map(async (client, n) => {
@@ -81,17 +79,15 @@ describe('a cluster of NATS servers', () => {
     }
   })
 
-  // In this version, the leader checks the expected sequence number before it proposes the write, so concurrent writes can
-  // all pass. Fixed in 2.9.21: github.com/nats-io/nats-server/issues/4320.
+  // In this version, the leader checks the expected sequence number before it proposes the write, so concurrent writes
+  // can all pass. Fixed in 2.9.21: github.com/nats-io/nats-server/issues/4320.
   it('lets several concurrent compare-and-sets win, as this version is known to', async () => {
     const clients = await Promise.all(cluster.nodes.map((node) => open(node)))
     let broken = 0
     for (let round = 0; round < 100; round++) {
       await withRetries(() => clients[0]!.invoke({ f: 'write', key: round, value: 0 }, soon()))
       const outcomes = await Promise.allSettled(
-        clients.map((client, n) =>
-          client.invoke({ f: 'cas', key: round, value: [0, n + 1] }, soon()),
-        ),
+        clients.map((client, n) => client.invoke({ f: 'cas', key: round, value: [0, n + 1] }, soon())),
       )
       const won = outcomes.filter(({ status }) => status === 'fulfilled')
       expect(won.length).toBeGreaterThan(0)

@@ -1,6 +1,6 @@
 /**
- * How NATS servers start. The configuration lists all servers and gives each a fixed name, because a Raft group recognizes
- * a restarted member by its name.
+ * How NATS servers start. The configuration lists all servers and gives each a fixed name, because a Raft group
+ * recognizes a restarted member by its name.
  */
 import type { NodeSpec, OptionValues, Peer } from '../../harness/index.ts'
 import { DATA_FOLDER } from '../shared/nodes.ts'
@@ -19,11 +19,7 @@ export const spec = (node: Peer, peers: readonly Peer[], { sync }: OptionValues)
   dataFolder: DATA_FOLDER,
 })
 
-const configuration = (
-  node: Peer,
-  peers: readonly Peer[],
-  syncsAlways: boolean,
-): string => `server_name: ${node.name}
+const configuration = (node: Peer, peers: readonly Peer[], syncsAlways: boolean): string => `server_name: ${node.name}
 listen: "0.0.0.0:${CLIENT_PORT}"
 http: "0.0.0.0:${MONITOR_PORT}"
 jetstream { store_dir: "${OWN_FOLDER}"${syncsAlways ? ', sync_interval: always' : ''} }

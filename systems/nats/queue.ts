@@ -4,13 +4,7 @@ import { createClient } from '../shared/clients.ts'
 import { adaptQueue } from '../shared/queues.ts'
 import { NatsServerConnection } from './connection.ts'
 import { classifyError } from './errors.ts'
-import {
-  countUnacknowledged,
-  createQueueConsumer,
-  fetchFromQueue,
-  publish,
-  QUEUE_SUBJECT,
-} from './stream.ts'
+import { countUnacknowledged, createQueueConsumer, fetchFromQueue, publish, QUEUE_SUBJECT } from './stream.ts'
 
 export const openQueue = async ({ cluster, node }: ClientContext): Promise<Client<QueueCall>> => {
   const connection = await NatsServerConnection.open(node)

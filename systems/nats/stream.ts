@@ -1,6 +1,6 @@
 /**
- * The JetStream API calls that the clients use (NATS 2.9, ADR-1 and ADR-31). Each is a request with a JSON response. All
- * data is in one stream, which is replicated on three servers.
+ * The JetStream API calls that the clients use (NATS 2.9, ADR-1 and ADR-31). Each is a request with a JSON response.
+ * All data is in one stream, which is replicated on three servers.
  */
 import type { Msg } from 'nats'
 import type { NatsServerConnection } from './connection.ts'
@@ -51,14 +51,7 @@ const NO_MESSAGE = 10037
 export const createStream = async (connection: NatsServerConnection): Promise<void> => {
   await callApi(connection, `$JS.API.STREAM.CREATE.${STREAM_NAME}`, {
     name: STREAM_NAME,
-    subjects: [
-      SET_SUBJECT,
-      `${REGISTER_SUBJECT}.*`,
-      WATCH_SUBJECT,
-      `${LOG_SUBJECT}.*`,
-      QUEUE_SUBJECT,
-      LOAD_SUBJECT,
-    ],
+    subjects: [SET_SUBJECT, `${REGISTER_SUBJECT}.*`, WATCH_SUBJECT, `${LOG_SUBJECT}.*`, QUEUE_SUBJECT, LOAD_SUBJECT],
     storage: 'file',
     num_replicas: STREAM_REPLICAS,
     allow_direct: true,
@@ -116,10 +109,7 @@ export const readLastFromAnyReplica = async (
 }
 
 /** The texts of all messages on a subject, in order. Creates a consumer to read them. */
-export const consumeAll = async (
-  connection: NatsServerConnection,
-  subject: string,
-): Promise<readonly string[]> => {
+export const consumeAll = async (connection: NatsServerConnection, subject: string): Promise<readonly string[]> => {
   const { name, num_pending: count } = await callApi<{ name: string; num_pending: number }>(
     connection,
     `$JS.API.CONSUMER.CREATE.${STREAM_NAME}`,
@@ -154,28 +144,24 @@ export const createConsumer = async (
   subject: string,
   from: number,
 ): Promise<string> => {
-  const { name } = await callApi<{ readonly name: string }>(
-    connection,
-    `$JS.API.CONSUMER.CREATE.${STREAM_NAME}`,
-    {
-      stream_name: STREAM_NAME,
-      config: {
-        deliver_policy: 'by_start_sequence',
-        opt_start_seq: Math.max(1, from),
-        ack_policy: 'none',
-        filter_subject: subject,
-        mem_storage: true,
-        num_replicas: 1,
-        inactive_threshold: LOG_CONSUMER_IDLE_NS,
-      },
+  const { name } = await callApi<{ readonly name: string }>(connection, `$JS.API.CONSUMER.CREATE.${STREAM_NAME}`, {
+    stream_name: STREAM_NAME,
+    config: {
+      deliver_policy: 'by_start_sequence',
+      opt_start_seq: Math.max(1, from),
+      ack_policy: 'none',
+      filter_subject: subject,
+      mem_storage: true,
+      num_replicas: 1,
+      inactive_threshold: LOG_CONSUMER_IDLE_NS,
     },
-  )
+  })
   return name
 }
 
 /**
- * Creates the durable consumer of a consumer group, unless it exists. Acknowledging a message also acknowledges all earlier
- * ones.
+ * Creates the durable consumer of a consumer group, unless it exists. Acknowledging a message also acknowledges all
+ * earlier ones.
  */
 export const createGroupConsumer = async (
   connection: NatsServerConnection,
@@ -204,10 +190,7 @@ interface Delivery {
 }
 
 /** Fetches a consumer's next batch of messages, with their stream sequence numbers. The batch may be empty. */
-export const fetchBatch = async (
-  connection: NatsServerConnection,
-  consumer: string,
-): Promise<readonly Delivery[]> => {
+export const fetchBatch = async (connection: NatsServerConnection, consumer: string): Promise<readonly Delivery[]> => {
   const messages: Delivery[] = []
   const subject = `$JS.API.CONSUMER.MSG.NEXT.${STREAM_NAME}.${consumer}`
   const request = JSON.stringify({ batch: BATCH, no_wait: true })
@@ -240,9 +223,7 @@ export const createQueueConsumer = async (connection: NatsServerConnection): Pro
 }
 
 /** The next message of the queue; undefined if none is ready. */
-export const fetchFromQueue = async (
-  connection: NatsServerConnection,
-): Promise<Msg | undefined> => {
+export const fetchFromQueue = async (connection: NatsServerConnection): Promise<Msg | undefined> => {
   const request = JSON.stringify({ batch: 1, no_wait: true })
   const subject = `$JS.API.CONSUMER.MSG.NEXT.${STREAM_NAME}.${QUEUE_CONSUMER}`
   for await (const message of connection.requestMany(subject, request)) {
@@ -273,14 +254,13 @@ export const readLastSequence = async (connection: NatsServerConnection): Promis
   return state.last_seq
 }
 
-/** Creates a push consumer that sends a subject's messages to an inbox, starting at `from`. It sends heartbeats when idle. */
+/**
+ * Creates a push consumer that sends a subject's messages to an inbox, starting at `from`. It sends heartbeats when
+ * idle.
+ */
 export const createPushConsumer = (
   connection: NatsServerConnection,
-  {
-    subject,
-    from,
-    inbox,
-  }: { readonly subject: string; readonly from: number; readonly inbox: string },
+  { subject, from, inbox }: { readonly subject: string; readonly from: number; readonly inbox: string },
 ): Promise<unknown> =>
   callApi(connection, `$JS.API.CONSUMER.CREATE.${STREAM_NAME}`, {
     stream_name: STREAM_NAME,
@@ -298,11 +278,8 @@ export const createPushConsumer = (
     },
   })
 
-const callApi = async <Reply>(
-  connection: NatsServerConnection,
-  subject: string,
-  body: object,
-): Promise<Reply> => parseReply<Reply>(await connection.request(subject, JSON.stringify(body)))
+const callApi = async <Reply>(connection: NatsServerConnection, subject: string, body: object): Promise<Reply> =>
+  parseReply<Reply>(await connection.request(subject, JSON.stringify(body)))
 
 /** Parses a JSON response. @throws JetStreamError if the response is an error */
 const parseReply = <Reply>(message: Msg): Reply => {

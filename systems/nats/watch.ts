@@ -1,8 +1,8 @@
 /**
- * Implements watches with ordered consumers. Each message on one subject is a transaction, and its stream sequence number is
- * the revision. JetStream pushes messages without acknowledgements, so some may be lost in transit. As in the official
- * clients, a gap in the consumer's sequence numbers or a missed heartbeat ends the watch. The next watch resumes after the
- * last message received.
+ * Implements watches with ordered consumers. Each message on one subject is a transaction, and its stream sequence
+ * number is the revision. JetStream pushes messages without acknowledgements, so some may be lost in transit. As in the
+ * official clients, a gap in the consumer's sequence numbers or a missed heartbeat ends the watch. The next watch
+ * resumes after the last message received.
  */
 import type { Msg } from 'nats'
 import type { Client, ClientContext, WatchCall, WatchedChange } from '../../harness/index.ts'
@@ -10,13 +10,7 @@ import { createClient } from '../shared/clients.ts'
 import { adaptWatches, BufferedWatch } from '../shared/watches.ts'
 import { NatsServerConnection } from './connection.ts'
 import { classifyError } from './errors.ts'
-import {
-  createPushConsumer,
-  LOAD_SUBJECT,
-  publish,
-  readLastSequence,
-  WATCH_SUBJECT,
-} from './stream.ts'
+import { createPushConsumer, LOAD_SUBJECT, publish, readLastSequence, WATCH_SUBJECT } from './stream.ts'
 
 /** A consumer that is silent for this long is considered dead, ms: two heartbeats, plus slack for a slow machine. */
 const SILENCE_MS = 2000
@@ -35,21 +29,19 @@ export const openWatch = async ({ node }: ClientContext): Promise<Client<WatchCa
   return createClient(connection, perform, classifyError)
 }
 
-const startWatch = async (
-  connection: NatsServerConnection,
-  from: number,
-): Promise<BufferedWatch> => {
+const startWatch = async (connection: NatsServerConnection, from: number): Promise<BufferedWatch> => {
   let received = 0
   const { inbox, stop } = connection.listen((message) => {
     silence.refresh()
     const { revision, number } = parseSequences(message)
     const expected = revision === undefined ? received : received + 1
-    // End the watch if the sequence number is unexpected: a message was lost, or the consumer lost its state and restarted
-    // at 1.
+    // End the watch if the sequence number is unexpected: a message was lost, or the consumer lost its state and
+    // restarted at 1.
     if (number !== expected) close(`the consumer is at message ${number}, not ${expected}`)
     else if (revision !== undefined) {
       received = number
-      // If `from` is beyond the end of the stream, the consumer starts with the next message instead. Skip those before `from`.
+      // If `from` is beyond the end of the stream, the consumer starts with the next message instead. Skip those before
+      // `from`.
       if (revision >= from) watch.report(revision, message.json<readonly WatchedChange[]>())
     }
   })
@@ -71,12 +63,10 @@ const startWatch = async (
 
 /**
  * Parses a message's stream sequence (`revision`) and consumer sequence (`number`) from its reply subject:
- * `$JS.ACK.STREAM.CONSUMER.DELIVERIES.REVISION.NUMBER.TIME.PENDING`. A heartbeat carries only the last consumer sequence.
+ * `$JS.ACK.STREAM.CONSUMER.DELIVERIES.REVISION.NUMBER.TIME.PENDING`. A heartbeat carries only the last consumer
+ * sequence.
  */
-const parseSequences = ({
-  reply = '',
-  headers,
-}: Msg): { readonly revision?: number; readonly number: number } => {
+const parseSequences = ({ reply = '', headers }: Msg): { readonly revision?: number; readonly number: number } => {
   if (headers?.code === 100) return { number: Number(headers.get('Nats-Last-Consumer')) }
   const [revision, number] = reply.split('.').slice(-4).map(Number)
   return { revision: revision!, number: number! }

@@ -2,7 +2,8 @@
 import { type ClientSettings, type ProtocolClients, protocolClients } from '../../harness/index.ts'
 
 /**
- * Returns the clients of `--client etcd`. Spread the result into `defineSystem`. @throws UsageError for invalid settings
+ * Returns the clients of `--client etcd`. Spread the result into `defineSystem`. @throws UsageError for invalid
+ * settings
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -17,7 +18,8 @@ export const etcdClients = async (settings: ClientSettings): Promise<ProtocolCli
   protocolClients((await import('./etcd.ts')).default, settings)
 
 /**
- * Returns the clients of `--client http`. Spread the result into `defineSystem`. @throws UsageError for invalid settings
+ * Returns the clients of `--client http`. Spread the result into `defineSystem`. @throws UsageError for invalid
+ * settings
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -32,7 +34,8 @@ export const httpClients = async (settings: ClientSettings): Promise<ProtocolCli
   protocolClients((await import('./http.ts')).default, settings)
 
 /**
- * Returns the clients of `--client mongodb`. Spread the result into `defineSystem`. @throws UsageError for invalid settings
+ * Returns the clients of `--client mongodb`. Spread the result into `defineSystem`. @throws UsageError for invalid
+ * settings
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -47,7 +50,8 @@ export const mongodbClients = async (settings: ClientSettings): Promise<Protocol
   protocolClients((await import('./mongodb.ts')).default, settings)
 
 /**
- * Returns the clients of `--client mysql`. Spread the result into `defineSystem`. @throws UsageError for invalid settings
+ * Returns the clients of `--client mysql`. Spread the result into `defineSystem`. @throws UsageError for invalid
+ * settings
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -62,7 +66,8 @@ export const mysqlClients = async (settings: ClientSettings): Promise<ProtocolCl
   protocolClients((await import('./mysql.ts')).default, settings)
 
 /**
- * Returns the clients of `--client postgres`. Spread the result into `defineSystem`. @throws UsageError for invalid settings
+ * Returns the clients of `--client postgres`. Spread the result into `defineSystem`. @throws UsageError for invalid
+ * settings
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -77,7 +82,8 @@ export const postgresClients = async (settings: ClientSettings): Promise<Protoco
   protocolClients((await import('./postgres.ts')).default, settings)
 
 /**
- * Returns the clients of `--client redis`. Spread the result into `defineSystem`. @throws UsageError for invalid settings
+ * Returns the clients of `--client redis`. Spread the result into `defineSystem`. @throws UsageError for invalid
+ * settings
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -107,7 +113,8 @@ export const s3Clients = async (settings: ClientSettings): Promise<ProtocolClien
   protocolClients((await import('./s3.ts')).default, settings)
 
 /**
- * Returns the clients of `--client stdio`. Spread the result into `defineSystem`. @throws UsageError for invalid settings
+ * Returns the clients of `--client stdio`. Spread the result into `defineSystem`. @throws UsageError for invalid
+ * settings
  * @example
  * ```ts
  * import assert from 'node:assert'

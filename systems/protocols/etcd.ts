@@ -1,6 +1,6 @@
 /**
- * The clients of `--client etcd`, for any server with etcd's JSON gateway (3.4 and later). They reuse the clients of the
- * built-in etcd system. Each client talks to one member, and reads are linearizable.
+ * The clients of `--client etcd`, for any server with etcd's JSON gateway (3.4 and later). They reuse the clients of
+ * the built-in etcd system. Each client talks to one member, and reads are linearizable.
  */
 import type { OpenTarget, Protocol, ReadWriteCall, Target } from '../../harness/index.ts'
 import { openRegister, openSet } from '../etcd/clients.ts'

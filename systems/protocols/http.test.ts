@@ -1,14 +1,7 @@
 /** Tests the REST client against fake servers that follow the protocol, reject requests, or send garbage. */
 import { createServer, type RequestListener } from 'node:http'
 import { afterEach, describe, expect, test } from 'vitest'
-import {
-  type Call,
-  type Client,
-  DefiniteError,
-  MalformedAnswer,
-  Refused,
-  type Target,
-} from '../../harness/index.ts'
+import { type Call, type Client, DefiniteError, MalformedAnswer, Refused, type Target } from '../../harness/index.ts'
 import { Loopback, makeStubCluster } from '../../harness/testing/loopback.ts'
 import http from './http.ts'
 
@@ -112,9 +105,7 @@ describe('the REST client', () => {
   test('reports a write as indefinite if the connection breaks, and as failed if it never connects', async () => {
     const target = await targetOf((request) => request.socket.destroy())
     const client = await http.clients.register(target)
-    expect(await failure(client, { f: 'write', key: 1, value: 5 })).not.toBeInstanceOf(
-      DefiniteError,
-    )
+    expect(await failure(client, { f: 'write', key: 1, value: 5 })).not.toBeInstanceOf(DefiniteError)
     await client.close()
     await loopback.stop()
     const closed = await http.clients.register(target)
@@ -122,24 +113,17 @@ describe('the REST client', () => {
     await closed.close()
   })
 
-  test.each(['not JSON', '"5"', '1.5', '{"value": 5}'])(
-    'the body %j is a malformed answer',
-    async (body) => {
-      const target = await targetOf((_, response) => void response.end(body))
-      const client = await http.clients.register(target)
-      const error = await failure(client, { f: 'read', key: 1, value: null })
-      expect(error).toBeInstanceOf(MalformedAnswer)
-      await client.close()
-    },
-  )
+  test.each(['not JSON', '"5"', '1.5', '{"value": 5}'])('the body %j is a malformed answer', async (body) => {
+    const target = await targetOf((_, response) => void response.end(body))
+    const client = await http.clients.register(target)
+    const error = await failure(client, { f: 'read', key: 1, value: null })
+    expect(error).toBeInstanceOf(MalformedAnswer)
+    await client.close()
+  })
 
   test.each([
     ['an error status', 'HTTP/1.1 500 Oops\r\ncontent-length: 7\r\n\r\nrubbish', false],
-    [
-      'a body that is shorter than its length',
-      'HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n[1,',
-      false,
-    ],
+    ['a body that is shorter than its length', 'HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n[1,', false],
     ['a cut body without a length', 'HTTP/1.0 200 OK\r\n\r\n[1,', false],
     ['a cut header', 'HTTP/1.1 200 OK\r\ncontent-le', false],
     ['text without a length', 'HTTP/1.0 200 OK\r\n\r\nrubbish', true],

@@ -24,13 +24,7 @@ import {
   type SetCall,
   type Target,
 } from '../../harness/index.ts'
-import {
-  adaptRegisters,
-  adaptSet,
-  createClient,
-  getErrorMessage,
-  parseJson,
-} from '../shared/clients.ts'
+import { adaptRegisters, adaptSet, createClient, getErrorMessage, parseJson } from '../shared/clients.ts'
 import { withConnection } from '../shared/health.ts'
 import { HttpConnection, isConnectFailure, readHttpDate } from '../shared/http.ts'
 
@@ -55,8 +49,7 @@ const openRegister = async (target: Target): Promise<Client<RegisterCall>> => {
       const answer = await server.request('GET', pathOf(key), undefined, signal)
       return answer.status === 404 ? null : requireIntegerOrNull(parseBody(answer))
     },
-    write: async (key, value, signal) =>
-      checkStatus(await server.request('PUT', pathOf(key), value, signal)),
+    write: async (key, value, signal) => checkStatus(await server.request('PUT', pathOf(key), value, signal)),
     compareAndSet: async (key, from, to, signal) => {
       const answer = await server.request('POST', pathOf(key), { from, to }, signal)
       if (answer.status === 409) throw toCasFailure(from, to, answer.body)
@@ -69,9 +62,7 @@ const openRegister = async (target: Target): Promise<Client<RegisterCall>> => {
 
 const openSet = async (target: Target): Promise<Client<SetCall>> => {
   if (target.namespace !== undefined && !target.argument.includes('{run}'))
-    throw new BrokenClient(
-      "with --hosts, each run needs a set of its own: use --client 'http:/{run}'",
-    )
+    throw new BrokenClient("with --hosts, each run needs a set of its own: use --client 'http:/{run}'")
   const server = connect(target)
   const path = `${prefixOf(target)}/set`
   const elements = adaptSet({
@@ -80,8 +71,7 @@ const openSet = async (target: Target): Promise<Client<SetCall>> => {
       if (Array.isArray(found)) return found.map(requireInteger)
       throw new MalformedAnswer(found, 'a list of integers')
     },
-    add: async (element, signal) =>
-      checkStatus(await server.request('PUT', `${path}/${element}`, element, signal)),
+    add: async (element, signal) => checkStatus(await server.request('PUT', `${path}/${element}`, element, signal)),
   })
   return createClient(server, elements, classifyError)
 }
@@ -122,13 +112,11 @@ const parseBody = (answer: Answer): unknown => {
   const { body, headers } = answer
   // Without these headers, the body ends when the connection closes, so a killed server leaves a truncated body.
   const isDelimited = 'content-length' in headers || 'transfer-encoding' in headers
-  if (!isDelimited && TRUNCATED_BODY.test(body))
-    throw new Error('the connection closed before the answer was complete')
+  if (!isDelimited && TRUNCATED_BODY.test(body)) throw new Error('the connection closed before the answer was complete')
   return parseJson(body)
 }
 
-const requireIntegerOrNull = (value: unknown): number | null =>
-  value === null ? null : requireInteger(value)
+const requireIntegerOrNull = (value: unknown): number | null => (value === null ? null : requireInteger(value))
 
 const requireInteger = (value: unknown): number => {
   if (Number.isSafeInteger(value)) return value as number
@@ -158,8 +146,7 @@ export default {
       () => connect(target),
       { limitMs: READY_MS, signal },
       async (server, limit) =>
-        parseBody(await server.request('GET', `${prefixOf(target)}/leader`, undefined, limit)) ===
-        true,
+        parseBody(await server.request('GET', `${prefixOf(target)}/leader`, undefined, limit)) === true,
     ),
   isLeaderOptional: true,
   wallTime: ({ node }, signal) => readHttpDate(node.endpoint(0), '/', signal),

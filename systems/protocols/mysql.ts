@@ -10,13 +10,8 @@ import { defineSqlProtocol, prepareConnection } from './sql.ts'
 
 const OWN_DATABASE = 'schism'
 
-const loginOf = ({
-  environment,
-  argument,
-  namespace,
-}: Target): Login & { readonly database: string } => {
-  const given = (name: string): string | undefined =>
-    environment[`MYSQL_${name}`] ?? environment[`MARIADB_${name}`]
+const loginOf = ({ environment, argument, namespace }: Target): Login & { readonly database: string } => {
+  const given = (name: string): string | undefined => environment[`MYSQL_${name}`] ?? environment[`MARIADB_${name}`]
   const user = given('USER') ?? 'root'
   const password = argument || given(user === 'root' ? 'ROOT_PASSWORD' : 'PASSWORD')
   const database = namespace ?? given('DATABASE') ?? OWN_DATABASE
@@ -40,30 +35,24 @@ export default {
       serializable: 'serializable',
     },
     open: (target, level) =>
-      prepareConnection(
-        Connection.open(target.node, undefined, loginOf(target)),
-        async (connection) => {
-          if (level !== undefined)
-            await connection.run({
-              name: 'level',
-              text: `SET SESSION TRANSACTION ISOLATION LEVEL ${level}`,
-            })
-          // A replica accepts writes from root and would then diverge, so make the session read-only.
-          if (!(await dialect.isWritable(connection)))
-            await connection.run({ name: 'obey', text: 'SET SESSION TRANSACTION READ ONLY' })
-        },
-      ),
+      prepareConnection(Connection.open(target.node, undefined, loginOf(target)), async (connection) => {
+        if (level !== undefined)
+          await connection.run({
+            name: 'level',
+            text: `SET SESSION TRANSACTION ISOLATION LEVEL ${level}`,
+          })
+        // A replica accepts writes from root and would then diverge, so make the session read-only.
+        if (!(await dialect.isWritable(connection)))
+          await connection.run({ name: 'obey', text: 'SET SESSION TRANSACTION READ ONLY' })
+      }),
     openFirst: (target) => {
       const { database, ...login } = loginOf(target)
       const name = quoted(database)
-      return prepareConnection(
-        Connection.open(target.node, undefined, login),
-        async (connection) => {
-          if (await dialect.isWritable(connection))
-            await connection.run({ name: 'make', text: `CREATE DATABASE IF NOT EXISTS ${name}` })
-          await connection.run({ name: 'use', text: `USE ${name}` })
-        },
-      )
+      return prepareConnection(Connection.open(target.node, undefined, login), async (connection) => {
+        if (await dialect.isWritable(connection))
+          await connection.run({ name: 'make', text: `CREATE DATABASE IF NOT EXISTS ${name}` })
+        await connection.run({ name: 'use', text: `USE ${name}` })
+      })
     },
   }),
 } satisfies Protocol

@@ -64,9 +64,7 @@ const together: System = {
   imageOf: ({ name }) => systemOf(name).image,
   spec: (node) => systemOf(node.name).spec(node, [node], optionsOf(systemOf(node.name))),
   ready: async (cluster, signal) => {
-    await Promise.all(
-      names.map((name) => servers[name].protocol.ready(target(cluster, name), signal)),
-    )
+    await Promise.all(names.map((name) => servers[name].protocol.ready(target(cluster, name), signal)))
   },
   clients: {},
   claims: () => ({}),
@@ -97,59 +95,53 @@ describe('the protocol client', () => {
   })
   afterAll(() => cluster?.down())
 
-  test.each(names)(
-    'for %s supports registers, sets, and leader and clock queries',
-    async (name) => {
-      const { protocol } = servers[name]
-      const at = target(cluster, name)
-      const register = await protocol.clients.register(at)
-      const invoke = (call: Call) => register.invoke(call as never, never)
-      expect(await invoke({ f: 'read', key: 1, value: null })).toBeNull()
-      expect(await invoke({ f: 'write', key: 1, value: 5 })).toBe(5)
-      expect(await invoke({ f: 'cas', key: 1, value: [5, 6] })).toEqual([5, 6])
-      const refusal = await invoke({ f: 'cas', key: 1, value: [5, 7] }).catch((error) => error)
-      expect(refusal).toEqual(new Refused([5, 7, 6]))
-      expect(await invoke({ f: 'read', key: 1, value: null })).toBe(6)
-      await register.close()
+  test.each(names)('for %s supports registers, sets, and leader and clock queries', async (name) => {
+    const { protocol } = servers[name]
+    const at = target(cluster, name)
+    const register = await protocol.clients.register(at)
+    const invoke = (call: Call) => register.invoke(call as never, never)
+    expect(await invoke({ f: 'read', key: 1, value: null })).toBeNull()
+    expect(await invoke({ f: 'write', key: 1, value: 5 })).toBe(5)
+    expect(await invoke({ f: 'cas', key: 1, value: [5, 6] })).toEqual([5, 6])
+    const refusal = await invoke({ f: 'cas', key: 1, value: [5, 7] }).catch((error) => error)
+    expect(refusal).toEqual(new Refused([5, 7, 6]))
+    expect(await invoke({ f: 'read', key: 1, value: null })).toBe(6)
+    await register.close()
 
-      const set = await protocol.clients.set(at)
-      await set.invoke({ f: 'add', value: 3 } as never, never)
-      expect(await set.invoke({ f: 'read', value: null } as never, never)).toEqual([3])
-      await set.close()
+    const set = await protocol.clients.set(at)
+    await set.invoke({ f: 'add', value: 3 } as never, never)
+    expect(await set.invoke({ f: 'read', value: null } as never, never)).toEqual([3])
+    await set.close()
 
-      expect(await protocol.isPrimary(at, never)).toBe(true)
-      const time = await protocol.wallTime(at, never)
-      const here = await cluster.exec(name, ['date', '+%s'])
-      expect(Math.abs(time!.ms / 1000 - Number(here))).toBeLessThan(60)
-    },
-  )
+    expect(await protocol.isPrimary(at, never)).toBe(true)
+    const time = await protocol.wallTime(at, never)
+    const here = await cluster.exec(name, ['date', '+%s'])
+    expect(Math.abs(time!.ms / 1000 - Number(here))).toBeLessThan(60)
+  })
 
-  test.each(names)(
-    'for %s keeps the lists of each namespace apart, and removes them',
-    async (name) => {
-      const { protocol } = servers[name]
-      const append = async (namespace: string, element: number) => {
-        const at = { ...target(cluster, name), namespace }
-        await protocol.ready(at, never)
-        const lists = await protocol.clients['list-append'](at)
-        const [, read] = await lists.invoke(
-          {
-            f: 'txn',
-            value: [
-              ['append', 1, element],
-              ['r', 1, null],
-            ],
-          },
-          never,
-        )
-        await lists.close()
-        return read![2]
-      }
-      expect([await append('schism_a', 1), await append('schism_b', 2)]).toEqual([[1], [2]])
-      await protocol.removeData({ ...target(cluster, name), namespace: 'schism_a' })
-      expect([await append('schism_a', 3), await append('schism_b', 4)]).toEqual([[3], [2, 4]])
-    },
-  )
+  test.each(names)('for %s keeps the lists of each namespace apart, and removes them', async (name) => {
+    const { protocol } = servers[name]
+    const append = async (namespace: string, element: number) => {
+      const at = { ...target(cluster, name), namespace }
+      await protocol.ready(at, never)
+      const lists = await protocol.clients['list-append'](at)
+      const [, read] = await lists.invoke(
+        {
+          f: 'txn',
+          value: [
+            ['append', 1, element],
+            ['r', 1, null],
+          ],
+        },
+        never,
+      )
+      await lists.close()
+      return read![2]
+    }
+    expect([await append('schism_a', 1), await append('schism_b', 2)]).toEqual([[1], [2]])
+    await protocol.removeData({ ...target(cluster, name), namespace: 'schism_a' })
+    expect([await append('schism_a', 3), await append('schism_b', 4)]).toEqual([[3], [2, 4]])
+  })
 
   const sqlPorts = [
     ['postgres', 5432],
@@ -181,9 +173,7 @@ describe('the protocol client', () => {
       await root('SET GLOBAL read_only = ON')
       const at = target(cluster, 'mysql')
       const register = await mysql.clients.register(at)
-      const refusal = await register
-        .invoke({ f: 'write', key: 1, value: 9 }, never)
-        .catch((error: unknown) => error)
+      const refusal = await register.invoke({ f: 'write', key: 1, value: 9 }, never).catch((error: unknown) => error)
       expect(refusal).toBeInstanceOf(DefiniteError)
       expect(await register.invoke({ f: 'read', key: 1, value: null }, never)).toBe(6)
       expect(await mysql.isPrimary(at, never)).toBe(false)
@@ -192,13 +182,10 @@ describe('the protocol client', () => {
       await root('SET GLOBAL read_only = OFF')
     })
 
-  test.each(names)(
-    'for %s keeps existing data when the readiness check runs again',
-    async (name) => {
-      await together.ready(cluster, never)
-      const register = await servers[name].protocol.clients.register(target(cluster, name))
-      expect(await register.invoke({ f: 'read', key: 1, value: null }, never)).toBe(6)
-      await register.close()
-    },
-  )
+  test.each(names)('for %s keeps existing data when the readiness check runs again', async (name) => {
+    await together.ready(cluster, never)
+    const register = await servers[name].protocol.clients.register(target(cluster, name))
+    expect(await register.invoke({ f: 'read', key: 1, value: null }, never)).toBe(6)
+    await register.close()
+  })
 })

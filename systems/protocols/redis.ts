@@ -1,24 +1,14 @@
 /**
  * The clients of `--client redis`, for Redis and compatible servers. A register is a string, a set is a Redis set, and
- * compare-and-set is a script. A client talks only to its own node, even if that node is a read-only replica. In a Redis
- * Cluster, it talks to the nodes that own its keys.
+ * compare-and-set is a script. A client talks only to its own node, even if that node is a read-only replica. In a
+ * Redis Cluster, it talks to the nodes that own its keys.
  *
- * The password comes from `--client redis:PASSWORD`, or from the container's REDIS_PASSWORD, command or configuration file.
+ * The password comes from `--client redis:PASSWORD`, or from the container's REDIS_PASSWORD, command or configuration
+ * file.
  */
-import type {
-  Call,
-  Client,
-  OpenTarget,
-  Protocol,
-  ReadWriteCall,
-  Target,
-} from '../../harness/index.ts'
+import type { Call, Client, OpenTarget, Protocol, ReadWriteCall, Target } from '../../harness/index.ts'
 import { openCluster } from '../redis/redis-cluster/connection.ts'
-import {
-  createRegisterClient,
-  createSetClient,
-  RedisSession,
-} from '../redis/redis-sentinel/clients.ts'
+import { createRegisterClient, createSetClient, RedisSession } from '../redis/redis-sentinel/clients.ts'
 import { openServer, type ServerConnection } from '../redis/redis-sentinel/connection.ts'
 import { createListAppendClient } from '../redis/redis-sentinel/list-append.ts'
 import { queryAndClose, readClock } from '../shared/redis.ts'
@@ -33,8 +23,7 @@ const loginOf = ({ environment, argument, namespace }: Target) => {
   }
 }
 
-const connect = (target: Target): Promise<ServerConnection> =>
-  openServer(target.node, loginOf(target))
+const connect = (target: Target): Promise<ServerConnection> => openServer(target.node, loginOf(target))
 
 const open = async (target: Target): Promise<RedisSession> => {
   const redis = await connect(target)
@@ -100,7 +89,6 @@ export default {
     }
   },
   refusal: /^(NOAUTH|WRONGPASS|ERR invalid password)/,
-  isPrimary: async (target) =>
-    (await queryAndClose(connect(target), (redis) => redis.role()))[0] === 'master',
+  isPrimary: async (target) => (await queryAndClose(connect(target), (redis) => redis.role()))[0] === 'master',
   wallTime: (target) => queryAndClose(connect(target), readClock),
 } satisfies Protocol

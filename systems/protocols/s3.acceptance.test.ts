@@ -1,4 +1,6 @@
-/** Tests `--client s3` against one MinIO server. `systems/conformance.docker.test.ts` tests the built-in object stores. */
+/**
+ * Tests `--client s3` against one MinIO server. `systems/conformance.docker.test.ts` tests the built-in object stores.
+ */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -33,9 +35,7 @@ const run = (words: string, secret = login.secret) => {
     cwd: mkdtempSync(join(tmpdir(), 'schism-s3-')),
     env: { AWS_ACCESS_KEY_ID: login.key, AWS_SECRET_ACCESS_KEY: secret },
   })
-  return schism(
-    ...`test --hosts ${host}:${port} --client s3 --time-limit 4 --rate 20 ${words}`.split(' '),
-  )
+  return schism(...`test --hosts ${host}:${port} --client s3 --time-limit 4 --rate 20 ${words}`.split(' '))
 }
 
 test.each([

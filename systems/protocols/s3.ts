@@ -1,6 +1,7 @@
 /**
- * The clients of `--client s3`, for any store with the S3 API over plain HTTP. Each client talks to one node. The login comes from
- * `--client s3:KEY:SECRET[:REGION]`, or from the variables of Amazon's tools or of MinIO. Without one, requests are not signed.
+ * The clients of `--client s3`, for any store with the S3 API over plain HTTP. Each client talks to one node. The login
+ * comes from `--client s3:KEY:SECRET[:REGION]`, or from the variables of Amazon's tools or of MinIO. Without one,
+ * requests are not signed.
  */
 import { type Claim, type Protocol, type Target, UsageError } from '../../harness/index.ts'
 import type { Access } from '../s3/shared/bucket.ts'
@@ -42,9 +43,7 @@ export default {
   argument: { name: 'KEY:SECRET', required: false, isSecret: true },
   options: s3Options,
   drivers: [aws4],
-  clients: createClients<Target & { readonly options: S3Options }>(
-    findAccess,
-  ) as Protocol['clients'],
+  clients: createClients<Target & { readonly options: S3Options }>(findAccess) as Protocol['clients'],
   claims: (options) => deriveClaims(options as S3Options, objects, listings),
   ready: (target, signal) => {
     const { node, cluster } = target

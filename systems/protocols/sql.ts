@@ -1,11 +1,5 @@
 /** Code shared by `--client postgres` and `--client mysql`. The readiness check creates any missing tables. */
-import type {
-  ConsistencyModel,
-  OpenTarget,
-  OptionValues,
-  ReadWriteCall,
-  Target,
-} from '../../harness/index.ts'
+import type { ConsistencyModel, OpenTarget, OptionValues, ReadWriteCall, Target } from '../../harness/index.ts'
 import { withConnection } from '../shared/health.ts'
 import { createSqlClients, listsOption } from '../sql/clients.ts'
 import type { Connection } from '../sql/connection.ts'
@@ -13,7 +7,9 @@ import { createTableStatements, type Dialect } from '../sql/dialect.ts'
 import { createSetUp, generatedSqlOptions } from '../sql/generated/setup.ts'
 
 const ASK_MS = 1000
-/** The timeout for setup and cleanup. It is long because distributed databases take seconds to create and drop tables. */
+/**
+ * The timeout for setup and cleanup. It is long because distributed databases take seconds to create and drop tables.
+ */
 const SET_UP_MS = 20_000
 
 interface SqlProtocol {
@@ -84,8 +80,7 @@ export const defineSqlProtocol = (parts: SqlProtocol) => {
         () => openFirst(target),
         { limitMs: SET_UP_MS },
         async (connection) => {
-          if (await isWritable(connection))
-            await connection.run({ name: 'drop', text: drop(target.namespace!) })
+          if (await isWritable(connection)) await connection.run({ name: 'drop', text: drop(target.namespace!) })
         },
       ),
     ready: (target: Target, signal: AbortSignal) =>

@@ -1,10 +1,11 @@
 /**
  * A client that runs raw commands from a plan file:
- * - `{"call": METHOD, "with": [ARGUMENTS]}`: a method of the driver's channel, such as `assertQueue`. Completes with its answer.
- * - `{"publish": [[EXCHANGE, ROUTING KEY, TEXT], …], "times": n, "forMs": n}`: publishes all, in this order, and n times. Completes
- *   with the number of messages that the broker confirmed in time.
- * - `{"consume": QUEUE, "tag": TAG, "forMs": n}`: subscribes. Completes with the texts that came in this time. They are not
- *   acknowledged, and the subscription stays.
+ * - `{"call": METHOD, "with": [ARGUMENTS]}`: a method of the driver's channel, such as `assertQueue`. Completes with
+ *   its answer.
+ * - `{"publish": [[EXCHANGE, ROUTING KEY, TEXT], …], "times": n, "forMs": n}`: publishes all, in this order, and n
+ *   times. Completes with the number of messages that the broker confirmed in time.
+ * - `{"consume": QUEUE, "tag": TAG, "forMs": n}`: subscribes. Completes with the texts that came in this time. They are
+ *   not acknowledged, and the subscription stays.
  * - `{"run": [PROGRAM, ARGUMENTS]}`: a program on the client's node, such as `rabbitmqctl`. Completes with its output.
  */
 import { setTimeout as pause } from 'node:timers/promises'

@@ -6,7 +6,10 @@ import { CLIENT_PORT } from './nodes.ts'
 
 export const driver = defineDriver<{ connect: typeof connect }>('amqplib', '2.4.4', '2026-12-28')
 
-/** The connect timeout. It is shorter than the operation timeout, so that a failed connect is reported as `fail`, not `info`. */
+/**
+ * The connect timeout. It is shorter than the operation timeout, so that a failed connect is reported as `fail`, not
+ * `info`.
+ */
 const OPEN_LIMIT_MS = 1500
 
 export class RabbitConnection {
@@ -67,5 +70,4 @@ export class RabbitConnection {
 }
 
 /** Ignores error events, which would crash Node without a listener. Pending operations still receive the error. */
-const ignoreErrorEvents = <T extends ChannelModel | ConfirmChannel>(emitter: T): T =>
-  emitter.on('error', () => {}) as T
+const ignoreErrorEvents = <T extends ChannelModel | ConfirmChannel>(emitter: T): T => emitter.on('error', () => {}) as T

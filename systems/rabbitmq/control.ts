@@ -1,6 +1,6 @@
 /**
- * Queries a node's state. The harness looks up the leader several times a second, and `rabbitmqctl` would start an Erlang VM
- * for each query. Instead, every node loads a small Erlang module that answers a one-line query with JSON.
+ * Queries a node's state. The harness looks up the leader several times a second, and `rabbitmqctl` would start an
+ * Erlang VM for each query. Instead, every node loads a small Erlang module that answers a one-line query with JSON.
  */
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
@@ -46,7 +46,10 @@ export const queryNode = async <Question extends keyof Answers>(
   return JSON.parse(answer) as Answers[Question]
 }
 
-/** The source of the Erlang module that answers these queries on each node. Classic queues have mirrors only before version 4. */
+/**
+ * The source of the Erlang module that answers these queries on each node. Classic queues have mirrors only before
+ * version 4.
+ */
 export const CONTROL_MODULE = `-module(schism).
 -export([start/0]).
 

@@ -24,8 +24,6 @@ describe('RabbitMQ', () => {
 
   it('is not ready with two leaders', () => {
     const reason = 'leaders of queue: n1, n2, expected one'
-    expect(findUnreadyReason([state('n1', 'leader'), state('n2', 'leader'), followers[1]!])).toBe(
-      reason,
-    )
+    expect(findUnreadyReason([state('n1', 'leader'), state('n2', 'leader'), followers[1]!])).toBe(reason)
   })
 })

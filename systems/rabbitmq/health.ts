@@ -1,6 +1,6 @@
 /**
- * Readiness and leader checks for RabbitMQ. It is ready when all nodes accept clients and know each other, and each queue
- * has one leader and all its replicas. The check creates the queue if it does not exist.
+ * Readiness and leader checks for RabbitMQ. It is ready when all nodes accept clients and know each other, and each
+ * queue has one leader and all its replicas. The check creates the queue if it does not exist.
  */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
 import { findPrimaries, prefixErrorsWithNode, withConnection } from '../shared/health.ts'
@@ -71,9 +71,7 @@ export const findUnreadyReason = (
     if (odd !== undefined) return `${name} is ${odd.role} in ${odd.name}`
   }
   for (const { name: queue } of states[0]!.queues) {
-    const leaders = states.filter(({ queues }) =>
-      queues.some(({ name, role }) => name === queue && role === 'leader'),
-    )
+    const leaders = states.filter(({ queues }) => queues.some(({ name, role }) => name === queue && role === 'leader'))
     if (leaders.length !== 1) {
       const names = leaders.map(({ name }) => name).join(', ')
       return `leaders of ${queue}: ${names || 'none'}, expected one`
@@ -82,17 +80,12 @@ export const findUnreadyReason = (
   return undefined
 }
 
-const createQueue = async (
-  cluster: Cluster,
-  node: ClusterNode,
-  signal: AbortSignal,
-): Promise<void> => {
+const createQueue = async (cluster: Cluster, node: ClusterNode, signal: AbortSignal): Promise<void> => {
   const type = (await cluster.exec(node.name, ['cat', QUEUE_TYPE_FILE])).trim()
   if (type === 'classic') await queryNode(node, 'mirror', signal)
   await withConnection(
     () => RabbitConnection.open(node),
     { limitMs: READY_LIMIT_MS, signal },
-    ({ channel }) =>
-      channel.assertQueue(QUEUE_NAME, { durable: true, arguments: { 'x-queue-type': type } }),
+    ({ channel }) => channel.assertQueue(QUEUE_NAME, { durable: true, arguments: { 'x-queue-type': type } }),
   )
 }

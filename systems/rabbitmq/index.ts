@@ -1,6 +1,6 @@
 /**
- * RabbitMQ from Debian. Its queue is a Raft group (a quorum queue), or a classic queue that is mirrored on all nodes. The
- * partitions of a log are streams. Clients use any node, which forwards their messages to the leader of the queue.
+ * RabbitMQ from Debian. Its queue is a Raft group (a quorum queue), or a classic queue that is mirrored on all nodes.
+ * The partitions of a log are streams. Clients use any node, which forwards their messages to the leader of the queue.
  */
 
 import { defineSystem, type Image } from '../../harness/index.ts'
@@ -13,8 +13,7 @@ import { spec } from './nodes.ts'
 import { rabbitOptions } from './options.ts'
 import { openQueue } from './queue.ts'
 
-const atLeastOnce =
-  '"Use of acknowledgements guarantees at least once delivery" (rabbitmq.com, Reliability Guide)'
+const atLeastOnce = '"Use of acknowledgements guarantees at least once delivery" (rabbitmq.com, Reliability Guide)'
 
 const quorum =
   'confirms "will only be issued once a published message has been successfully replicated to a quorum of nodes" ' +
@@ -24,13 +23,8 @@ const streams =
   '"publisher confirms are only issued once the data has been replicated to a quorum of stream replicas", but streams ' +
   '"do not explicitly flush (fsync) the data" (rabbitmq.com, Streams, Data Safety)'
 
-const fromConda = (
-  versions: readonly string[],
-  more: Pick<Image, 'arm64'> = {},
-): Readonly<Record<string, Image>> =>
-  Object.fromEntries(
-    versions.map((version) => [version, { conda: [`rabbitmq-server=${version}`], ...more }]),
-  )
+const fromConda = (versions: readonly string[], more: Pick<Image, 'arm64'> = {}): Readonly<Record<string, Image>> =>
+  Object.fromEntries(versions.map((version) => [version, { conda: [`rabbitmq-server=${version}`], ...more }]))
 
 export default defineSystem({
   summary: 'RabbitMQ, one replicated queue, or replicated streams',
@@ -53,7 +47,8 @@ export default defineSystem({
   members: servers('n'),
   spec,
   ready,
-  // The readiness timeout is long because three nodes need 25 s of CPU time to start, which takes minutes on a busy machine.
+  // The readiness timeout is long because three nodes need 25 s of CPU time to start, which takes minutes on a busy
+  // machine.
   readyMs: 300_000,
   primaries,
   wallTime,

@@ -4,13 +4,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { ConfirmChannel, ConsumeMessage } from 'amqplib'
-import {
-  type Client,
-  type ClientContext,
-  DefiniteError,
-  type LogCall,
-  type LogPoll,
-} from '../../harness/index.ts'
+import { type Client, type ClientContext, DefiniteError, type LogCall, type LogPoll } from '../../harness/index.ts'
 import { createClient, getErrorMessage, type PerformCall, parseInteger } from '../shared/clients.ts'
 import { RabbitConnection } from './connection.ts'
 import { classifyError } from './errors.ts'
@@ -43,8 +37,7 @@ export const openLog = async ({ node }: ClientContext): Promise<Client<LogCall>>
       case 'assign': {
         await consumer.cancel()
         consumer = new Consumer(channel)
-        for (const [partition, from] of call.value)
-          await consumer.consume(partition, await streamOf(partition), from)
+        for (const [partition, from] of call.value) await consumer.consume(partition, await streamOf(partition), from)
         return call.value
       }
       case 'poll':
@@ -94,7 +87,10 @@ class Consumer {
     for (const tag of this.tags) await this.channel.cancel(tag)
   }
 
-  /** Returns the buffered messages, after a short wait if there are none. An empty result does not imply the end of a stream. */
+  /**
+   * Returns the buffered messages, after a short wait if there are none. An empty result does not imply the end of a
+   * stream.
+   */
   async poll(): Promise<NonNullable<LogPoll[1]>> {
     if (this.received.length === 0 && !this.isCancelled) {
       const arrival = new Promise<void>((resolve) => {

@@ -3,9 +3,7 @@ import { collectDefaults } from '../../harness/base/define.ts'
 import system from './index.ts'
 
 it('starts RabbitMQ nodes that know each other', () => {
-  const peers = system
-    .members(3)
-    .map((member, index) => ({ ...member, address: `198.18.0.${index + 10}` }))
+  const peers = system.members(3).map((member, index) => ({ ...member, address: `198.18.0.${index + 10}` }))
   const options = { ...collectDefaults(system.options), queue: 'classic', 'net-ticktime': 5 }
   const { env, files, settings } = system.spec(peers[1]!, peers, options)
   expect(env).toMatchObject({

@@ -1,6 +1,6 @@
 /**
- * How RabbitMQ nodes start. Each node's configuration lists all nodes, so they form a cluster by themselves. A restarted
- * node finds the cluster in its data.
+ * How RabbitMQ nodes start. Each node's configuration lists all nodes, so they form a cluster by themselves. A
+ * restarted node finds the cluster in its data.
  */
 
 import type { NodeSpec, Peer } from '../../harness/index.ts'
@@ -17,7 +17,10 @@ const HOME = `${DATA_FOLDER}/rabbitmq`
 const CONFIGURATION = '/etc/schism/rabbitmq.conf'
 const MODULE_FILE = '/etc/schism/schism.erl'
 
-/** Puts RabbitMQ's real scripts first. The wrappers that Debian and conda-forge install would change the user and environment. */
+/**
+ * Puts RabbitMQ's real scripts first. The wrappers that Debian and conda-forge install would change the user and
+ * environment.
+ */
 const PATH =
   '/usr/lib/rabbitmq/bin:/opt/conda/lib/rabbitmq/sbin:/opt/conda/lib/erlang/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
@@ -66,8 +69,6 @@ const configuration = (peers: readonly Peer[], options: RabbitOptions): string =
     'log.console = true',
     `cluster_partition_handling = ${options['partition-handling']}`,
     'cluster_formation.peer_discovery_backend = classic_config',
-    ...peers.map(
-      (peer, index) => `cluster_formation.classic_config.nodes.${index + 1} = ${erlangName(peer)}`,
-    ),
+    ...peers.map((peer, index) => `cluster_formation.classic_config.nodes.${index + 1} = ${erlangName(peer)}`),
     '',
   ].join('\n')

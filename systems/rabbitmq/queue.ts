@@ -1,6 +1,6 @@
 /**
- * The queue of RabbitMQ. An enqueue waits for the broker's confirm. If a dequeue fails, the connection closes, and the broker
- * delivers its message again.
+ * The queue of RabbitMQ. An enqueue waits for the broker's confirm. If a dequeue fails, the connection closes, and the
+ * broker delivers its message again.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { ConfirmChannel, Message } from 'amqplib'

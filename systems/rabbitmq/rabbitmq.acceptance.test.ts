@@ -15,14 +15,11 @@ const READY_MS = system.readyMs!
 const dequeue: QueueCall = { f: 'dequeue', value: null }
 
 /**
- * Dequeues until the broker no longer reports the count of held messages from before the last acknowledgement. AMQP has no
- * reply to an acknowledgement, so the broker may apply it after the next request.
+ * Dequeues until the broker no longer reports the count of held messages from before the last acknowledgement. AMQP has
+ * no reply to an acknowledgement, so the broker may apply it after the next request.
  * @returns the first other value or error, as text
  */
-const dequeueAfterAcknowledgement = async (
-  client: Client<QueueCall>,
-  heldBefore: number,
-): Promise<string> => {
+const dequeueAfterAcknowledgement = async (client: Client<QueueCall>, heldBefore: number): Promise<string> => {
   let answer = ''
   const ask = async () => {
     answer = await client.invoke(dequeue, never).then(String, String)
@@ -69,12 +66,9 @@ describe('a cluster of RabbitMQ nodes', () => {
   })
 
   it('reads a stream from a given offset on every node, and reports the offsets', async () => {
-    const clients = await Promise.all(
-      cluster.nodes.map((node) => openLog({ cluster, node, options })),
-    )
+    const clients = await Promise.all(cluster.nodes.map((node) => openLog({ cluster, node, options })))
     const poll: LogCall = { f: 'poll', value: [['poll', null]] }
-    for (const message of [5, 6, 7])
-      await clients[0]!.invoke({ f: 'send', value: [['send', 0, message]] }, never)
+    for (const message of [5, 6, 7]) await clients[0]!.invoke({ f: 'send', value: [['send', 0, message]] }, never)
     for (const client of clients) {
       await client.invoke({ f: 'assign', value: [[0, 1]] }, never)
       const messages: unknown[] = []

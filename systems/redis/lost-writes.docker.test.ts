@@ -1,4 +1,7 @@
-/** Reproduces a known result for Sentinel and for Redis Cluster: an isolated primary acknowledges writes that are then lost. */
+/**
+ * Reproduces a known result for Sentinel and for Redis Cluster: an isolated primary acknowledges writes that are then
+ * lost.
+ */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../../harness/backends/cluster.ts'
 import { dockerCluster } from '../../harness/backends/docker/docker.ts'
@@ -47,7 +50,8 @@ describe.each(systems)('a primary of %s that is cut off', (systemName, system) =
     const [primary] = await cluster.primaries()
     const plain = await open(primary!)
     const careful = await open(primary!, { wait: 1 })
-    // Retry the write. A replica that has just synchronized rewrites its append-only file, which is slow on a busy disk.
+    // Retry the write. A replica that has just synchronized rewrites its append-only file, which is slow on a busy
+    // disk.
     const replicated = (): Promise<unknown> =>
       careful.invoke({ f: 'add', value: REPLICATED }, never).catch((error: unknown) => error)
     await expect.poll(replicated, { timeout: 30_000 }).toBe(REPLICATED)

@@ -1,16 +1,16 @@
 /**
  * A client of the Redlock algorithm, which builds a lock with a lease from independent Redis servers.
  *
- * The client sends `SET key random NX PX ttl` to every server. It holds the lock if a majority grants it and the lease has
- * time left after subtracting the elapsed time and an allowance for clock drift. Otherwise it deletes its key on every
- * server. The random value ensures that a client deletes only its own key.
+ * The client sends `SET key random NX PX ttl` to every server. It holds the lock if a majority grants it and the lease
+ * has time left after subtracting the elapsed time and an allowance for clock drift. Otherwise it deletes its key on
+ * every server. The random value ensures that a client deletes only its own key.
  *
- * Example: with a lease of 1000 ms, 3 of 5 servers grant the lock within 30 ms. The client holds it, with 1000 - 30 - (10 +
- * 2) = 958 ms left.
+ * Example: with a lease of 1000 ms, 3 of 5 servers grant the lock within 30 ms. The client holds it, with 1000 - 30 -
+ * (10 + 2) = 958 ms left.
  *
  * Cost: one parallel round trip to all servers to acquire, and one to release.
- * Source: redis.io, "Distributed Locks with Redis". The Node libraries are not used, because they retry on their own and have
- * been unmaintained since 2022.
+ * Source: redis.io, "Distributed Locks with Redis". The Node libraries are not used, because they retry on their own
+ * and have been unmaintained since 2022.
  */
 import { randomUUID } from 'node:crypto'
 import { Redis } from 'ioredis'
@@ -24,7 +24,10 @@ import {
 } from '../../harness/index.ts'
 import { connect, noRetryOptions, SERVER_PORT } from '../shared/redis.ts'
 
-/** The timeout of a request to one server, ms. It is short so that waiting for a dead server uses up little of the lease. */
+/**
+ * The timeout of a request to one server, ms. It is short so that waiting for a dead server uses up little of the
+ * lease.
+ */
 const ANSWER_LIMIT_MS = 50
 const CONNECT_LIMIT_MS = 200
 
@@ -75,12 +78,7 @@ export const openLock = async ({ cluster }: ClientContext): Promise<Client<LockC
 }
 
 /** Tries to take the lock on a majority of the servers. @throws DefiniteError if the client does not get the lock */
-const acquire = async (
-  servers: readonly Server[],
-  name: string,
-  value: string,
-  ttlMs: number,
-): Promise<void> => {
+const acquire = async (servers: readonly Server[], name: string, value: string, ttlMs: number): Promise<void> => {
   const begun = monotonicMs()
   const votes = await askAll(servers, (redis) => redis.set(name, value, 'PX', ttlMs, 'NX'))
   const granted = votes.filter((vote) => vote === 'OK').length
@@ -91,11 +89,7 @@ const acquire = async (
 }
 
 /** Releases the lock on every server that answers. */
-const release = async (
-  servers: readonly Server[],
-  name: string,
-  value: string | undefined,
-): Promise<void> => {
+const release = async (servers: readonly Server[], name: string, value: string | undefined): Promise<void> => {
   if (value === undefined) throw new DefiniteError('this client does not hold it')
   await askAll(servers, (redis) => redis.eval(RELEASE, 1, name, value))
 }
@@ -104,8 +98,7 @@ const release = async (
 const askAll = (
   servers: readonly Server[],
   question: (redis: Redis) => Promise<unknown>,
-): Promise<readonly unknown[]> =>
-  Promise.all(servers.map((server) => server.ask(question).catch(() => undefined)))
+): Promise<readonly unknown[]> => Promise.all(servers.map((server) => server.ask(question).catch(() => undefined)))
 
 /** A connection to one server. After an error, the next request reconnects. */
 class Server {

@@ -1,7 +1,7 @@
 /**
  * Redlock: a lock on a majority of independent Redis servers (redis.io, "Distributed Locks with Redis"), with default
- * settings: no replication, and persistence by snapshots only. Its authors claim mutual exclusion. Kleppmann ("How to do
- * distributed locking", 2016) objects that it fails when clocks jump or processes pause.
+ * settings: no replication, and persistence by snapshots only. Its authors claim mutual exclusion. Kleppmann ("How to
+ * do distributed locking", 2016) objects that it fails when clocks jump or processes pause.
  */
 import { defineSystem, type NodeSpec } from '../../harness/index.ts'
 import { DATA_FOLDER, servers } from '../shared/nodes.ts'

@@ -1,6 +1,6 @@
 /**
- * Checks what docs/reference/reference-systems.md claims about ZooKeeper, GFS and later systems. corpus/findings/ covers
- * their seeded bugs.
+ * Checks what docs/reference/reference-systems.md claims about ZooKeeper, GFS and later systems. corpus/findings/
+ * covers their seeded bugs.
  */
 import { expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
@@ -10,25 +10,14 @@ import readYourWrites from '../../checkers/weak-consistency/read-your-writes.ts'
 import type { OptionTexts, PlannedEpisode } from '../../harness/index.ts'
 import { drawRun, huntFactory, listInvalidRuns, simulateRun } from '../../harness/testing/trials.ts'
 
-test.each([
-  'zookeeper-like',
-  'gfs',
-  'frangipani',
-  'mapreduce',
-  'leader-follower',
-  'multi-leader',
-  'outbox',
-  'saga',
-])('the correct build of %s keeps its promises', async (system) => {
-  expect(await listInvalidRuns(huntFactory(system, 4)({}), 2)).toEqual([])
-})
+test.each(['zookeeper-like', 'gfs', 'frangipani', 'mapreduce', 'leader-follower', 'multi-leader', 'outbox', 'saga'])(
+  'the correct build of %s keeps its promises',
+  async (system) => {
+    expect(await listInvalidRuns(huntFactory(system, 4)({}), 2)).toEqual([])
+  },
+)
 
-const simulateWorkload = (
-  system: string,
-  workload: string,
-  options: OptionTexts,
-  ...episodes: PlannedEpisode[]
-) =>
+const simulateWorkload = (system: string, workload: string, options: OptionTexts, ...episodes: PlannedEpisode[]) =>
   simulateRun({
     ...drawRun(huntFactory(system, 2)(options, { workload }), 1),
     rate: 100,
@@ -56,10 +45,7 @@ test('retried appends leave permitted duplicates in the paper’s GFS, and none 
   const stall = { at: 0.3, for: 1, fault: 'disk-stall', plan: { targets: ['n2'] } }
   for (const [variant, anomalies] of Object.entries({ paper: ['duplicated'], strict: [] })) {
     const { outcome, simulated } = await simulateWorkload('gfs', 'files', { variant }, stall)
-    expect([outcome, listAnomalyTypes(exactlyOnce(simulated.history, unlimited))]).toEqual([
-      'valid',
-      anomalies,
-    ])
+    expect([outcome, listAnomalyTypes(exactlyOnce(simulated.history, unlimited))]).toEqual(['valid', anomalies])
   }
 })
 
@@ -70,10 +56,7 @@ test('a session reads its own writes from followers only if it sends its log pos
       keys: '1',
       'ops-per-key': '8',
     })
-    expect([outcome, readYourWrites.check(simulated.history, unlimited).valid]).toEqual([
-      'valid',
-      valid,
-    ])
+    expect([outcome, readYourWrites.check(simulated.history, unlimited).valid]).toEqual(['valid', valid])
   }
 })
 
@@ -88,8 +71,7 @@ test('a failover loses acknowledged writes only if replication is asynchronous',
     synchronous: undefined,
     asynchronous: 'lost',
   }))
-    expect(
-      (await simulateWorkload('leader-follower', 'set', { replication }, isolate)).proof?.anomaly
-        .type,
-    ).toBe(anomaly)
+    expect((await simulateWorkload('leader-follower', 'set', { replication }, isolate)).proof?.anomaly.type).toBe(
+      anomaly,
+    )
 })

@@ -1,6 +1,6 @@
 /**
- * Helpers for the clients of all systems. A system supplies read, write and compare-and-set, and these helpers translate a
- * workload's calls into those operations.
+ * Helpers for the clients of all systems. A system supplies read, write and compare-and-set, and these helpers
+ * translate a workload's calls into those operations.
  */
 import {
   type Call,
@@ -16,8 +16,8 @@ import {
 export type PerformCall<C extends Call> = (call: C, signal: AbortSignal) => Promise<C['value']>
 
 /**
- * Creates a client with its own connection. A timeout closes the connection, so that a later operation cannot receive a late
- * response.
+ * Creates a client with its own connection. A timeout closes the connection, so that a later operation cannot receive a
+ * late response.
  * @param classifyError turns an error into a `DefiniteError` if it proves that nothing happened
  */
 export const createClient = <C extends Call>(
@@ -81,9 +81,7 @@ export interface SetOperations {
 export const adaptSet =
   (elements: SetOperations): PerformCall<SetCall> =>
   (call, signal) =>
-    call.f === 'read'
-      ? elements.read(signal)
-      : elements.add(call.value, signal).then(() => call.value)
+    call.f === 'read' ? elements.read(signal) : elements.add(call.value, signal).then(() => call.value)
 
 /** Wraps the read that precedes a conditional write. Its failure is definite, because nothing has been written yet. */
 export const readBeforeWrite = async <T>(read: Promise<T>): Promise<T> => {
@@ -115,5 +113,4 @@ export const parseJson = (text: string): unknown => {
   }
 }
 
-export const getErrorMessage = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error)
+export const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error))

@@ -35,8 +35,8 @@ export const createCommandClient = (
 }
 
 /**
- * Replaces `{{NAME}}` and `{{NAME.PATH}}`, such as `{{rows.0.id}}`, with a saved response or a part of it. A string that
- * consists of a single placeholder becomes the value itself and keeps its type.
+ * Replaces `{{NAME}}` and `{{NAME.PATH}}`, such as `{{rows.0.id}}`, with a saved response or a part of it. A string
+ * that consists of a single placeholder becomes the value itself and keeps its type.
  * @throws DefiniteError if there is no such response
  */
 const fillPlaceholders = (command: Json, answers: ReadonlyMap<string, Json>): Json => {
@@ -47,9 +47,7 @@ const fillPlaceholders = (command: Json, answers: ReadonlyMap<string, Json>): Js
   }
   if (typeof command !== 'object' || command === null) return command
   if (Array.isArray(command)) return command.map((part) => fillPlaceholders(part, answers))
-  return Object.fromEntries(
-    Object.entries(command).map(([name, part]) => [name, fillPlaceholders(part, answers)]),
-  )
+  return Object.fromEntries(Object.entries(command).map(([name, part]) => [name, fillPlaceholders(part, answers)]))
 }
 
 const find = (path: string, answers: ReadonlyMap<string, Json>): Json => {

@@ -4,11 +4,7 @@ import type { Peer } from '../../harness/index.ts'
 export const CLIENT_PORT = 2379
 export const PEER_PORT = 2380
 
-export const buildMemberFlags = (
-  node: Peer,
-  peers: readonly Peer[],
-  folder: string,
-): readonly string[] => [
+export const buildMemberFlags = (node: Peer, peers: readonly Peer[], folder: string): readonly string[] => [
   `--name=${node.name}`,
   `--data-dir=${folder}`,
   `--listen-client-urls=http://0.0.0.0:${CLIENT_PORT}`,
@@ -20,8 +16,7 @@ export const buildMemberFlags = (
   '--enable-v2=false',
 ]
 
-export const peerUrl = ({ address }: Pick<Peer, 'address'>): string =>
-  `http://${address}:${PEER_PORT}`
+export const peerUrl = ({ address }: Pick<Peer, 'address'>): string => `http://${address}:${PEER_PORT}`
 
 /** The value of the flag `--initial-cluster`. */
 export const formatInitialCluster = (peers: readonly Pick<Peer, 'name' | 'address'>[]): string =>

@@ -52,10 +52,7 @@ export const withConnection = async <C extends { close(): unknown }, T>(
 }
 
 /** Adds the node's name to errors. */
-export const prefixErrorsWithNode = async <T>(
-  { name }: ClusterNode,
-  answer: Promise<T>,
-): Promise<T> => {
+export const prefixErrorsWithNode = async <T>({ name }: ClusterNode, answer: Promise<T>): Promise<T> => {
   try {
     return await answer
   } catch (error) {

@@ -4,7 +4,10 @@ import type { ClusterNode, WallTime } from '../../harness/index.ts'
 
 type Endpoint = ReturnType<ClusterNode['endpoint']>
 
-/** The connect timeout. It is shorter than the operation timeout, so that a failed connect is reported as `fail`, not `info`. */
+/**
+ * The connect timeout. It is shorter than the operation timeout, so that a failed connect is reported as `fail`, not
+ * `info`.
+ */
 const CONNECT_LIMIT_MS = 500
 /** The keep-alive timeout. It is long so that the connection stays open between operations. */
 const KEEP_ALIVE_MS = 600_000
@@ -32,12 +35,7 @@ export class HttpConnection {
   }
 
   /** Sends one request, with a body of JSON if there is one. @throws whatever the connection throws */
-  request(
-    method: 'GET' | 'PUT' | 'POST',
-    path: string,
-    content: unknown,
-    signal: AbortSignal,
-  ): Promise<HttpAnswer> {
+  request(method: 'GET' | 'PUT' | 'POST', path: string, content: unknown, signal: AbortSignal): Promise<HttpAnswer> {
     return this.send({
       method,
       path,

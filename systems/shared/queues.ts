@@ -1,4 +1,6 @@
-/** Helpers for queue clients. A system supplies enqueue, receive and count, and these helpers build a dequeue from them. */
+/**
+ * Helpers for queue clients. A system supplies enqueue, receive and count, and these helpers build a dequeue from them.
+ */
 import { type Cluster, monotonicMs, type QueueCall } from '../../harness/index.ts'
 import { type PerformCall, parseInteger } from './clients.ts'
 
@@ -29,12 +31,15 @@ export const adaptQueue =
   }
 
 /**
- * How long to wait for a redelivery. A queue redelivers a message once it notices that the consumer is gone, which after a
- * partition may take as long as the partition lasted. A message that is held for longer is treated as gone.
+ * How long to wait for a redelivery. A queue redelivers a message once it notices that the consumer is gone, which
+ * after a partition may take as long as the partition lasted. A message that is held for longer is treated as gone.
  */
 const HELD_LIMIT_MS = 45_000
 
-/** When a dequeue first found only unacknowledged messages. Reset when a client receives a message or the queue is empty. */
+/**
+ * When a dequeue first found only unacknowledged messages. Reset when a client receives a message or the queue is
+ * empty.
+ */
 const heldSince = new WeakMap<Cluster, number>()
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Connections to Redis without retries, queues and reconnections. By default ioredis repeats a command after the connection
- * breaks, and an operation that happened twice would look like an error of the system.
+ * Connections to Redis without retries, queues and reconnections. By default ioredis repeats a command after the
+ * connection breaks, and an operation that happened twice would look like an error of the system.
  */
 import type { Redis, RedisOptions } from 'ioredis'
 import type { WallTime } from '../../harness/index.ts'
@@ -38,10 +38,7 @@ export const connect = async (redis: Redis): Promise<void> => {
 }
 
 /** Runs one query on a new connection, then closes the connection. */
-export const queryAndClose = async <T>(
-  opened: Promise<Redis>,
-  question: (redis: Redis) => Promise<T>,
-): Promise<T> => {
+export const queryAndClose = async <T>(opened: Promise<Redis>, question: (redis: Redis) => Promise<T>): Promise<T> => {
   const redis = await opened
   try {
     return await question(redis)

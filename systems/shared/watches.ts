@@ -1,6 +1,6 @@
 /**
- * Turns a long-lived watch into a series of time-limited calls. A client keeps its watch open between calls, and each call
- * returns the notifications that arrived since the previous one.
+ * Turns a long-lived watch into a series of time-limited calls. A client keeps its watch open between calls, and each
+ * call returns the notifications that arrived since the previous one.
  */
 import { setTimeout } from 'node:timers/promises'
 import {
@@ -46,13 +46,15 @@ export class BufferedWatch {
     this.wake()
   }
 
-  /** Waits for `forMs`, or until the watch ends. @throws the watch's error, once all its notifications have been returned */
+  /**
+   * Waits for `forMs`, or until the watch ends.
+   * @throws the watch's error, once all its notifications have been returned
+   */
   async take(forMs: number, signal: AbortSignal): Promise<Partial<WatchValue>> {
     const ended = new Promise<void>((resolve) => {
       this.wake = resolve
     })
-    if (this.end === undefined)
-      await Promise.race([setTimeout(forMs, undefined, { signal }), ended])
+    if (this.end === undefined) await Promise.race([setTimeout(forMs, undefined, { signal }), ended])
     const { notices, next: from, start, end } = this
     if (notices.length === 0 && end !== undefined && 'error' in end) throw end.error
     this.notices = []
@@ -63,10 +65,7 @@ export class BufferedWatch {
 
 /** The operations that a system must supply for the watch workload. */
 export interface WatchOperations {
-  write(
-    changes: readonly WatchedChange[],
-    signal: AbortSignal,
-  ): Promise<(WatchCall & { readonly f: 'write' })['value']>
+  write(changes: readonly WatchedChange[], signal: AbortSignal): Promise<(WatchCall & { readonly f: 'write' })['value']>
   /** Returns the latest revision. */
   read(signal: AbortSignal): Promise<number>
   /** Opens a watch. @param from the first revision to report, or null to report only future changes */
@@ -117,7 +116,10 @@ export const adaptWatches = (keys: WatchOperations): PerformCall<WatchCall> => {
   }
 }
 
-/** Encodes changes in a name, for systems whose notifications carry only a name: `[['a', 1], ['b', null]]` gives `a=1,b=,`. */
+/**
+ * Encodes changes in a name, for systems whose notifications carry only a name: `[['a', 1], ['b', null]]` gives
+ * `a=1,b=,`.
+ */
 export const encodeChanges = (changes: readonly WatchedChange[]): string =>
   changes.map(([key, value]) => `${key}=${value ?? ''},`).join('')
 

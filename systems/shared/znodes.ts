@@ -1,7 +1,7 @@
 /**
- * Register, set and lock clients on top of ZooKeeper's API. Both the real ZooKeeper and the reference system use them. A
- * register is a znode, and compare-and-set uses its version. The elements of a set are the children of one znode. The locks
- * follow Hunt et al., "ZooKeeper", 2010, section 2.4.
+ * Register, set and lock clients on top of ZooKeeper's API. Both the real ZooKeeper and the reference system use them.
+ * A register is a znode, and compare-and-set uses its version. The elements of a set are the children of one znode. The
+ * locks follow Hunt et al., "ZooKeeper", 2010, section 2.4.
  */
 import {
   type Call,
@@ -42,10 +42,7 @@ export interface ZnodeSession {
   /** Writes a znode. Returns false if it does not exist. @throws if `version` is given and does not match */
   setData(path: string, text: string, version?: number): Promise<boolean>
   /** Reads a znode. @param watch whether to set a one-time watch, which works only if the znode exists */
-  getData(
-    path: string,
-    watch?: boolean,
-  ): Promise<{ readonly text: string; readonly version: number } | undefined>
+  getData(path: string, watch?: boolean): Promise<{ readonly text: string; readonly version: number } | undefined>
   getChildren(path: string): Promise<readonly string[]>
   sync(path: string): Promise<unknown>
   /** Returns when a watch fires, or after `maxMs`. */
@@ -64,15 +61,13 @@ export interface ZnodeDriver<S extends ZnodeSession = ZnodeSession> {
 export const recipeOptions = {
   reads: {
     type: 'choice',
-    summary:
-      "plain: read from the client's own server, which may be stale; sync: call sync before each read",
+    summary: "plain: read from the client's own server, which may be stale; sync: call sync before each read",
     choices: ['plain', 'sync'],
     default: 'sync',
   },
   recipe: {
     type: 'choice',
-    summary:
-      'locks: with herd, all clients watch one znode; with queue, each watches the one before its own',
+    summary: 'locks: with herd, all clients watch one znode; with queue, each watches the one before its own',
     choices: ['herd', 'queue'],
     default: 'queue',
     drawn: ['herd', 'queue'],
@@ -93,7 +88,10 @@ const start = (session: ZnodeSession, timeoutMs: number): Promise<unknown> =>
     throw new DefiniteError(getErrorMessage(error))
   })
 
-/** Returns a function that opens a client. Each client runs `recipe` on its own session, which starts at the first operation. */
+/**
+ * Returns a function that opens a client. Each client runs `recipe` on its own session, which starts at the first
+ * operation.
+ */
 export const recipeClient =
   <S extends ZnodeSession, C extends Call>(
     driver: ZnodeDriver<S>,
@@ -113,7 +111,10 @@ export const recipeClient =
     return createClient(session, invoke, driver.classifyError)
   }
 
-/** Writes a register, and creates its znode if needed. Retrying is safe, because a rejected setData or create has no effect. */
+/**
+ * Writes a register, and creates its znode if needed. Retrying is safe, because a rejected setData or create has no
+ * effect.
+ */
 const write = async (session: ZnodeSession, key: unknown, value: number): Promise<number> => {
   const [path, text] = [`${REGISTERS}/${key}`, String(value)]
   while (!(await session.setData(path, text)) && !(await session.create(path, text)));
@@ -131,10 +132,7 @@ const registers = (session: ZnodeSession, { options }: ClientContext) => {
     compareAndSet: async (key, from, to) => {
       const znode = await readBeforeWrite(read(key))
       const saw = parseIntegerOrNull(znode?.text)
-      if (
-        saw === from &&
-        !(await session.setData(`${REGISTERS}/${key}`, String(to), znode!.version))
-      )
+      if (saw === from && !(await session.setData(`${REGISTERS}/${key}`, String(to), znode!.version)))
         throw new DefiniteError('no node')
       return saw
     },
@@ -150,7 +148,10 @@ const elements = (session: ZnodeSession, { options }: ClientContext) =>
     add: (element) => session.create(`${SET}/${element}`, ''),
   })
 
-/** Registers whose reads skip `sync`. Creating a session is a write, so a new session sees all that the previous session saw. */
+/**
+ * Registers whose reads skip `sync`. Creating a session is a write, so a new session sees all that the previous session
+ * saw.
+ */
 const plainRegisters =
   (session: ZnodeSession): PerformCall<ReadWriteCall> =>
   async ({ f, key, value }) =>
@@ -201,32 +202,25 @@ const lockClient =
 /**
  * Tries to take a lock for up to `LOCK_WAIT_MS`, and counts the watch notifications that it receives meanwhile.
  *
- * With `herd`, all clients try to create the same ephemeral znode. The losers watch it, so each release wakes all of them.
- * With `queue`, each client creates an ephemeral sequential znode and watches only its predecessor. The lowest number holds
- * the lock, and serves as the fencing token.
+ * With `herd`, all clients try to create the same ephemeral znode. The losers watch it, so each release wakes all of
+ * them. With `queue`, each client creates an ephemeral sequential znode and watches only its predecessor. The lowest
+ * number holds the lock, and serves as the fencing token.
  *
- * Example: with znodes 3, 4 and 7, client 3 holds the lock, 4 watches 3, and 7 watches 4. If 4's session ends, 7 wakes up,
- * lists the znodes again, and watches 3.
+ * Example: with znodes 3, 4 and 7, client 3 holds the lock, 4 watches 3, and 7 watches 4. If 4's session ends, 7 wakes
+ * up, lists the znodes again, and watches 3.
  *
  * Cost: with n waiting clients, a release sends up to n notifications with `herd`, and one with `queue`.
  * Source: Hunt et al., "ZooKeeper", 2010, section 2.4.
  */
-const acquire = async (
-  session: ZnodeSession,
-  lock: string,
-  { cluster, options }: ClientContext,
-) => {
+const acquire = async (session: ZnodeSession, lock: string, { cluster, options }: ClientContext) => {
   const end = cluster.uptimeMs() + LOCK_WAIT_MS
   const path = `${LOCKS}/${lock}`
   let notifications = 0
   session.onChange = () => void notifications++
   const ownZnode =
-    options.recipe === 'herd'
-      ? undefined
-      : await session.create(path, '', { ephemeral: true, sequential: true })
+    options.recipe === 'herd' ? undefined : await session.create(path, '', { ephemeral: true, sequential: true })
   const findBlocker = async (): Promise<string | undefined> => {
-    if (ownZnode === undefined)
-      return (await session.create(path, '', { ephemeral: true })) ? undefined : path
+    if (ownZnode === undefined) return (await session.create(path, '', { ephemeral: true })) ? undefined : path
     const queue = (await session.getChildren(LOCKS)).map((name) => `${LOCKS}/${name}`)
     if (!queue.includes(ownZnode)) throw new Error('session expired')
     return queue

@@ -1,14 +1,5 @@
 /** Builds the clients of every data type for an SQL database, given its dialect and a way to connect. */
-import type {
-  Call,
-  Claim,
-  Client,
-  ClientContext,
-  Option,
-  Options,
-  OptionValues,
-  System,
-} from '../../harness/index.ts'
+import type { Call, Claim, Client, ClientContext, Option, Options, OptionValues, System } from '../../harness/index.ts'
 import { createClient } from '../shared/clients.ts'
 import type { Connection, SqlDataType, SqlSession } from './connection.ts'
 import type { Dialect } from './dialect.ts'

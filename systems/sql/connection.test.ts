@@ -28,15 +28,12 @@ const outcomeOf = (connection: Connection): Promise<unknown> =>
   runTransaction(connection, () => connection.run(statement)).catch((thrown: unknown) => thrown)
 
 describe('a transaction', () => {
-  it.each(['begin', 'run'] as const)(
-    'fails definitely when its connection breaks at %s',
-    async (step) => {
-      const { connection, steps } = failing(step, lost)
-      expect(await outcomeOf(connection)).toEqual(new DefiniteError(lost.message))
-      expect(steps).not.toContain('commit')
-      expect(steps).toContain('close')
-    },
-  )
+  it.each(['begin', 'run'] as const)('fails definitely when its connection breaks at %s', async (step) => {
+    const { connection, steps } = failing(step, lost)
+    expect(await outcomeOf(connection)).toEqual(new DefiniteError(lost.message))
+    expect(steps).not.toContain('commit')
+    expect(steps).toContain('close')
+  })
 
   it('is indefinite when its connection breaks at COMMIT', async () => {
     const { connection, steps } = failing('commit', lost)
@@ -59,8 +56,6 @@ describe('a transaction', () => {
 describe('a statement outside a transaction', () => {
   it('is indefinite when its connection breaks, and fails definitely when the server rejects it', async () => {
     await expect(runAutocommit(failing('run', lost).connection, statement)).rejects.toBe(lost)
-    await expect(
-      runAutocommit(failing('run', refused).connection, statement),
-    ).rejects.toBeInstanceOf(DefiniteError)
+    await expect(runAutocommit(failing('run', refused).connection, statement)).rejects.toBeInstanceOf(DefiniteError)
   })
 })

@@ -1,14 +1,14 @@
 /**
- * Connections that run single statements and transactions, and the rules for their outcomes. A transaction that ends before
- * its COMMIT was sent certainly did not happen, whatever the error. The failure of a COMMIT or of a single statement is
- * definite only for the errors that each database lists in its `errors.ts`.
+ * Connections that run single statements and transactions, and the rules for their outcomes. A transaction that ends
+ * before its COMMIT was sent certainly did not happen, whatever the error. The failure of a COMMIT or of a single
+ * statement is definite only for the errors that each database lists in its `errors.ts`.
  */
 import { type Call, DefiniteError } from '../../harness/index.ts'
 import { getErrorMessage, type PerformCall } from '../shared/clients.ts'
 
 /**
- * The connect timeout, ms. It is shorter than the operation timeout, so that a failed connect is reported as `fail`. A much
- * shorter timeout would overload servers on slow machines with repeated attempts.
+ * The connect timeout, ms. It is shorter than the operation timeout, so that a failed connect is reported as `fail`. A
+ * much shorter timeout would overload servers on slow machines with repeated attempts.
  */
 export const CONNECT_LIMIT_MS = 1500
 
@@ -56,10 +56,7 @@ export const runAutocommit = async (
 }
 
 /** Runs `work` in one transaction. @throws DefiniteError when it certainly was not committed */
-export const runTransaction = async <T>(
-  connection: Connection,
-  work: () => Promise<T>,
-): Promise<T> => {
+export const runTransaction = async <T>(connection: Connection, work: () => Promise<T>): Promise<T> => {
   let value: T
   try {
     await connection.begin()

@@ -1,11 +1,6 @@
 /** Asks the servers of SQL databases whether they accept writes, and for their time. */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
-import {
-  findPrimaries,
-  prefixErrorsWithNode,
-  type TimeoutOptions,
-  withConnection,
-} from '../shared/health.ts'
+import { findPrimaries, prefixErrorsWithNode, type TimeoutOptions, withConnection } from '../shared/health.ts'
 import type { Connection, Row, Statement } from './connection.ts'
 import type { Dialect } from './dialect.ts'
 
@@ -27,15 +22,10 @@ export const createHealthChecks = (
       withConnection(() => open(node, limits.limitMs), limits, work),
     )
   /** Runs a query on a new connection and returns the first row. Errors are prefixed with the node's name. */
-  const ask = async (
-    node: ClusterNode,
-    question: Statement,
-    limits: TimeoutOptions,
-  ): Promise<Row> =>
+  const ask = async (node: ClusterNode, question: Statement, limits: TimeoutOptions): Promise<Row> =>
     (await withNode(node, limits, (connection) => connection.run(question)))[0] ?? []
   /** Whether a server accepts writes. @throws if the server does not answer */
-  const isPrimary = (node: ClusterNode, limits: TimeoutOptions) =>
-    withNode(node, limits, isWritable)
+  const isPrimary = (node: ClusterNode, limits: TimeoutOptions) => withNode(node, limits, isWritable)
   const wallTime: NonNullable<System['wallTime']> = async (node, _, signal) => {
     const [ms] = await ask(node, clock, { limitMs: PRIMARY_LIMIT_MS, signal })
     return { ms: Number(ms), withinMs: 0 }

@@ -16,10 +16,7 @@ import { classifyError, TarantoolConnection, type TxnOperation } from './connect
 const OPEN_LIMIT_MS = 1000
 
 /** Performs a transaction, which may go to a replica if it only reads. */
-type Transact = (
-  operations: readonly TxnOperation[],
-  isRead?: boolean,
-) => Promise<readonly unknown[]>
+type Transact = (operations: readonly TxnOperation[], isRead?: boolean) => Promise<readonly unknown[]>
 
 const open = async <C extends Call>(
   { cluster, node, options }: ClientContext,
@@ -74,9 +71,7 @@ export const openListAppend = (context: ClientContext): Promise<Client<ListAppen
     const seen = await transact(...transactionOf('list', value))
     return value.map(
       (operation, at): ListAppendOperation =>
-        operation[0] === 'r'
-          ? ['r', operation[1], (seen[at] ?? []) as readonly number[]]
-          : operation,
+        operation[0] === 'r' ? ['r', operation[1], (seen[at] ?? []) as readonly number[]] : operation,
     )
   })
 

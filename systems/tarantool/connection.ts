@@ -12,11 +12,7 @@ interface Driver extends EventEmitter {
   eval(expression: string, ...values: unknown[]): Promise<readonly unknown[]>
 }
 
-export const tarantoolDriver = defineDriver<new (options: object) => Driver>(
-  'tarantool-driver',
-  '3.1.0',
-  '2026-12-28',
-)
+export const tarantoolDriver = defineDriver<new (options: object) => Driver>('tarantool-driver', '3.1.0', '2026-12-28')
 
 /** One operation of a transaction: its name and arguments. */
 export type TxnOperation = readonly [name: string, ...values: unknown[]]
@@ -42,11 +38,11 @@ export class TarantoolConnection {
     return connection
   }
 
-  /** Runs a transaction and returns the result of each operation. @throws the driver's error, which has a message but no code */
-  async transact(
-    isConfirmed: boolean,
-    operations: readonly TxnOperation[],
-  ): Promise<readonly unknown[]> {
+  /**
+   * Runs a transaction and returns the result of each operation.
+   * @throws the driver's error, which has a message but no code
+   */
+  async transact(isConfirmed: boolean, operations: readonly TxnOperation[]): Promise<readonly unknown[]> {
     const [seen] = await this.driver.eval('return transact(...)', isConfirmed, operations)
     return seen as readonly unknown[]
   }
@@ -75,7 +71,9 @@ const rolledBack: readonly RegExp[] = [
   /^Connection not established yet!/,
 ]
 
-/** Returns a DefiniteError (`fail`) if the transaction certainly had no effect. Returns other errors unchanged (`info`). */
+/**
+ * Returns a DefiniteError (`fail`) if the transaction certainly had no effect. Returns other errors unchanged (`info`).
+ */
 export const classifyError = (error: unknown): unknown =>
   error instanceof Error && rolledBack.some((text) => text.test(error.message))
     ? new DefiniteError(error.message)

@@ -20,8 +20,7 @@ export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<vo
     nodes.map((node, at) =>
       ask(node, { limitMs: READY_LIMIT_MS, signal }, async (connection) => {
         const followed = await connection.ask<number>(FOLLOWED)
-        if (followed !== nodes.length - 1)
-          throw new Error(`follows ${followed} of ${nodes.length - 1} other instances`)
+        if (followed !== nodes.length - 1) throw new Error(`follows ${followed} of ${nodes.length - 1} other instances`)
         await connection.transact(at === 0, [['r', 'ready']])
       }),
     ),
@@ -30,9 +29,7 @@ export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<vo
 
 export const primaries: NonNullable<System['primaries']> = ({ nodes }, signal) =>
   findPrimaries(nodes, (node) =>
-    ask(node, { limitMs: STATUS_LIMIT_MS, signal }, (connection) =>
-      connection.ask<boolean>('not box.info.ro'),
-    ),
+    ask(node, { limitMs: STATUS_LIMIT_MS, signal }, (connection) => connection.ask<boolean>('not box.info.ro')),
   )
 
 export const wallTime: NonNullable<System['wallTime']> = async (node, _, signal) => {

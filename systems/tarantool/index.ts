@@ -1,6 +1,7 @@
 /**
- * Tarantool 2.6.0, the only version in Debian, with synchronous replication: the primary commits a transaction when a majority has
- * it, and rolls it back after a time limit. This version shows a transaction to others before it is committed.
+ * Tarantool 2.6.0, the only version in Debian, with synchronous replication: the primary commits a transaction when a
+ * majority has it, and rolls it back after a time limit. This version shows a transaction to others before it is
+ * committed.
  */
 
 import { type Claim, defineSystem } from '../../harness/index.ts'

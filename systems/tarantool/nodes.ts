@@ -1,6 +1,6 @@
 /**
- * How Tarantool's instances start. Version 2.6.0 has no elections: the first instance is always the primary, and the others
- * are read-only.
+ * How Tarantool's instances start. Version 2.6.0 has no elections: the first instance is always the primary, and the
+ * others are read-only.
  */
 
 import type { NodeSpec, Peer } from '../../harness/index.ts'
@@ -47,9 +47,9 @@ ${FUNCTIONS}`,
 }
 
 /**
- * Version 2.6.0 crashes right after it commits transactions that were waiting for replicas when the primary died (a null
- * fiber in `txn_limbo_ack`). So a throwaway process commits them before the real one starts. Their clients got no response,
- * so either outcome is correct.
+ * Version 2.6.0 crashes right after it commits transactions that were waiting for replicas when the primary died (a
+ * null fiber in `txn_limbo_ack`). So a throwaway process commits them before the real one starts. Their clients got no
+ * response, so either outcome is correct.
  */
 const RECOVER = `
 if #require('fio').glob('${DATA_FOLDER}/*.snap') > 0 then
@@ -70,7 +70,8 @@ end)`
 
 /**
  * `transact` performs operations such as `{'w', 'x', 1}` in one transaction, and returns the result of each. With
- * `confirmed`, it adds a dummy write, so that even a read-only transaction waits until all earlier writes are committed.
+ * `confirmed`, it adds a dummy write, so that even a read-only transaction waits until all earlier writes are
+ * committed.
  */
 const FUNCTIONS = `
 local function get(key)

@@ -18,10 +18,7 @@ test('the first instance is the primary, and a majority confirms its transaction
     .members(5)
     .map((member, index) => ({ ...member, address: `198.18.0.${index + 10}` }))
   const [first, second] = peers.map(
-    (peer) =>
-      system.spec(peer, peers, { reads: 'primary', 'synchro-timeout-ms': 1500 }).files![
-        '/etc/schism/init.lua'
-      ],
+    (peer) => system.spec(peer, peers, { reads: 'primary', 'synchro-timeout-ms': 1500 }).files!['/etc/schism/init.lua'],
   )
   expect(first).toContain('read_only = false')
   expect(second).toContain('read_only = true')

@@ -5,6 +5,4 @@ export const SYSTEMS_IN_CI: readonly string[] = ['etcd', 'postgres', 'redis-sent
 
 /** `npm run acceptance` runs a test file once for each of its systems, and names the system in SCHISM_SYSTEM. */
 export const isSelected = (system: string): boolean =>
-  process.env.SCHISM_SYSTEM === undefined
-    ? SYSTEMS_IN_CI.includes(system)
-    : system === process.env.SCHISM_SYSTEM
+  process.env.SCHISM_SYSTEM === undefined ? SYSTEMS_IN_CI.includes(system) : system === process.env.SCHISM_SYSTEM

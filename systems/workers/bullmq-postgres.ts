@@ -1,4 +1,7 @@
-/** BullMQ with its PostgreSQL backend, which has "the exact same" API as the one for Redis (docs.bullmq.io, PostgreSQL backend). */
+/**
+ * BullMQ with its PostgreSQL backend, which has "the exact same" API as the one for Redis (docs.bullmq.io, PostgreSQL
+ * backend).
+ */
 import { BULLMQ_VERSION, bullmq } from './bullmq/system.ts'
 import { defineJobQueueSystem } from './shared/job-queue.ts'
 

@@ -1,12 +1,7 @@
 /** Checks which outcome the client reports when a fake server responds, disconnects or hangs. */
 import { createServer, type Socket } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
-import {
-  type ClientContext,
-  DefiniteError,
-  Refused,
-  type RegisterCall,
-} from '../../harness/index.ts'
+import { type ClientContext, DefiniteError, Refused, type RegisterCall } from '../../harness/index.ts'
 import { createLoopbackContext, failureOf, Loopback } from '../../harness/testing/loopback.ts'
 import { clients } from './clients.ts'
 import { FrameSplitter, JuteReader, JuteWriter, opcodes } from './protocol.ts'
@@ -111,8 +106,7 @@ const stat = (version: number, before = new JuteWriter()): JuteWriter =>
   before.long(1n).long(1n).long(1n).long(1n).int(version)
 
 /** A znode's data and stat, as getData returns them. */
-const znode = (text: string, version: number): JuteWriter =>
-  stat(version, new JuteWriter().text(text))
+const znode = (text: string, version: number): JuteWriter => stat(version, new JuteWriter().text(text))
 
 /** Answers requests in order. A number is a result code (0 for success), and a Writer is the body of a success. */
 const answering = (...answers: readonly (number | JuteWriter)[]) => {

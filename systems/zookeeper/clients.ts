@@ -1,24 +1,10 @@
 /** Runs the recipes of ../shared/znodes.ts on a session with one ZooKeeper server. */
 import { randomUUID } from 'node:crypto'
 import type { ClientContext } from '../../harness/index.ts'
-import {
-  type CreateMode,
-  recipeParentPaths,
-  type ZnodeSession,
-  znodeClients,
-} from '../shared/znodes.ts'
+import { type CreateMode, recipeParentPaths, type ZnodeSession, znodeClients } from '../shared/znodes.ts'
 import { classifyError } from './errors.ts'
 import { ZooKeeperSession } from './session.ts'
-import {
-  createZnode,
-  getChildren,
-  getData,
-  ignoreError,
-  NO_NODE,
-  NODE_EXISTS,
-  setData,
-  sync,
-} from './tree.ts'
+import { createZnode, getChildren, getData, ignoreError, NO_NODE, NODE_EXISTS, setData, sync } from './tree.ts'
 import { LOAD_PATH, WATCH_PATH } from './watch.ts'
 
 /** The znodes that must exist before clients start. */
@@ -45,8 +31,8 @@ class RecipeSession implements ZnodeSession {
   }
 
   /**
-   * Notifications are held until the next response. Otherwise a notification that follows a response in the same packet would
-   * reach the recipe before that response.
+   * Notifications are held until the next response. Otherwise a notification that follows a response in the same packet
+   * would reach the recipe before that response.
    */
   private reportChanges(): void {
     for (const path of this.fired.splice(0)) this.onChange(path, 0)

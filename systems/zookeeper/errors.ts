@@ -1,7 +1,7 @@
 /**
  * Classifies ZooKeeper's errors. An error is definite if the leader rejects the request while preparing it
- * (PrepRequestProcessor.java of 3.8), because the leader then logs the error instead of the change. "Session expired" and
- * "session moved" are definite too: a server returns them only for requests that it did not execute.
+ * (PrepRequestProcessor.java of 3.8), because the leader then logs the error instead of the change. "Session expired"
+ * and "session moved" are definite too: a server returns them only for requests that it did not execute.
  */
 import { DefiniteError } from '../../harness/index.ts'
 import { ZooKeeperError } from './session.ts'
@@ -27,7 +27,9 @@ const refusals: ReadonlyMap<number, string> = new Map([
   [-127, 'throttled'],
 ])
 
-/** Returns a DefiniteError (`fail`) if the request certainly changed nothing. Returns other errors unchanged (`info`). */
+/**
+ * Returns a DefiniteError (`fail`) if the request certainly changed nothing. Returns other errors unchanged (`info`).
+ */
 export const classifyError = (error: unknown): unknown => {
   const refusal = error instanceof ZooKeeperError ? refusals.get(error.code) : undefined
   return refusal === undefined ? error : new DefiniteError(refusal)

@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { findUnreadyReason, parseMode } from './health.ts'
 
-const withModes = (...modes: readonly (string | undefined)[]) =>
-  modes.map((mode, n) => ({ name: `z${n + 1}`, mode }))
+const withModes = (...modes: readonly (string | undefined)[]) => modes.map((mode, n) => ({ name: `z${n + 1}`, mode }))
 
 describe('an ensemble of ZooKeeper', () => {
   it('is ready when one leads and the others follow', () => {
@@ -21,9 +20,7 @@ describe('an ensemble of ZooKeeper', () => {
 
 describe('the answer to srvr', () => {
   it('contains the mode', () => {
-    expect(parseMode('Zookeeper version: 3.8.0\nLatency: 0\nMode: leader\nNode count: 7\n')).toBe(
-      'leader',
-    )
+    expect(parseMode('Zookeeper version: 3.8.0\nLatency: 0\nMode: leader\nNode count: 7\n')).toBe('leader')
   })
 
   it('contains no mode while the server is not serving', () => {

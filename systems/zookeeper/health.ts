@@ -1,11 +1,11 @@
 /**
  * Readiness and leader checks for ZooKeeper. It is ready when one server leads, all others follow, and each accepts a
- * session, a write and a `sync`. The write creates the parents of all znodes. The `srvr` command reports a server's role;
- * during a partition, two servers may both claim to be the leader.
+ * session, a write and a `sync`. The write creates the parents of all znodes. The `srvr` command reports a server's
+ * role; during a partition, two servers may both claim to be the leader.
  *
- * Finally, the check flushes the data to disk. ZooKeeper does not flush its snapshots, and a server that loses its first
- * snapshot in a power failure refuses to start ("No snapshot found, but there are log entries"). The operating system would
- * flush it within half a minute, but tests should not depend on that.
+ * Finally, the check flushes the data to disk. ZooKeeper does not flush its snapshots, and a server that loses its
+ * first snapshot in a power failure refuses to start ("No snapshot found, but there are log entries"). The operating
+ * system would flush it within half a minute, but tests should not depend on that.
  */
 import { connect } from 'node:net'
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
@@ -42,9 +42,7 @@ const MODE_LIMIT_MS = 300
 export const ready = async (cluster: Cluster, signal: AbortSignal): Promise<void> => {
   const { nodes } = cluster
   const limit = AbortSignal.any([signal, AbortSignal.timeout(READY_LIMIT_MS)])
-  const modes = await Promise.all(
-    nodes.map((node) => prefixErrorsWithNode(node, readMode(node, limit))),
-  )
+  const modes = await Promise.all(nodes.map((node) => prefixErrorsWithNode(node, readMode(node, limit))))
   const reason = findUnreadyReason(nodes.map(({ name }, index) => ({ name, mode: modes[index] })))
   if (reason !== undefined) throw new Error(reason)
   await Promise.all(nodes.map((node) => prefixErrorsWithNode(node, checkServing(node, signal))))
@@ -56,7 +54,10 @@ export const primaries = ({ nodes }: Cluster, signal: AbortSignal): Promise<read
   return findPrimaries(nodes, async (node) => (await readMode(node, limit)) === 'leader')
 }
 
-/** Returns the reason why the ensemble is not ready, or undefined if it is ready. A server that is not serving has no `mode`. */
+/**
+ * Returns the reason why the ensemble is not ready, or undefined if it is ready. A server that is not serving has no
+ * `mode`.
+ */
 export const findUnreadyReason = (
   servers: readonly { readonly name: string; readonly mode: string | undefined }[],
 ): string | undefined => {
@@ -90,8 +91,7 @@ const checkServing = (node: ClusterNode, signal: AbortSignal): Promise<void> =>
     () => ZooKeeperSession.open(node),
     { limitMs: READY_LIMIT_MS, signal },
     async (session) => {
-      for (const parent of parentPaths)
-        await ignoreError(NODE_EXISTS, createZnode(session, parent, ''))
+      for (const parent of parentPaths) await ignoreError(NODE_EXISTS, createZnode(session, parent, ''))
       await sync(session, '/')
     },
   )

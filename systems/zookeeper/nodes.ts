@@ -1,6 +1,6 @@
 /**
- * How ZooKeeper servers start: with the limits of the sample configuration (zoo_sample.cfg) and shorter ticks. The class
- * path lists only the needed packages, because the folder contains several loggers that conflict.
+ * How ZooKeeper servers start: with the limits of the sample configuration (zoo_sample.cfg) and shorter ticks. The
+ * class path lists only the needed packages, because the folder contains several loggers that conflict.
  */
 
 import type { NodeSpec, Peer } from '../../harness/index.ts'
@@ -14,14 +14,7 @@ const ELECTION_PORT = 3888
 const OWN_FOLDER = `${DATA_FOLDER}/zookeeper`
 const CONFIGURATION = '/etc/schism/zoo.cfg'
 
-const jars = [
-  'zookeeper',
-  'zookeeper-jute',
-  'metrics-core',
-  'snappy-java',
-  'slf4j-api',
-  'slf4j-simple',
-]
+const jars = ['zookeeper', 'zookeeper-jute', 'metrics-core', 'snappy-java', 'slf4j-api', 'slf4j-simple']
 
 export const spec = (node: Peer, peers: readonly Peer[], options: ZookeeperOptions): NodeSpec => ({
   argv: [
@@ -45,10 +38,7 @@ export const spec = (node: Peer, peers: readonly Peer[], options: ZookeeperOptio
   dataFolder: DATA_FOLDER,
 })
 
-const configuration = (
-  peers: readonly Peer[],
-  { 'tick-time-ms': tickTimeMs }: ZookeeperOptions,
-): string =>
+const configuration = (peers: readonly Peer[], { 'tick-time-ms': tickTimeMs }: ZookeeperOptions): string =>
   [
     `tickTime=${tickTimeMs}`,
     'initLimit=10',
@@ -59,8 +49,7 @@ const configuration = (
     'maxClientCnxns=0',
     'admin.enableServer=false',
     ...peers.map(
-      (peer) =>
-        `server.${getNodeNumber(peer, peers)}=${peer.address}:${QUORUM_PORT}:${ELECTION_PORT};${CLIENT_PORT}`,
+      (peer) => `server.${getNodeNumber(peer, peers)}=${peer.address}:${QUORUM_PORT}:${ELECTION_PORT};${CLIENT_PORT}`,
     ),
     '',
   ].join('\n')

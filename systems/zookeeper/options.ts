@@ -6,8 +6,7 @@ export const zookeeperOptions = {
   ...recipeOptions,
   watches: {
     type: 'choice',
-    summary:
-      'persistent: one persistent watch for each session; mixed: also a one-time watch of the same znode',
+    summary: 'persistent: one persistent watch for each session; mixed: also a one-time watch of the same znode',
     choices: ['persistent', 'mixed'],
     default: 'persistent',
     drawn: ['persistent', 'mixed'],

@@ -24,8 +24,7 @@ describe("ZooKeeper's wire format", () => {
     for (const size of [1, 3, frame.length - 1, frame.length + 2, stream.length]) {
       const frames = new FrameSplitter()
       const messages: Buffer[] = []
-      for (let at = 0; at < stream.length; at += size)
-        messages.push(...frames.take(stream.subarray(at, at + size)))
+      for (let at = 0; at < stream.length; at += size) messages.push(...frames.take(stream.subarray(at, at + size)))
       expect(messages).toEqual([1, 2, 3].map(() => frame.subarray(4)))
     }
   })

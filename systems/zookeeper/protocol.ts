@@ -1,6 +1,6 @@
 /**
- * The subset of ZooKeeper's wire format that schism needs (zookeeper.jute of 3.8). Numbers are big-endian. Strings, byte
- * arrays and messages are prefixed with their length; -1 means null.
+ * The subset of ZooKeeper's wire format that schism needs (zookeeper.jute of 3.8). Numbers are big-endian. Strings,
+ * byte arrays and messages are prefixed with their length; -1 means null.
  */
 
 /** Request opcodes. */

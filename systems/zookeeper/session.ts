@@ -1,7 +1,8 @@
 /**
- * A session with one ZooKeeper server. The official clients move a session to another server when the connection breaks.
- * This session ends instead, so no request is sent twice and a client stays on its server's side of a partition. The pure
- * JavaScript driver supports neither this behaviour nor `sync`, so this file implements the protocol itself.
+ * A session with one ZooKeeper server. The official clients move a session to another server when the connection
+ * breaks. This session ends instead, so no request is sent twice and a client stays on its server's side of a
+ * partition. The pure JavaScript driver supports neither this behaviour nor `sync`, so this file implements the
+ * protocol itself.
  */
 import { connect, type Socket } from 'node:net'
 import { type ClusterNode, DefiniteError } from '../../harness/index.ts'
@@ -65,8 +66,8 @@ export class ZooKeeperSession {
   }
 
   /**
-   * Sends one request. The server executes the requests of a session in order. @throws DefiniteError when the request was
-   * not sent; ZooKeeperError when ZooKeeper refuses it; another error when the connection closes before the answer
+   * Sends one request. The server executes the requests of a session in order. @throws DefiniteError when the request
+   * was not sent; ZooKeeperError when ZooKeeper refuses it; another error when the connection closes before the answer
    */
   call(operation: number, payload: (request: JuteWriter) => JuteWriter): Promise<JuteReader> {
     if (!this.socket.writable) return Promise.reject(new DefiniteError('not connected'))
@@ -97,12 +98,7 @@ export class ZooKeeperSession {
     const answer = new Promise<JuteReader>((resolve, reject) => {
       this.opened = { resolve, reject }
     })
-    const connectRequest = new JuteWriter()
-      .int(0)
-      .long(0n)
-      .int(sessionMs)
-      .long(0n)
-      .bytes(Buffer.alloc(16))
+    const connectRequest = new JuteWriter().int(0).long(0n).int(sessionMs).long(0n).bytes(Buffer.alloc(16))
     this.socket.write(connectRequest.bool(false).frame())
     const greeting = await answer
     greeting.int()

@@ -17,9 +17,7 @@ export const createZnode = async (
   { ephemeral, sequential }: CreateMode = {},
 ): Promise<string> => {
   const flags = (ephemeral ? EPHEMERAL : 0) | (sequential ? SEQUENTIAL : 0)
-  return (
-    await session.call(opcodes.create, (request) => newZnode(request, path, text).int(flags))
-  ).text()
+  return (await session.call(opcodes.create, (request) => newZnode(request, path, text).int(flags))).text()
 }
 
 const EPHEMERAL = 1
@@ -28,13 +26,8 @@ const EPHEMERAL = 1
 const SEQUENTIAL = 2
 
 /** Creates a sequential znode. @returns the zxid of its creation */
-export const createSequential = async (
-  session: ZooKeeperSession,
-  path: string,
-): Promise<number> => {
-  const answer = await session.call(opcodes.create2, (request) =>
-    newZnode(request, path, '').int(SEQUENTIAL),
-  )
+export const createSequential = async (session: ZooKeeperSession, path: string): Promise<number> => {
+  const answer = await session.call(opcodes.create2, (request) => newZnode(request, path, '').int(SEQUENTIAL))
   answer.text()
   return Number(answer.long())
 }
@@ -89,25 +82,15 @@ export const getData = async (
  * Writes an existing znode. @param version the version that it must have; -1: any
  * @returns the leader's time of the write, ms since 1970
  */
-export const setData = async (
-  session: ZooKeeperSession,
-  path: string,
-  text: string,
-  version = -1,
-): Promise<number> => {
-  const stat = await session.call(opcodes.setData, (request) =>
-    request.text(path).text(text).int(version),
-  )
+export const setData = async (session: ZooKeeperSession, path: string, text: string, version = -1): Promise<number> => {
+  const stat = await session.call(opcodes.setData, (request) => request.text(path).text(text).int(version))
   // Skips czxid, mzxid and ctime.
   for (let field = 0; field < 3; field++) stat.long()
   return Number(stat.long())
 }
 
 /** Reads the names of a znode's children from the session's server. */
-export const getChildren = async (
-  session: ZooKeeperSession,
-  path: string,
-): Promise<readonly string[]> =>
+export const getChildren = async (session: ZooKeeperSession, path: string): Promise<readonly string[]> =>
   (await session.call(opcodes.getChildren, (request) => request.text(path).bool(false))).texts()
 
 /** Waits until the session's server has caught up with the leader. */

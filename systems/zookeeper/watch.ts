@@ -1,8 +1,8 @@
 /**
  * Implements watches with persistent recursive watches (ZooKeeper 3.6). A notification carries only a path, so each
- * transaction creates one znode whose name encodes its changes. The revision is the znode's creation zxid, which the client
- * reads after the notification; these znodes are never deleted. ZooKeeper keeps no history, so every watch starts at the
- * current revision.
+ * transaction creates one znode whose name encodes its changes. The revision is the znode's creation zxid, which the
+ * client reads after the notification; these znodes are never deleted. ZooKeeper keeps no history, so every watch
+ * starts at the current revision.
  */
 import type { Client, ClientContext, WatchCall } from '../../harness/index.ts'
 import { createClient } from '../shared/clients.ts'
@@ -27,10 +27,7 @@ export const openWatch = async (context: ClientContext): Promise<Client<WatchCal
       revision: await createSequential(session, `${WATCH_PATH}/${encodeChanges(changes)}`),
     }),
     read: async () => {
-      const [, { children }] = await Promise.all([
-        sync(session, WATCH_PATH),
-        getZxids(session, WATCH_PATH),
-      ])
+      const [, { children }] = await Promise.all([sync(session, WATCH_PATH), getZxids(session, WATCH_PATH)])
       return children
     },
     open: async () => {
@@ -44,8 +41,8 @@ export const openWatch = async (context: ClientContext): Promise<Client<WatchCal
 }
 
 /**
- * Sets the watch, then reads the zxid of the latest change. The watch starts after that zxid, and ignores notifications of
- * earlier transactions.
+ * Sets the watch, then reads the zxid of the latest change. The watch starts after that zxid, and ignores notifications
+ * of earlier transactions.
  */
 const startWatch = async (session: ZooKeeperSession, isMixed: boolean): Promise<BufferedWatch> => {
   let begin = (_: { readonly watch: BufferedWatch; readonly from: number }): void => {}

@@ -2,12 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../../harness/backends/cluster.ts'
 import { dockerCluster } from '../../harness/backends/docker/docker.ts'
-import {
-  type Client,
-  type ClusterNode,
-  DefiniteError,
-  type RegisterCall,
-} from '../../harness/index.ts'
+import { type Client, type ClusterNode, DefiniteError, type RegisterCall } from '../../harness/index.ts'
 import { clients } from './clients.ts'
 import system from './index.ts'
 
@@ -48,8 +43,7 @@ describe('an ensemble of ZooKeeper', () => {
       expect(won).toHaveLength(1)
       for (const outcome of outcomes)
         if (outcome.status === 'rejected') expect(outcome.reason).toBeInstanceOf(DefiniteError)
-      for (const client of clients)
-        expect(await client.invoke({ f: 'read', key, value: null }, never)).toBe(won[0])
+      for (const client of clients) expect(await client.invoke({ f: 'read', key, value: null }, never)).toBe(won[0])
     }
     await Promise.all(clients.map((client) => client.close()))
   })

@@ -1,7 +1,7 @@
 /**
- * Conflict-free replicated data types: clients update and read a few counters, sets, registers and maps at all replicas.
- * Every update has an ID, and a read returns both the value and the IDs of the updates that the replica has applied. The
- * `strong-eventual` checker recomputes the value from exactly those updates (see
+ * Conflict-free replicated data types: clients update and read a few counters, sets, registers and maps at all
+ * replicas. Every update has an ID, and a read returns both the value and the IDs of the updates that the replica has
+ * applied. The `strong-eventual` checker recomputes the value from exactly those updates (see
  * `checkers/weak-consistency/strong-eventual/crdts.ts`). After healing and a settling period, every thread reads every
  * object to detect lost updates.
  */
@@ -30,8 +30,8 @@ const names = crdtDefinitions.map(({ name }) => name)
 const CALLS_PER_READ = 3
 
 /**
- * Returns the IDs of the updates that a read reports. The final reads wait only for these IDs to agree: replicas with the
- * same updates but different values would never converge.
+ * Returns the IDs of the updates that a read reports. The final reads wait only for these IDs to agree: replicas with
+ * the same updates but different values would never converge.
  */
 const listUpdates = (value: CrdtCall['value']): readonly number[] =>
   value !== null && 'updates' in value ? value.updates : []
@@ -59,12 +59,8 @@ export default defineWorkload({
     },
   },
   plan({ random, options, timestampOrder }) {
-    const chosen = crdtDefinitions.filter(
-      ({ name }) => options.type === 'all' || options.type === name,
-    )
-    const keys = chosen.flatMap(({ name }) =>
-      Array.from({ length: options.objects }, (_, n) => `${name}/${n}`),
-    )
+    const chosen = crdtDefinitions.filter(({ name }) => options.type === 'all' || options.type === name)
+    const keys = chosen.flatMap(({ name }) => Array.from({ length: options.objects }, (_, n) => `${name}/${n}`))
     const read = (key: string): CrdtCall => ({ f: 'read', key, value: null })
     const randomStream = stream(random.fork('crdt').seed)
     const generator = iterateRandomly<number, CrdtCall>(randomStream, 1, (rng, id) => {
@@ -88,8 +84,7 @@ export default defineWorkload({
         untilAgreed({
           reads: keys.map(read),
           seen: (value) => unorderedKey(listUpdates(value)),
-          countMissing: (value, key) =>
-            countMissing(acknowledged.get(key) ?? [], listUpdates(value)),
+          countMissing: (value, key) => countMissing(acknowledged.get(key) ?? [], listUpdates(value)),
           withinNs: settleNs,
         }),
       ),

@@ -1,4 +1,7 @@
-/** Maelstrom's broadcast workload, checked as a grow-only set of messages. Each node is told its neighbours, and may ignore them. */
+/**
+ * Maelstrom's broadcast workload, checked as a grow-only set of messages. Each node is told its neighbours, and may
+ * ignore them.
+ */
 import type { ProgramWorkload } from '../../harness/index.ts'
 import set, { defineSetClient } from './g-set.ts'
 import { createMaelstromClaim } from './shared.ts'

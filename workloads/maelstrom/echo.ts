@@ -7,12 +7,7 @@ import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { defineChecker, makeVerdict } from '../../checkers/shared/define-checker.ts'
 import { iterate } from '../../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
-import {
-  createMaelstromClaim,
-  defineProgramClient,
-  defineProgramWorkload,
-  requiredValueSchema,
-} from './shared.ts'
+import { createMaelstromClaim, defineProgramClient, defineProgramWorkload, requiredValueSchema } from './shared.ts'
 
 const replySchema = z.object({ echo: requiredValueSchema })
 

@@ -1,14 +1,11 @@
-/** An eventually consistent grow-only set. Half of the operations are reads, which measure when an element reaches all nodes. */
+/**
+ * An eventually consistent grow-only set. Half of the operations are reads, which measure when an element reaches all
+ * nodes.
+ */
 import { z } from 'zod'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
 import type { OpenClient, SetCall } from '../../harness/index.ts'
-import {
-  iterateRandomly,
-  later,
-  milliseconds,
-  stream,
-  timeLimit,
-} from '../../harness/run/generators/index.ts'
+import { iterateRandomly, later, milliseconds, stream, timeLimit } from '../../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
 import { planFinalReads, selectSetChecker } from '../shared/sets.ts'
 import {
@@ -30,11 +27,7 @@ const read: SetCall = { f: 'read', value: null }
  * @param elementField the field of an add that holds the element
  * @param elementsField the field of `read_ok` that holds all elements
  */
-export const defineSetClient = (
-  type: string,
-  elementField: string,
-  elementsField: string,
-): OpenClient => {
+export const defineSetClient = (type: string, elementField: string, elementsField: string): OpenClient => {
   const replySchema = z.object({ [elementsField]: nullableListSchema(z.number()) })
   return defineProgramClient(() => async ({ f, value }, ask) => {
     // Maelstrom treats the list as a set, so ignore duplicates.
@@ -44,11 +37,7 @@ export const defineSetClient = (
   })
 }
 
-export default defineProgramWorkload<
-  SetCall,
-  typeof settleOptions,
-  keyof typeof promiseLevelsByWorkload.set
->({
+export default defineProgramWorkload<SetCall, typeof settleOptions, keyof typeof promiseLevelsByWorkload.set>({
   summary: 'a grow-only set: is every acknowledged element on every node in the end?',
   claim: createMaelstromClaim('eventual', 'every acknowledged element reaches every node'),
   safe: ['read'],
@@ -63,10 +52,7 @@ export default defineProgramWorkload<
         rng.int(0, 1) === 0 && next > 0 ? [read, next] : [{ f: 'add', value: next }, next + 1],
       ),
       observe,
-      final: later(
-        finalReadDelayNs(options),
-        timeLimit(milliseconds(withinMs) + FINAL_READ_RETRY_NS, final),
-      ),
+      final: later(finalReadDelayNs(options), timeLimit(milliseconds(withinMs) + FINAL_READ_RETRY_NS, final)),
       checkers: {
         set: unknownUnlessSettled(selectSetChecker(level, claimed)),
         stats: createStatsChecker({ needs: ['add', 'read'] }),

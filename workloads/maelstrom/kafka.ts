@@ -1,6 +1,6 @@
 /**
- * Maelstrom's kafka workload: many short logs, checked by the `log` checker. As in Maelstrom, a client commits the offsets
- * that it has polled and fetches the committed offsets at each assignment, but it chooses its own position.
+ * Maelstrom's kafka workload: many short logs, checked by the `log` checker. As in Maelstrom, a client commits the
+ * offsets that it has polled and fetches the committed offsets at each assignment, but it chooses its own position.
  */
 
 import { z } from 'zod'
@@ -20,12 +20,7 @@ import {
   transactionOptions,
   transactions,
 } from '../../harness/run/generators/index.ts'
-import {
-  findEndOffset,
-  generateSendsAndPolls,
-  readLogs,
-  type SendOrPoll,
-} from '../shared/keyed-logs.ts'
+import { findEndOffset, generateSendsAndPolls, readLogs, type SendOrPoll } from '../shared/keyed-logs.ts'
 import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
 import {
   createMaelstromClaim,
@@ -50,10 +45,9 @@ const MAX_FINAL_READ_NS = milliseconds(120_000)
 /** Polls, commits, and advances `offsets` past the returned messages. */
 const poll = async (offsets: Record<string, number>, ask: SendRequest) => {
   const { msgs } = await ask({ type: 'poll', offsets: { ...offsets } }, pollReply)
-  // Drop keys without messages. The checker would treat an empty list as the end of the log, but the node may just be lagging.
-  const found = Object.entries(msgs ?? {}).filter(
-    ([key, { length }]) => key in offsets && length > 0,
-  )
+  // Drop keys without messages. The checker would treat an empty list as the end of the log, but the node may just be
+  // lagging.
+  const found = Object.entries(msgs ?? {}).filter(([key, { length }]) => key in offsets && length > 0)
   const ends = found.map(([key, messages]) => [key, messages.at(-1)![0]] as const)
   if (ends.length > 0) await ask({ type: 'commit_offsets', offsets: Object.fromEntries(ends) })
   for (const [key, end] of ends) offsets[key] = end + 1
@@ -78,8 +72,7 @@ const findUnseen: Checker = (history) => {
     if (f === 'assign') assignments.set(process, value as [number, number][])
     if (f !== 'poll') continue
     const logs = Object.entries((one.completion!.value as [LogPoll])[0][1] ?? {})
-    for (const [key, messages] of logs)
-      for (const [, message] of messages) seen.add(`${key},${message}`)
+    for (const [key, messages] of logs) for (const [, message] of messages) seen.add(`${key},${message}`)
     for (const [key] of time < finalAt ? [] : (assignments.get(process) ?? []))
       emptyPolls.set(`${node} ${key}`, logs.length === 0 ? one : undefined)
   }
@@ -98,8 +91,8 @@ const findUnseen: Checker = (history) => {
 }
 
 /**
- * Runs the `log` checker and replaces "partition" with "key" in its messages. In Maelstrom, a partition is always the network
- * fault.
+ * Runs the `log` checker and replaces "partition" with "key" in its messages. In Maelstrom, a partition is always the
+ * network fault.
  */
 const checkLogs: Checker = withRules(logChecker.rules, (history, limits) => {
   const verdict = logChecker(history, limits)
@@ -165,10 +158,7 @@ export default defineProgramWorkload<LogCall, typeof options>({
         ends.set(key, Math.max(end, ends.get(key) ?? end))
       },
       final: () =>
-        later(
-          waitNs,
-          timeLimit(idleTimeoutNs + MAX_FINAL_READ_NS, eachThread(readLogs(ends, idleTimeoutNs))),
-        ),
+        later(waitNs, timeLimit(idleTimeoutNs + MAX_FINAL_READ_NS, eachThread(readLogs(ends, idleTimeoutNs)))),
       checkers: {
         log: checkLogs,
         stats: createStatsChecker({ needs: ['send', 'poll'] }),
@@ -183,10 +173,7 @@ export default defineProgramWorkload<LogCall, typeof options>({
       if (f === 'assign') {
         offsets = Object.fromEntries(value)
         if (!('isRewind' in call))
-          await ask(
-            { type: 'list_committed_offsets', keys: Object.keys(offsets) },
-            committedOffsetsReply,
-          )
+          await ask({ type: 'list_committed_offsets', keys: Object.keys(offsets) }, committedOffsetsReply)
         return value
       }
       if (f !== 'send') return [['poll', await poll(offsets, ask)]]

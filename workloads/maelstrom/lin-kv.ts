@@ -1,6 +1,6 @@
 /**
- * The `register` workload for Maelstrom programs. Unlike Maelstrom, it also checks that a compare-and-set fails only if the
- * value differs.
+ * The `register` workload for Maelstrom programs. Unlike Maelstrom, it also checks that a compare-and-set fails only if
+ * the value differs.
  */
 import { z } from 'zod'
 import { errorCodes, Refused, type RegisterCall } from '../../harness/index.ts'
@@ -26,16 +26,13 @@ export default defineProgramWorkload({
   open: defineProgramClient<RegisterCall>(() => async ({ f, key, value }, ask) => {
     try {
       if (f === 'read') return (await ask({ type: f, key }, readReply)).value
-      await ask(
-        f === 'write' ? { type: f, key, value } : { type: f, key, from: value[0], to: value[1] },
-      )
+      await ask(f === 'write' ? { type: f, key, value } : { type: f, key, from: value[0], to: value[1] })
       return value
     } catch (error) {
       const code = error instanceof DefiniteErrorReply ? error.code : undefined
       const isMissing = code === errorCodes['key-does-not-exist'].code
       if (f === 'read' && isMissing) return null
-      if (f === 'cas' && (isMissing || code === errorCodes['precondition-failed'].code))
-        throw new Refused(value)
+      if (f === 'cas' && (isMissing || code === errorCodes['precondition-failed'].code)) throw new Refused(value)
       throw error
     }
   }),

@@ -1,4 +1,7 @@
-/** An eventually consistent counter: each node's final read must be the sum of all acknowledged adds and some indeterminate ones. */
+/**
+ * An eventually consistent counter: each node's final read must be the sum of all acknowledged adds and some
+ * indeterminate ones.
+ */
 
 import { z } from 'zod'
 import type { Verdict } from '../../checkers/core/checker.ts'
@@ -33,8 +36,8 @@ const MAX_DELTA = 4
 const options = { 'settle-ms': settleOptions['settle-ms'] }
 
 /**
- * Returns the counter checker, modified to omit the adds from the proof of a wrong final sum. Every add contributes to the
- * sum, so listing a few early adds would point the user to unrelated faults.
+ * Returns the counter checker, modified to omit the adds from the proof of a wrong final sum. Every add contributes to
+ * the sum, so listing a few early adds would point the user to unrelated faults.
  */
 const checkCounter = (reads: 'all' | 'final'): Checker => {
   const check = createCounterChecker({ reads })
@@ -55,9 +58,7 @@ const mentionStaleRead = (verdict: Verdict, history: History): readonly string[]
   const [main, last] = findObservations(history, 'messages')
   if (verdict.valid !== false || last?.staleRead === undefined) return []
   if (last.staleRead === main!.staleRead) return []
-  return [
-    `after the last add, ${last.staleRead}; a node sees the latest state after a write of its own`,
-  ]
+  return [`after the last add, ${last.staleRead}; a node sees the latest state after a write of its own`]
 }
 
 export const defineCounterWorkload = (summary: string, minDelta: number): ProgramWorkload =>
@@ -71,16 +72,11 @@ export const defineCounterWorkload = (summary: string, minDelta: number): Progra
       return {
         // Start with an add, so that even the shortest run has one.
         generator: iterateRandomly(stream(random.seed), true, (rng, isFirst) => [
-          rng.int(0, 1) === 0 && !isFirst
-            ? read
-            : { f: 'add', value: rng.int(minDelta, MAX_DELTA) },
+          rng.int(0, 1) === 0 && !isFirst ? read : { f: 'add', value: rng.int(minDelta, MAX_DELTA) },
           false,
         ]),
         // Wait the full settling time: a correct sum can still become wrong if a late retry is counted twice.
-        final: later(
-          milliseconds(options['settle-ms']),
-          timeLimit(FINAL_READ_RETRY_NS, readByAll([read])),
-        ),
+        final: later(milliseconds(options['settle-ms']), timeLimit(FINAL_READ_RETRY_NS, readByAll([read]))),
         checkers: {
           counter: withHints(
             unknownUnlessSettled(checkCounter(level === 'linearizable' ? 'all' : 'final')),

@@ -48,18 +48,14 @@ export const nullableListSchema = <T>(item: z.ZodType<T>) =>
     .transform((items) => items ?? [])
 
 /** The schema of a required field of any type. */
-export const requiredValueSchema = z
-  .unknown()
-  .refine((value) => value !== undefined, 'expected a value')
+export const requiredValueSchema = z.unknown().refine((value) => value !== undefined, 'expected a value')
 
 /**
  * Defines a client that sends Maelstrom requests to a node of the user's program.
  * @param createClient is called once per client, and returns the function that turns each call into requests
  */
 export const defineProgramClient =
-  <C extends Call>(
-    createClient: () => (call: C, ask: SendRequest) => Promise<unknown>,
-  ): OpenClient =>
+  <C extends Call>(createClient: () => (call: C, ask: SendRequest) => Promise<unknown>): OpenClient =>
   async ({ cluster, node, timeoutMs = 5000 }): Promise<Client> => {
     const conversation = await cluster.messages!.open(node.name)
     const perform = createClient()
@@ -107,15 +103,9 @@ const answerFields = {
   list_committed_offsets_ok: ['offsets'],
 }
 
-export const defineProgramWorkload = <
-  C extends Call,
-  const O extends Options,
-  L extends string = string,
->(
-  workload: Omit<Workload<'program', O, C, L>, 'client'> &
-    Omit<ProgramWorkload, keyof Workload | 'answerFields'>,
-): ProgramWorkload =>
-  ({ ...workload, answerFields, client: 'program' }) as unknown as ProgramWorkload
+export const defineProgramWorkload = <C extends Call, const O extends Options, L extends string = string>(
+  workload: Omit<Workload<'program', O, C, L>, 'client'> & Omit<ProgramWorkload, keyof Workload | 'answerFields'>,
+): ProgramWorkload => ({ ...workload, answerFields, client: 'program' }) as unknown as ProgramWorkload
 
 /** How long failed final reads are retried. */
 export const FINAL_READ_RETRY_NS = 4e9
@@ -133,13 +123,16 @@ export const settleOptions = {
     type: 'flag',
     summary: 'whether final reads begin at once, and are repeated until the nodes have converged',
     default: false,
-    // Hunts always read early, which shortens each run. The only cost is that message counts are no longer comparable with
-    // Maelstrom's.
+    // Hunts always read early, which shortens each run. The only cost is that message counts are no longer comparable
+    // with Maelstrom's.
     drawn: [true],
   },
 } as const
 
-/** Returns the delay before the final reads: none with `read-early`, and otherwise the full settling time, as in Maelstrom. */
+/**
+ * Returns the delay before the final reads: none with `read-early`, and otherwise the full settling time, as in
+ * Maelstrom.
+ */
 export const finalReadDelayNs = (options: OptionValues<typeof settleOptions>): number =>
   options['read-early'] ? 0 : milliseconds(options['settle-ms'])
 
@@ -150,18 +143,13 @@ export const finalReadDelayNs = (options: OptionValues<typeof settleOptions>): n
 export const unknownUnlessSettled = (check: Checker): Checker =>
   withRules(check.rules, (history, limits) => {
     const verdict = check(history, limits)
-    const hasEnded = readObservations(history).some(
-      (one) => one.kind === 'phase' && one.phase === 'end',
-    )
+    const hasEnded = readObservations(history).some((one) => one.kind === 'phase' && one.phase === 'end')
     if (hasEnded && verdict.valid !== false) return verdict
     const unknownVerdict: Verdict | undefined = hasEnded
       ? findSlowHostVerdict(history)
       : { valid: 'unknown', reason: 'the run ended before its final reads' }
     if (unknownVerdict === undefined) return verdict
-    const invented =
-      verdict.valid === false
-        ? verdict.anomalies.find(({ type }) => type === 'unexpected')
-        : undefined
+    const invented = verdict.valid === false ? verdict.anomalies.find(({ type }) => type === 'unexpected') : undefined
     return invented === undefined ? unknownVerdict : { valid: false, anomalies: [invented] }
   })
 

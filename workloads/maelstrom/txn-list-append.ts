@@ -31,8 +31,8 @@ const also = {
 const MIN_READS_FOR_HINTS = 20
 
 /**
- * Returns hints about common mistakes in a program. Even a valid run may get one: weak isolation levels allow a node to never
- * replicate its data, or to drop it, but the author rarely intends that.
+ * Returns hints about common mistakes in a program. Even a valid run may get one: weak isolation levels allow a node to
+ * never replicate its data, or to drop it, but the author rarely intends that.
  */
 const listHints = (verdict: Verdict, history: History): readonly string[] => {
   const answered = [...history.operations()].filter(({ outcome }) => outcome === 'ok')
@@ -53,7 +53,10 @@ const listHints = (verdict: Verdict, history: History): readonly string[] => {
   ]
 }
 
-/** Plans the workload, and adds a checker for each isolation level in the option `also`. @throws UsageError for an unknown level */
+/**
+ * Plans the workload, and adds a checker for each isolation level in the option `also`.
+ * @throws UsageError for an unknown level
+ */
 const planLevels = (workload: Workload, context: PlanContext): Plan => {
   const plan = workload.plan(context)
   const { client: name } = workload
@@ -64,8 +67,7 @@ const planLevels = (workload: Workload, context: PlanContext): Plan => {
   const others = context.options.also === 'none' ? [] : String(context.options.also).split(',')
   for (const other of others) {
     const level = resolveIsolationLevel(other)
-    if (level === undefined)
-      throw new UsageError(`--option also: unknown isolation level ${JSON.stringify(other)}`)
+    if (level === undefined) throw new UsageError(`--option also: unknown isolation level ${JSON.stringify(other)}`)
     checkers[level] = workload.plan({ ...context, level }).checkers[name]!
   }
   // Maelstrom accepts nodes that never converge, so a level that allows stale reads gets no final reads.
@@ -76,24 +78,17 @@ const planLevels = (workload: Workload, context: PlanContext): Plan => {
 /** Adapts a transactional workload to Maelstrom's `txn` messages. @param read the schema of a read's result */
 export const defineTransactionWorkload = (workload: Workload, read: z.ZodType): ProgramWorkload => {
   const step = z.union(
-    [
-      z.tuple([z.literal('r'), z.unknown(), read]),
-      z.tuple([z.enum(['w', 'append']), z.unknown(), z.unknown()]),
-    ],
+    [z.tuple([z.literal('r'), z.unknown(), read]), z.tuple([z.enum(['w', 'append']), z.unknown(), z.unknown()])],
     'expected an operation of the request, for a read with what it returned',
   )
   const answer = z.object({ txn: z.array(step) })
-  const outline = (steps: readonly (readonly unknown[])[]): string =>
-    steps.map(([f, key]) => `${f} ${key}`).join()
+  const outline = (steps: readonly (readonly unknown[])[]): string => steps.map(([f, key]) => `${f} ${key}`).join()
   const { 'settle-ms': _, ...options } = workload.options
   return defineProgramWorkload({
     ...workload,
     options: { ...options, also },
     plan: (context) => planLevels(workload, context),
-    claim: createMaelstromClaim(
-      'strict-serializable',
-      'the default; choose another level with --promise',
-    ),
+    claim: createMaelstromClaim('strict-serializable', 'the default; choose another level with --promise'),
     open: defineProgramClient<ListAppendCall>(() => async ({ value }, ask) => {
       const matchingReply = answer.refine(({ txn }) => outline(txn) === outline(value), {
         path: ['txn'],

@@ -1,6 +1,6 @@
 /**
- * The `rw-register` workload for Maelstrom programs. As in Maelstrom, the version order assumes that writes follow reads
- * within a transaction.
+ * The `rw-register` workload for Maelstrom programs. As in Maelstrom, the version order assumes that writes follow
+ * reads within a transaction.
  */
 import { z } from 'zod'
 import type { Option } from '../../harness/index.ts'

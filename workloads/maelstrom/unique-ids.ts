@@ -4,12 +4,7 @@ import { uniqueIdsChecker } from '../../checkers/data-types/unique-ids.ts'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { repeat } from '../../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
-import {
-  createMaelstromClaim,
-  defineProgramClient,
-  defineProgramWorkload,
-  requiredValueSchema,
-} from './shared.ts'
+import { createMaelstromClaim, defineProgramClient, defineProgramWorkload, requiredValueSchema } from './shared.ts'
 
 const answer = z.object({ id: requiredValueSchema.refine((id) => id !== null, 'expected an id') })
 

@@ -6,10 +6,7 @@ import type { Checker } from '../../harness/index.ts'
 import { done } from '../../harness/run/generators/index.ts'
 import { withFinalReads } from './durability.ts'
 
-const transact = (
-  step: readonly unknown[],
-  type: EventInput['type'] = 'ok',
-): readonly EventInput[] =>
+const transact = (step: readonly unknown[], type: EventInput['type'] = 'ok'): readonly EventInput[] =>
   (['invoke', type] as const).map((one) => ({
     process: type === 'info' ? 1 : 0,
     type: one,
@@ -18,15 +15,11 @@ const transact = (
     value: [step],
   }))
 
-const append = (element: number, type?: EventInput['type']) =>
-  transact(['append', 0, element], type)
+const append = (element: number, type?: EventInput['type']) => transact(['append', 0, element], type)
 const read = (...elements: readonly number[]) => transact(['r', 0, elements])
 
 const judge = (claimed: string, ...transactions: readonly (readonly EventInput[])[]) => {
-  const { checkers } = withFinalReads(
-    { claimed, options: { 'settle-ms': 0 } },
-    { generator: done, checkers: {} },
-  )
+  const { checkers } = withFinalReads({ claimed, options: { 'settle-ms': 0 } }, { generator: done, checkers: {} })
   return (checkers.durability as Checker)(History.from(transactions.flat()), unlimited).valid
 }
 

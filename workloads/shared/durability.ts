@@ -1,18 +1,15 @@
 /**
- * The final reads of the transactional workloads. Without them, no client would ever read the last writes of a run, or a key
- * that the workload has retired.
+ * The final reads of the transactional workloads. Without them, no client would ever read the last writes of a run, or
+ * a key that the workload has retired.
  *
- * If the promise respects real time, the isolation checker reports a final read that misses a write. Other levels allow a
- * stale snapshot, so the reads repeat for the settling time, and the `durability` checker reports what is still missing.
+ * If the promise respects real time, the isolation checker reports a final read that misses a write. Other levels allow
+ * a stale snapshot, so the reads repeat for the settling time, and the `durability` checker reports what is still
+ * missing.
  */
 
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { type Rule, situationFromStat, withRules } from '../../checkers/core/rule.ts'
-import {
-  defineChecker,
-  explainMissingFinalReads,
-  makeVerdict,
-} from '../../checkers/shared/define-checker.ts'
+import { defineChecker, explainMissingFinalReads, makeVerdict } from '../../checkers/shared/define-checker.ts'
 import { abbreviateList, formatTime, pluralize } from '../../checkers/shared/format.ts'
 import { implies, listModelsForbidding } from '../../checkers/shared/promises.ts'
 import type { Anomaly, Checker, Generator, Plan } from '../../harness/index.ts'
@@ -39,7 +36,9 @@ const ROUND_NS = milliseconds(30_000)
 const RETRIES = 9
 const RETRY_NS = milliseconds(250)
 
-/** Adds final reads of all written keys to a plan and, if the promise allows stale snapshots, the `durability` checker. */
+/**
+ * Adds final reads of all written keys to a plan and, if the promise allows stale snapshots, the `durability` checker.
+ */
 export const withFinalReads = <C extends Transaction>(
   context: { readonly claimed: string; readonly options: { readonly 'settle-ms': number } },
   plan: Plan<C>,
@@ -72,12 +71,13 @@ export const withFinalReads = <C extends Transaction>(
 const planReads = (keys: readonly number[]): readonly Transaction[] =>
   Array.from({ length: Math.ceil(keys.length / KEYS_PER_READ) }, (_, nth) => ({
     f: 'txn',
-    value: keys
-      .slice(nth * KEYS_PER_READ, (nth + 1) * KEYS_PER_READ)
-      .map((key) => ['r', key, null]),
+    value: keys.slice(nth * KEYS_PER_READ, (nth + 1) * KEYS_PER_READ).map((key) => ['r', key, null]),
   }))
 
-/** Every thread reads the latest keys. Some workloads write thousands of keys, so any one thread reads each of the others. */
+/**
+ * Every thread reads the latest keys. Some workloads write thousands of keys, so any one thread reads each of the
+ * others.
+ */
 const readRound = <C extends Transaction>(reads: readonly C[]): Generator<C> =>
   timeLimit(ROUND_NS, phases(readByAll(reads.slice(0, 1)), readEach(reads.slice(1), RETRIES)))
 
@@ -110,7 +110,10 @@ interface Write {
 }
 
 class Writes {
-  /** The acknowledged writes of each key that a transaction has tried to write. The key of the latest attempt comes last. */
+  /**
+   * The acknowledged writes of each key that a transaction has tried to write. The key of the latest attempt comes
+   * last.
+   */
   private readonly byKey = new Map<number, Write[]>()
   private readonly invoked = new Map<unknown, number>()
 
@@ -138,7 +141,9 @@ class Writes {
     return [...this.byKey].flatMap(([key, acknowledged]) => (acknowledged.length > 0 ? key : []))
   }
 
-  /** Lists the acknowledged writes that a read certainly lacks. Any value of a register may have overwritten the others. */
+  /**
+   * Lists the acknowledged writes that a read certainly lacks. Any value of a register may have overwritten the others.
+   */
   listMissing([, key, value]: Step): readonly Write[] {
     const acknowledged = this.byKey.get(key) ?? []
     if (!Array.isArray(value)) return value === null ? acknowledged : []
@@ -180,12 +185,9 @@ const createDurabilityChecker = (keepsAppends: boolean, settleMs: number): Check
       for (const read of listFinalReads(history, isReadOnly, settleMs))
         for (const step of read.value) {
           meter.step()
-          if (!isLoss(last.get(step[1])))
-            last.set(step[1], { read, missing: writes.listMissing(step) })
+          if (!isLoss(last.get(step[1]))) last.set(step[1], { read, missing: writes.listMissing(step) })
         }
-      const late = [...last].flatMap(([key, { missing }]) =>
-        missing.length > 0 ? String(key) : [],
-      )
+      const late = [...last].flatMap(([key, { missing }]) => (missing.length > 0 ? String(key) : []))
       const reason = `writes of the keys ${abbreviateList(late)} are missing, but no read succeeded after the settling time`
       const written = writes.listAcknowledgedKeys()
       const unread = written.filter((key) => !last.has(key)).map((key) => `key ${key}`)

@@ -1,6 +1,6 @@
 /**
- * Generators for Maelstrom's version of Jepsen's Kafka test: many short logs, one per key. A client polls the keys of its
- * latest assignment. At the end, every client reads every log from the beginning.
+ * Generators for Maelstrom's version of Jepsen's Kafka test: many short logs, one per key. A client polls the keys of
+ * its latest assignment. At the end, every client reads every log from the beginning.
  */
 
 import type { Generator, LogCall, LogPoll, LogSend } from '../../harness/index.ts'
@@ -9,12 +9,15 @@ import { type Draws, milliseconds } from '../../harness/run/generators/index.ts'
 /** An offset for each key. */
 export type OffsetsByKey = ReadonlyMap<number, number>
 
-/** An `assign` call of the final reads. Unlike other assignments, it does not make the client fetch the committed offsets. */
+/**
+ * An `assign` call of the final reads. Unlike other assignments, it does not make the client fetch the committed
+ * offsets.
+ */
 export type RewindCall = LogCall & { readonly isRewind: true }
 
 /**
- * The next action of a client: `[key, message]` sends the message, and `[key]` polls. For a poll, the key is only used if the
- * client must first be assigned a key.
+ * The next action of a client: `[key, message]` sends the message, and `[key]` polls. For a poll, the key is only used
+ * if the client must first be assigned a key.
  */
 export type SendOrPoll = readonly [key: number, message?: number]
 
@@ -43,7 +46,10 @@ export const findEndOffset = ([[, key, placed]]: readonly [LogSend]): readonly [
 export interface SendPollState {
   readonly keyChoices: Generator<{ readonly f: 'txn'; readonly value: readonly SendOrPoll[] }>
   readonly randomStream: Draws['stream']
-  /** The next poll offsets of each thread. A thread has no entry until its first assignment, and loses its entry after an error. */
+  /**
+   * The next poll offsets of each thread. A thread has no entry until its first assignment, and loses its entry after
+   * an error.
+   */
   readonly positions: ReadonlyMap<number, OffsetsByKey>
   /** The end offsets of the logs that still have messages no poll has returned. */
   readonly unread: OffsetsByKey
@@ -61,7 +67,8 @@ export const generateSendsAndPolls = (state: SendPollState): Generator<LogCall> 
     if (kind === 1 || (message === undefined && threadPositions === undefined)) {
       const keys = new Set([key, ...(catchUp === 1 ? state.unread.keys() : [])])
       const value = [...keys].map((one) => [one, threadPositions?.get(one) ?? 0] as const)
-      // If this assignment displaces a send, keep the send for the next step, so that the key's message numbers have no gaps.
+      // If this assignment displaces a send, keep the send for the next step, so that the key's message numbers have no
+      // gaps.
       const keyChoices = message === undefined ? step.next : state.keyChoices
       return {
         ...step,
@@ -69,8 +76,7 @@ export const generateSendsAndPolls = (state: SendPollState): Generator<LogCall> 
         next: generateSendsAndPolls({ ...state, randomStream, keyChoices }),
       }
     }
-    const call: LogCall =
-      message === undefined ? poll : { f: 'send', value: [['send', key, message]] }
+    const call: LogCall = message === undefined ? poll : { f: 'send', value: [['send', key, message]] }
     return {
       ...step,
       call,
@@ -96,7 +102,10 @@ export const generateSendsAndPolls = (state: SendPollState): Generator<LogCall> 
   },
 })
 
-/** The final reads poll keys in batches of this size, because polling hundreds of keys could time out in a correct program. */
+/**
+ * The final reads poll keys in batches of this size, because polling hundreds of keys could time out in a correct
+ * program.
+ */
 const KEYS_PER_POLL = 32
 
 /** The pause after a call that made no progress. */
@@ -138,10 +147,8 @@ const read = (reader: Reader): Generator<LogCall> => ({
   update({ time }, event) {
     if (event.type === 'invoke') return this
     const { ends, unfinished, assigned } = reader
-    if (event.type === 'ok' && event.f === 'assign')
-      return read({ ...reader, assigned: event.value.length })
-    const nextOffsets =
-      event.type === 'ok' && event.f === 'poll' ? findNextOffsets(event.value) : undefined
+    if (event.type === 'ok' && event.f === 'assign') return read({ ...reader, assigned: event.value.length })
+    const nextOffsets = event.type === 'ok' && event.f === 'poll' ? findNextOffsets(event.value) : undefined
     const [batch, rest] = [unfinished.slice(0, assigned), unfinished.slice(assigned)]
     // Without progress, move this batch to the back and try the other keys first.
     if (!batch.some(([key, offset]) => (nextOffsets?.get(key) ?? offset) > offset))

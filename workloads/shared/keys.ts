@@ -48,19 +48,15 @@ export const generateCallsPerKey = <C extends Call>(
   perKey<C>(threads, (key) =>
     limit(
       calls,
-      iterateRandomly(stream(random.fork(`key ${key}`).seed), 1, (rng, nth) => [
-        generateCall(rng, nth, key),
-        nth + 1,
-      ]),
+      iterateRandomly(stream(random.fork(`key ${key}`).seed), 1, (rng, nth) => [generateCall(rng, nth, key), nth + 1]),
     ),
   )
 
-export const listReadCalls = (keys: readonly Key[]) =>
-  keys.map((key) => ({ f: 'read' as const, key, value: null }))
+export const listReadCalls = (keys: readonly Key[]) => keys.map((key) => ({ f: 'read' as const, key, value: null }))
 
 /**
- * Repeats the final read of each key until `isSettled` accepts its value. Stops after about twice the grace period, when
- * unfinished work is clearly a violation.
+ * Repeats the final read of each key until `isSettled` accepts its value. Stops after about twice the grace period,
+ * when unfinished work is clearly a violation.
  */
 export const readUntilSettled =
   <C extends Call>(graceMs: number, isSettled: (value: never) => boolean) =>
@@ -77,23 +73,15 @@ const MAX_GRACE_PERIODS = 5
 const LAST_READS_MS = 2000
 
 /**
- * Like `readUntilSettled`, but goes on until no key has made progress for a grace period. Only then can a checker tell stuck work
- * from a backlog.
+ * Like `readUntilSettled`, but goes on until no key has made progress for a grace period. Only then can a checker tell
+ * stuck work from a backlog.
  * @param countProgress a number that grows with the work that a read shows
  */
 export const readUntilStuck =
-  <C extends Call>(
-    graceMs: number,
-    isSettled: (value: never) => boolean,
-    countProgress: (value: never) => number,
-  ) =>
+  <C extends Call>(graceMs: number, isSettled: (value: never) => boolean, countProgress: (value: never) => number) =>
   (keys: readonly Key[]): Generator<C> => {
     const patienceNs = milliseconds(graceMs + LAST_READS_MS)
-    const from = (
-      reads: Generator<C>,
-      counts: ReadonlyMap<unknown, number>,
-      until?: number,
-    ): Generator<C> => ({
+    const from = (reads: Generator<C>, counts: ReadonlyMap<unknown, number>, until?: number): Generator<C> => ({
       step(context) {
         const end = until ?? context.time + patienceNs
         const step = context.time < end ? reads.step(context) : { kind: 'done' as const }

@@ -1,36 +1,23 @@
-/** Runs every workload at every consistency model that it can check, against in-memory stores that each provide exactly one model. */
+/**
+ * Runs every workload at every consistency model that it can check, against in-memory stores that each provide exactly
+ * one model.
+ */
 import { describe, expect, test } from 'vitest'
 import { combineValidity, unlimited, type Verdict } from '../../checkers/core/checker.ts'
 import { History, type HistoryEvent } from '../../checkers/core/history/history.ts'
-import {
-  type ConsistencyModel,
-  consistencyModels,
-  implies,
-} from '../../checkers/shared/promises.ts'
+import { type ConsistencyModel, consistencyModels, implies } from '../../checkers/shared/promises.ts'
 import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { loadCatalog } from '../../harness/base/catalog.ts'
 import { collectDefaults } from '../../harness/base/define.ts'
 import { type Call, type Generator, type Key, random, type Workload } from '../../harness/index.ts'
 import { canJudge, findLevel } from '../../harness/judge/promise.ts'
-import {
-  done,
-  milliseconds,
-  phases,
-  stagger,
-  stream,
-  timeLimit,
-} from '../../harness/run/generators/index.ts'
+import { done, milliseconds, phases, stagger, stream, timeLimit } from '../../harness/run/generators/index.ts'
 import { simulate } from '../../harness/run/simulate-calls.ts'
 import { listPrefixAnomalies } from '../../harness/testing/prefixes.ts'
 import { fileStores, outboxStores, queueStores, watchStores } from '../testing/message-stores.ts'
 import { counterStores, registerStores, setStores } from '../testing/object-stores.ts'
 import type { StoresByPromise } from '../testing/store.ts'
-import {
-  bankStores,
-  listStores,
-  predicateStores,
-  rowStores,
-} from '../testing/transaction-stores.ts'
+import { bankStores, listStores, predicateStores, rowStores } from '../testing/transaction-stores.ts'
 
 const catalog = await loadCatalog()
 const workloads = new Map<string, Workload>([
@@ -38,7 +25,9 @@ const workloads = new Map<string, Workload>([
   ...[...catalog.programWorkloads].map(([name, one]) => [`program ${name}`, one] as const),
 ])
 
-/** The in-memory stores for each workload, keyed by the workload's client type, or by its name for Maelstrom workloads. */
+/**
+ * The in-memory stores for each workload, keyed by the workload's client type, or by its name for Maelstrom workloads.
+ */
 const storesByType: Readonly<Record<string, StoresByPromise>> = {
   register: registerStores,
   'read-write': registerStores,
@@ -74,15 +63,18 @@ const OPTIONS = {
   compact: 2,
 }
 /**
- * Seeds cycle through these values of `ops-per-key`. Low values expose wrong final values. With a high value, keys are still
- * changing when the final reads begin.
+ * Seeds cycle through these values of `ops-per-key`. Low values expose wrong final values. With a high value, keys are
+ * still changing when the final reads begin.
  */
 const OPS_PER_KEY = [12, 4, 150]
 const THREADS = 4
 const RUN_MS = 700
 /** Transactional workloads run for less time: their anomalies are frequent, and minimizing them is slow. */
 const TRANSACTIONS_MS = 70
-/** The seeds with which a weaker store shows its anomaly, where seed 1 does not. After a change to a workload, try others. */
+/**
+ * The seeds with which a weaker store shows its anomaly, where seed 1 does not. After a change to a workload, try
+ * others.
+ */
 const SEEDS: Readonly<Record<string, number>> = {
   'files: exactly-once against at-least-once': 2,
   'files: at-least-once against nothing': 2,
@@ -132,12 +124,7 @@ const planAt = (workload: Workload, claimed: string, seed: number) =>
   })
 
 /** Runs a workload against a store, including the final reads for the given promise, and returns the history. */
-const recordHistory = async (
-  workload: Workload,
-  promise: string,
-  store: StoresByPromise[string],
-  seed: number,
-) => {
+const recordHistory = async (workload: Workload, promise: string, store: StoresByPromise[string], seed: number) => {
   const { generator, final = done, observe } = planAt(workload, promise, seed)
   const keys = new Set<Key>()
   const readFinalState: Generator = {
@@ -183,8 +170,7 @@ const isValid = ({ valid }: Verdict): boolean => valid === true
 const isViolation = (verdicts: readonly Verdict[]): boolean =>
   combineValidity(verdicts.map(({ valid }) => valid)) === false
 
-const listAccepted = (workload: Workload) =>
-  consistencyModels.filter((one) => canJudge(workload, one))
+const listAccepted = (workload: Workload) => consistencyModels.filter((one) => canJudge(workload, one))
 const listLevels = ({ promises = {} }: Workload) => Object.keys(promises) as ConsistencyModel[]
 
 describe.each([...workloads.keys()])('the promise table row of %s', (name) => {
@@ -194,23 +180,18 @@ describe.each([...workloads.keys()])('the promise table row of %s', (name) => {
   test('maps each level to itself, and never checks a stronger promise at a weaker level', () => {
     if (name !== 'commands') expect(levels).not.toEqual([])
     for (const level of levels) expect(findLevel(workload, level)).toBe(level)
-    const rank = (promise: string) =>
-      levels.indexOf(findLevel(workload, promise) as ConsistencyModel)
+    const rank = (promise: string) => levels.indexOf(findLevel(workload, promise) as ConsistencyModel)
     const accepted = listAccepted(workload)
     const inversions = accepted.flatMap((one) =>
-      accepted
-        .filter((other) => implies(one, other) && rank(one) > rank(other))
-        .map((other) => [one, other]),
+      accepted.filter((other) => implies(one, other) && rank(one) > rank(other)).map((other) => [one, other]),
     )
     expect(inversions).toEqual([])
   })
 
-  // A workload with a single level needs no stores here. It always uses the same checkers, and its own tests cover them.
+  // A workload with a single level needs no stores here. It always uses the same checkers, and its own tests cover
+  // them.
   test('is tested against in-memory stores if it has more than one level', () => {
-    const isEquivalentWithStores = ([other, { plan, promises }]: readonly [
-      string,
-      Workload,
-    ]): boolean =>
+    const isEquivalentWithStores = ([other, { plan, promises }]: readonly [string, Workload]): boolean =>
       plan === workload.plan && promises === workload.promises && findStores(other) !== undefined
     expect(levels.length <= 1 || [...workloads].some(isEquivalentWithStores)).toBe(true)
   })
@@ -236,12 +217,10 @@ describe.each([...workloads.keys()].filter(findStores))('the %s workload', (name
           ).toEqual([])
           if (promise === strongest) {
             const { checkers } = planAt(workload, promise, 1)
-            expect(
-              listPrefixAnomalies(history, checkers, propertyRuns(2)),
-              `prefixes of ${label}`,
-            ).toEqual([])
+            expect(listPrefixAnomalies(history, checkers, propertyRuns(2)), `prefixes of ${label}`).toEqual([])
           }
-          // If a verdict is not valid, record a new history for this promise: a weaker promise may need later final reads.
+          // If a verdict is not valid, record a new history for this promise: a weaker promise may need later final
+          // reads.
           const finalVerdicts = all.every(isValid)
             ? all
             : runCheckers(workload, promise, await recordHistory(workload, promise, store, seed))
@@ -250,33 +229,26 @@ describe.each([...workloads.keys()].filter(findStores))('the %s workload', (name
             label,
           ).toEqual([])
         }
-        const failed = accepted.filter(
-          (one) => implies(promise, one) && isViolation(verdicts.get(one)!),
-        )
+        const failed = accepted.filter((one) => implies(promise, one) && isViolation(verdicts.get(one)!))
         if (failed.length > 0) expect(isViolation(all), `${label}: fails ${failed}`).toBe(true)
       }
     }
   })
 
-  /** Returns the next weaker levels. For the weakest level, returns the name of a store that violates even that level. */
+  /**
+   * Returns the next weaker levels. For the weakest level, returns the name of a store that violates even that level.
+   */
   const listNextWeaker = (level: ConsistencyModel): readonly string[] => {
     const others = levels.filter((other) => other !== level && implies(level, other))
-    const next = others.filter(
-      (one) => !others.some((other) => other !== one && implies(other, one)),
-    )
+    const next = others.filter((one) => !others.some((other) => other !== one && implies(other, one)))
     const below = level === 'read-committed' ? 'read-uncommitted' : 'nothing'
     return next.length > 0 ? next : Object.keys(stores).filter((kept) => kept === below)
   }
-  const pairs = levels.flatMap((level) =>
-    listNextWeaker(level).map((kept) => [level, kept] as const),
-  )
+  const pairs = levels.flatMap((level) => listNextWeaker(level).map((kept) => [level, kept] as const))
 
-  test.each(pairs)(
-    'checked at %s, finds a violation in a store that only provides %s',
-    async (level, kept) => {
-      const seed = SEEDS[`${name}: ${level} against ${kept}`] ?? 1
-      const history = await recordHistory(workload, level, stores[kept]!, seed)
-      expect(isViolation(runCheckers(workload, level, history))).toBe(true)
-    },
-  )
+  test.each(pairs)('checked at %s, finds a violation in a store that only provides %s', async (level, kept) => {
+    const seed = SEEDS[`${name}: ${level} against ${kept}`] ?? 1
+    const history = await recordHistory(workload, level, stores[kept]!, seed)
+    expect(isViolation(runCheckers(workload, level, history))).toBe(true)
+  })
 })

@@ -1,17 +1,20 @@
 /**
- * Maps the consistency model that a system promises to the level at which each workload checks it. For example, the register
- * workloads check a system that promises `read-committed` at the level `eventual`.
+ * Maps the consistency model that a system promises to the level at which each workload checks it. For example, the
+ * register workloads check a system that promises `read-committed` at the level `eventual`.
  *
- * Each row belongs to a workload. It lists the levels that the workload can distinguish, from strong to weak, each with the
- * promises checked at that level. A promise belongs to the first level that lists it; an unlisted promise is a usage error.
- * `promise-table.test.ts` verifies that each level rejects a store that passes the next weaker level, and that a stronger
- * promise is never checked less strictly than a weaker one.
+ * Each row belongs to a workload. It lists the levels that the workload can distinguish, from strong to weak, each with
+ * the promises checked at that level. A promise belongs to the first level that lists it; an unlisted promise is a
+ * usage error. `promise-table.test.ts` verifies that each level rejects a store that passes the next weaker level, and
+ * that a stronger promise is never checked less strictly than a weaker one.
  */
 import { atLeast, listModelsForbidding } from '../../checkers/shared/promises.ts'
 import type { PromiseLevels } from '../../harness/index.ts'
 
 const linearizable = atLeast('linearizable')
-/** For single operations, strong snapshot isolation equals linearizability, and its session variant equals sequential consistency. */
+/**
+ * For single operations, strong snapshot isolation equals linearizability, and its session variant equals sequential
+ * consistency.
+ */
 const linearizableOperations = atLeast('strong-snapshot-isolation')
 const sequentialOperations = atLeast('strong-session-snapshot-isolation')
 /** For single operations, these promises only guarantee that no acknowledged write is lost. */
@@ -59,17 +62,11 @@ const deliveries = {
 } as const
 
 /**
- * The row for workloads that check an invariant, such as unique IDs. Lagging replicas must keep the invariant too, so all
- * promises share one level.
+ * The row for workloads that check an invariant, such as unique IDs. Lagging replicas must keep the invariant too, so
+ * all promises share one level.
  */
 const invariant = {
-  eventual: [
-    ...atLeast('causal'),
-    ...atLeast('exactly-once'),
-    'consistent-prefix',
-    'eventual',
-    'best-effort',
-  ],
+  eventual: [...atLeast('causal'), ...atLeast('exactly-once'), 'consistent-prefix', 'eventual', 'best-effort'],
 } as const
 
 /** The row for workloads that check only the final state. They cannot verify a promise about earlier reads. */
@@ -130,7 +127,10 @@ export const promiseLevelsByWorkload = {
     eventual: [...atLeast('exactly-once'), 'eventual'],
     'best-effort': ['best-effort'],
   },
-  /** The row for workloads that always report a duplicated message or step as a violation. It therefore omits `at-least-once`. */
+  /**
+   * The row for workloads that always report a duplicated message or step as a violation. It therefore omits
+   * `at-least-once`.
+   */
   once: { 'exactly-once': [...atLeast('exactly-once'), 'eventual', 'best-effort'] },
   /** A job may run again after its claim has expired, so no stronger promise can be checked. */
   jobQueue: { 'at-least-once': ['at-least-once', 'best-effort'] },

@@ -17,12 +17,13 @@ import type { promiseLevelsByWorkload } from './promise-table.ts'
 
 export type RegisterLevel = keyof typeof promiseLevelsByWorkload.registers
 
-/** Returns the checkers for a level. Every level also requires that the replicas converge without losing an acknowledged write. */
-export const selectRegisterCheckers = (
-  level: RegisterLevel,
-  model: Model,
-): Readonly<Record<string, Checker>> => {
-  // If written values repeat, a level's checker may return unknown. `atLevel` then infers the verdict from stronger and weaker levels.
+/**
+ * Returns the checkers for a level. Every level also requires that the replicas converge without losing an acknowledged
+ * write.
+ */
+export const selectRegisterCheckers = (level: RegisterLevel, model: Model): Readonly<Record<string, Checker>> => {
+  // If written values repeat, a level's checker may return unknown. `atLevel` then infers the verdict from stronger and
+  // weaker levels.
   const withFallback = (name: string, check: Checker | string) => ({
     [name]: withLevelFallback(name, check as Checker, model),
   })
@@ -49,11 +50,10 @@ export const selectRegisterCheckers = (
 }
 
 /**
- * Returns which earlier writes a write must supersede: all writes that completed before it (`realtime`), or only the writes
- * that its process has seen (`session`).
+ * Returns which earlier writes a write must supersede: all writes that completed before it (`realtime`), or only the
+ * writes that its process has seen (`session`).
  */
-const findWriteOrder = (level: RegisterLevel) =>
-  implies(level, 'linearizable-writes') ? 'realtime' : 'session'
+const findWriteOrder = (level: RegisterLevel) => (implies(level, 'linearizable-writes') ? 'realtime' : 'session')
 
 /** Reads every key at every node. If the level lets reads lag, keys are read again until they are up to date. */
 export const planFinalReads = <C extends RegisterCall>(
@@ -76,19 +76,19 @@ export const planFinalReads = <C extends RegisterCall>(
 }
 
 /**
- * Tracks the values that acknowledged writes have overwritten. A replica that returns one is lagging or has lost a write, so
- * the final reads retry it.
+ * Tracks the values that acknowledged writes have overwritten. A replica that returns one is lagging or has lost a
+ * write, so the final reads retry it.
  *
  * When a write is invoked, the values known at that moment are recorded. If the write is acknowledged, they become
- * overwritten. For example, if write 1 completes before write 2 is invoked, and write 2 completes, then 1 and the initial
- * null are overwritten. If the two writes overlap, neither overwrites the other. With the order `session`, a write only
- * overwrites values that its own process has read or written.
+ * overwritten. For example, if write 1 completes before write 2 is invoked, and write 2 completes, then 1 and the
+ * initial null are overwritten. If the two writes overlap, neither overwrites the other. With the order `session`, a
+ * write only overwrites values that its own process has read or written.
  */
 class OverwrittenValues {
   private readonly overwrittenByKey = new Map<Key | undefined, Set<unknown>>()
   /**
-   * The values that the next write would overwrite, for each key. With the order `session`, each process has its own entry
-   * per key.
+   * The values that the next write would overwrite, for each key. With the order `session`, each process has its own
+   * entry per key.
    */
   private readonly known = new Map<string, Set<unknown>>()
   /** By process: the values that its pending write will overwrite if it is acknowledged. */

@@ -9,12 +9,7 @@ import type { promiseLevelsByWorkload } from './promise-table.ts'
 
 type SetLevel = keyof typeof promiseLevelsByWorkload.set
 
-const causal = [
-  'read-your-writes',
-  'monotonic-reads',
-  'monotonic-writes',
-  'writes-follow-reads',
-] as const
+const causal = ['read-your-writes', 'monotonic-reads', 'monotonic-writes', 'writes-follow-reads'] as const
 
 const orders: Readonly<Record<SetLevel, readonly OrderRule[]>> = {
   // The set checker already rejects stale reads at this level, which implies the remaining ordering rules.
@@ -39,7 +34,9 @@ export const selectSetChecker = (level: SetLevel, claimed: string): Checker =>
     order: orders[level],
   })
 
-/** Every thread rereads the set until all reads agree and contain every acknowledged element, or `settleMs` has passed. */
+/**
+ * Every thread rereads the set until all reads agree and contain every acknowledged element, or `settleMs` has passed.
+ */
 export const planFinalReads = (
   level: SetLevel,
   settleMs: number,

@@ -11,8 +11,8 @@ export interface FinalRead<C extends Call> {
 }
 
 /**
- * Lists the successful reads that began after the last update and the last fault, in that order. A history that was cut off,
- * or that has an unhealed fault, has none.
+ * Lists the successful reads that began after the last update and the last fault, in that order. A history that was cut
+ * off, or that has an unhealed fault, has none.
  */
 export const listFinalReads = <C extends Call>(
   history: History<C>,

@@ -19,9 +19,9 @@ export interface TargetAnomaly {
 }
 
 /**
- * Returns the checkers for a workload that provokes one anomaly. The Elle-style checker always checks the promised isolation
- * level, so a run is useful even if that level allows the anomaly. If the level forbids the anomaly, the specialized checker
- * runs first, because its proofs are easier to read.
+ * Returns the checkers for a workload that provokes one anomaly. The Elle-style checker always checks the promised
+ * isolation level, so a run is useful even if that level allows the anomaly. If the level forbids the anomaly, the
+ * specialized checker runs first, because its proofs are easier to read.
  * @param level `read-committed` if the promised level allows the anomaly
  */
 export const selectAnomalyCheckers = (
@@ -35,13 +35,9 @@ export const selectAnomalyCheckers = (
     if (targetVerdict.valid === false) return targetVerdict
     const generalVerdict = general(history, limits)
     if (generalVerdict.valid === false) return generalVerdict
-    return targetVerdict.valid === true && generalVerdict.valid === 'unknown'
-      ? generalVerdict
-      : targetVerdict
+    return targetVerdict.valid === true && generalVerdict.valid === 'unknown' ? generalVerdict : targetVerdict
   }
   // The general checker has all rules. The target's main rule must be tested, even where the level has no rule for it.
-  const rules = general.rules!.map(
-    (rule) => check.rules!.find((own) => own.name === rule.name) ?? rule,
-  )
+  const rules = general.rules!.map((rule) => check.rules!.find((own) => own.name === rule.name) ?? rule)
   return { [name]: withRules(rules, both) }
 }

@@ -1,10 +1,11 @@
 /**
- * Derives the balances of a bank from its transfers. The total stays right if a whole transfer is lost or applied twice, so
- * the `bank` checker cannot see that.
+ * Derives the balances of a bank from its transfers. The total stays right if a whole transfer is lost or applied
+ * twice, so the `bank` checker cannot see that.
  *
- * A read must include the transfers that were acknowledged before it began, and may include any other that has not failed.
- * That gives a range for each account. For example, an account opened with 10 that has sent 3 for certain, and 2 with an
- * unknown outcome, holds 5 to 7. If the promise allows stale reads, only reads after the settling time are checked.
+ * A read must include the transfers that were acknowledged before it began, and may include any other that has not
+ * failed. That gives a range for each account. For example, an account opened with 10 that has sent 3 for certain, and
+ * 2 with an unknown outcome, holds 5 to 7. If the promise allows stale reads, only reads after the settling time are
+ * checked.
  */
 
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
@@ -53,8 +54,7 @@ export class Ledger {
     if (type === 'invoke') this.pending.set(process, event)
     const call = this.pending.get(process)!
     if (call.f === 'open')
-      for (const [account, balance] of Object.entries(call.value))
-        this.opening.set(account, balance ?? 0)
+      for (const [account, balance] of Object.entries(call.value)) this.opening.set(account, balance ?? 0)
     if (call.f !== 'transfer' || type === 'info') return
     add(type === 'ok' ? this.acknowledged : this.possible, call.value, type === 'fail' ? -1 : 1)
   }
@@ -120,12 +120,7 @@ export const createTransferChecker = (settleMs?: number): Checker<BankCall> =>
         if (read.isSettled) wrong ??= found
       }
       const reason = 'the last read lacks a transfer, but no read succeeded after the settling time'
-      return makeVerdict(
-        [wrong && describe(history, wrong)],
-        [isLate ? reason : undefined],
-        {},
-        undefined,
-      )
+      return makeVerdict([wrong && describe(history, wrong)], [isLate ? reason : undefined], {}, undefined)
     }),
   )
 

@@ -19,12 +19,9 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
 }
 
 const defineStores = (create: (behaviour: Behaviour) => InMemoryStore): StoresByPromise =>
-  Object.fromEntries(
-    Object.entries(behaviours).map(([promise, behaviour]) => [promise, () => create(behaviour)]),
-  )
+  Object.fromEntries(Object.entries(behaviours).map(([promise, behaviour]) => [promise, () => create(behaviour)]))
 
-const copy = <T>(message: T, id: number, { copies }: Behaviour): T[] =>
-  Array(id % 5 === 0 ? copies : 1).fill(message)
+const copy = <T>(message: T, id: number, { copies }: Behaviour): T[] => Array(id % 5 === 0 ? copies : 1).fill(message)
 
 export const queueStores = defineStores((behaviour) => {
   const queue: { readonly value: unknown; readonly dueMs: number }[] = []
@@ -54,8 +51,7 @@ export const outboxStores = defineStores((behaviour) => {
 })
 
 export const fileStores = defineStores((behaviour) => {
-  const mutations: (Required<FileMutation> & { readonly key: unknown; readonly dueMs: number })[] =
-    []
+  const mutations: (Required<FileMutation> & { readonly key: unknown; readonly dueMs: number })[] = []
   const read = (key: unknown, nowMs: number): readonly (number | null)[] => {
     const cells: number[] = []
     for (const { record, size, offset, ...one } of mutations)

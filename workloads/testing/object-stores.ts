@@ -12,7 +12,10 @@ interface Write {
 }
 
 interface Behaviour {
-  /** Which writes a read sees: all, the acknowledged ones, a prefix of the log, a set that is closed under causality, or any set. */
+  /**
+   * Which writes a read sees: all, the acknowledged ones, a prefix of the log, a set that is closed under causality, or
+   * any set.
+   */
   readonly sees: 'all' | 'acknowledged' | 'prefix' | 'causal' | 'any'
   /** Session guarantees: `reads` gives monotonic reads, and `writes` adds read-your-writes. */
   readonly remembers?: 'reads' | 'writes'
@@ -82,18 +85,22 @@ class Log {
     return view
   }
 
-  /** Flushes the process's buffered writes. Called after a compare-and-set, whose write must be atomic with its read. */
+  /**
+   * Flushes the process's buffered writes. Called after a compare-and-set, whose write must be atomic with its read.
+   */
   commit(process: number): void {
     this.entries.push(...this.buffered.filter((one) => one.process === process))
     this.buffered = this.buffered.filter((one) => one.process !== process)
   }
 
-  /** Moves buffered writes into the log if they are old, or if they belong to `process` or to one randomly chosen process. */
+  /**
+   * Moves buffered writes into the log if they are old, or if they belong to `process` or to one randomly chosen
+   * process.
+   */
   private flush(nowMs: number, process: number | undefined): void {
     const randomProcess = this.random.int(0, 7)
     const due = this.buffered.filter(
-      (one) =>
-        one.process === process || one.process === randomProcess || one.atMs < nowMs - LAG_MS / 2,
+      (one) => one.process === process || one.process === randomProcess || one.atMs < nowMs - LAG_MS / 2,
     )
     this.buffered = this.buffered.filter((one) => !due.includes(one))
     const isOrdered = this.behaviour.buffers === 'in-order'
@@ -103,9 +110,7 @@ class Log {
   }
 }
 
-const defineStores = (
-  perform: (log: Log, call: Call, process: number, nowMs: number) => unknown,
-): StoresByPromise =>
+const defineStores = (perform: (log: Log, call: Call, process: number, nowMs: number) => unknown): StoresByPromise =>
   Object.fromEntries(
     Object.entries(behaviours).map(([promise, behaviour]) => [
       promise,
@@ -121,8 +126,7 @@ export const registerStores = defineStores((log, { f, key, value }, process, now
     log.write(key, value, process, nowMs)
     return value
   }
-  const found =
-    log.read(process, nowMs, f === 'cas').findLast((one) => one.key === key)?.value ?? null
+  const found = log.read(process, nowMs, f === 'cas').findLast((one) => one.key === key)?.value ?? null
   if (f === 'read') return found
   const [from, to] = value as readonly [number, number]
   if (found !== from) throw new Refused([from, to, found])
@@ -139,6 +143,4 @@ const listAdds = (log: Log, { f, value }: Call, process: number, nowMs: number) 
 
 export const setStores = defineStores(listAdds)
 
-export const counterStores = defineStores((...args) =>
-  listAdds(...args)?.reduce((sum, delta) => sum + delta, 0),
-)
+export const counterStores = defineStores((...args) => listAdds(...args)?.reduce((sum, delta) => sum + delta, 0))

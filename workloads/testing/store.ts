@@ -1,14 +1,11 @@
-/** Types and helpers for in-memory test stores. Each store provides exactly one consistency model, and nothing stronger. */
+/**
+ * Types and helpers for in-memory test stores. Each store provides exactly one consistency model, and nothing stronger.
+ */
 import type { Call, Random } from '../../harness/index.ts'
 import type { CallTiming, SimulatedResponse } from '../../harness/run/simulate-calls.ts'
 
 /** An in-memory store. It applies each call at the moment of its invocation, and returns the result with a latency. */
-export type InMemoryStore = (
-  call: Call,
-  client: number,
-  nth: number,
-  when: CallTiming,
-) => SimulatedResponse<Call>
+export type InMemoryStore = (call: Call, client: number, nth: number, when: CallTiming) => SimulatedResponse<Call>
 
 /** Factories for the stores of one data type, keyed by the consistency model that each store provides. */
 export type StoresByPromise = Readonly<Record<string, (random: Random) => InMemoryStore>>

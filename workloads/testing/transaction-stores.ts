@@ -12,15 +12,17 @@ interface Commit {
 interface Behaviour {
   /** Which commits a transaction sees: a prefix of the log, a set that is closed under causality, or any set. */
   readonly sees: 'prefix' | 'causal' | 'any'
-  /** Which commits a transaction may miss: none, the commits not yet acknowledged when it began, or any recent commit. */
+  /**
+   * Which commits a transaction may miss: none, the commits not yet acknowledged when it began, or any recent commit.
+   */
   readonly misses: 'nothing' | 'concurrent' | 'recent'
   /** A writing transaction either sees every commit (`serial`), or aborts on a write-write conflict (`first-wins`). */
   readonly writers?: 'serial' | 'first-wins'
   /** Whether a process keeps seeing every commit that it has seen or made before. */
   readonly hasSessions?: true
   /**
-   * If set, each read of a transaction takes a new snapshot: a superset of the previous one (`grows`), or an unrelated one
-   * (`changes`).
+   * If set, each read of a transaction takes a new snapshot: a superset of the previous one (`grows`), or an unrelated
+   * one (`changes`).
    */
   readonly eachRead?: 'grows' | 'changes'
   /** Some transactions abort and leave their writes behind. */
@@ -59,8 +61,7 @@ interface Request {
   readonly upToDateKeys?: readonly unknown[]
 }
 
-const writesTo = ({ writes }: Commit, keys: readonly unknown[]): boolean =>
-  writes.some(([key]) => keys.includes(key))
+const writesTo = ({ writes }: Commit, keys: readonly unknown[]): boolean => writes.some(([key]) => keys.includes(key))
 
 class Database {
   private readonly log: Commit[] = []
@@ -78,8 +79,7 @@ class Database {
     const writes: (readonly [unknown, unknown])[] = []
     const result = body({
       read: (key) => {
-        if (eachRead !== undefined)
-          view = this.pickVisibleCommits(request, eachRead === 'grows' ? view : [])
+        if (eachRead !== undefined) view = this.pickVisibleCommits(request, eachRead === 'grows' ? view : [])
         const all = [...view.flatMap((commit) => commit.writes), ...writes]
         return all.flatMap(([written, value]) => (written === key ? [value] : []))
       },
@@ -93,28 +93,19 @@ class Database {
     const commit = { writes, atMs: request.nowMs, after }
     if (writes.length > 0) this.log.push(commit)
     if (hasSessions) this.sessions.set(request.process, [...view, commit])
-    if (isDirty && writes.length > 0 && this.random.int(0, 4) === 0)
-      throw new DefiniteError('abort')
+    if (isDirty && writes.length > 0 && this.random.int(0, 4) === 0) throw new DefiniteError('abort')
     return result
   }
 
-  private pickVisibleCommits(
-    { nowMs, isWriter, upToDateKeys = [] }: Request,
-    known: readonly Commit[],
-  ) {
+  private pickVisibleCommits({ nowMs, isWriter, upToDateKeys = [] }: Request, known: readonly Commit[]) {
     const { sees, misses, writers } = this.behaviour
     if (misses === 'nothing' || (isWriter && writers === 'serial')) return [...this.log]
     const dueMs = nowMs - (misses === 'concurrent' ? LATENCY_MS : LAG_MS)
     const due = this.log.filter(
       (commit) =>
-        commit.atMs <= dueMs ||
-        known.includes(commit) ||
-        writesTo(commit, upToDateKeys) ||
-        this.random.int(0, 5) === 0,
+        commit.atMs <= dueMs || known.includes(commit) || writesTo(commit, upToDateKeys) || this.random.int(0, 5) === 0,
     )
-    return sees === 'prefix'
-      ? this.log.slice(0, this.log.indexOf(due.at(-1)!) + 1)
-      : this.addDependencies(due)
+    return sees === 'prefix' ? this.log.slice(0, this.log.indexOf(due.at(-1)!) + 1) : this.addDependencies(due)
   }
 
   private addDependencies(commits: readonly Commit[]): readonly Commit[] {
@@ -146,14 +137,11 @@ const performSteps =
     const steps = call.value as readonly MicroOperation[]
     const isWriter = steps.some(([kind]) => kind !== 'r')
     const upToDateKeys = steps.flatMap(([kind, key], at) =>
-      kind === 'append' && steps.slice(at).some(([f, other]) => f === 'r' && other === key)
-        ? [key]
-        : [],
+      kind === 'append' && steps.slice(at).some(([f, other]) => f === 'r' && other === key) ? [key] : [],
     )
     return database.transact({ process, nowMs, isWriter, upToDateKeys }, ({ read, write }) =>
       steps.map(([kind, key, value]) => {
-        if (kind === 'r')
-          return [kind, key, type === 'lists' ? read(key) : (read(key).at(-1) ?? null)]
+        if (kind === 'r') return [kind, key, type === 'lists' ? read(key) : (read(key).at(-1) ?? null)]
         write(key, value)
         return [kind, key, value]
       }),
@@ -167,27 +155,24 @@ const ACCOUNTS = Array.from({ length: 8 }, (_, nth) => `a${nth + 1}`)
 
 const isolatedBanks = defineStores((database, { f, value }, process, nowMs) => {
   const upToDateKeys = f === 'open' ? ACCOUNTS : []
-  return database.transact(
-    { process, nowMs, isWriter: f !== 'read', upToDateKeys },
-    ({ read, write }) => {
-      const balanceOf = (account: string) => read(account).at(-1) as number | undefined
-      if (f === 'read') {
-        const balances = ACCOUNTS.map((account) => [account, balanceOf(account)])
-        return Object.fromEntries(balances.filter(([, balance]) => balance !== undefined))
-      }
-      if (f === 'open') {
-        for (const [account, balance] of Object.entries(value as object))
-          if (balanceOf(account) === undefined) write(account, balance)
-        return value
-      }
-      const { from, to, amount } = value as { from: string; to: string; amount: number }
-      const [source = 0, target] = [balanceOf(from), balanceOf(to)]
-      if (source < amount || target === undefined) throw new DefiniteError('too little')
-      write(from, source - amount)
-      write(to, target + amount)
+  return database.transact({ process, nowMs, isWriter: f !== 'read', upToDateKeys }, ({ read, write }) => {
+    const balanceOf = (account: string) => read(account).at(-1) as number | undefined
+    if (f === 'read') {
+      const balances = ACCOUNTS.map((account) => [account, balanceOf(account)])
+      return Object.fromEntries(balances.filter(([, balance]) => balance !== undefined))
+    }
+    if (f === 'open') {
+      for (const [account, balance] of Object.entries(value as object))
+        if (balanceOf(account) === undefined) write(account, balance)
       return value
-    },
-  )
+    }
+    const { from, to, amount } = value as { from: string; to: string; amount: number }
+    const [source = 0, target] = [balanceOf(from), balanceOf(to)]
+    if (source < amount || target === undefined) throw new DefiniteError('too little')
+    write(from, source - amount)
+    write(to, target + amount)
+    return value
+  })
 })
 
 export const bankStores: StoresByPromise = {

@@ -55,17 +55,13 @@ export class WatchServer {
     const isFifthCall = ++watch.calls === 5
     const isSilent = bug === 'goes-silent' && watch.calls > 1
     const start =
-      (bug === 'rewinds' && isFifthCall) || (bug === 'ignores-future' && from > this.revision + 1)
-        ? compacted
-        : from
+      (bug === 'rewinds' && isFifthCall) || (bug === 'ignores-future' && from > this.revision + 1) ? compacted : from
     const notices: WatchNotice[] = this.log
       .filter(([revision]) => revision >= start && !isSilent)
       .filter(([revision]) => bug !== 'drops' || revision % 7 !== 0)
       .map(([revision, changes]) => [
         revision,
-        bug === 'forgets-deletes' && revision === compacted
-          ? changes.filter(([, to]) => to !== null)
-          : changes,
+        bug === 'forgets-deletes' && revision === compacted ? changes.filter(([, to]) => to !== null) : changes,
       ])
     const last = notices.at(-1)?.[0] ?? 0
     watch.next = Math.max(from, last + 1)

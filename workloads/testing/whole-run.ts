@@ -1,10 +1,6 @@
 /** For tests: runs a workload against a store in this process, with the real engine from the plan to the verdict. */
 import { History, type HistoryEvent } from '../../checkers/core/history/history.ts'
-import {
-  type Environment,
-  type RunningCluster,
-  realEnvironment,
-} from '../../harness/backends/cluster.ts'
+import { type Environment, type RunningCluster, realEnvironment } from '../../harness/backends/cluster.ts'
 import { Scheduler } from '../../harness/backends/shared/simulated/scheduler.ts'
 import type { Catalog } from '../../harness/base/catalog.ts'
 import { type Clock, milliseconds, realClock, sleep } from '../../harness/base/clock.ts'
@@ -44,7 +40,9 @@ export interface StoreRun {
   readonly onEvent?: (event: HistoryEvent) => void
 }
 
-/** How long a request, an answer or a step of a store takes: a call takes 0.1 ms, as on the supervisor's virtual time. */
+/**
+ * How long a request, an answer or a step of a store takes: a call takes 0.1 ms, as on the supervisor's virtual time.
+ */
 const STEP_MS = 0.05
 
 const members = ['n1', 'n2', 'n3'].map((name) => ({ name, role: 'server', serves: true }))
@@ -56,8 +54,7 @@ const createSystem = ({ workload, promise, open, time }: StoreRun, clock: Clock)
   const chance = random(1).fork('jitter')
   const world: World = {
     now: () => clock.now() / 1e6,
-    sleep: (ms = STEP_MS) =>
-      sleep(clock, milliseconds(ms + (time === 'jittered' ? drawDelayMs(chance) : 0))),
+    sleep: (ms = STEP_MS) => sleep(clock, milliseconds(ms + (time === 'jittered' ? drawDelayMs(chance) : 0))),
   }
   const serve = open(world)
   let processes = 0
@@ -148,8 +145,5 @@ export const runStore = async (given: StoreRun): Promise<VerdictRecord> => {
   await testRun.executeAndHeal((problem) => problems.push(problem))
   testRun.close()
   const { checkers } = planWorkload(run, given.workload)
-  return withReasons(
-    judgeHistory(run.id, History.from(events), checkers, startLimits(DEFAULT_CHECK_LIMITS)),
-    problems,
-  )
+  return withReasons(judgeHistory(run.id, History.from(events), checkers, startLimits(DEFAULT_CHECK_LIMITS)), problems)
 }

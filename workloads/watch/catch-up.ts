@@ -1,15 +1,11 @@
 /**
- * The final phase of the watch workload. Every thread opens a watch from the first revision. Once all watches are open, every
- * thread writes once. Each thread then follows its watch until the watch has reported all of these writes, or time runs out.
+ * The final phase of the watch workload. Every thread opens a watch from the first revision. Once all watches are open,
+ * every thread writes once. Each thread then follows its watch until the watch has reported all of these writes, or
+ * time runs out.
  */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step, WatchCall } from '../../harness/index.ts'
-import {
-  createOpenWatchCall,
-  findNextRevision,
-  PAUSE_AFTER_ERROR_NS,
-  type WatchOptions,
-} from './watcher.ts'
+import { createOpenWatchCall, findNextRevision, PAUSE_AFTER_ERROR_NS, type WatchOptions } from './watcher.ts'
 
 interface CatchUpOptions extends WatchOptions {
   /** The time limit of the whole phase. */
@@ -53,8 +49,7 @@ export class CatchUpGenerator implements Generator<WatchCall> {
     const next = this.with({ end })
     for (const thread of free) {
       const call = this.call(thread, context, end)
-      if (call !== undefined)
-        return { kind: 'call', call, at: Math.max(time, this.state.at), thread, next }
+      if (call !== undefined) return { kind: 'call', call, at: Math.max(time, this.state.at), thread, next }
     }
     const isOver = free.length === threads.length && this.state.written.size === threads.length
     return isOver ? { kind: 'done' } : { kind: 'pending', until: end, next }
@@ -84,15 +79,12 @@ export class CatchUpGenerator implements Generator<WatchCall> {
     const { positions, starts, written, last } = this.state
     const { forMs, withinNs, progress } = this.options
     const position = positions.get(thread)
-    if (position === undefined)
-      return createOpenWatchCall(starts.get(thread) ?? 1, { forMs, progress })
-    // Write once all watches are open, or after a fifth of the phase, so that an unreachable node does not block the other
-    // threads.
+    if (position === undefined) return createOpenWatchCall(starts.get(thread) ?? 1, { forMs, progress })
+    // Write once all watches are open, or after a fifth of the phase, so that an unreachable node does not block the
+    // other threads.
     const mayWrite = positions.size === threads.length || time > end - 0.8 * withinNs
     if (!written.has(thread))
-      return mayWrite
-        ? { f: 'write', value: { changes: [['a', -1 - thread]] } }
-        : { f: 'watch', value: { forMs } }
+      return mayWrite ? { f: 'write', value: { changes: [['a', -1 - thread]] } } : { f: 'watch', value: { forMs } }
     const isBehind = written.size < threads.length || position <= last
     return isBehind ? { f: 'watch', value: { forMs } } : undefined
   }

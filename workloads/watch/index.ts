@@ -1,11 +1,11 @@
 /**
- * Some threads write, and the others watch all keys at their own node. A watch stays open for a random time, across many
- * short calls, so that it can span a fault. The next watch starts at a past, current or future revision. At the end, every
- * thread opens a new watch from the first revision, writes once, and follows the watch until it has reported all of these
- * writes.
+ * Some threads write, and the others watch all keys at their own node. A watch stays open for a random time, across
+ * many short calls, so that it can span a fault. The next watch starts at a past, current or future revision. At the
+ * end, every thread opens a new watch from the first revision, writes once, and follows the watch until it has reported
+ * all of these writes.
  *
- * A system that promises `eventual` or stronger must report every change. With linearizable reads, a read must also reflect
- * every change that a watch has already reported.
+ * A system that promises `eventual` or stronger must report every change. With linearizable reads, a read must also
+ * reflect every change that a watch has already reported.
  */
 
 import { createWatchChecker, type WatchPromise } from '../../checkers/data-types/watch/index.ts'
@@ -39,8 +39,7 @@ export default defineWorkload({
     },
     'load-ms': {
       type: 'integer',
-      summary:
-        'time for writes to other keys after each transaction; a node that misses many of them needs a snapshot',
+      summary: 'time for writes to other keys after each transaction; a node that misses many of them needs a snapshot',
       unit: 'ms',
       min: 0,
       max: 600_000,
@@ -65,8 +64,8 @@ export default defineWorkload({
       summary: 'duration of one call of a watch',
       unit: 'ms',
       min: 1,
-      // Keep each call shorter than the operation timeout. Otherwise no call would complete, and the system would seem to
-      // hang.
+      // Keep each call shorter than the operation timeout. Otherwise no call would complete, and the system would seem
+      // to hang.
       max: 1000,
       default: 500,
     },
@@ -95,12 +94,9 @@ export default defineWorkload({
       return [1, WatcherGenerator.start(choices, watchOptions)] as const
     })
     return {
-      generator: reserve(
-        [[writers, writer]],
-        reserve(watchers.slice(1), watchers[0]?.[1] ?? writer),
-      ),
-      // The phase lasts 1.6 grace periods, so that a full grace period remains even if the final writes start a fifth of the
-      // way in.
+      generator: reserve([[writers, writer]], reserve(watchers.slice(1), watchers[0]?.[1] ?? writer)),
+      // The phase lasts 1.6 grace periods, so that a full grace period remains even if the final writes start a fifth
+      // of the way in.
       final: CatchUpGenerator.start({ ...watchOptions, withinNs: milliseconds(1.6 * graceMs) }),
       checkers: {
         watch: createWatchChecker({ promise: guaranteeByLevel[level], graceMs }),
@@ -113,9 +109,8 @@ export default defineWorkload({
 /** The fraction of threads that write. */
 const WRITER_FRACTION = 0.4
 
-const guaranteeByLevel: Readonly<Record<keyof typeof promiseLevelsByWorkload.watch, WatchPromise>> =
-  {
-    linearizable: 'linearizable',
-    eventual: 'complete',
-    'best-effort': 'ordered',
-  }
+const guaranteeByLevel: Readonly<Record<keyof typeof promiseLevelsByWorkload.watch, WatchPromise>> = {
+  linearizable: 'linearizable',
+  eventual: 'complete',
+  'best-effort': 'ordered',
+}

@@ -1,4 +1,7 @@
-/** Runs the watch workload against an in-memory server. A correct server passes, and each bug from a real system is found. */
+/**
+ * Runs the watch workload against an in-memory server. A correct server passes, and each bug from a real system is
+ * found.
+ */
 
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../../checkers/core/checker.ts'

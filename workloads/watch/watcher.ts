@@ -1,7 +1,7 @@
 /**
- * Generates the calls of one watching thread. It follows a watch for a random number of calls, and then opens another. After
- * an error, it either resumes at the next revision or starts over from revision 1. If the requested revision has been
- * compacted, it resumes at the oldest remaining revision, or reads the current revision and resumes after it.
+ * Generates the calls of one watching thread. It follows a watch for a random number of calls, and then opens another.
+ * After an error, it either resumes at the next revision or starts over from revision 1. If the requested revision has
+ * been compacted, it resumes at the oldest remaining revision, or reads the current revision and resumes after it.
  */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Context, Generator, Step, WatchCall, WatchValue } from '../../harness/index.ts'
@@ -16,14 +16,20 @@ export interface WatchOptions {
 
 /** The range for the number of calls per watch. */
 const CALLS_PER_WATCH = { min: 5, max: 60 }
-/** How far in the future a watch may start. The limit is high so that a watch can still be waiting for its revision after a fault. */
+/**
+ * How far in the future a watch may start. The limit is high so that a watch can still be waiting for its revision
+ * after a fault.
+ */
 const MAX_REVISIONS_AHEAD = 40_000
 /** How many revisions back a watch may start. */
 const MAX_REVISIONS_BACK = 500
 
 interface State {
   readonly stream: Stream
-  /** The next action: open a watch at revision `from` (null means now), follow the open watch, or read the current revision. */
+  /**
+   * The next action: open a watch at revision `from` (null means now), follow the open watch, or read the current
+   * revision.
+   */
   readonly next: { readonly from: number | null } | 'follow' | 'read'
   /** The newest revision that this thread has seen. */
   readonly newest: number
@@ -80,8 +86,7 @@ export class WatcherGenerator implements Generator<WatchCall> {
 
   private after({ f, type, value }: HistoryEvent<WatchCall>): Partial<State> {
     const { newest, next, callsLeft, stream, resume } = this.state
-    if (f === 'read')
-      return type === 'ok' && value !== null ? { newest: value, next: { from: value + 1 } } : {}
+    if (f === 'read') return type === 'ok' && value !== null ? { newest: value, next: { from: value + 1 } } : {}
     if (f !== 'watch') return {}
     if (type !== 'ok' && next !== 'follow') return {}
     const rng = new Draws(stream)
@@ -109,23 +114,24 @@ export class WatcherGenerator implements Generator<WatchCall> {
   }
 }
 
-/** Returns the call that opens a new watch. @param from the first revision to report; null means the current revision */
-export const createOpenWatchCall = (
-  from: number | null,
-  { forMs, progress }: WatchOptions,
-): WatchCall => ({
+/**
+ * Returns the call that opens a new watch.
+ * @param from the first revision to report; null means the current revision
+ */
+export const createOpenWatchCall = (from: number | null, { forMs, progress }: WatchOptions): WatchCall => ({
   f: 'watch',
   value: { from, forMs, ...(progress ? { progress } : {}) },
 })
 
-/** Picks the next watch's start revision: now (null), just after the newest revision seen, in the past, or in the future. */
+/**
+ * Picks the next watch's start revision: now (null), just after the newest revision seen, in the past, or in the
+ * future.
+ */
 const pickStartRevision = (rng: Draws, newest: number): number | null => {
   const kind = rng.int(1, 6)
   if (kind === 1) return null
   if (kind === 2) return newest + 1
-  return kind <= 4
-    ? Math.max(1, newest - rng.int(0, MAX_REVISIONS_BACK))
-    : newest + rng.int(1, MAX_REVISIONS_AHEAD)
+  return kind <= 4 ? Math.max(1, newest - rng.int(0, MAX_REVISIONS_BACK)) : newest + rng.int(1, MAX_REVISIONS_AHEAD)
 }
 
 /** Returns the revision at which a watch continues after this call: one past the last reported revision. */

@@ -24,7 +24,9 @@ interface State {
   /** The next unique value to write. */
   readonly value: number
   readonly next: 'write' | 'load' | 'compact'
-  /** The revision to compact up to next: the latest acknowledged delete, or the latest write if deletes are disabled. */
+  /**
+   * The revision to compact up to next: the latest acknowledged delete, or the latest write if deletes are disabled.
+   */
   readonly target: number
   /** The revision of the previous compaction. */
   readonly compacted: number
@@ -82,11 +84,7 @@ export class WriterGenerator implements Generator<WatchCall> {
 const nameKey = (nth: number): string => (nth + 10).toString(36)
 
 /** Generates random changes to distinct keys. Each change sets a new value, or null for a delete. */
-const generateChanges = (
-  rng: Draws,
-  value: number,
-  { keys, deleteEvery }: WriterOptions,
-): readonly WatchedChange[] => {
+const generateChanges = (rng: Draws, value: number, { keys, deleteEvery }: WriterOptions): readonly WatchedChange[] => {
   const first = rng.int(0, keys - 1)
   return Array.from({ length: rng.int(1, Math.min(MAX_KEYS_PER_TRANSACTION, keys)) }, (_, nth) => [
     nameKey((first + nth) % keys),

@@ -1,6 +1,6 @@
 /**
- * Interns the values that transactions write as 32-bit codes. Two codes are equal exactly when their values are. A small
- * integer is its own code; the code of any other value is derived from its index in a table.
+ * Interns the values that transactions write as 32-bit codes. Two codes are equal exactly when their values are. A
+ * small integer is its own code; the code of any other value is derived from its index in a table.
  */
 import { type Primitive, primitive } from '../primitive.ts'
 
@@ -13,7 +13,9 @@ export class ElementInterner {
   private readonly codes = new Map<Primitive, number>()
   private readonly others: unknown[] = []
 
-  /** Returns the code of a value, interning the value if it is new. O(1) for scalars, otherwise O(size of the value). */
+  /**
+   * Returns the code of a value, interning the value if it is new. O(1) for scalars, otherwise O(size of the value).
+   */
   code(value: unknown): number {
     if (typeof value === 'number' && (value | 0) === value && value < FIRST_TABLE_CODE)
       if (value > -FIRST_TABLE_CODE) return value

@@ -1,10 +1,11 @@
 /**
- * Histories, as in Jepsen. A history is a list of events. A client operation is an invocation and at most one completion:
- * `ok` took effect, `fail` did not, and `info` is indeterminate. An operation that never completes is indeterminate too.
+ * Histories, as in Jepsen. A history is a list of events. A client operation is an invocation and at most one
+ * completion: `ok` took effect, `fail` did not, and `info` is indeterminate. An operation that never completes is
+ * indeterminate too.
  *
- * A `History` is stored in columns (typed arrays, interned keys, each invocation paired with its completion once), so that
- * millions of events are cheap. It is always well-formed: `HistoryBuilder.add` rejects an event that breaks a rule, and
- * names the rule.
+ * A `History` is stored in columns (typed arrays, interned keys, each invocation paired with its completion once), so
+ * that millions of events are cheap. It is always well-formed: `HistoryBuilder.add` rejects an event that breaks a
+ * rule, and names the rule.
  */
 
 import { internKey } from '../maps.ts'
@@ -51,7 +52,10 @@ export interface Columns {
   readonly f: Uint16Array
   /** Index into `keys`, or NONE. */
   readonly key: Int32Array
-  /** Position of the matching invocation or completion; NONE for an invocation that never completed, and for nemesis events. */
+  /**
+   * Position of the matching invocation or completion; NONE for an invocation that never completed, and for nemesis
+   * events.
+   */
   readonly partner: Int32Array
   readonly value: ValueColumn
 }
@@ -60,8 +64,8 @@ export interface Columns {
 export class History<C extends Call = Call> implements Iterable<HistoryEvent<C>> {
   private hasTimes: boolean | undefined
   /**
-   * False if events are ordered only within each process. Checkers ignore this flag: the caller must not run a real-time
-   * checker on such a history.
+   * False if events are ordered only within each process. Checkers ignore this flag: the caller must not run a
+   * real-time checker on such a history.
    */
   hasRealTime = true
 
@@ -228,7 +232,9 @@ export class HistoryBuilder<C extends Call = Call> {
   private readonly fIds = new Map<string, number>()
   private readonly fs: string[] = []
   private readonly keyIds = new Map<Key, number>()
-  /** Maps each process to the position of its open invocation, to IDLE if it has none, or to RETIRED after an `info`. */
+  /**
+   * Maps each process to the position of its open invocation, to IDLE if it has none, or to RETIRED after an `info`.
+   */
   private readonly open = new Map<number, number>()
 
   /** @throws HistoryError when the event cannot follow the ones before it. */
@@ -236,18 +242,12 @@ export class HistoryBuilder<C extends Call = Call> {
     const position = this.length
     const { index = position, time = position } = event
     if (position > 0 && index <= this.index[position - 1]!)
-      throw new HistoryError(
-        `index ${index} follows ${this.index[position - 1]}: expected a larger one`,
-      )
+      throw new HistoryError(`index ${index} follows ${this.index[position - 1]}: expected a larger one`)
     if (position > 0 && time < this.time[position - 1]!)
-      throw new HistoryError(
-        `time runs backwards: ${time} ns follows ${this.time[position - 1]} ns`,
-      )
+      throw new HistoryError(`time runs backwards: ${time} ns follows ${this.time[position - 1]} ns`)
     const type = typeCodes[event.type]
     if (type === undefined)
-      throw new HistoryError(
-        `type ${JSON.stringify(event.type)}: expected invoke, ok, fail or info`,
-      )
+      throw new HistoryError(`type ${JSON.stringify(event.type)}: expected invoke, ok, fail or info`)
     const process = event.process === 'nemesis' ? NEMESIS : event.process
     const partner = process === NEMESIS ? NONE : this.pair(process, type, event, position)
     if (position === this.capacity) this.grow()
@@ -280,9 +280,10 @@ export class HistoryBuilder<C extends Call = Call> {
   }
 
   /**
-   * Sets the error `UNEXPLAINED` on each failure that has no error. In some formats `fail` only means that the operation did
-   * not take effect, and a checker must not read it as an observation such as "the queue was empty". A compare-and-set that
-   * records the value it saw is left alone. O(n). Call it once, after `separate` and before `build`.
+   * Sets the error `UNEXPLAINED` on each failure that has no error. In some formats `fail` only means that the
+   * operation did not take effect, and a checker must not read it as an observation such as "the queue was empty". A
+   * compare-and-set that records the value it saw is left alone. O(n). Call it once, after `separate` and before
+   * `build`.
    */
   explainFailures(): void {
     const cas = this.fIds.get('cas')
@@ -312,7 +313,10 @@ export class HistoryBuilder<C extends Call = Call> {
     return new History<C>(length, columns, this.fs, keys, node, servedBy, this.errors)
   }
 
-  /** Checks that the process may emit this event. For a completion, returns the position of its invocation; otherwise NONE. */
+  /**
+   * Checks that the process may emit this event. For a completion, returns the position of its invocation; otherwise
+   * NONE.
+   */
   private pair(process: number, type: number, event: EventInput<C>, position: number): number {
     const open = this.open.get(process)
     if (type === INVOKE) {
@@ -327,14 +331,10 @@ export class HistoryBuilder<C extends Call = Call> {
       this.open.set(process, position)
       return NONE
     }
-    if (open === undefined)
-      throw new HistoryError(`process ${process} completes ${event.f} without an invocation`)
-    if (open === IDLE || open === RETIRED)
-      throw new HistoryError(`process ${process} completes ${event.f} twice`)
+    if (open === undefined) throw new HistoryError(`process ${process} completes ${event.f} without an invocation`)
+    if (open === IDLE || open === RETIRED) throw new HistoryError(`process ${process} completes ${event.f} twice`)
     if (this.fName(open) !== event.f)
-      throw new HistoryError(
-        `process ${process} completes ${event.f} but had invoked ${this.fName(open)}`,
-      )
+      throw new HistoryError(`process ${process} completes ${event.f} but had invoked ${this.fName(open)}`)
     this.open.set(process, type === INFO ? RETIRED : IDLE)
     return open
   }
@@ -347,8 +347,7 @@ export class HistoryBuilder<C extends Call = Call> {
   private internF(f: string): number {
     const id = internKey(this.fIds, f)
     if (id === this.fs.length) {
-      if (id === 2 ** 16)
-        throw new HistoryError(`f ${JSON.stringify(f)}: more than 65,536 different`)
+      if (id === 2 ** 16) throw new HistoryError(`f ${JSON.stringify(f)}: more than 65,536 different`)
       this.fs.push(f)
     }
     return id

@@ -3,8 +3,8 @@
  * other, so only the longest list is stored. That stored list is called a spine, and a read is represented by a spine's
  * number and a length.
  *
- * For example, [1], [1, 2, 3] and [1, 2] share the spine [1, 2, 3], with the lengths 1, 3 and 2. The read [1, 4] diverges,
- * so it starts a second spine.
+ * For example, [1], [1, 2, 3] and [1, 2] share the spine [1, 2, 3], with the lengths 1, 3 and 2. The read [1, 4]
+ * diverges, so it starts a second spine.
  */
 import { ElementInterner } from './elements.ts'
 import { growArray, IntList, NONE, SMALL_LENGTH } from './typed-arrays.ts'
@@ -102,8 +102,7 @@ export class SharedPrefixLists {
   }
 
   private write(offset: number, list: readonly unknown[], from: number): void {
-    for (let at = from; at < list.length; at++)
-      this.items[offset + at] = this.elements.code(list[at]!)
+    for (let at = from; at < list.length; at++) this.items[offset + at] = this.elements.code(list[at]!)
   }
 
   private reserve(length: number): number {

@@ -1,6 +1,6 @@
 /**
- * Stores transactions, which are lists of micro-operations `[f, key, value]`, in columns. Ten million small arrays on the
- * heap would take gigabytes. A transaction is a range of rows.
+ * Stores transactions, which are lists of micro-operations `[f, key, value]`, in columns. Ten million small arrays on
+ * the heap would take gigabytes. A transaction is a range of rows.
  */
 
 import { internKey } from '../maps.ts'
@@ -23,7 +23,9 @@ export class MicroOperations {
   f = new Uint8Array(SMALL_LENGTH)
   /** Index into `keys`. */
   key = new Int32Array(SMALL_LENGTH)
-  /** For a scalar, its code in `elements`. For a list, the number of the stored list in `lists` that it is a prefix of. */
+  /**
+   * For a scalar, its code in `elements`. For a list, the number of the stored list in `lists` that it is a prefix of.
+   */
   value = new Int32Array(SMALL_LENGTH)
   /** The length of a list, or SCALAR. */
   length = new Int32Array(SMALL_LENGTH)
@@ -69,17 +71,13 @@ export class MicroOperations {
   /** Decodes a transaction into a list of micro-operations. */
   at(transaction: number): readonly unknown[] {
     const steps: unknown[] = []
-    for (let at = this.first(transaction); at < this.end(transaction); at++)
-      steps.push(this.microOperation(at))
+    for (let at = this.first(transaction); at < this.end(transaction); at++) steps.push(this.microOperation(at))
     return steps
   }
 
   microOperation(at: number): readonly [f: string, key: Key, value: unknown] {
     const length = this.length[at]!
-    const value =
-      length === SCALAR
-        ? this.elements.value(this.value[at]!)
-        : this.lists.values(this.value[at]!, length)
+    const value = length === SCALAR ? this.elements.value(this.value[at]!) : this.lists.values(this.value[at]!, length)
     return [this.fs[this.f[at]!]!, this.keys[this.key[at]!]!, value]
   }
 
@@ -109,8 +107,7 @@ export class MicroOperations {
   }
 }
 
-const isKey = (key: unknown): key is Key =>
-  typeof key === 'string' || (typeof key === 'number' && !Object.is(key, -0))
+const isKey = (key: unknown): key is Key => typeof key === 'string' || (typeof key === 'number' && !Object.is(key, -0))
 
 const internInto = <T>(ids: Map<T, number>, items: T[], item: T): number => {
   const number = internKey(ids, item)

@@ -18,8 +18,7 @@ export class NameColumn {
   pick(positions: Int32Array): NameColumn {
     if (this.names.length === 0) return this
     const codes = new Int32Array(positions.length)
-    for (let place = 0; place < codes.length; place++)
-      codes[place] = this.codes[positions[place]!] ?? 0
+    for (let place = 0; place < codes.length; place++) codes[place] = this.codes[positions[place]!] ?? 0
     return new NameColumn(codes, this.names)
   }
 }

@@ -3,7 +3,10 @@
 /** The null value in a column of indexes. */
 export const NONE = -1
 
-/** V8 allocates a typed array of this many 32-bit entries on its heap, which is far quicker. Minimizing a proof makes thousands. */
+/**
+ * V8 allocates a typed array of this many 32-bit entries on its heap, which is far quicker. Minimizing a proof makes
+ * thousands.
+ */
 export const SMALL_LENGTH = 16
 
 /** Copies an array into a new array of twice the length, and at least `minLength`. The new entries are zero. */

@@ -23,8 +23,7 @@ test('every value is read back unchanged', () => {
 test('the column grows beyond its initial capacity', () => {
   const values = new ValueColumn()
   for (let n = 0; n < 5000; n++) values.push(n % 3 === 0 ? [n, null, n + 1] : n)
-  for (let n = 0; n < 5000; n++)
-    expect(values.at(n)).toStrictEqual(n % 3 === 0 ? [n, null, n + 1] : n)
+  for (let n = 0; n < 5000; n++) expect(values.at(n)).toStrictEqual(n % 3 === 0 ? [n, null, n + 1] : n)
 })
 
 test('map returns a changed copy and leaves the original unchanged', () => {

@@ -1,6 +1,6 @@
 /**
- * The values of a history's events. Small integers, null, pairs and triples of those, and transactions are stored in typed
- * arrays, because allocating a million small arrays takes longer than checking the history.
+ * The values of a history's events. Small integers, null, pairs and triples of those, and transactions are stored in
+ * typed arrays, because allocating a million small arrays takes longer than checking the history.
  */
 import { MicroOperations } from './micro-operations.ts'
 import { growArray, NONE, SMALL_LENGTH } from './typed-arrays.ts'
@@ -56,8 +56,7 @@ export class ValueColumn {
       this.widenSpan(value)
     } else if (value === undefined) this.set(position, ABSENT, 0)
     else if (value === null) this.set(position, NULL, 0)
-    else if (isTuple(value))
-      this.set(position, value.length === 2 ? PAIR : TRIPLE, this.store(value))
+    else if (isTuple(value)) this.set(position, value.length === 2 ? PAIR : TRIPLE, this.store(value))
     else {
       const transaction = Array.isArray(value) ? this.transactions.push(value) : NONE
       if (transaction !== NONE) this.set(position, TRANSACTION, transaction)
@@ -117,8 +116,7 @@ export class ValueColumn {
   /** Returns a copy with `change` applied to every value. O(n). */
   map(change: (value: unknown, position: number) => unknown): ValueColumn {
     const changed = new ValueColumn()
-    for (let position = 0; position < this.length; position++)
-      changed.push(change(this.at(position), position))
+    for (let position = 0; position < this.length; position++) changed.push(change(this.at(position), position))
     return changed
   }
 
@@ -159,8 +157,7 @@ export class ValueColumn {
 
   private store(tuple: readonly (number | null)[]): number {
     const place = this.used
-    if (place + tuple.length > this.elements.length)
-      this.elements = growArray(this.elements, Int32Array)
+    if (place + tuple.length > this.elements.length) this.elements = growArray(this.elements, Int32Array)
     for (const element of tuple) {
       this.elements[this.used++] = element ?? NULL_ELEMENT
       if (element !== null) this.widenSpan(element)
@@ -169,11 +166,9 @@ export class ValueColumn {
   }
 }
 
-const isInt32 = (value: unknown): value is number =>
-  typeof value === 'number' && Object.is(value | 0, value)
+const isInt32 = (value: unknown): value is number => typeof value === 'number' && Object.is(value | 0, value)
 
-const isElement = (value: unknown): boolean =>
-  value === null || (isInt32(value) && value !== NULL_ELEMENT)
+const isElement = (value: unknown): boolean => value === null || (isInt32(value) && value !== NULL_ELEMENT)
 
 const isTuple = (value: unknown): value is readonly (number | null)[] =>
   Array.isArray(value) &&

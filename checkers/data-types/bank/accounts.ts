@@ -22,14 +22,19 @@ export interface Account {
   readonly balance: number
   /** The account may exist from this position on. This is the invocation of its first `open`, ignoring failed ones. */
   readonly from: number
-  /** The account must exist from this position on, because by then its `open` was acknowledged or a read had returned it. */
+  /**
+   * The account must exist from this position on, because by then its `open` was acknowledged or a read had returned
+   * it.
+   */
   known: number
 }
 
 export interface Accounts {
   /** The opened accounts, by name. Empty if there is no `open` or all failed; the accounts then predate the history. */
   readonly opened: ReadonlyMap<string, Account>
-  /** Maps each recipient of a transfer to the position of the first transfer to that account, ignoring failed transfers. */
+  /**
+   * Maps each recipient of a transfer to the position of the first transfer to that account, ignoring failed transfers.
+   */
   readonly credited: ReadonlyMap<string, number>
   readonly reads: readonly BalanceRead[]
 }
@@ -52,8 +57,7 @@ export const readAccounts = (history: History, meter: ResourceMeter): Accounts =
     const end = partner[position]!
     const outcome = end === NONE ? NONE : type[end]!
     if (outcome === FAIL) continue
-    if (name === 'open')
-      openAccounts(history, opened, position, outcome === OK ? end : history.length)
+    if (name === 'open') openAccounts(history, opened, position, outcome === OK ? end : history.length)
     else if (name === 'transfer') {
       for (const to of listReceivers(history.columns.value.at(position)))
         if (!credited.has(to)) credited.set(to, position)
@@ -74,12 +78,7 @@ export const readAccounts = (history: History, meter: ResourceMeter): Accounts =
  * Records the accounts that the `open` invoked at `position` creates.
  * @param known the position of its acknowledgement, or the length of the history if it was never acknowledged
  */
-const openAccounts = (
-  history: History,
-  opened: Map<string, Account>,
-  position: number,
-  known: number,
-): void => {
+const openAccounts = (history: History, opened: Map<string, Account>, position: number, known: number): void => {
   for (const [name, given] of readBalances(history, position)) {
     const balance = given ?? 0
     const before = opened.get(name)

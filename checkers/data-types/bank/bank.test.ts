@@ -12,10 +12,7 @@ const numRuns = propertyRuns(200)
 
 const opened = ['0 invoke open {"a":10,"b":10}', '0 ok open {"a":10,"b":10}']
 const historyWithReads = (...values: readonly string[]) =>
-  parseHistoryLines(
-    ...opened,
-    ...values.flatMap((value) => ['1 invoke read', `1 ok read ${value}`]),
-  )
+  parseHistoryLines(...opened, ...values.flatMap((value) => ['1 invoke read', `1 ok read ${value}`]))
 
 describe('the bank checker', () => {
   test('accepts reads that all show the same total', () => {
@@ -33,9 +30,7 @@ describe('the bank checker', () => {
   test('with staleReads, accepts a read without accounts only if a later read shows them', () => {
     const check = createBankChecker({}, { staleReads: true })
     expect(check(historyWithReads('{}', '{"a":4,"b":16}'), unlimited).valid).toBe(true)
-    expect(listAnomalyTypes(check(historyWithReads('{"a":4,"b":16}', '{}'), unlimited))).toContain(
-      'missing-account',
-    )
+    expect(listAnomalyTypes(check(historyWithReads('{"a":4,"b":16}', '{}'), unlimited))).toContain('missing-account')
   })
 
   test('accepts a negative balance with the option negative: allowed', () => {
@@ -44,19 +39,14 @@ describe('the bank checker', () => {
   })
 
   test('reports an account without a balance, and an account that was never opened', () => {
-    expect(listAnomalyTypes(bankChecker(historyWithReads('{"a":20,"b":null}'), unlimited))).toEqual(
-      ['nil-balance'],
-    )
-    expect(
-      listAnomalyTypes(bankChecker(historyWithReads('{"a":10,"b":4,"c":6}'), unlimited)),
-    ).toEqual(['unexpected-key'])
+    expect(listAnomalyTypes(bankChecker(historyWithReads('{"a":20,"b":null}'), unlimited))).toEqual(['nil-balance'])
+    expect(listAnomalyTypes(bankChecker(historyWithReads('{"a":10,"b":4,"c":6}'), unlimited))).toEqual([
+      'unexpected-key',
+    ])
   })
 
   test('reports the worst read and the number of wrong reads', () => {
-    const verdict = bankChecker(
-      historyWithReads('{"a":9,"b":10}', '{"a":1,"b":10}', '{"a":10,"b":10}'),
-      unlimited,
-    )
+    const verdict = bankChecker(historyWithReads('{"a":9,"b":10}', '{"a":1,"b":10}', '{"a":10,"b":10}'), unlimited)
     expect(verdict).toMatchObject({
       anomalies: [
         {
@@ -72,11 +62,7 @@ describe('the bank checker', () => {
 
   test('expects the most frequent total if the history has no open', () => {
     const read = (value: string) => ['1 invoke read', `1 ok read ${value}`]
-    const history = parseHistoryLines(
-      ...read('{"0":5,"1":6}'),
-      ...read('{"0":4,"1":6}'),
-      ...read('{"0":5,"1":5}'),
-    )
+    const history = parseHistoryLines(...read('{"0":5,"1":6}'), ...read('{"0":4,"1":6}'), ...read('{"0":5,"1":5}'))
     expect(bankChecker(history, unlimited)).toMatchObject({
       anomalies: [{ type: 'wrong-total', ops: [0] }],
       stats: { total: 10 },
@@ -84,12 +70,7 @@ describe('the bank checker', () => {
   })
 
   test('ignores an open that failed', () => {
-    const history = parseHistoryLines(
-      '0 invoke open {"a":1}',
-      '0 fail open',
-      '1 invoke read',
-      '1 ok read {"a":5}',
-    )
+    const history = parseHistoryLines('0 invoke open {"a":1}', '0 fail open', '1 invoke read', '1 ok read {"a":5}')
     expect(bankChecker(history, unlimited)).toMatchObject({ valid: true, stats: { total: 5 } })
   })
 
@@ -105,9 +86,7 @@ describe('the bank checker', () => {
     expect(bankChecker(parseHistoryLines('0 invoke push'), unlimited)).toMatchObject({
       reason: expect.stringContaining('f "push": expected "read", "transfer" or "open"'),
     })
-    expect(
-      bankChecker(parseHistoryLines('0 invoke read', '0 ok read "rich"'), unlimited),
-    ).toMatchObject({
+    expect(bankChecker(parseHistoryLines('0 invoke read', '0 ok read "rich"'), unlimited)).toMatchObject({
       reason: expect.stringContaining('value "rich": expected balances by account'),
     })
   })
@@ -115,15 +94,9 @@ describe('the bank checker', () => {
   test('accepts balances as a list, and tolerates floating-point error', () => {
     const read = (value: string) => ['1 invoke read', `1 ok read ${value}`]
     expect(
-      bankChecker(
-        parseHistoryLines(...read('[5,5]'), ...read('[4,5]'), ...read('[4,6]')),
-        unlimited,
-      ),
+      bankChecker(parseHistoryLines(...read('[5,5]'), ...read('[4,5]'), ...read('[4,6]')), unlimited),
     ).toMatchObject({ anomalies: [{ type: 'wrong-total', ops: [2] }] })
-    const fractions = parseHistoryLines(
-      ...read('{"a":0.3,"b":0.3}'),
-      ...read('{"a":0.1,"b":0.2,"c":0.3}'),
-    )
+    const fractions = parseHistoryLines(...read('{"a":0.3,"b":0.3}'), ...read('{"a":0.1,"b":0.2,"c":0.3}'))
     expect(bankChecker(fractions, unlimited).valid).toBe(true)
   })
 
@@ -134,12 +107,7 @@ describe('the bank checker', () => {
     test.each(['null', '{}', '{"a":null,"b":null}', '{"a":5}'])(
       'a read may return %s while the open is pending',
       (value) => {
-        const before = parseHistoryLines(
-          open,
-          ...read(value),
-          '0 ok open',
-          ...read('{"a":5,"b":5}'),
-        )
+        const before = parseHistoryLines(open, ...read(value), '0 ok open', ...read('{"a":5,"b":5}'))
         expect(bankChecker(before, unlimited).valid).toBe(true)
       },
     )
@@ -161,9 +129,9 @@ describe('the bank checker', () => {
       const history = (...text: readonly string[]) => parseHistoryLines(open, '0 ok open', ...text)
       const shown = read('{"a":3,"b":5,"c":2}')
       expect(bankChecker(history(transfer('invoke'), ...shown), unlimited).valid).toBe(true)
-      expect(
-        listAnomalyTypes(bankChecker(history(...shown, transfer('invoke')), unlimited)),
-      ).toEqual(['unexpected-key'])
+      expect(listAnomalyTypes(bankChecker(history(...shown, transfer('invoke')), unlimited))).toEqual([
+        'unexpected-key',
+      ])
       const both = history(...read('{"a":5,"b":5}'), ...more, ...read('{"a":5,"b":5,"d":4}'))
       expect(bankChecker(both, unlimited).valid).toBe(true)
     })
@@ -179,15 +147,11 @@ describe('the bank checker', () => {
       fc.property(bankHistories, change, (events, change) => {
         expect(bankChecker(History.from(events), unlimited).valid).not.toBe(false)
         const changed = corruptBalance(events, change)
-        const isOpened = events.some(
-          ({ f, type, key }) => f === 'open' && type === 'ok' && key === change.key,
-        )
+        const isOpened = events.some(({ f, type, key }) => f === 'open' && type === 'ok' && key === change.key)
         const isChanged = changed.some((event, at) => event !== events[at])
         if (!isOpened || !isChanged) return
         const verdict = bankChecker(History.from(changed), unlimited)
-        expect(verdict.valid === false && verdict.anomalies[0].summary).toMatch(
-          `key ${change.key}: the read`,
-        )
+        expect(verdict.valid === false && verdict.anomalies[0].summary).toMatch(`key ${change.key}: the read`)
       }),
       { numRuns },
     )

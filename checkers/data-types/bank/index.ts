@@ -1,17 +1,17 @@
 /**
- * Jepsen's bank test: transfers move money between accounts, so every read must show the same total. `open` creates accounts
- * with their balances, `transfer` moves an amount, possibly to a new account, and `read` returns all balances. In Jepsen,
- * the accounts and their total are options instead.
+ * Jepsen's bank test: transfers move money between accounts, so every read must show the same total. `open` creates
+ * accounts with their balances, `transfer` moves an amount, possibly to a new account, and `read` returns all balances.
+ * In Jepsen, the accounts and their total are options instead.
  *
- * - `missing-account`: a read lacks an account, although its `open` was acknowledged, or another read returned it, before
- *   the read began.
+ * - `missing-account`: a read lacks an account, although its `open` was acknowledged, or another read returned it,
+ *   before the read began.
  * - `nil-balance`: an account has no balance.
  * - `unexpected-key`: a read returned an account that was never opened and never received a transfer.
  * - `wrong-total`: the balances do not add up to the sum of the opening balances.
  * - `negative-value`: a balance is below zero, unless that is allowed.
  *
- * In a history without `open`, the expected total is the `total` option or else the most frequent total, and empty accounts
- * may disappear. O(reads · accounts).
+ * In a history without `open`, the expected total is the `total` option or else the most frequent total, and empty
+ * accounts may disappear. O(reads · accounts).
  */
 
 import type { Anomaly, Checker, CheckerPlugin } from '../../core/checker.ts'
@@ -33,8 +33,7 @@ const options = {
   },
   total: {
     type: 'integer',
-    summary:
-      'expected total of all balances, if the history does not show how accounts were opened',
+    summary: 'expected total of all balances, if the history does not show how accounts were opened',
     min: Number.MIN_SAFE_INTEGER,
     max: Number.MAX_SAFE_INTEGER,
     usually: 'the most frequent total',
@@ -71,8 +70,7 @@ export const createBankChecker = (
       const all = isOpened
         ? sumBalances([...opened.values()].map(({ balance }) => balance))
         : (total ?? findMostFrequentTotal(reads))
-      const expected = (read: BalanceRead): number =>
-        isOpened ? sumOpeningBalances(accounts, read) : all!
+      const expected = (read: BalanceRead): number => (isOpened ? sumOpeningBalances(accounts, read) : all!)
       const wrong = {
         'unexpected-key': reads.flatMap((read) => findUnexpectedAccounts(accounts, read)),
         'missing-account': reads.flatMap((read) => findMissingAccounts(accounts, read)),
@@ -80,9 +78,7 @@ export const createBankChecker = (
         'wrong-total': summed.flatMap((read) => findWrongTotal(read, expected(read))),
         'negative-value': negative === 'allowed' ? [] : summed.flatMap(findNegativeBalances),
       }
-      const anomalies = Object.entries(wrong).map(([type, some]) =>
-        formatWorstRead(history, type, some, reads.length),
-      )
+      const anomalies = Object.entries(wrong).map(([type, some]) => formatWorstRead(history, type, some, reads.length))
       const counts = Object.entries(wrong).map(([type, some]) => [type, some.length] as const)
       const stats = {
         reads: reads.length,
@@ -109,8 +105,8 @@ interface WrongRead {
 }
 
 /**
- * Drops stale reads that lack the accounts, provided that a later read shows them. Under read skew, a read that shows only
- * some accounts is dropped too.
+ * Drops stale reads that lack the accounts, provided that a later read shows them. Under read skew, a read that shows
+ * only some accounts is dropped too.
  * @param isTruncated whether the history is truncated, so that the later read may be missing
  */
 const dropReadsBeforeOpen = (
@@ -143,10 +139,7 @@ const sumOpeningBalances = ({ opened }: Accounts, { position, balances }: Balanc
   return total
 }
 
-const findUnexpectedAccounts = (
-  { opened, credited }: Accounts,
-  read: BalanceRead,
-): readonly WrongRead[] => {
+const findUnexpectedAccounts = ({ opened, credited }: Accounts, read: BalanceRead): readonly WrongRead[] => {
   if (opened.size === 0) return []
   const names = [...read.balances].flatMap(([name, balance]) => {
     const from = Math.min(opened.get(name)?.from ?? read.end, credited.get(name) ?? read.end)
@@ -189,7 +182,10 @@ const findNegativeBalances = (read: BalanceRead): readonly WrongRead[] => {
   return below.length === 0 ? [] : [{ read, description, errorSize }]
 }
 
-/** Reports the read with the largest error among `all`, the reads with this type of anomaly. On a tie, the first read wins. */
+/**
+ * Reports the read with the largest error among `all`, the reads with this type of anomaly. On a tie, the first read
+ * wins.
+ */
 const formatWorstRead = (
   history: History,
   type: string,

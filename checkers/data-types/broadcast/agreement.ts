@@ -1,6 +1,6 @@
 /**
- * Checks validity and agreement: the final reads of each node must contain every acknowledged message, and every message in
- * a final read of another node.
+ * Checks validity and agreement: the final reads of each node must contain every acknowledged message, and every
+ * message in a final read of another node.
  */
 import { NONE } from '../../core/history/history.ts'
 import { show } from '../../core/model.ts'
@@ -38,9 +38,7 @@ export const checkAgreement = (
 } => {
   const { history, reads, messages } = channel
   const isFinal = (start: number): boolean => start > quiescence.rest
-  const replicas = [
-    ...findFinalReads(history, reads, ({ start }) => isFinal(start)).values(),
-  ].flat()
+  const replicas = [...findFinalReads(history, reads, ({ start }) => isFinal(start)).values()].flat()
   const finalReads = new FinalReadIndex(channel, replicas, isFinal, meter)
   const lost: MissingMessage[] = []
   const differing: MissingMessage[] = []
@@ -68,7 +66,9 @@ export const checkAgreement = (
   }
 }
 
-/** Whether the read `lacking` began at least `graceMs` after the message was acknowledged or was read on another node. */
+/**
+ * Whether the read `lacking` began at least `graceMs` after the message was acknowledged or was read on another node.
+ */
 const isOverdue = (
   { acks, history }: BroadcastChannel,
   message: number,
@@ -85,7 +85,10 @@ const isOverdue = (
 
 /** Indexes which nodes have which messages in their final reads. */
 class FinalReadIndex {
-  /** Indexed by message: how many nodes have delivered it (`count`), and the first final read that returned it (`earliest`). */
+  /**
+   * Indexed by message: how many nodes have delivered it (`count`), and the first final read that returned it
+   * (`earliest`).
+   */
   private readonly count: Int32Array
   private readonly earliest: (DeliveryLog | undefined)[]
   private readonly last: readonly {
@@ -132,10 +135,7 @@ class FinalReadIndex {
   }
 }
 
-const listUnreadNodes = (
-  { history, sent }: BroadcastChannel,
-  replicas: readonly ReplicaReads[],
-): readonly string[] => {
+const listUnreadNodes = ({ history, sent }: BroadcastChannel, replicas: readonly ReplicaReads[]): readonly string[] => {
   if (sent === 0) return []
   const nodes = listNodes(history)
   if (nodes.length === 0) return replicas.length === 0 ? ['any process'] : []

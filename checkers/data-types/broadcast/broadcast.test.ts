@@ -8,8 +8,7 @@ import { propertyRuns } from '../../testing/runs.ts'
 import { type BroadcastPromise, broadcastPromises, createBroadcastChecker } from './index.ts'
 
 const numRuns = propertyRuns(120)
-const found = (verdict: Verdict): readonly Anomaly[] =>
-  verdict.valid === false ? verdict.anomalies : []
+const found = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
 
 /** Builds a sequential history from lines `NODE broadcast MESSAGE [after …]` and `NODE read MESSAGE …`. */
 const parseNodeHistory = (...text: readonly string[]): History =>
@@ -111,13 +110,7 @@ describe('delivery order', () => {
 
   // Hadzilacos and Toueg 1994, section 4.2: FIFO order alone lets a reply overtake the original message.
   test('causal order is violated when a reply overtakes the original message; FIFO order is not', () => {
-    const text = [
-      'a broadcast 1',
-      'b broadcast 2 after 1',
-      'c read 2 1',
-      'a read 1 2',
-      'b read 1 2',
-    ]
+    const text = ['a broadcast 1', 'b broadcast 2 after 1', 'c read 2 1', 'a read 1 2', 'b read 1 2']
     expect(found(judge('causal', ...text))).toMatchObject([
       {
         type: 'causal-order',
@@ -142,9 +135,7 @@ describe('delivery order', () => {
   // Hadzilacos and Toueg 1994, section 4.3: under causal order, processes may deliver concurrent messages in any order.
   test('delivering concurrent messages in different orders violates total order, but not causal order', () => {
     const text = ['a broadcast 1', 'b broadcast 2', 'a read 1 2', 'b read 2 1']
-    expect(found(judge('total', ...text))).toMatchObject([
-      { type: 'total-order', ops: [0, 2, 4, 6], elements: [1, 2] },
-    ])
+    expect(found(judge('total', ...text))).toMatchObject([{ type: 'total-order', ops: [0, 2, 4, 6], elements: [1, 2] }])
     expect(judge('causal', ...text).valid).toBe(true)
   })
 })
@@ -179,9 +170,9 @@ describe('the broadcast checker', () => {
       { process, node: 'a', type: 'ok', f, key: 'x', value },
     ]
     const history = History.from([...call(0, 'broadcast', 1), ...call(0, 'read', [])])
-    expect(
-      found(createBroadcastChecker({ channel: 'x' })(history, unlimited))[0]?.summary,
-    ).toContain('channel x: 1 of 1 acknowledged message lost')
+    expect(found(createBroadcastChecker({ channel: 'x' })(history, unlimited))[0]?.summary).toContain(
+      'channel x: 1 of 1 acknowledged message lost',
+    )
     expect(createBroadcastChecker({ channel: 'y' })(history, unlimited).valid).toBe('unknown')
   })
 
@@ -192,8 +183,7 @@ describe('the broadcast checker', () => {
     })
     const twice = parseNodeHistory('a broadcast 1', 'b broadcast 1')
     expect(createBroadcastChecker({})(twice, unlimited)).toMatchObject({
-      reason:
-        'broadcast cannot read this history: operation 2: 1 is the message of operation 0 as well',
+      reason: 'broadcast cannot read this history: operation 2: 1 is the message of operation 0 as well',
     })
     const exceeded = { exceeded: () => 'out of time' }
     expect(createBroadcastChecker({})(parseNodeHistory('a read'), exceeded)).toMatchObject({
@@ -210,10 +200,10 @@ const operationFields = {
   outcome: fc.constantFrom('ok', 'ok', 'ok', 'info', 'fail'),
 } as const
 const scenarios = fc.record({
-  broadcasts: fc.array(
-    fc.record({ ...operationFields, after: fc.uniqueArray(fc.nat({ max: 3 }), { maxLength: 2 }) }),
-    { minLength: 1, maxLength: 4 },
-  ),
+  broadcasts: fc.array(fc.record({ ...operationFields, after: fc.uniqueArray(fc.nat({ max: 3 }), { maxLength: 2 }) }), {
+    minLength: 1,
+    maxLength: 4,
+  }),
   reads: fc.array(
     fc.record({
       ...operationFields,
@@ -240,28 +230,24 @@ const buildHistory = ({
   reads,
   hasNoPhantoms,
 }: typeof scenarios extends fc.Arbitrary<infer T> ? T : never): History => {
-  const sent = broadcasts.flatMap(
-    ({ node, start, length, outcome, after }, message): readonly TimedEvent[] => {
-      const call = { process: message, node, f: 'broadcast' }
-      const value = outcome === 'ok' ? { message, after } : message
-      return [
-        { at: start, event: { ...call, type: 'invoke', value: message } },
-        { at: start + length, event: { ...call, type: outcome, value } as EventInput },
-      ]
-    },
-  )
-  const shown = reads.flatMap(
-    ({ node, start, length, outcome, messages, isLate }, nth): readonly TimedEvent[] => {
-      const call = { process: broadcasts.length + nth, node, f: 'read' }
-      // Many reads are final reads, after the history is quiescent.
-      const at = start + (isLate ? 2 : 0)
-      const list = messages.filter((message) => !hasNoPhantoms || message < broadcasts.length)
-      return [
-        { at, event: { ...call, type: 'invoke', value: null } },
-        { at: at + length, event: { ...call, type: outcome, value: list } as EventInput },
-      ]
-    },
-  )
+  const sent = broadcasts.flatMap(({ node, start, length, outcome, after }, message): readonly TimedEvent[] => {
+    const call = { process: message, node, f: 'broadcast' }
+    const value = outcome === 'ok' ? { message, after } : message
+    return [
+      { at: start, event: { ...call, type: 'invoke', value: message } },
+      { at: start + length, event: { ...call, type: outcome, value } as EventInput },
+    ]
+  })
+  const shown = reads.flatMap(({ node, start, length, outcome, messages, isLate }, nth): readonly TimedEvent[] => {
+    const call = { process: broadcasts.length + nth, node, f: 'read' }
+    // Many reads are final reads, after the history is quiescent.
+    const at = start + (isLate ? 2 : 0)
+    const list = messages.filter((message) => !hasNoPhantoms || message < broadcasts.length)
+    return [
+      { at, event: { ...call, type: 'invoke', value: null } },
+      { at: at + length, event: { ...call, type: outcome, value: list } as EventInput },
+    ]
+  })
   const all = [...sent, ...shown].toSorted((a, b) => a.at - b.at)
   return History.from(all.map(({ event }) => event))
 }

@@ -1,13 +1,5 @@
 /** The broadcasts and reads of each channel, with messages numbered in the order of their first appearance. */
-import {
-  FAIL,
-  type History,
-  INVOKE,
-  type Key,
-  NEMESIS,
-  NONE,
-  OK,
-} from '../../core/history/history.ts'
+import { FAIL, type History, INVOKE, type Key, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { internKey } from '../../core/maps.ts'
 import { type Primitive, primitive, show, UnsupportedOperationError } from '../../core/model.ts'
 import { readList, unexpectedOperationError } from '../../shared/define-checker.ts'
@@ -33,7 +25,10 @@ export class BroadcastChannel {
   readonly messages: Primitive[] = []
   readonly starts: number[] = []
   readonly acks: number[] = []
-  /** Indexed by message number: the sending node, and the messages that the sender had delivered before it sent this one. */
+  /**
+   * Indexed by message number: the sending node, and the messages that the sender had delivered before it sent this
+   * one.
+   */
   readonly senders: string[] = []
   readonly after: (readonly number[])[] = []
   private readonly numbers = new Map<Primitive, number>()
@@ -66,10 +61,7 @@ export class BroadcastChannel {
 
 const MESSAGE_BYTES = 200
 
-export const readChannels = (
-  history: History,
-  meter: ResourceMeter,
-): readonly BroadcastChannel[] => {
+export const readChannels = (history: History, meter: ResourceMeter): readonly BroadcastChannel[] => {
   const { type, process, f, key, partner } = history.columns
   const channels = new Map<number, BroadcastChannel>()
   for (let position = 0; position < history.length; position++) {
@@ -79,13 +71,11 @@ export const readChannels = (
     const channel = channels.get(at) ?? new BroadcastChannel(history, history.keys[at])
     channels.set(at, channel)
     const name = history.fs[f[position]!]
-    if (name !== 'broadcast' && name !== 'read')
-      throw unexpectedOperationError(history, position, 'broadcast or read')
+    if (name !== 'broadcast' && name !== 'read') throw unexpectedOperationError(history, position, 'broadcast or read')
     const before = channel.messages.length
     if (name === 'broadcast' && type[position] === INVOKE) addBroadcast(channel, position)
     if (name === 'read' && type[position] === OK) addRead(channel, partner[position]!, position)
-    if (channel.messages.length > before)
-      meter.hold((channel.messages.length - before) * MESSAGE_BYTES)
+    if (channel.messages.length > before) meter.hold((channel.messages.length - before) * MESSAGE_BYTES)
   }
   return [...channels.values()]
 }

@@ -82,9 +82,7 @@ export const createBroadcastChecker = (options: BroadcastOptions): Checker =>
           tally('stale', stale.messages)
           stableMs.push(...stale.stableMs)
           const checksAgreement = promise !== 'best-effort' && unhealedFault === undefined
-          const agreed = checksAgreement
-            ? checkAgreement(channel, { rest, graceMs }, meter)
-            : undefined
+          const agreed = checksAgreement ? checkAgreement(channel, { rest, graceMs }, meter) : undefined
           const formatter = new AnomalyFormatter(channel)
           return {
             anomalies: [
@@ -151,8 +149,7 @@ const keepFirstOfEachType = (anomalies: readonly (Anomaly | undefined)[]): reado
 }
 
 export default {
-  summary:
-    'broadcast: no message is lost, duplicated or invented; optionally FIFO, causal or total order',
+  summary: 'broadcast: no message is lost, duplicated or invented; optionally FIFO, causal or total order',
   check: broadcastChecker,
   configurable: defineOptions(
     {

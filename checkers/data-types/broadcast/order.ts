@@ -1,12 +1,14 @@
 /**
- * Checks FIFO, causal and total order. A violation is a pair of messages that a node delivered in the wrong order. For FIFO
- * and causal order, delivering only the later message is a violation too.
+ * Checks FIFO, causal and total order. A violation is a pair of messages that a node delivered in the wrong order. For
+ * FIFO and causal order, delivering only the later message is a violation too.
  */
 import { NONE } from '../../core/history/history.ts'
 import type { ResourceMeter } from '../../shared/limits.ts'
 import type { BroadcastChannel, DeliveryLog } from './channel.ts'
 
-/** An ordering violation: `read` contains the message `later`, but the message `earlier` is missing or comes after it. */
+/**
+ * An ordering violation: `read` contains the message `later`, but the message `earlier` is missing or comes after it.
+ */
 export interface OrderViolation {
   readonly earlier: number
   readonly later: number
@@ -18,12 +20,12 @@ export interface OrderViolation {
 const ABSENT = 0x7fffffff
 
 /**
- * Finds messages that were delivered without, or before, an earlier message of the same sender; at most one violation per
- * message and log.
+ * Finds messages that were delivered without, or before, an earlier message of the same sender; at most one violation
+ * per message and log.
  *
  * Sweeps each sender's broadcasts in invocation order. Among the broadcasts acknowledged so far, it tracks the one that
- * comes last in the log, where a missing message counts as last. The current message must come after it. For example, if a
- * was acknowledged before b was invoked, the logs [b, a] and [b] violate FIFO order, and [a] does not.
+ * comes last in the log, where a missing message counts as last. The current message must come after it. For example,
+ * if a was acknowledged before b was invoked, the logs [b, a] and [b] violate FIFO order, and [a] does not.
  *
  * O(messages) per log, after sorting.
  */
@@ -49,14 +51,13 @@ export const findFifoViolations = (
     const found: OrderViolation[] = []
     for (const { byAck, byStart } of bySender.values()) {
       let next = 0
-      // Among the messages acknowledged so far, `last` is the one that comes last in the log. A missing message counts as
-      // last.
+      // Among the messages acknowledged so far, `last` is the one that comes last in the log. A missing message counts
+      // as last.
       let last: number | undefined
       for (const later of byStart) {
         meter.step()
         for (; next < byAck.length && acks[byAck[next]!]! < starts[later]!; next++)
-          if (last === undefined || indexInLog[byAck[next]!]! > indexInLog[last]!)
-            last = byAck[next]!
+          if (last === undefined || indexInLog[byAck[next]!]! > indexInLog[last]!) last = byAck[next]!
         if (indexInLog[later] === ABSENT || last === undefined) continue
         if (indexInLog[last]! > indexInLog[later]!) found.push({ earlier: last, later, read })
       }
@@ -99,8 +100,7 @@ export const findTotalOrderViolations = (
       for (const later of other.messages) {
         meter.step()
         if (indexInLog[later] === ABSENT) continue
-        if (earlier !== undefined && indexInLog[earlier]! > indexInLog[later]!)
-          return [{ earlier, later, read, other }]
+        if (earlier !== undefined && indexInLog[earlier]! > indexInLog[later]!) return [{ earlier, later, read, other }]
         earlier = later
       }
       return []
@@ -108,18 +108,14 @@ export const findTotalOrderViolations = (
   )
 
 /**
- * Calls `findInLog` for each log and collects the violations. `findInLog` gets the index of each message in the log, the log itself,
- * and all preceding logs.
+ * Calls `findInLog` for each log and collects the violations. `findInLog` gets the index of each message in the log,
+ * the log itself, and all preceding logs.
  */
 const searchLogs = (
   channel: BroadcastChannel,
   logs: readonly DeliveryLog[],
   meter: ResourceMeter,
-  findInLog: (
-    indexInLog: Int32Array,
-    read: DeliveryLog,
-    before: readonly DeliveryLog[],
-  ) => readonly OrderViolation[],
+  findInLog: (indexInLog: Int32Array, read: DeliveryLog, before: readonly DeliveryLog[]) => readonly OrderViolation[],
 ): readonly OrderViolation[] => {
   const indexInLog = new Int32Array(channel.messages.length)
   return logs.flatMap((read, at) => {

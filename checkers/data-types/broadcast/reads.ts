@@ -9,21 +9,13 @@ export interface MessageInRead {
 }
 
 /** Finds messages that occur more than once in a read. Returns each message with the first read that repeats it. */
-export const findDuplicates = (
-  channel: BroadcastChannel,
-  meter: ResourceMeter,
-): readonly MessageInRead[] =>
-  findMessages(
-    channel,
-    meter,
-    (message, { end }, isRepeated) => isRepeated && channel.isSentBy(message, end),
-  )
+export const findDuplicates = (channel: BroadcastChannel, meter: ResourceMeter): readonly MessageInRead[] =>
+  findMessages(channel, meter, (message, { end }, isRepeated) => isRepeated && channel.isSentBy(message, end))
 
-/** Finds messages that were read before they were broadcast. Returns each message with the first read that contains it. */
-export const findPhantoms = (
-  channel: BroadcastChannel,
-  meter: ResourceMeter,
-): readonly MessageInRead[] =>
+/**
+ * Finds messages that were read before they were broadcast. Returns each message with the first read that contains it.
+ */
+export const findPhantoms = (channel: BroadcastChannel, meter: ResourceMeter): readonly MessageInRead[] =>
   findMessages(channel, meter, (message, { end }) => !channel.isSentBy(message, end))
 
 const findMessages = (
@@ -36,8 +28,7 @@ const findMessages = (
   channel.reads.forEach((read, nth) => {
     for (const message of read.messages) {
       meter.step()
-      if (isWanted(message, read, seenIn[message] === nth) && !found.has(message))
-        found.set(message, read)
+      if (isWanted(message, read, seenIn[message] === nth) && !found.has(message)) found.set(message, read)
       seenIn[message] = nth
     }
   })
@@ -45,13 +36,10 @@ const findMessages = (
 }
 
 /**
- * Selects the reads whose order must be checked, with phantoms and duplicates removed. A read is skipped if it is a prefix
- * of a longer read of the same node.
+ * Selects the reads whose order must be checked, with phantoms and duplicates removed. A read is skipped if it is a
+ * prefix of a longer read of the same node.
  */
-export const findLongestLogs = (
-  channel: BroadcastChannel,
-  meter: ResourceMeter,
-): readonly DeliveryLog[] => {
+export const findLongestLogs = (channel: BroadcastChannel, meter: ResourceMeter): readonly DeliveryLog[] => {
   const current = new Map<string, DeliveryLog>()
   const all: DeliveryLog[] = []
   const seenIn = new Int32Array(channel.messages.length).fill(NONE)
@@ -93,20 +81,20 @@ const isPrefix = (short: Int32Array, long: Int32Array): boolean => {
 
 export interface StalenessStats {
   /**
-   * The number of stale reads, and the total number of messages missing from them. A read is stale if it lacks a message
-   * that was acknowledged before the read began.
+   * The number of stale reads, and the total number of messages missing from them. A read is stale if it lacks a
+   * message that was acknowledged before the read began.
    */
   readonly reads: number
   readonly messages: number
-  /** For each acknowledged message, the time from its acknowledgement to the last read without it; 0 if every read had it. */
+  /**
+   * For each acknowledged message, the time from its acknowledgement to the last read without it; 0 if every read had
+   * it.
+   */
   readonly stableMs: readonly number[]
 }
 
 /** Counts stale reads, and measures stable latencies as Jepsen's set-full does. */
-export const measureStaleness = (
-  channel: BroadcastChannel,
-  meter: ResourceMeter,
-): StalenessStats => {
+export const measureStaleness = (channel: BroadcastChannel, meter: ResourceMeter): StalenessStats => {
   const { acks, reads, history } = channel
   const { time } = history.columns
   const acked = [...acks.keys()].filter((one) => acks[one] !== NONE)

@@ -1,6 +1,6 @@
 /**
- * Formats reads that are out of bounds. The summary states the bound, which depends on all adds. The proof lists the read
- * and the fewest acknowledged adds that contradict it, chosen largest first.
+ * Formats reads that are out of bounds. The summary states the bound, which depends on all adds. The proof lists the
+ * read and the fewest acknowledged adds that contradict it, chosen largest first.
  */
 import type { Anomaly } from '../../core/checker.ts'
 import { type History, NEMESIS, OK } from '../../core/history/history.ts'
@@ -18,10 +18,7 @@ export const formatOutOfBounds = (
   const { start, end, value, lower, upper, isCurrent } = example
   const { process } = history.columns
   const [low, high] = hasNegativeAdds(history)
-    ? [
-        ', counting every negative add that may have come',
-        ', leaving out every negative add that may not have come',
-      ]
+    ? [', counting every negative add that may have come', ', leaving out every negative add that may not have come']
     : ['', '']
   const why =
     type === 'too-low'
@@ -42,11 +39,7 @@ const hasNegativeAdds = ({ columns: { f, value }, fs, length }: History): boolea
 }
 
 /** Finds the smallest set of adds that were acknowledged before the read began and suffice to put it out of bounds. */
-const findProof = (
-  history: History,
-  { start, value, lower }: OutOfBoundsRead,
-  initial: number,
-): readonly number[] => {
+const findProof = (history: History, { start, value, lower }: OutOfBoundsRead, initial: number): readonly number[] => {
   const sign = value < lower ? 1 : -1
   const largestFirst = listAcknowledgedAdds(history, start)
     .map((at) => ({ at, amount: sign * (history.columns.value.at(at) as number) }))
@@ -66,7 +59,6 @@ const listAcknowledgedAdds = (history: History, position: number): readonly numb
   const { type, process, f, partner } = history.columns
   const acked: number[] = []
   for (let at = 0; at < position; at++)
-    if (type[at] === OK && process[at] !== NEMESIS && history.fs[f[at]!] === 'add')
-      acked.push(partner[at]!)
+    if (type[at] === OK && process[at] !== NEMESIS && history.fs[f[at]!] === 'add') acked.push(partner[at]!)
   return acked
 }

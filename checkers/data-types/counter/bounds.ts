@@ -1,6 +1,7 @@
 /**
- * Finds reads that are out of bounds, in one pass. It keeps four running sums: acknowledged and attempted adds, each split
- * into positive and negative. A read uses the acknowledged sums at its invocation and the attempted sums at its completion:
+ * Finds reads that are out of bounds, in one pass. It keeps four running sums: acknowledged and attempted adds, each
+ * split into positive and negative. A read uses the acknowledged sums at its invocation and the attempted sums at its
+ * completion:
  * - lower bound = acknowledged positive + attempted negative
  * - upper bound = attempted positive + acknowledged negative
  *
@@ -30,10 +31,16 @@ export class CounterBounds {
   readonly low: OutOfBoundsRead[] = []
   readonly high: OutOfBoundsRead[] = []
   private readonly sums: { ackedUp: number; ackedDown: number; triedUp: number; triedDown: number }
-  /** For each pending read, the sums of the acknowledged adds when it was invoked. Keyed by the position of the invocation. */
+  /**
+   * For each pending read, the sums of the acknowledged adds when it was invoked. Keyed by the position of the
+   * invocation.
+   */
   private readonly sumsAtInvocation = new Map<number, readonly [up: number, down: number]>()
 
-  /** @param mustBeCurrent whether the read invoked at a position must include all acknowledged adds; other reads may be stale */
+  /**
+   * @param mustBeCurrent whether the read invoked at a position must include all acknowledged adds; other reads may be
+   * stale
+   */
   constructor(
     private readonly history: History,
     private readonly initial: number,

@@ -41,9 +41,7 @@ describe("Jepsen's counter-test", () => {
 
   test('among concurrent reads and adds, only the read above the sum of all adds is too high', () => {
     const invoked = [0, 1, 2, 3, 4, 5, 6, 7, 8].map((process) =>
-      process % 2 === 0
-        ? `${process} invoke read`
-        : `${process} invoke add ${2 ** ((process - 1) / 2)}`,
+      process % 2 === 0 ? `${process} invoke read` : `${process} invoke add ${2 ** ((process - 1) / 2)}`,
     )
     const answers = [6, 0, 3, 100, 15]
     const completed = [0, 1, 2, 3, 4, 5, 6, 7, 8].map((process) =>
@@ -89,8 +87,7 @@ test('a read that lacks acknowledged adds is too low, and the proof has the fewe
 
 test('a read may include or omit an indeterminate decrement', () => {
   const text = ['0 invoke add 5', '0 ok add 5', '1 invoke add -3', '1 info add -3 !timeout']
-  for (const value of [2, 5])
-    expect(judge(...text, '2 invoke read', `2 ok read ${value}`).valid).toBe(true)
+  for (const value of [2, 5]) expect(judge(...text, '2 invoke read', `2 ok read ${value}`).valid).toBe(true)
   expect(judge(...text, '2 invoke read', '2 ok read 1')).toMatchObject({ stats: { tooLow: 1 } })
   expect(judge(...text, '2 invoke read', '2 ok read 6')).toMatchObject({ stats: { tooHigh: 1 } })
 })
@@ -105,10 +102,7 @@ test('each key is a separate counter, and the initial value is configurable', ()
 describe('an eventually consistent counter', () => {
   const final = createCounterChecker({ reads: 'final' })
   const add = (value: number) => [`0 invoke add ${value}`, `0 ok add ${value}`]
-  const read = (process: number, value: number) => [
-    `${process} invoke read`,
-    `${process} ok read ${value}`,
-  ]
+  const read = (process: number, value: number) => [`${process} invoke read`, `${process} ok read ${value}`]
 
   test('may be stale in all reads but the final ones', () => {
     const lagging = [...add(1), ...read(1, 0), ...add(2), ...read(1, 1)]
@@ -116,9 +110,7 @@ describe('an eventually consistent counter', () => {
       valid: true,
       stats: { reads: 1 },
     })
-    expect(
-      final(parseHistoryLines(...lagging, ...read(1, 3), ...read(2, 2)), unlimited),
-    ).toMatchObject({
+    expect(final(parseHistoryLines(...lagging, ...read(1, 3), ...read(2, 2)), unlimited)).toMatchObject({
       anomalies: [{ type: 'too-low', ops: [0, 4, 10] }],
     })
     expect(final(parseHistoryLines(...read(1, 0), ...add(1)), unlimited)).toMatchObject({
@@ -129,22 +121,14 @@ describe('an eventually consistent counter', () => {
 
   test('must stay within the bounds of the attempted adds, even in a stale read', () => {
     const judge = (early: number) =>
-      final(
-        parseHistoryLines(...add(2), ...add(-1), ...read(1, early), ...add(5), ...read(1, 6)),
-        unlimited,
-      )
+      final(parseHistoryLines(...add(2), ...add(-1), ...read(1, early), ...add(5), ...read(1, 6)), unlimited)
     expect([-2, -1, 2, 3].map((early) => judge(early).valid)).toEqual([false, true, true, false])
   })
 
   test('must be up to date in the final read of every node', () => {
     const events = [...parseHistoryLines(...add(3), ...read(1, 0), ...read(2, 3), ...read(1, 2))]
     const at = (nodes: readonly string[]) =>
-      final(
-        History.from(
-          events.map((event) => ({ ...event, node: nodes[Math.floor(event.index / 2)]! })),
-        ),
-        unlimited,
-      )
+      final(History.from(events.map((event) => ({ ...event, node: nodes[Math.floor(event.index / 2)]! }))), unlimited)
     expect(at(['n1', 'n1', 'n1', 'n2'])).toMatchObject({ stats: { reads: 2, tooLow: 1 } })
     expect(at(['n1', 'n2', 'n1', 'n2'])).toMatchObject({ stats: { reads: 2, tooLow: 1 } })
   })
@@ -152,8 +136,7 @@ describe('an eventually consistent counter', () => {
 
 test('a value that is not an integer cannot be checked', () => {
   expect(judge('0 invoke add 0.5', '0 ok add 0.5')).toMatchObject({
-    reason:
-      'counter cannot read this history: operation 0: add of 0.5: expected a whole number up to 2^53',
+    reason: 'counter cannot read this history: operation 0: add of 0.5: expected a whole number up to 2^53',
   })
 })
 
@@ -174,10 +157,7 @@ test('on random histories the checker agrees with the oracle, and every proof is
       expect(verdict.valid === false).toBe(expected.tooLow + expected.tooHigh > 0)
       for (const { type, ops } of verdict.valid === false ? verdict.anomalies : []) {
         const wrong = (some: readonly number[]): number => {
-          const { tooLow, tooHigh } = countReadsOutOfBounds(
-            restrictToOperations(history, some),
-            initial,
-          )
+          const { tooLow, tooHigh } = countReadsOutOfBounds(restrictToOperations(history, some), initial)
           return type === 'too-low' ? tooLow : tooHigh
         }
         expect(wrong(ops)).toBe(1)

@@ -1,13 +1,13 @@
 /**
  * Checks that every read of a counter lies within the bounds that the adds allow. `add` takes an integer, which may be
- * negative. A read must include an add that was acknowledged before the read began. It may include an add that was invoked
- * before the read ended and did not fail.
+ * negative. A read must include an add that was acknowledged before the read began. It may include an add that was
+ * invoked before the read ended and did not fail.
  *
  * These are the bounds of Jepsen's `counter`, extended to negative adds. They are necessary for linearizability but not
  * sufficient, because each read is checked on its own. For an exact check, use `linearizable` with the model `counter`.
  *
- * `reads: 'final'` allows replica lag: only the final reads of each node must include the acknowledged adds, and earlier
- * reads may include any of the attempted adds. Sums must stay within 2^53. O(n).
+ * `reads: 'final'` allows replica lag: only the final reads of each node must include the acknowledged adds, and
+ * earlier reads may include any of the attempted adds. Sums must stay within 2^53. O(n).
  */
 
 import type { Checker, CheckerPlugin, InitialValues } from '../../core/checker.ts'
@@ -36,12 +36,7 @@ export const createCounterChecker = (options: CounterOptions): Checker =>
       const { reads: judged = 'all', ...initialValues } = options
       const initial = (findInitialValue(initialValues, history) ?? 0) as number
       const final = judged === 'final' ? findFinalReadStarts(history) : undefined
-      const bounds = new CounterBounds(
-        history,
-        initial,
-        (start) => final?.has(start) ?? true,
-        meter,
-      )
+      const bounds = new CounterBounds(history, initial, (start) => final?.has(start) ?? true, meter)
       const { low, high, reads } = bounds
       const stats = {
         adds: bounds.adds,
@@ -51,15 +46,10 @@ export const createCounterChecker = (options: CounterOptions): Checker =>
         tooHigh: high.length,
       }
       return makeVerdict(
-        [
-          formatOutOfBounds(history, 'too-low', low, initial),
-          formatOutOfBounds(history, 'too-high', high, initial),
-        ],
+        [formatOutOfBounds(history, 'too-low', low, initial), formatOutOfBounds(history, 'too-high', high, initial)],
         [final === undefined ? undefined : explainUnhealedFault(history)],
         stats,
-        reads > 0
-          ? undefined
-          : `the counter was never read${final === undefined ? '' : ' once all adds were over'}`,
+        reads > 0 ? undefined : `the counter was never read${final === undefined ? '' : ' once all adds were over'}`,
       )
     }),
   )
@@ -67,8 +57,9 @@ export const createCounterChecker = (options: CounterOptions): Checker =>
 export const counterChecker: Checker = createCounterChecker({})
 
 /**
- * Returns the positions at which the final reads were invoked. A read is final if it begins after all adds and faults, and
- * no other read of the same node begins after it ends. If the history names no nodes, all reads count as reads of one node.
+ * Returns the positions at which the final reads were invoked. A read is final if it begins after all adds and faults,
+ * and no other read of the same node begins after it ends. If the history names no nodes, all reads count as reads of
+ * one node.
  */
 const findFinalReadStarts = (history: History): ReadonlySet<number> => {
   const { type, process, partner, f } = history.columns
@@ -95,9 +86,7 @@ const requireIntegers = (initialValues: InitialValues): InitialValues & CounterO
   const { initial, initials = {} } = initialValues
   for (const value of [initial ?? 0, ...Object.values(initials)])
     if (!Number.isSafeInteger(value))
-      throw new UnsupportedOperationError(
-        `initial state ${JSON.stringify(value)}: expected a whole number`,
-      )
+      throw new UnsupportedOperationError(`initial state ${JSON.stringify(value)}: expected a whole number`)
   return initialValues as CounterOptions
 }
 
@@ -120,8 +109,7 @@ export default {
         default: 'all',
       },
     },
-    (options, initialValues) =>
-      createCounterChecker({ ...options, ...requireIntegers(initialValues) }),
+    (options, initialValues) => createCounterChecker({ ...options, ...requireIntegers(initialValues) }),
     true,
   ),
 } satisfies CheckerPlugin

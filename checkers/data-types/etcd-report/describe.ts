@@ -29,8 +29,7 @@ const describeAction = (action: TxnAction): string => {
 export const describeRequest = (op: EtcdOperation): string => {
   if (op.f === 'watch') return describeWatch(op.watch)
   if (op.f === 'compact') return `compact ${op.revision}`
-  if (op.f === 'range')
-    return `${describeRange(op.range)}${op.revision === 0 ? '' : ` at revision ${op.revision}`}`
+  if (op.f === 'range') return `${describeRange(op.range)}${op.revision === 0 ? '' : ` at revision ${op.revision}`}`
   if (op.f !== 'txn') return `${op.f} ${op.lease}`
   const { conditions, success, failure } = op.transaction
   const all = (actions: readonly TxnAction[]) => actions.map(describeAction).join(', ') || 'nothing'
@@ -47,9 +46,7 @@ export const describeOperation = (op: EtcdOperation): string => {
   const request = describeRequest(op)
   if (response?.refusal !== undefined) return `${request} → ${response.refusal} revision`
   if (response === undefined || response.revision === 0) return request
-  const shown = response.results.filter(
-    ({ count, deleted }) => op.f === 'range' || count + deleted > 0,
-  )
+  const shown = response.results.filter(({ count, deleted }) => op.f === 'range' || count + deleted > 0)
   const parts = [...(response.failed ? ['condition false'] : []), ...shown.map(describeResult)]
   return `${request} → ${[...parts, `store at revision ${response.revision}`].join(', ')}`
 }

@@ -1,11 +1,11 @@
 /**
- * Checks a report of etcd's robustness tests (`tests/robustness/validate` in its repository). The report is valid if one
- * linearization of the requests explains every response, every read of a past revision and every watch.
+ * Checks a report of etcd's robustness tests (`tests/robustness/validate` in its repository). The report is valid if
+ * one linearization of the requests explains every response, every read of a past revision and every watch.
  *
- * etcd's own check uses the servers' logs to learn which indeterminate requests took effect. This checker needs only the
- * clients' files, and searches for a consistent choice. Watches and reads of past revisions prune the search, and usually
- * leave just one choice. For example, if a put of "a" timed out and a watch reported it at revision 5, then only orders in
- * which that put creates revision 5 remain.
+ * etcd's own check uses the servers' logs to learn which indeterminate requests took effect. This checker needs only
+ * the clients' files, and searches for a consistent choice. Watches and reads of past revisions prune the search, and
+ * usually leave just one choice. For example, if a put of "a" timed out and a watch reported it at revision 5, then
+ * only orders in which that put creates revision 5 remain.
  *
  * Like any search for a linearization, it takes exponential time in the worst case.
  */
@@ -21,19 +21,10 @@ import { makeVerdict } from '../../shared/define-checker.ts'
 import { checkLimits, runWithinLimits, withLimitFallback } from '../../shared/limits.ts'
 import { minimize } from '../../shared/minimize.ts'
 import { readOperations, restrictPart } from '../../shared/part.ts'
-import {
-  createProblem,
-  createSearch,
-  runSearch,
-} from '../../strong-consistency/linearizable/problem.ts'
+import { createProblem, createSearch, runSearch } from '../../strong-consistency/linearizable/problem.ts'
 import { describeOperation } from './describe.ts'
 import { createEtcdModel } from './model.ts'
-import {
-  type Contradiction,
-  findObservers,
-  findWatchAnomaly,
-  type RevisionObserver,
-} from './observers.ts'
+import { type Contradiction, findObservers, findWatchAnomaly, type RevisionObserver } from './observers.ts'
 import type { EtcdOperation } from './requests.ts'
 import { EMPTY_STORE, type EtcdStore } from './store.ts'
 
@@ -52,9 +43,7 @@ const check = (history: History, limits: Limits): Verdict => {
   const foundWithoutSearch = [...findWatchAnomalies(whole), ...findRevisionGoingBack(whole)]
   const startsEmpty = whole.ops.some(showsEmptyStart)
   const violations =
-    foundWithoutSearch.length === 0 && startsEmpty
-      ? findNonlinearizable(whole, limits)
-      : foundWithoutSearch
+    foundWithoutSearch.length === 0 && startsEmpty ? findNonlinearizable(whole, limits) : foundWithoutSearch
   const anomalies = violations.map((violation) => ({
     ...violation,
     ops: violation.ops.map((op) => history.columns.index[whole.start[op]!]!).sort((a, b) => a - b),
@@ -62,34 +51,30 @@ const check = (history: History, limits: Limits): Verdict => {
   const isAnswered = whole.ops.some(({ response }) => response !== undefined)
   return makeVerdict(
     anomalies,
-    [
-      startsEmpty
-        ? undefined
-        : 'no response shows that the store was empty at the start (revision 1)',
-    ],
+    [startsEmpty ? undefined : 'no response shows that the store was empty at the start (revision 1)'],
     stats,
     isAnswered ? undefined : 'no request was answered',
   )
 }
 
 /**
- * Whether a response proves that the store started empty. It does if it reports revision 1, or if its put created revision
- * 2.
+ * Whether a response proves that the store started empty. It does if it reports revision 1, or if its put created
+ * revision 2.
  */
 const showsEmptyStart = (op: EtcdOperation): boolean => {
   const { revision, failed } = op.response ?? {}
-  if (revision !== EMPTY_STORE.revision + 1 || op.f !== 'txn')
-    return revision === EMPTY_STORE.revision
+  if (revision !== EMPTY_STORE.revision + 1 || op.f !== 'txn') return revision === EMPTY_STORE.revision
   return op.transaction[failed ? 'failure' : 'success'].some(({ kind }) => kind === 'put')
 }
 
-/** Checks each watch on its own, for example for duplicate events. Reports the first occurrence of each type of anomaly. */
+/**
+ * Checks each watch on its own, for example for duplicate events. Reports the first occurrence of each type of anomaly.
+ */
 const findWatchAnomalies = ({ ops }: Operations): LocalAnomaly[] => {
   const found = new Map<string, LocalAnomaly>()
   for (const [number, op] of ops.entries()) {
     const anomaly = op.f === 'watch' ? findWatchAnomaly(op.watch) : undefined
-    if (anomaly !== undefined && !found.has(anomaly.type))
-      found.set(anomaly.type, { ...anomaly, ops: [number] })
+    if (anomaly !== undefined && !found.has(anomaly.type)) found.set(anomaly.type, { ...anomaly, ops: [number] })
   }
   return [...found.values()]
 }
@@ -143,9 +128,7 @@ const searchWith = (
   budget?: number,
 ): { readonly violation?: LocalAnomaly; readonly configurations: number } => {
   const chosen = new Set(observers.map(({ number }) => number))
-  const kept = [...whole.ops.keys()].filter(
-    (one) => whole.ops[one]!.f !== 'watch' || chosen.has(one),
-  )
+  const kept = [...whole.ops.keys()].filter((one) => whole.ops[one]!.f !== 'watch' || chosen.has(one))
   const part = restrictPart(whole, kept)
   const byRevision = new Map<number, readonly RevisionObserver[]>()
   /** The most recent acknowledged write that the search had to reject because a watch or a past read contradicts it. */
@@ -185,11 +168,7 @@ const searchWith = (
 /** A proof lists at most this many watches and past reads. */
 const MAX_OBSERVERS = 4
 
-const describeDeadEnd = (
-  { ops }: Operations,
-  stuck: number,
-  observers: readonly RevisionObserver[],
-): LocalAnomaly => {
+const describeDeadEnd = ({ ops }: Operations, stuck: number, observers: readonly RevisionObserver[]): LocalAnomaly => {
   const others = observers.map(({ number }) => number).filter((number) => number !== stuck)
   const named = others.length <= MAX_OBSERVERS ? others : []
   const together =
@@ -211,7 +190,5 @@ const rules: readonly Rule[] = [
 
 export default {
   summary: "a report of etcd's robustness tests: linearizable requests, past revisions and watches",
-  check: withRules(rules, (history, limits) =>
-    runWithinLimits('etcd-report', () => check(history, limits)),
-  ),
+  check: withRules(rules, (history, limits) => runWithinLimits('etcd-report', () => check(history, limits))),
 } satisfies CheckerPlugin

@@ -45,17 +45,15 @@ const apply = (before: EtcdStore, op: EtcdOperation): EtcdStore | undefined => {
   switch (op.f) {
     case 'txn': {
       const { after, failed, results } = runTransaction(before, op.transaction)
-      const agrees =
-        response === undefined || (response.failed === failed && hasResults(response, results))
+      const agrees = response === undefined || (response.failed === failed && hasResults(response, results))
       return agrees ? after : undefined
     }
     case 'range': {
       const revision = op.revision || before.revision
       if (response?.refusal !== findRefusal(before, revision, before.compacted)) return undefined
-      // observers.ts checks reads of past revisions when a request creates that revision. No request creates revision 1, so
-      // a read of revision 1 is checked here.
-      const known =
-        op.revision === 0 ? before : op.revision === EMPTY_STORE.revision ? EMPTY_STORE : undefined
+      // observers.ts checks reads of past revisions when a request creates that revision. No request creates revision
+      // 1, so a read of revision 1 is checked here.
+      const known = op.revision === 0 ? before : op.revision === EMPTY_STORE.revision ? EMPTY_STORE : undefined
       if (known === undefined || response === undefined || response.refusal) return before
       return hasResults(response, [readRange(known, op.range)]) ? before : undefined
     }
@@ -73,11 +71,7 @@ const apply = (before: EtcdStore, op: EtcdOperation): EtcdStore | undefined => {
   }
 }
 
-const findRefusal = (
-  store: EtcdStore,
-  revision: number,
-  minRevision: number,
-): EtcdResponse['refusal'] =>
+const findRefusal = (store: EtcdStore, revision: number, minRevision: number): EtcdResponse['refusal'] =>
   revision < minRevision ? 'compacted' : revision > store.revision ? 'future' : undefined
 
 const hasResults = ({ results }: EtcdResponse, stored: readonly ActionResult[]): boolean =>

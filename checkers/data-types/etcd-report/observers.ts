@@ -1,18 +1,11 @@
 /**
- * Observers are watches and reads of past revisions. They describe the store at certain revisions, regardless of when they
- * ran. So the search uses their contents as constraints on which request may create each revision.
+ * Observers are watches and reads of past revisions. They describe the store at certain revisions, regardless of when
+ * they ran. So the search uses their contents as constraints on which request may create each revision.
  */
 import { appendTo } from '../../core/maps.ts'
 import { describeRequest, describeResult, describeVersion, describeWatch } from './describe.ts'
 import type { EtcdOperation, EtcdWatch, WatchEvent } from './requests.ts'
-import {
-  compareByKey,
-  type EtcdStore,
-  findEntry,
-  isSameResult,
-  isSameVersion,
-  readRange,
-} from './store.ts'
+import { compareByKey, type EtcdStore, findEntry, isSameResult, isSameVersion, readRange } from './store.ts'
 
 export interface RevisionObserver {
   /** The index of the watch or read in the list of operations. */
@@ -30,10 +23,10 @@ export interface Contradiction {
 }
 
 export const findObservers = (ops: readonly EtcdOperation[]): readonly RevisionObserver[] => {
-  // Reports from older etcd versions do not record whether a put created its key, so check that only if some event has it.
+  // Reports from older etcd versions do not record whether a put created its key, so check that only if some event has
+  // it.
   const marksCreation = ops.some(
-    (op) =>
-      op.f === 'watch' && op.watch.batches.some(({ events }) => events.some((one) => one.isCreate)),
+    (op) => op.f === 'watch' && op.watch.batches.some(({ events }) => events.some((one) => one.isCreate)),
   )
   return ops.flatMap((op, number): RevisionObserver[] => {
     if (op.f === 'watch')
@@ -57,13 +50,8 @@ export const findObservers = (ops: readonly EtcdOperation[]): readonly RevisionO
 }
 
 /** The range of revisions in which a watch must have reported every change. */
-export const findCoveredRevisions = ({
-  start,
-  batches,
-}: EtcdWatch): { from: number; to: number } => {
-  const [first, ...rest] = batches.filter(
-    (one) => one.events.length > 0 || one.progress !== undefined,
-  )
+export const findCoveredRevisions = ({ start, batches }: EtcdWatch): { from: number; to: number } => {
+  const [first, ...rest] = batches.filter((one) => one.events.length > 0 || one.progress !== undefined)
   if (first === undefined) return { from: 1, to: 0 }
   const last = rest.at(-1) ?? first
   return {
@@ -87,21 +75,17 @@ const findChanges = (before: EtcdStore, after: EtcdStore): readonly Change[] => 
 const describeChanges = (changes: readonly Change[]): string =>
   changes
     .toSorted(compareByKey)
-    .map(({ key, value }) =>
-      value ? `put ${JSON.stringify(key)} = ${value}` : `delete ${JSON.stringify(key)}`,
-    )
+    .map(({ key, value }) => (value ? `put ${JSON.stringify(key)} = ${value}` : `delete ${JSON.stringify(key)}`))
     .join(', ') || 'nothing'
 
 const compareWatch = (watch: EtcdWatch, marksCreation: boolean): RevisionObserver['compare'] => {
   const byRevision = new Map<number, WatchEvent[]>()
-  for (const { events } of watch.batches)
-    for (const event of events) appendTo(byRevision, event.revision, event)
+  for (const { events } of watch.batches) for (const event of events) appendTo(byRevision, event.revision, event)
   return (before, after) => {
     const events = byRevision.get(after.revision) ?? []
     const contradiction = (type: string, reported: string, actual: string): Contradiction => ({
       type,
-      describe: () =>
-        `${describeWatch(watch)} reported ${reported} for revision ${after.revision}, but ${actual}`,
+      describe: () => `${describeWatch(watch)} reported ${reported} for revision ${after.revision}, but ${actual}`,
     })
     const changes = findChanges(before, after).filter(({ key }) => isWatched(watch, key))
     const [reported, made] = [describeChanges(events), describeChanges(changes)]
@@ -112,8 +96,7 @@ const compareWatch = (watch: EtcdWatch, marksCreation: boolean): RevisionObserve
     }
     for (const { key, value, isCreate, previous } of events) {
       const old = findEntry(before, key)
-      const actual = () =>
-        `the store had ${old ? describeVersion(old) : `no ${JSON.stringify(key)}`}`
+      const actual = () => `the store had ${old ? describeVersion(old) : `no ${JSON.stringify(key)}`}`
       if (previous !== undefined && !isSameVersion(previous, old))
         return contradiction('altered', `the previous value ${describeVersion(previous)}`, actual())
       if (marksCreation && isCreate !== (value !== undefined && old === undefined))
@@ -124,9 +107,7 @@ const compareWatch = (watch: EtcdWatch, marksCreation: boolean): RevisionObserve
 }
 
 /** Finds the first anomaly within a single watch, such as a duplicate or an out-of-order event. */
-export const findWatchAnomaly = (
-  watch: EtcdWatch,
-): { type: string; summary: string } | undefined => {
+export const findWatchAnomaly = (watch: EtcdWatch): { type: string; summary: string } | undefined => {
   const found = (type: string, what: string) => ({
     type,
     summary: `${describeWatch(watch)} reported ${what}`,
@@ -142,19 +123,14 @@ export const findWatchAnomaly = (
       if (revision < watch.start) return found('before-start', what)
       if (seen.has(`${revision} ${key}`)) return found('duplicated', `${what} twice`)
       if (revision < last) return found('out-of-order', `${what} after revision ${last}`)
-      if (revision <= lastProgress)
-        return found('after-progress', `${what} after progress to ${lastProgress}`)
-      if (revision === last && nth === 0)
-        return found('split-transaction', `revision ${last} in two responses`)
+      if (revision <= lastProgress) return found('after-progress', `${what} after progress to ${lastProgress}`)
+      if (revision === last && nth === 0) return found('split-transaction', `revision ${last} in two responses`)
       seen.add(`${revision} ${key}`)
       last = revision
     }
     if (progress === undefined) continue
     if (progress < Math.max(last, lastProgress))
-      return found(
-        'out-of-order',
-        `progress to ${progress} after revision ${Math.max(last, lastProgress)}`,
-      )
+      return found('out-of-order', `progress to ${progress} after revision ${Math.max(last, lastProgress)}`)
     lastProgress = progress
   }
   return undefined

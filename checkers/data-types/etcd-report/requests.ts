@@ -39,7 +39,9 @@ export interface EtcdWatch {
   readonly isPrefix: boolean
   /** The first revision to report; 0 means from the time of the request. */
   readonly start: number
-  /** The responses of the watch. `progress` is a progress notification: all events up to that revision have been sent. */
+  /**
+   * The responses of the watch. `progress` is a progress notification: all events up to that revision have been sent.
+   */
   readonly batches: readonly {
     readonly events: readonly WatchEvent[]
     readonly progress?: number
@@ -106,10 +108,8 @@ const readAction = (action: FieldReader): TxnAction => {
   const type = action.only('Type', 'Range', 'Put', 'Delete').text('Type')
   if (type === 'range-operation')
     return { kind: 'range', range: readRangeOptions(action.object('Range').only(...RANGE_FIELDS)) }
-  if (type === 'delete-operation')
-    return { kind: 'delete', key: action.object('Delete').only('Key').text('Key') }
-  if (type !== 'put-operation')
-    throw action.wrong('Type', 'range-operation, put-operation or delete-operation')
+  if (type === 'delete-operation') return { kind: 'delete', key: action.object('Delete').only('Key').text('Key') }
+  if (type !== 'put-operation') throw action.wrong('Type', 'range-operation, put-operation or delete-operation')
   const put = action.object('Put').only('Key', 'Value', 'LeaseID')
   return { kind: 'put', key: put.text('Key'), value: readValue(put), lease: put.id('LeaseID') }
 }
@@ -117,11 +117,7 @@ const readAction = (action: FieldReader): TxnAction => {
 const readResponse = ({ f }: EtcdRequest, output: FieldReader): EtcdResponse => {
   const nothing = { revision: 0, failed: false, results: [] }
   const error = output.text('ClientError')
-  const refusal = /compacted/.test(error)
-    ? 'compacted'
-    : /future/.test(error)
-      ? 'future'
-      : undefined
+  const refusal = /compacted/.test(error) ? 'compacted' : /future/.test(error) ? 'future' : undefined
   if (refusal !== undefined && (f === 'compact' || f === 'range')) return { ...nothing, refusal }
   if (error !== '') throw output.wrong('ClientError', 'a compacted or a future revision')
   // The response to a compaction carries a later revision than the one at which it took effect, so ignore it.
@@ -160,9 +156,7 @@ const readValue = (owner: FieldReader): string => {
 }
 
 const readWatch = (request: FieldReader, output: FieldReader): EtcdWatch => ({
-  key: request
-    .only('Key', 'Revision', 'WithPrefix', 'WithProgressNotify', 'WithPrevKV')
-    .text('Key'),
+  key: request.only('Key', 'Revision', 'WithPrefix', 'WithProgressNotify', 'WithPrevKV').text('Key'),
   isPrefix: request.flag('WithPrefix'),
   start: request.integer('Revision'),
   batches: output.list('Responses').map((response) => ({

@@ -55,27 +55,20 @@ export const NO_VALUE = '""'
 /** etcd's marker for a range without an upper bound. */
 const NO_END = '\0'
 
-export const findEntry = (
-  { entries }: Pick<EtcdStore, 'entries'>,
-  key: string,
-): Entry | undefined => entries.find((entry) => entry.key === key)
+export const findEntry = ({ entries }: Pick<EtcdStore, 'entries'>, key: string): Entry | undefined =>
+  entries.find((entry) => entry.key === key)
 
 export const readRange = (
   { entries }: Pick<EtcdStore, 'entries'>,
   { start, end, limit, keysOnly }: KeyRange,
 ): ActionResult => {
-  const all = entries.filter(({ key }) =>
-    end === '' ? key === start : key >= start && (end === NO_END || key < end),
-  )
+  const all = entries.filter(({ key }) => (end === '' ? key === start : key >= start && (end === NO_END || key < end)))
   const some = limit > 0 ? all.slice(0, limit) : all
   const versions = keysOnly ? some.map((one) => ({ ...one, value: NO_VALUE })) : some
   return { versions, count: all.length, deleted: 0 }
 }
 
-export const runTransaction = (
-  before: EtcdStore,
-  { conditions, success, failure }: Transaction,
-) => {
+export const runTransaction = (before: EtcdStore, { conditions, success, failure }: Transaction) => {
   const failed = conditions.some(({ key, modRevision, version }) => {
     const entry = findEntry(before, key)
     return version > 0 ? entry?.version !== version : (entry?.modRevision ?? 0) !== modRevision

@@ -27,14 +27,8 @@ const assertionRule: Rule = onlyIfBroken({
   situation: situationFromStat('ok', 'an action that succeeded'),
 })
 
-const explainUntested = (
-  action: string,
-  calls: readonly Operation[],
-  isWriter: boolean,
-): string | undefined => {
-  const results = calls.flatMap(({ outcome, completion }) =>
-    outcome === 'ok' ? [completion!.value] : [],
-  )
+const explainUntested = (action: string, calls: readonly Operation[], isWriter: boolean): string | undefined => {
+  const results = calls.flatMap(({ outcome, completion }) => (outcome === 'ok' ? [completion!.value] : []))
   if (results.length === 0) return explainNoAnswer(`the action ${action}`, calls)
   if (isWriter || results.some((result) => result !== null)) return undefined
   return `the read-only action ${action} returned nothing in all ${results.length} calls, as a GET does for 404`
@@ -44,13 +38,10 @@ const explainUntested = (
 const MIN_CALLS = 10
 
 /**
- * Finds errors that no fault explains. An action may fail now and then, as after a deadlock. A query that fails could hide a wrong
- * state, so one error counts, unless the query had never worked before, or has only timed out.
+ * Finds errors that no fault explains. An action may fail now and then, as after a deadlock. A query that fails could
+ * hide a wrong state, so one error counts, unless the query had never worked before, or has only timed out.
  */
-const explainEarlyErrors = (
-  history: History,
-  actions: readonly string[],
-): UnknownReason | undefined => {
+const explainEarlyErrors = (history: History, actions: readonly string[]): UnknownReason | undefined => {
   const firstFault = readEpisodes(history)[0]?.requestedAt ?? Infinity
   const byName = new Map<string, HistoryEvent[]>()
   for (const { completion } of history.operations())
@@ -58,14 +49,10 @@ const explainEarlyErrors = (
   for (const [name, ends] of byName) {
     const errors = ends.filter(({ error }) => error !== undefined)
     const firstOk = ends.find(({ type }) => type === 'ok')?.index ?? Infinity
-    const isFrequent =
-      ends.length >= MIN_CALLS && errors.length > ends.length / 2 && firstOk < Infinity
+    const isFrequent = ends.length >= MIN_CALLS && errors.length > ends.length / 2 && firstOk < Infinity
     const example = isFrequent
       ? errors.at(-1)
-      : errors.find(
-          ({ index, error }) =>
-            !actions.includes(name) && index > firstOk && !/^timed out/.test(error!),
-        )
+      : errors.find(({ index, error }) => !actions.includes(name) && index > firstOk && !/^timed out/.test(error!))
     if (example === undefined) continue
     const reason = `without any fault, ${errors.length} of ${ends.length} calls of "${name}" failed, such as: ${example.error}`
     return { code: 'unexpected-error', reason }
@@ -73,11 +60,11 @@ const explainEarlyErrors = (
   return undefined
 }
 
-/** Reports the first failed assertion of each action. The verdict is unknown if an action never succeeded, or fails without a fault. */
-export const createActionsChecker = ({
-  actions,
-  writers,
-}: Pick<InvariantContext, 'actions' | 'writers'>): Checker =>
+/**
+ * Reports the first failed assertion of each action. The verdict is unknown if an action never succeeded, or fails
+ * without a fault.
+ */
+export const createActionsChecker = ({ actions, writers }: Pick<InvariantContext, 'actions' | 'writers'>): Checker =>
   withRules([assertionRule], (history) => {
     const all = actions.map((action) => ({ action, calls: listOperations(history, [action]) }))
     const anomalies = all.map(({ action, calls }): Anomaly | undefined => {

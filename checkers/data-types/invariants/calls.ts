@@ -1,4 +1,7 @@
-/** Reads the calls of a test's actions and queries from a history, and rewrites them for the checkers of other data types. */
+/**
+ * Reads the calls of a test's actions and queries from a history, and rewrites them for the checkers of other data
+ * types.
+ */
 import type { Checker, Situation } from '../../core/checker.ts'
 import { type Call, History, type Operation } from '../../core/history/history.ts'
 import { MATCH_ANY_ANOMALY, withRules } from '../../core/rule.ts'
@@ -13,11 +16,12 @@ export interface ActionCall<Input = unknown, Result = unknown> {
   readonly result?: Result
 }
 
-/** The only field of the result of a call in which the test's own code has failed an assertion. It holds the message. */
+/**
+ * The only field of the result of a call in which the test's own code has failed an assertion. It holds the message.
+ */
 export const FAILED_ASSERTION = '$assertion'
 
-export const findFailedAssertion = (value: unknown): string | undefined =>
-  Object(value)[FAILED_ASSERTION]
+export const findFailedAssertion = (value: unknown): string | undefined => Object(value)[FAILED_ASSERTION]
 
 /** The only field of the answer to a query whose own code has thrown a `TypeError`. It holds the message. */
 export const QUERY_MISTAKE = '$mistake'
@@ -34,8 +38,8 @@ export const listOperations = (history: History, names: readonly string[]): Oper
   [...history.operations()].filter(({ invoke }) => names.includes(invoke.f))
 
 /**
- * The calls that may have influenced a query: those that began before it ended. The outcome of a call that overlaps the query
- * is unknown, because the query may or may not see its effect.
+ * The calls that may have influenced a query: those that began before it ended. The outcome of a call that overlaps the
+ * query is unknown, because the query may or may not see its effect.
  */
 export const listCallsSeenBy = (query: Operation, actions: readonly Operation[]): ActionCall[] =>
   actions
@@ -52,11 +56,14 @@ export interface TranslatedCall extends Call {
   readonly original: Operation
 }
 
-/** Builds a history of rewritten operations. They keep their indices, so that a proof points into the original history. */
+/**
+ * Builds a history of rewritten operations. They keep their indices, so that a proof points into the original history.
+ */
 export const rewriteHistory = (operations: readonly TranslatedCall[]): History => {
   const events = operations.flatMap(({ original, f, value, result }) => {
     const { invoke, completion } = original
-    // A call with a failed assertion has an unknown outcome, although its process went on. So it needs a process of its own.
+    // A call with a failed assertion has an unknown outcome, although its process went on. So it needs a process of its
+    // own.
     const hasFailed = findFailedAssertion(completion?.value) !== undefined
     const process = hasFailed ? UNUSED_PROCESS + invoke.index : invoke.process
     const common = { f, process, node: 'application' }

@@ -22,7 +22,9 @@ import { type FinalAnswers, judgeEachReplica, measureHeldMs, STABLE_MS } from '.
 export interface CheckContext {
   /** The input of the call, if the condition is about the results of an action. */
   readonly input: unknown
-  /** All calls of actions that began before the answer came. A call that overlapped the query has the outcome `unknown`. */
+  /**
+   * All calls of actions that began before the answer came. A call that overlapped the query has the outcome `unknown`.
+   */
   readonly calls: readonly ActionCall[]
 }
 
@@ -31,11 +33,7 @@ export interface CheckContext {
  * @param operation the `index` of the call
  * @throws UnexpectedAnswerError if it cannot tell
  */
-export type Condition = (
-  value: unknown,
-  context: CheckContext,
-  operation?: number,
-) => string | undefined
+export type Condition = (value: unknown, context: CheckContext, operation?: number) => string | undefined
 
 /** The invariant that a checker judges, and the test around it. */
 export interface InvariantContext {
@@ -76,21 +74,18 @@ export const isRightAnswer = (...args: Parameters<typeof judgeAnswer>): boolean 
   }
 }
 
-export const ANSWERS_AFTER_ACTION = situationFromStat(
-  'tested',
-  'an answer after an action had succeeded',
-)
+export const ANSWERS_AFTER_ACTION = situationFromStat('tested', 'an answer after an action had succeeded')
 
 /** Counts the answers that can show the effect of an action. */
-export const countAnswersAfterAction = (
-  answers: readonly Operation[],
-  actions: readonly Operation[],
-): number => {
+export const countAnswersAfterAction = (answers: readonly Operation[], actions: readonly Operation[]): number => {
   const first = actions.find(({ outcome }) => outcome === 'ok')?.invoke.index ?? Infinity
   return answers.filter(({ completion }) => completion!.index > first).length
 }
 
-/** Lists the successful calls of a query or an action. @throws UnsupportedOperationError if it was called and never succeeded */
+/**
+ * Lists the successful calls of a query or an action.
+ * @throws UnsupportedOperationError if it was called and never succeeded
+ */
 export const listSuccessfulCalls = (history: History, source: string): readonly Operation[] => {
   const queries = listOperations(history, [source])
   const answers = queries.filter(({ outcome }) => outcome === 'ok')
@@ -101,7 +96,10 @@ export const listSuccessfulCalls = (history: History, source: string): readonly 
 /** A proof names at most this many calls beside the wrong answer. */
 const MAX_SUSPECTS = 12
 
-/** The proof of the first wrong answer: that answer, the right one before it, and the writes that may have come between them. */
+/**
+ * The proof of the first wrong answer: that answer, the right one before it, and the writes that may have come between
+ * them.
+ */
 export const proveFirstWrong = (
   history: History,
   { writers }: InvariantContext,
@@ -112,13 +110,9 @@ export const proveFirstWrong = (
   const since = right?.invoke.index ?? -1
   const writes = listOperations(history, writers).filter(
     ({ invoke, completion, outcome }) =>
-      outcome !== 'fail' &&
-      invoke.index < wrong.completion!.index &&
-      (completion?.index ?? Infinity) > since,
+      outcome !== 'fail' && invoke.index < wrong.completion!.index && (completion?.index ?? Infinity) > since,
   )
-  const indices = [...(right ? [right] : []), ...writes.slice(-MAX_SUSPECTS), wrong].map(
-    ({ invoke }) => invoke.index,
-  )
+  const indices = [...(right ? [right] : []), ...writes.slice(-MAX_SUSPECTS), wrong].map(({ invoke }) => invoke.index)
   return [...new Set(indices)].sort((a, b) => a - b)
 }
 
@@ -196,9 +190,7 @@ export const createEventuallyChecker = (
       const actions = listOperations(history, context.actions)
       const judge = ({ last, answers, measure }: FinalAnswers): Verdict => {
         const problem = judgeAnswer(condition, last, actions)
-        const tested = isTrivial(last.completion!.value)
-          ? 0
-          : countAnswersAfterAction([last], actions)
+        const tested = isTrivial(last.completion!.value) ? 0 : countAnswersAfterAction([last], actions)
         if (problem === undefined) {
           const heldMs = measureHeldMs(answers, (one) => isRightAnswer(condition, one, actions))!
           const isStable = heldMs >= Math.min(STABLE_MS, context.settleMs)

@@ -30,11 +30,7 @@ const readAmounts = ({ completion }: Operation): readonly number[] | undefined =
 }
 
 /** @param source the query or the action that returns the total, or its parts as a list or by name */
-export const createConservedChecker = (
-  context: InvariantContext,
-  source: string,
-  total: number,
-): Checker =>
+export const createConservedChecker = (context: InvariantContext, source: string, total: number): Checker =>
   asInvariant(context.name, ANSWERS_AFTER_ACTION, (history, limits) =>
     runWithinLimits(`"${context.name}"`, () => {
       const answers = listSuccessfulCalls(history, source)
@@ -50,8 +46,7 @@ export const createConservedChecker = (
         tested: countAnswersAfterAction(answers, listOperations(history, context.actions)),
       }
       // The bank checker reports the worst read, but the first one is nearest to the cause.
-      const first =
-        verdict.valid === false ? reads.find((read) => check([read]).valid === false) : undefined
+      const first = verdict.valid === false ? reads.find((read) => check([read]).valid === false) : undefined
       if (first !== undefined) {
         const { original, result } = first
         const found = `the total was ${sumBalances(result)} instead of ${total}`

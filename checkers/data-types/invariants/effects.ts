@@ -28,16 +28,14 @@ export interface KeyedAction {
 }
 
 /** 7 and "7" are the same key, because URLs, headers and SQL drivers turn numbers into text. */
-export const toKey = (value: unknown): string =>
-  typeof value === 'string' ? value : formatValue(value)
+export const toKey = (value: unknown): string => (typeof value === 'string' ? value : formatValue(value))
 
 const isAcknowledged = (call: Operation): boolean => toActionCall(call).outcome === 'ok'
 
 const groupByKey = (calls: readonly Operation[], { action, keyOf }: KeyedAction) => {
   const byKey = new Map<string, Operation[]>()
   for (const call of calls)
-    if (call.invoke.f === action)
-      appendTo(byKey, toKey(keyOf(call.invoke.value, call.invoke.index)), call)
+    if (call.invoke.f === action) appendTo(byKey, toKey(keyOf(call.invoke.value, call.invoke.index)), call)
   return byKey
 }
 
@@ -46,9 +44,7 @@ const readKeys = (answer: unknown): readonly string[] => {
   if (Array.isArray(answer)) return answer.map(toKey)
   const message = `the answer was ${quoteValue(answer)}, expected a list of keys`
   // Many servers say null for an empty list, and so does `app.get` for 404.
-  throw answer === null
-    ? new UnsupportedOperationError(message)
-    : new UnexpectedAnswerError(message)
+  throw answer === null ? new UnsupportedOperationError(message) : new UnexpectedAnswerError(message)
 }
 
 /** The keys of the acknowledged calls that an answer lacks. @throws UnsupportedOperationError */
@@ -105,17 +101,16 @@ const explainShortWatch = (answers: readonly Operation[], { name, settleMs }: In
 }
 
 /** Whether an answer lists the key of a call twice. More answers cannot undo that. */
-export const hasRepeatedEffect = (
-  answer: unknown,
-  calls: readonly Operation[],
-  keyed: KeyedAction,
-): boolean => {
+export const hasRepeatedEffect = (answer: unknown, calls: readonly Operation[], keyed: KeyedAction): boolean => {
   const byKey = groupByKey(calls, keyed)
   const effects = readKeys(answer).filter((key) => byKey.has(key))
   return new Set(effects).size < effects.length
 }
 
-/** The invariant's query returns the key of each effect. Keys that no call had are ignored, because they may be older data. */
+/**
+ * The invariant's query returns the key of each effect. Keys that no call had are ignored, because they may be older
+ * data.
+ */
 export const createExactlyOnceChecker = (context: InvariantContext, keyed: KeyedAction): Checker =>
   asInvariant(
     context.name,
@@ -158,10 +153,7 @@ export const createExactlyOnceChecker = (context: InvariantContext, keyed: Keyed
 export const createIdempotenceChecker = ({ name }: InvariantContext, keyed: KeyedAction): Checker =>
   asInvariant(
     name,
-    situationFromStat(
-      'retries',
-      `two acknowledged calls of ${keyed.action} with one key and a result`,
-    ),
+    situationFromStat('retries', `two acknowledged calls of ${keyed.action} with one key and a result`),
     defineChecker(`"${name}"`, (history) => {
       const acknowledged = listOperations(history, [keyed.action]).filter(isAcknowledged)
       const resultOf = ({ completion }: Operation): string => formatValue(completion!.value)

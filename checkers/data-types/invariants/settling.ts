@@ -1,6 +1,7 @@
 /**
- * Decides when a system has settled. No finite history refutes "eventually", and a system that still works off a backlog is
- * only late. So a wrong answer counts once it has stayed the same for the settling time, with all faults healed.
+ * Decides when a system has settled. No finite history refutes "eventually", and a system that still works off a
+ * backlog is only late. So a wrong answer counts once it has stayed the same for the settling time, with all faults
+ * healed.
  */
 import type { Verdict } from '../../core/checker.ts'
 import type { History, Operation } from '../../core/history/history.ts'
@@ -48,7 +49,10 @@ interface Settling {
   readonly settleMs: number
 }
 
-/** An effect that has not come proves nothing unless the whole deployment runs, and each scheduled job has run between these times, ns. */
+/**
+ * An effect that has not come proves nothing unless the whole deployment runs, and each scheduled job has run between
+ * these times, ns.
+ */
 const explainMissingPart = (history: History, from: number, to: number): string | undefined => {
   const [omitted] = findObservations(history, 'omitted')
   if (omitted) return `schism has left out ${omitted.parts.join(', ')}`
@@ -57,14 +61,11 @@ const explainMissingPart = (history: History, from: number, to: number): string 
   // An effect may pass through the jobs in any order. So there is a round for each, in which all must run.
   let start = from
   for (const _ of jobs) {
-    const done = all.filter(
-      ({ ended, time }) => ended?.hasSucceeded && time - ended.upMs * 1e6 >= start && time <= to,
-    )
+    const done = all.filter(({ ended, time }) => ended?.hasSucceeded && time - ended.upMs * 1e6 >= start && time <= to)
     const ends = jobs.map((job) => done.find(({ node }) => node === job)?.time)
     const idle = jobs[ends.indexOf(undefined)]
     const when = start === from ? 'meanwhile' : 'after the other jobs'
-    if (idle !== undefined)
-      return `the job ${idle} had not run successfully ${when}; allow a longer "settle" time`
+    if (idle !== undefined) return `the job ${idle} had not run successfully ${when}; allow a longer "settle" time`
     start = Math.max(...(ends as number[]))
   }
   return undefined
@@ -96,8 +97,9 @@ const judgeQueries = (
 }
 
 /**
- * Judges the answers to an invariant's query after the last fault, and returns the worst verdict. With several replicas, the value of
- * a query names the one that it asks. Taken together, the answers of two replicas that differ for good would look like progress.
+ * Judges the answers to an invariant's query after the last fault, and returns the worst verdict. With several
+ * replicas, the value of a query names the one that it asks. Taken together, the answers of two replicas that differ
+ * for good would look like progress.
  */
 export const judgeEachReplica = (
   history: History,
@@ -105,9 +107,7 @@ export const judgeEachReplica = (
   judge: (final: FinalAnswers) => Verdict,
 ): Verdict => {
   const lastFault = history.columns.index[findLastFault(history)] ?? -1
-  const queries = listOperations(history, [settling.name]).filter(
-    ({ invoke }) => invoke.index > lastFault,
-  )
+  const queries = listOperations(history, [settling.name]).filter(({ invoke }) => invoke.index > lastFault)
   const replicas = [...new Set(queries.map(({ invoke }) => invoke.value))]
   const verdicts = (replicas.length > 0 ? replicas : [null]).map((replica) => {
     const own = queries.filter(({ invoke }) => invoke.value === replica)

@@ -1,4 +1,6 @@
-/** The calls of the data type `job-queue`, and the effects that workers record for them. Each key is one group of jobs. */
+/**
+ * The calls of the data type `job-queue`, and the effects that workers record for them. Each key is one group of jobs.
+ */
 import type { Key } from '../../core/history/history.ts'
 import type { Effect } from '../../shared/effects.ts'
 

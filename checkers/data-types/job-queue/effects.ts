@@ -28,9 +28,7 @@ export const describeEffects = (report: JobReport, jobs: readonly Job[]): readon
   const effects = report.effects.filter(({ value }) => ids.has(value.job))
   const since = (ms: number): string => `+${Math.round(ms - (effects[0]?.ms ?? ms))} ms`
   return [
-    ...effects.map(
-      (one) => `effect ${one.seq}, ${since(one.ms)}: ${one.by} ${describeEffect(one)}`,
-    ),
+    ...effects.map((one) => `effect ${one.seq}, ${since(one.ms)}: ${one.by} ${describeEffect(one)}`),
     ...[...ids]
       .filter((id) => report.states[id] !== undefined)
       .map((id) => `the read, ${since(report.ms)}: job ${id} is ${report.states[id]}`),

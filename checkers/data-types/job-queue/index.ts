@@ -1,14 +1,16 @@
 /**
- * Checks a job queue that delivers at least once. Each key is one group of jobs. Its last read has the state of each job, and
- * the journal of what the workers did. `safety.ts` explains why a job may run twice.
+ * Checks a job queue that delivers at least once. Each key is one group of jobs. Its last read has the state of each
+ * job, and the journal of what the workers did. `safety.ts` explains why a job may run twice.
  *
  * - `lost`: an accepted job never succeeded, and the library no longer has it, or calls it completed.
  * - `unfinished`: a job is still pending a grace period after it could have run, and after the last success of any job.
  * - `failed`: the library gave up on a job that it should have completed or retried.
  * - `phantom`: a job ran that nobody had added, or whose add failed. `dropped`: a job was rejected without a reason.
- * - `ran-after-completion`, `ran-after-removal`, `ran-after-cancellation`, `changed-outcome`: a final state was not final.
+ * - `ran-after-completion`, `ran-after-removal`, `ran-after-cancellation`, `changed-outcome`: a final state was not
+ *   final.
  * - `ran-early`: a job started before its delay had passed.
- * - `concurrent-runs`: a job ran twice at once under valid claims. `claimed-twice`: its attempts began in the wrong order.
+ * - `concurrent-runs`: a job ran twice at once under valid claims. `claimed-twice`: its attempts began in the wrong
+ *   order.
  * - `over-limit`, `out-of-order`, `not-unique`: the group broke its rule.
  *
  * O(jobs² + runs²) for each group.
@@ -39,8 +41,7 @@ const findLastSuccessMs = (history: History): number => {
   for (const { invoke, completion, outcome } of history.operations()) {
     const report = completion?.value as JobReport | null | undefined
     if (invoke.f !== 'read' || outcome !== 'ok' || !report || !isJobReport(report)) continue
-    for (const { type, value, ms } of report.effects)
-      if (type === 'end' && value.ok) last = Math.max(last, ms)
+    for (const { type, value, ms } of report.effects) if (type === 'end' && value.ok) last = Math.max(last, ms)
   }
   return last
 }
@@ -55,10 +56,7 @@ interface Surroundings {
 }
 
 /** @returns the reason for an unknown verdict */
-const judgeGroup = (
-  context: RuleContext<JobQueueCall>,
-  around: Surroundings,
-): string | undefined => {
+const judgeGroup = (context: RuleContext<JobQueueCall>, around: Surroundings): string | undefined => {
   const { graceMs, lastSuccessMs, trustsClocks, clockShiftMs, contendedByMode } = around
   const updates = context.updates.filter(({ outcome }) => outcome === 'ok')
   const read = context.reads.at(-1)
@@ -79,23 +77,18 @@ const judgeGroup = (
   for (const [stat, times] of Object.entries(countSituations(group))) context.count(stat, times)
 
   const isAfter = (ms: number) => updates.every((update) => context.isOverdue(update, read, ms))
-  // A correct library holds a job back for its delay, for the lease of a dead worker, and until a shifted clock says that it is due.
+  // A correct library holds a job back for its delay, for the lease of a dead worker, and until a shifted clock says
+  // that it is due.
   const heldMs = Math.max(0, ...jobs.map((job) => job.maxDelayMs)) + report.leaseMs + clockShiftMs
-  const isOverdue =
-    updates.length > 0 && isAfter(heldMs + graceMs) && report.ms - lastSuccessMs >= graceMs
+  const isOverdue = updates.length > 0 && isAfter(heldMs + graceMs) && report.ms - lastSuccessMs >= graceMs
   const open = listOutstandingJobs(report, jobs)
   for (const job of open) {
     const state = report.states[job.id]
     if (report.rules.merges !== undefined) {
-      if (isOverdue)
-        flag('lost', `no run that began after the add of job ${job.id} has done its work`, job)
+      if (isOverdue) flag('lost', `no run that began after the add of job ${job.id} has done its work`, job)
     } else if (state === 'pending') {
       if (isOverdue)
-        flag(
-          'unfinished',
-          `job ${job.id} is still pending, and no job has succeeded for ${graceMs / 1000} s`,
-          job,
-        )
+        flag('unfinished', `job ${job.id} is still pending, and no job has succeeded for ${graceMs / 1000} s`, job)
     } else if (state !== undefined && state !== 'failed' && isAfter(0))
       flag('lost', `job ${job.id} is ${state}, although no run of it has succeeded`, job)
   }
@@ -119,13 +112,9 @@ const describeRetries = (
 ): readonly string[] => {
   if (readEpisodes(history).length === 0)
     return runsAfterSuccess
-      ? [
-          `${runsAfterSuccess} of ${runs} runs repeated a job that had succeeded, although no fault was injected`,
-        ]
+      ? [`${runsAfterSuccess} of ${runs} runs repeated a job that had succeeded, although no fault was injected`]
       : []
-  return abortedRuns === 0
-    ? ['no worker died in the middle of a job, so the return of such a job was not tested']
-    : []
+  return abortedRuns === 0 ? ['no worker died in the middle of a job, so the return of such a job was not tested'] : []
 }
 
 export const createJobQueueChecker = (graceMs: number): Checker =>
@@ -135,34 +124,27 @@ export const createJobQueueChecker = (graceMs: number): Checker =>
     const lastSuccessMs = findLastSuccessMs(history)
     const clockShiftMs = findClockShiftMs(history)
     const around = { graceMs, lastSuccessMs, trustsClocks, clockShiftMs, contendedByMode }
-    const check = defineRuleChecker<JobQueueCall>('job-queue', jobCallShapes, (group) =>
-      judgeGroup(group, around),
-    )
+    const check = defineRuleChecker<JobQueueCall>('job-queue', jobCallShapes, (group) => judgeGroup(group, around))
     const verdict = check(history, limits)
     const idleModes = [...contendedByMode.keys()].filter((mode) => !contendedByMode.get(mode))
     const idle = `too few jobs were unfinished at once to test the rule of ${idleModes.join(', ')}`
     const notes = [
       ...(idleModes.length > 0 ? [idle] : []),
       ...(verdict.valid === true ? describeRetries(history, verdict.stats) : []),
-      ...(trustsClocks
-        ? []
-        : ['overlaps, order and delays were not judged, because clock faults can expire claims']),
+      ...(trustsClocks ? [] : ['overlaps, order and delays were not judged, because clock faults can expire claims']),
     ]
     const common = { ...verdict, ...(notes.length > 0 && { notes }) }
     if (verdict.valid !== true) return common
-    const vacuous = (reason: string) =>
-      ({ ...common, valid: 'unknown', code: 'vacuous', reason }) as const
+    const vacuous = (reason: string) => ({ ...common, valid: 'unknown', code: 'vacuous', reason }) as const
     if (!verdict.stats?.[trustsClocks ? 'protectedRuns' : 'runs'])
       return vacuous('no job started within a lease after it was due')
     return idleModes.length === contendedByMode.size ? vacuous(idle) : common
   })
 
 export default {
-  summary:
-    'every accepted job succeeds, final states are final, and groups keep their limits and order',
+  summary: 'every accepted job succeeds, final states are final, and groups keep their limits and order',
   check: createJobQueueChecker(JOB_GRACE_MS),
-  configurable: defineOptions(
-    { 'grace-ms': { ...graceOption['grace-ms'], default: JOB_GRACE_MS } },
-    (given) => createJobQueueChecker(given['grace-ms']),
+  configurable: defineOptions({ 'grace-ms': { ...graceOption['grace-ms'], default: JOB_GRACE_MS } }, (given) =>
+    createJobQueueChecker(given['grace-ms']),
   ),
 } satisfies CheckerPlugin

@@ -1,35 +1,13 @@
 /** Compares the checker with a model queue, and gives it one history for each rule that the model lacks. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { unlimited } from '../../core/checker.ts'
-import { type EventInput, History } from '../../core/history/history.ts'
+import { type EventInput } from '../../core/history/history.ts'
 import { ModelQueue, type QueueBug, queueBugs } from '../../testing/job-queues.ts'
+import { check, judge, toEvents, write } from '../../testing/job-reports.ts'
 import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { listAnomalyTypes } from '../../testing/verdicts.ts'
 import type { JobEffect, JobReport, JobRules } from './calls.ts'
-import { createJobQueueChecker } from './index.ts'
 import { isGroupSettled } from './jobs.ts'
-
-const GRACE_MS = 5000
-
-/** The adds that the report shows as accepted, and then a read with the report. */
-const toEvents = (report: JobReport, readAtS: number, key = 0): readonly EventInput[] => {
-  const adds = report.effects.filter(({ type }) => type === 'accepted')
-  const pair = (f: string, value: unknown, time: number) =>
-    (['invoke', 'ok'] as const).map((type) => ({ process: 0, type, f, key, time, value }))
-  return [
-    ...adds.flatMap(({ value }) => pair('add', value, 0)),
-    ...pair('read', report, readAtS * 1e9),
-  ]
-}
-
-const check = (events: readonly EventInput[]) =>
-  createJobQueueChecker(GRACE_MS)(History.from(events), unlimited)
-
-const judge = (report: JobReport, readAtS = 1): string => {
-  const verdict = check(toEvents(report, readAtS))
-  return verdict.valid === false ? listAnomalyTypes(verdict).join() : String(verdict.valid)
-}
 
 const choices = (minLength: number, maxLength: number) =>
   fc.array(fc.noBias(fc.nat(100_000)), { minLength, maxLength, size: 'max' })
@@ -46,23 +24,17 @@ describe('against a model queue', () => {
   test.each([
     ['short', 3, 60, 400],
     ['long', 40, 1500, 12],
-  ])(
-    'a correct queue is accepted in %s histories, although claims expire and workers die',
-    (_, jobs, steps, runs) => {
-      fc.assert(
-        fc.property(rules, choices(0, steps), (rules, all) => {
-          const report = new ModelQueue({ rules, jobs, hasFaults: true }).run(all)
-          const verdict = check(toEvents(report, 1))
-          expect(verdict.valid === 'unknown' ? verdict.code : verdict.valid).toBeOneOf([
-            true,
-            'vacuous',
-          ])
-          expect(isGroupSettled(report)).toBe(true)
-        }),
-        { numRuns: propertyRuns(runs) },
-      )
-    },
-  )
+  ])('a correct queue is accepted in %s histories, although claims expire and workers die', (_, jobs, steps, runs) => {
+    fc.assert(
+      fc.property(rules, choices(0, steps), (rules, all) => {
+        const report = new ModelQueue({ rules, jobs, hasFaults: true }).run(all)
+        const verdict = check(toEvents(report, 1))
+        expect(verdict.valid === 'unknown' ? verdict.code : verdict.valid).toBeOneOf([true, 'vacuous'])
+        expect(isGroupSettled(report)).toBe(true)
+      }),
+      { numRuns: propertyRuns(runs) },
+    )
+  })
 
   test.each(Object.keys(queueBugs) as QueueBug[])(
     'a queue that %s is rejected exactly if the model noticed it',
@@ -83,31 +55,6 @@ describe('against a model queue', () => {
   )
 })
 
-/** Builds a report from steps such as `add 1`, `start 1`, `end 1`, `completed 1` and `wait 5000`. */
-const write = (text: string, more: Partial<JobReport> = {}): JobReport => {
-  const effects: JobEffect[] = []
-  let ms = 0
-  for (const [type = '', number] of text.split(', ').map((step) => step.split(' '))) {
-    const job = Number(number)
-    const starts = effects.filter((one) => one.type === 'start' && one.value.job === job)
-    const push = (type: string, value = {}) =>
-      effects.push({
-        seq: effects.length,
-        ms,
-        by: 'w1.1',
-        type,
-        value: { job, ...value },
-      } as JobEffect)
-    if (type === 'wait') ms += job
-    else if (type === 'start') push(type, { attempt: starts.length + 1 })
-    else if (type === 'end') push(type, { start: starts.at(-1)!.seq, ok: true })
-    else if (type === 'completed' || type === 'cancelled') push('state', { state: type })
-    else push(type)
-    if (type === 'add') push('accepted')
-  }
-  return { mode: 'test', rules: {}, leaseMs: 100, states: {}, effects, ms, ...more }
-}
-
 describe('single rules', () => {
   const stuck = 'add 1, start 1, wait 9000'
   const states = { 1: 'pending' } as const
@@ -124,9 +71,7 @@ describe('single rules', () => {
   })
 
   test('a cancelled job must not complete', () => {
-    expect(judge(write('add 1, cancel 1, cancelled 1, start 1, end 1, completed 1'))).toBe(
-      'changed-outcome',
-    )
+    expect(judge(write('add 1, cancel 1, cancelled 1, start 1, end 1, completed 1'))).toBe('changed-outcome')
   })
 
   test.each([
@@ -148,9 +93,7 @@ describe('single rules', () => {
   })
 
   test('a report with an unknown state gets no verdict', () => {
-    expect(judge(write('add 1, start 1, end 1', { states: { 1: 'fine' as never } }))).toBe(
-      'unknown',
-    )
+    expect(judge(write('add 1, start 1, end 1', { states: { 1: 'fine' as never } }))).toBe('unknown')
   })
 })
 
@@ -211,15 +154,12 @@ describe('what was not judged', () => {
     expect(judge(change(type, fields))).toBe('unknown')
   })
 
-  test.each([
-    { concurrency: null },
-    { concurrency: 0 },
-    { merges: null },
-    { unique: 'no' },
-    { concurency: 1 },
-  ])('a mode with the rules %j gets no verdict', (rules) => {
-    expect(judge({ ...good, rules: rules as JobRules })).toBe('unknown')
-  })
+  test.each([{ concurrency: null }, { concurrency: 0 }, { merges: null }, { unique: 'no' }, { concurency: 1 }])(
+    'a mode with the rules %j gets no verdict',
+    (rules) => {
+      expect(judge({ ...good, rules: rules as JobRules })).toBe('unknown')
+    },
+  )
 
   test('completions count as known only if the library names the attempt', () => {
     expect(check(toEvents(good, 1))).toMatchObject({ valid: true, stats: { knownCompletions: 0 } })
@@ -235,15 +175,9 @@ describe('edge cases', () => {
   const states = { 1: 'gone', 2: 'gone' } as const
   const done = 'add 1, start 1, end 1'
   /** Like `write`, but the library does not accept the jobs in `rejected`. */
-  const writeRejecting = (
-    text: string,
-    rejected: readonly number[],
-    rules: JobRules,
-  ): JobReport => {
+  const writeRejecting = (text: string, rejected: readonly number[], rules: JobRules): JobReport => {
     const report = write(text, { rules, states })
-    const effects = report.effects.filter(
-      ({ type, value }) => type !== 'accepted' || !rejected.includes(value.job),
-    )
+    const effects = report.effects.filter(({ type, value }) => type !== 'accepted' || !rejected.includes(value.job))
     return { ...report, effects }
   }
 
@@ -257,9 +191,7 @@ describe('edge cases', () => {
     expect(judge(writeRejecting(withRival, [2], unique))).toBe('true')
     expect(judge(writeRejecting(withRival, [2], {}))).toBe('dropped')
     expect(judge(writeRejecting(`add 2, duplicate 2, ${done}`, [2], unique))).toBe('dropped')
-    expect(judge(writeRejecting('add 1, add 2, duplicate 1, duplicate 2', [1, 2], unique))).toBe(
-      'dropped',
-    )
+    expect(judge(writeRejecting('add 1, add 2, duplicate 1, duplicate 2', [1, 2], unique))).toBe('dropped')
   })
 
   test('a job that has started must succeed, even if its add was not acknowledged', () => {
@@ -301,9 +233,7 @@ describe('edge cases', () => {
     expect(judge(write(atOnce, { states, rules: { concurrency: 1 } }))).toBe('true')
     const idle = write(atOnce, { states, mode: 'pairs', rules: { concurrency: 2 } })
     expect(judge(idle)).toBe('unknown')
-    expect(
-      check([...toEvents(idle, 0), ...toEvents(write(inTurn, { states }), 1, 1)]),
-    ).toMatchObject({
+    expect(check([...toEvents(idle, 0), ...toEvents(write(inTurn, { states }), 1, 1)])).toMatchObject({
       valid: true,
       notes: expect.arrayContaining([expect.stringContaining('to test the rule of pairs')]),
     })
@@ -350,9 +280,7 @@ describe('what the clients asked for', () => {
     const report = write(text, { states, ...more })
     const isAnswered = (job: number) =>
       !calls.some(([f, type, value]) => f === 'add' && type !== 'ok' && Object(value).job === job)
-    const effects = report.effects.filter(
-      ({ type, value }) => type !== 'accepted' || isAnswered(value.job),
-    )
+    const effects = report.effects.filter(({ type, value }) => type !== 'accepted' || isAnswered(value.job))
     const events = calls.flatMap(([f, type, value], nth) =>
       (['invoke', type] as const).map((type) => ({
         process: nth + 1,
@@ -366,11 +294,7 @@ describe('what the clients asked for', () => {
     const verdict = check([...faults, ...events, ...toEvents({ ...report, effects }, 9).slice(-2)])
     return verdict.valid === false ? listAnomalyTypes(verdict).join() : String(verdict.valid)
   }
-  const add = (job: number, type: Call[1] = 'ok', delayMs = 0): Call => [
-    'add',
-    type,
-    { job, delayMs },
-  ]
+  const add = (job: number, type: Call[1] = 'ok', delayMs = 0): Call => ['add', type, { job, delayMs }]
 
   test.each([
     ['fail', 'phantom'],
@@ -412,22 +336,15 @@ describe('what the clients asked for', () => {
     [0, [['promote', 'info', { job: 1 }]], 'true'],
     [0, [['promote', 'fail', { job: 1 }]], 'true'],
     [0, [['promote', 'ok', { job: 2 }]], 'ran-early'],
-  ] as const)(
-    'a job with a delay of 500 ms that starts after %i ms, with %j, is %s',
-    (ms, more, expected) => {
-      expect(judgeCalls([add(1, 'ok', 500), ...more], `add 1, wait ${ms}, start 1, end 1`)).toBe(
-        expected,
-      )
-    },
-  )
+  ] as const)('a job with a delay of 500 ms that starts after %i ms, with %j, is %s', (ms, more, expected) => {
+    expect(judgeCalls([add(1, 'ok', 500), ...more], `add 1, wait ${ms}, start 1, end 1`)).toBe(expected)
+  })
 
   test('a later run under a valid claim shows that a job had not finished', () => {
     const judgeAfter = (ms: number, rules: JobRules) =>
-      judgeCalls(
-        [add(1), add(2)],
-        `add 1, start 1, end 1, add 2, start 2, end 2, wait ${ms}, start 1, end 1`,
-        { rules },
-      )
+      judgeCalls([add(1), add(2)], `add 1, start 1, end 1, add 2, start 2, end 2, wait ${ms}, start 1, end 1`, {
+        rules,
+      })
     expect(judgeAfter(0, { ordered: true })).toBe('out-of-order')
     expect(judgeAfter(0, { unique: true })).toBe('not-unique')
     expect(judgeAfter(100, { ordered: true, unique: true })).toBe('unknown')
@@ -467,12 +384,7 @@ describe('what the clients asked for', () => {
         value: { phase, episode: 0, planned: { ms } },
       }))
     const judgeStuck = (delayMs: number, leaseMs: number, faults: readonly EventInput[] = []) =>
-      judgeCalls(
-        [add(1, 'ok', delayMs)],
-        'add 1, wait 9000',
-        { leaseMs, states: { 1: 'pending' } },
-        faults,
-      )
+      judgeCalls([add(1, 'ok', delayMs)], 'add 1, wait 9000', { leaseMs, states: { 1: 'pending' } }, faults)
     expect(judgeStuck(1000, 1000, jump(1000))).toBe('unfinished')
     expect(judgeStuck(5000, 100)).toBe('unknown')
     expect(judgeStuck(0, 5000)).toBe('unknown')

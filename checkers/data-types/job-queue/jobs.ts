@@ -70,15 +70,14 @@ export const readJobs = (report: JobReport, calls: readonly JobCall[] = []): rea
 export const isBefore = (a: JobEffect | undefined, b: JobEffect | undefined): boolean =>
   a !== undefined && b !== undefined && a.seq < b.seq
 
-/** The first effect that proves that the library has the job. A start proves it even if the answer to the add was lost. */
+/**
+ * The first effect that proves that the library has the job. A start proves it even if the answer to the add was lost.
+ */
 export const findAcceptance = ({ accepted, runs: [run] }: Job): JobEffect | undefined =>
   isBefore(accepted, run?.start) ? accepted : (run?.start ?? accepted)
 
 /** The jobs whose work the library has taken on but not finished, or whose state the report leaves open. */
-export const listOutstandingJobs = (
-  { rules, states }: JobReport,
-  jobs: readonly Job[],
-): readonly Job[] => {
+export const listOutstandingJobs = ({ rules, states }: JobReport, jobs: readonly Job[]): readonly Job[] => {
   if (rules.merges === undefined)
     return jobs.filter(({ id, accepted, cancel, runs, success }) => {
       if (states[id] === 'pending') return true

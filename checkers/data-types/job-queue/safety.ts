@@ -1,9 +1,10 @@
 /**
  * The rules that the journal of a group must keep at all times.
  *
- * A library may run a job again once its claim has expired, and a paused worker may begin or continue a run long after that.
- * Runs may therefore overlap, and start after the job has completed. But no claim on a job can expire earlier than one lease
- * after it was due. Until then the job is *protected*, and the rules about overlapping runs apply in full.
+ * A library may run a job again once its claim has expired, and a paused worker may begin or continue a run long after
+ * that. Runs may therefore overlap, and start after the job has completed. But no claim on a job can expire earlier
+ * than one lease after it was due. Until then the job is *protected*, and the rules about overlapping runs apply in
+ * full.
  */
 import type { JobEffect, JobReport } from './calls.ts'
 import { findAcceptance, isBefore, type Job, type Run } from './jobs.ts'
@@ -41,7 +42,9 @@ const checkDelay = ({ trustsClocks, flag }: Group, run: Run): void => {
     )
 }
 
-/** If an attempt starts after a later one, the library gave out the later claim while the earlier one was still in use. */
+/**
+ * If an attempt starts after a later one, the library gave out the later claim while the earlier one was still in use.
+ */
 const checkAttemptOrder = (group: Group, run: Run): void => {
   const { job, start } = run
   const later = job.runs.find(
@@ -56,14 +59,15 @@ const checkAttemptOrder = (group: Group, run: Run): void => {
     )
 }
 
-/** A cancelled job may finish its run, or begin the run of an earlier claim. But the library must not claim it again. */
+/**
+ * A cancelled job may finish its run, or begin the run of an earlier claim. But the library must not claim it again.
+ */
 const checkCancellation = (group: Group, run: Run): void => {
   const { job, start } = run
   const cancelled = job.outcomes.find(({ value }) => value.state === 'cancelled')
   // While the claim of an earlier attempt is valid, the next claim must follow the end of that attempt.
   const isNewClaim = job.runs.some(
-    (earlier) =>
-      earlier.start.value.attempt < start.value.attempt && isBefore(cancelled, earlier.end),
+    (earlier) => earlier.start.value.attempt < start.value.attempt && isBefore(cancelled, earlier.end),
   )
   if (isNewClaim && isWithinJobLease(group, job, start))
     group.flag(
@@ -80,21 +84,14 @@ const checkJob = (group: Group, job: Job): void => {
     checkDelay(group, run)
     checkAttemptOrder(group, run)
     checkCancellation(group, run)
-    if (!isBefore(job.add, start))
-      flag('phantom', `${describeStart(run)}, but nobody had added it`, job)
-    if (job.duplicate)
-      flag('phantom', `${describeStart(run)}, but it was rejected as a duplicate`, job)
+    if (!isBefore(job.add, start)) flag('phantom', `${describeStart(run)}, but nobody had added it`, job)
+    if (job.duplicate) flag('phantom', `${describeStart(run)}, but it was rejected as a duplicate`, job)
     else if (job.isRefused) flag('phantom', `${describeStart(run)}, but its add had failed`, job)
     if (isBefore(job.removed, start) && isWithinJobLease(group, job, start))
-      flag(
-        'ran-after-removal',
-        `${describeStart(run)} after its removal (effect ${job.removed!.seq})`,
-        job,
-      )
+      flag('ran-after-removal', `${describeStart(run)} after its removal (effect ${job.removed!.seq})`, job)
     // An earlier attempt may start late, because its worker was paused between the claim and the start.
     const completion = job.outcomes.find(
-      (outcome) =>
-        isBefore(outcome, start) && start.value.attempt >= (outcome.value.attempt ?? Infinity),
+      (outcome) => isBefore(outcome, start) && start.value.attempt >= (outcome.value.attempt ?? Infinity),
     )
     if (completion)
       flag(
@@ -113,9 +110,7 @@ const checkJob = (group: Group, job: Job): void => {
     )
   const failure = job.outcomes.find(({ value }) => value.state === 'failed')
   if ((failure || group.report.states[job.id] === 'failed') && !job.cancel) {
-    const why = job.success
-      ? `its handler returned (effect ${job.success.seq})`
-      : 'it had attempts left'
+    const why = job.success ? `its handler returned (effect ${job.success.seq})` : 'it had attempts left'
     const when = failure ? ` (effect ${failure.seq})` : ''
     flag('failed', `job ${job.id} failed for good${when}, although ${why}`, job)
   }
@@ -131,28 +126,23 @@ const checkOverlaps = (group: Group): void => {
     if (!isWithinJobLease(group, run.job, run.start)) continue
     const others = runs.filter(
       ({ job, start, end }) =>
-        isBefore(start, run.start) &&
-        isBefore(run.start, end) &&
-        isWithinJobLease(group, job, run.start),
+        isBefore(start, run.start) && isBefore(run.start, end) && isWithinJobLease(group, job, run.start),
     )
     const during = (some: readonly Run[]) =>
       `${describeStart(run)} while ${some.map(({ job, start }) => `job ${job.id} ran on ${start.by}`).join(' and ')}`
     const twin = others.find(({ job }) => job === run.job)
     if (twin) flag('concurrent-runs', `${during([twin])}, and no claim can have expired`, run.job)
     else if (others.length >= concurrency)
-      flag(
-        'over-limit',
-        `${during(others)}; the limit is ${concurrency}`,
-        run.job,
-        ...others.map(({ job }) => job),
-      )
+      flag('over-limit', `${during(others)}; the limit is ${concurrency}`, run.job, ...others.map(({ job }) => job))
   }
 }
 
-/** Whether the job may have been finished at the time of the effect. A later run under a valid claim proves that it was not. */
+/**
+ * Whether the job may have been finished at the time of the effect. A later run under a valid claim proves that it was
+ * not.
+ */
 const mayBeFinished = (group: Group, job: Job, at: JobEffect | undefined): boolean =>
-  isBefore(job.success, at) &&
-  !job.runs.some(({ start }) => isBefore(at, start) && isWithinJobLease(group, job, start))
+  isBefore(job.success, at) && !job.runs.some(({ start }) => isBefore(at, start) && isWithinJobLease(group, job, start))
 
 const checkPair = (group: Group, a: Job, b: Job): void => {
   const { report, trustsClocks, flag } = group
@@ -163,31 +153,19 @@ const checkPair = (group: Group, a: Job, b: Job): void => {
   const [hadA, hadB] = [a, b].map(findAcceptance)
   if (rules.ordered && trustsClocks && overtakes(b, a)) {
     const started = describeStart(b.runs[0]!)
-    if (isBefore(hadA, b.add))
-      flag('out-of-order', `${started} before the earlier job ${a.id} had finished`, a, b)
+    if (isBefore(hadA, b.add)) flag('out-of-order', `${started} before the earlier job ${a.id} had finished`, a, b)
     // If the adds overlapped, either job may be the earlier one. But they cannot both overtake the other.
     else if (overtakes(a, b) && isBefore(a.runs[0]!.start, b.runs[0]!.start))
-      flag(
-        'out-of-order',
-        `${started} after job ${a.id} had started, but before it had finished`,
-        a,
-        b,
-      )
+      flag('out-of-order', `${started} after job ${a.id} had started, but before it had finished`, a, b)
   }
-  if (
-    rules.unique &&
-    isBefore(hadA, hadB) &&
-    ![a, b].some((job) => mayBeFinished(group, job, hadB))
-  )
-    flag(
-      'not-unique',
-      `jobs ${a.id} and ${b.id} were both accepted before either had finished`,
-      a,
-      b,
-    )
+  if (rules.unique && isBefore(hadA, hadB) && ![a, b].some((job) => mayBeFinished(group, job, hadB)))
+    flag('not-unique', `jobs ${a.id} and ${b.id} were both accepted before either had finished`, a, b)
 }
 
-/** Whether the library may have had the job. If an add got no answer and left no trace, it either had no effect or was lost. */
+/**
+ * Whether the library may have had the job. If an add got no answer and left no trace, it either had no effect or was
+ * lost.
+ */
 const mayHaveExisted = (job: Job, { states }: JobReport): boolean =>
   findAcceptance(job) !== undefined ||
   (!job.isRefused && !job.duplicate && (job.cancel !== undefined || states[job.id] !== 'gone'))
@@ -199,24 +177,20 @@ const checkRejection = ({ report, jobs, flag }: Group, job: Job): void => {
     mayHaveExisted(other, report) &&
     isBefore(other.add, job.duplicate) &&
     ![other.removed, ...other.outcomes].some((end) => isBefore(end, job.add))
-  if (!report.rules.unique)
-    flag('dropped', `job ${job.id} was rejected, although its group allows duplicates`, job)
+  if (!report.rules.unique) flag('dropped', `job ${job.id} was rejected, although its group allows duplicates`, job)
   else if (!jobs.some(isRival))
-    flag(
-      'dropped',
-      `job ${job.id} was rejected as a duplicate, although its group had no unfinished job`,
-      job,
-    )
+    flag('dropped', `job ${job.id} was rejected as a duplicate, although its group had no unfinished job`, job)
 }
 
-/** Whether the group could have broken its rule: a job was added while as many others were unfinished as the rule allows. */
+/**
+ * Whether the group could have broken its rule: a job was added while as many others were unfinished as the rule
+ * allows.
+ */
 export const isContended = ({ report: { rules }, jobs }: Group): boolean => {
   const limit = rules.concurrency ?? (rules.ordered || rules.unique ? 1 : 0)
   const kept = jobs.filter(({ cancel }) => cancel === undefined)
   const countUnfinished = (at: JobEffect | undefined): number =>
-    kept.filter(
-      ({ add, accepted, success }) => accepted && isBefore(add, at) && !isBefore(success, at),
-    ).length
+    kept.filter(({ add, accepted, success }) => accepted && isBefore(add, at) && !isBefore(success, at)).length
   return limit === 0 || kept.some(({ add }) => countUnfinished(add) >= limit)
 }
 

@@ -1,4 +1,7 @@
-/** Counts how often one group of jobs put each rule to the test. `checkers/rules/work.ts` and the checker's notes read these names. */
+/**
+ * Counts how often one group of jobs put each rule to the test. `checkers/rules/work.ts` and the checker's notes read
+ * these names.
+ */
 import { isBefore, type Job } from './jobs.ts'
 import { CLOCK_ERROR_MS, type Group, isContended, isWithinJobLease } from './safety.ts'
 
@@ -26,9 +29,7 @@ export const countSituations = (group: Group): Readonly<Record<string, number>> 
     throws: runs.filter(({ end }) => end?.value.ok === false).length,
     refusals: countJobs(({ isRefused, duplicate }) => isRefused || duplicate),
     outcomes: countJobs(({ outcomes }) => outcomes.length > 0),
-    knownCompletions: countJobs(({ outcomes }) =>
-      outcomes.some(({ value }) => value.attempt !== undefined),
-    ),
+    knownCompletions: countJobs(({ outcomes }) => outcomes.some(({ value }) => value.attempt !== undefined)),
     removals: ifClocksHold(countJobs(({ removed }) => removed)),
     cancelledRuns: ifClocksHold(countJobs(wasCancelledWhileRunning)),
     delayedRuns: ifClocksHold(runs.filter(({ job }) => job.minDelayMs > CLOCK_ERROR_MS).length),

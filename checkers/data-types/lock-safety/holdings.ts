@@ -4,12 +4,7 @@
  */
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { UnsupportedOperationError } from '../../core/model.ts'
-import {
-  isRenewed,
-  type LockOwner,
-  readLockOperation,
-  readOwner,
-} from '../../models/locks/operations.ts'
+import { isRenewed, type LockOwner, readLockOperation, readOwner } from '../../models/locks/operations.ts'
 import { unexpectedOperationError } from '../../shared/define-checker.ts'
 import type { ExactNumber } from '../../shared/exact-numbers.ts'
 import type { ResourceMeter } from '../../shared/limits.ts'
@@ -24,7 +19,9 @@ export interface LockHolding {
   /** The history positions of the acquire's invocation (`start`) and completion (`from`). */
   readonly start: number
   readonly from: number
-  /** The first history position at which the lock may be free again, because a release was invoked or the lease expired. */
+  /**
+   * The first history position at which the lock may be free again, because a release was invoked or the lease expired.
+   */
   until: number
   /** The first history position at which the lease has expired, unless it was renewed. */
   readonly leaseEnd: number
@@ -35,8 +32,8 @@ export interface LockHolding {
   /** The fencing token. String tokens cannot be ordered. */
   readonly token: ExactNumber | string | undefined
   /**
-   * The position at which the owner invoked its previous release, or NONE. Only releases acknowledged before this acquire
-   * count.
+   * The position at which the owner invoked its previous release, or NONE. Only releases acknowledged before this
+   * acquire count.
    */
   readonly released: number
 }
@@ -92,7 +89,8 @@ class HoldingTracker {
     if (readLockOperation(getRecordedOperation(this.history, start)) === undefined) return
     const owner = this.findOwner(start)
     for (const [one, { holding }] of this.lock(start)) {
-      // If the releasing process's client name is unknown, assume that the release may end the holding of any named client.
+      // If the releasing process's client name is unknown, assume that the release may end the holding of any named
+      // client.
       const mayBeOwner = one === owner || (typeof owner === 'number' && typeof one === 'string')
       if (holding === undefined || !mayBeOwner) continue
       holding.until = Math.min(holding.until, start)

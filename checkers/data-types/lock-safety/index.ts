@@ -1,18 +1,18 @@
 /**
  * Checks mutual exclusion in a history of `acquire` and `release`. Each key is a separate lock.
  *
- * A process certainly holds a lock from the completion of its `acquire` until it invokes its next `release` or its lease
- * expires. The lease starts at the invocation of the `acquire`, and lasts for `leaseMs` or the `ttlMs` that the acquire
- * records. An indeterminate acquire is ignored, an indeterminate release counts as successful, and a failed release has no
- * effect. If a release completes with `{renewed: true}`, the lease lasted until its invocation.
+ * A process certainly holds a lock from the completion of its `acquire` until it invokes its next `release` or its
+ * lease expires. The lease starts at the invocation of the `acquire`, and lasts for `leaseMs` or the `ttlMs` that the
+ * acquire records. An indeterminate acquire is ignored, an indeterminate release counts as successful, and a failed
+ * release has no effect. If a release completes with `{renewed: true}`, the lease lasted until its invocation.
  *
  * - `two-holders`: two processes held the lock at the same moment.
- * - `fencing-order`: tokens do not increase from holder to holder (Kleppmann, "How to do distributed locking", 2016; the
- *   rules are in `violations.ts`).
+ * - `fencing-order`: tokens do not increase from holder to holder (Kleppmann, "How to do distributed locking", 2016;
+ *   the rules are in `violations.ts`).
  * - `never-free`: at the end, the system refuses a lock whose lease has long been over (`takeovers.ts`).
  *
- * Jepsen checks locks for linearizability against `mutex`. This checker ignores releases by processes that do not hold the
- * lock, and repeated acquires by the holder (see the model `reentrant-lock`). O(n log n).
+ * Jepsen checks locks for linearizability against `mutex`. This checker ignores releases by processes that do not hold
+ * the lock, and repeated acquires by the holder (see the model `reentrant-lock`). O(n log n).
  */
 
 import type { Checker, CheckerPlugin } from '../../core/checker.ts'
@@ -87,8 +87,7 @@ export default {
       },
       holders: {
         type: 'choice',
-        summary:
-          'one: two holders at a time are a violation; fenced: not if fencing tokens exclude one of them',
+        summary: 'one: two holders at a time are a violation; fenced: not if fencing tokens exclude one of them',
         choices: ['one', 'fenced'],
         default: 'one',
       },

@@ -11,10 +11,8 @@ import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { createLockSafetyChecker, lockSafetyChecker } from './index.ts'
 
 const numRuns = propertyRuns(600)
-const judge = (...text: readonly string[]): Verdict =>
-  lockSafetyChecker(parseHistoryLines(...text), unlimited)
-const found = (verdict: Verdict): readonly Anomaly[] =>
-  verdict.valid === false ? verdict.anomalies : []
+const judge = (...text: readonly string[]): Verdict => lockSafetyChecker(parseHistoryLines(...text), unlimited)
+const found = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
 const okOperation = (process: number, f: string, value = ''): string[] => [
   `${process} invoke ${f}`,
   `${process} ok ${f}${value === '' ? '' : ` ${value}`}`,
@@ -82,11 +80,7 @@ describe('a lock is not safe when', () => {
   // Jepsen on etcd 3.4.3 (2020), §3.3 Locks: two clients hold one lock at the same time.
   test('two processes hold it at the same moment', () => {
     const [anomaly] = found(
-      judge(
-        ...okOperation(0, 'acquire'),
-        ...okOperation(1, 'acquire'),
-        ...okOperation(0, 'release'),
-      ),
+      judge(...okOperation(0, 'acquire'), ...okOperation(1, 'acquire'), ...okOperation(0, 'release')),
     )
     expect(anomaly).toEqual({
       type: 'two-holders',
@@ -99,22 +93,14 @@ describe('a lock is not safe when', () => {
 
   test('another process acquires it after a release that failed', () => {
     const failed = [...okOperation(0, 'acquire'), '0 invoke release', '0 fail release']
-    expect(found(judge(...failed, ...okOperation(1, 'acquire')))).toMatchObject([
-      { type: 'two-holders', ops: [0, 4] },
-    ])
+    expect(found(judge(...failed, ...okOperation(1, 'acquire')))).toMatchObject([{ type: 'two-holders', ops: [0, 4] }])
     // The second release succeeds and frees the lock.
-    expect(judge(...failed, ...okOperation(0, 'release'), ...okOperation(1, 'acquire')).valid).toBe(
-      true,
-    )
+    expect(judge(...failed, ...okOperation(0, 'release'), ...okOperation(1, 'acquire')).valid).toBe(true)
   })
 
   // Kleppmann, "How to do distributed locking" (2016): the token increases with every acquire.
   test('a later acquire is given a smaller token', () => {
-    const text = [
-      ...okOperation(0, 'acquire', '34'),
-      ...okOperation(0, 'release'),
-      ...okOperation(1, 'acquire', '33'),
-    ]
+    const text = [...okOperation(0, 'acquire', '34'), ...okOperation(0, 'release'), ...okOperation(1, 'acquire', '33')]
     expect(found(judge(...text))).toMatchObject([
       {
         type: 'fencing-order',
@@ -159,11 +145,7 @@ describe('a lock is not safe when', () => {
   })
 
   test('a process is given its old token after it released the lock', () => {
-    const text = [
-      ...okOperation(0, 'acquire', '5'),
-      ...okOperation(0, 'release'),
-      ...okOperation(0, 'acquire', '5'),
-    ]
+    const text = [...okOperation(0, 'acquire', '5'), ...okOperation(0, 'release'), ...okOperation(0, 'acquire', '5')]
     expect(found(judge(...text))).toMatchObject([
       { ops: [0, 2, 4], summary: expect.stringContaining('and had released it at event 2') },
     ])
@@ -195,10 +177,7 @@ test('string tokens make the fencing order unknown, but two holders are still de
 })
 
 test('with fenced holders, two holders are counted but are not a violation', () => {
-  const history = parseHistoryLines(
-    ...okOperation(0, 'acquire', '1'),
-    ...okOperation(1, 'acquire', '2'),
-  )
+  const history = parseHistoryLines(...okOperation(0, 'acquire', '1'), ...okOperation(1, 'acquire', '2'))
   expect(createLockSafetyChecker({ holders: 'fenced' })(history, unlimited)).toMatchObject({
     valid: true,
     stats: { twoHolders: 1, tokens: 2 },
@@ -227,15 +206,11 @@ test('a process stops holding the lock when its lease expires, and leases requir
     value: null,
   })
   const events = [at(0, 0, 'invoke'), at(5, 0, 'ok'), at(15, 1, 'invoke'), at(20, 1, 'ok')]
-  const judged = (leaseMs: number) =>
-    createLockSafetyChecker({ leaseMs })(History.from(events), unlimited)
+  const judged = (leaseMs: number) => createLockSafetyChecker({ leaseMs })(History.from(events), unlimited)
   expect(judged(20).valid).toBe(true)
   expect(judged(21).valid).toBe(false)
   expect(
-    createLockSafetyChecker({ leaseMs: 20 })(
-      parseHistoryLines(...okOperation(0, 'acquire')),
-      unlimited,
-    ),
+    createLockSafetyChecker({ leaseMs: 20 })(parseHistoryLines(...okOperation(0, 'acquire')), unlimited),
   ).toMatchObject({
     reason: 'lock-safety cannot read this history: a lease needs times, and the events have none',
   })
@@ -243,11 +218,7 @@ test('a process stops holding the lock when its lease expires, and leases requir
 
 test('a renewed lease lasts until the release', () => {
   const judged = (released: string) => {
-    const text = [
-      ...okOperation(0, 'acquire'),
-      ...okOperation(1, 'acquire'),
-      ...okOperation(0, 'release', released),
-    ]
+    const text = [...okOperation(0, 'acquire'), ...okOperation(1, 'acquire'), ...okOperation(0, 'release', released)]
     const events = [...parseHistoryLines(...text)].map((event, nth) => ({
       ...event,
       time: nth * 1e6,

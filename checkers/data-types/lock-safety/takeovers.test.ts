@@ -25,10 +25,7 @@ const simulate = (
       time: ++nowMs * 1e6,
       value: f === 'acquire' ? { ttlMs: TTL_MS } : null,
     }
-    events.push(
-      { ...event, type: 'invoke' },
-      { ...event, type, ...(type === 'fail' && error && { error }) },
-    )
+    events.push({ ...event, type: 'invoke' }, { ...event, type, ...(type === 'fail' && error && { error }) })
   }
   const last = Array.from({ length: 6 }, () => ({ fate: 'releases', pauseMs: 10_000 }) as const)
   for (const [process, { fate, pauseMs }] of [...clients, ...last].entries()) {
@@ -38,8 +35,7 @@ const simulate = (
     if (!isFree) continue
     isRenewed = fate === 'renews'
     takenUntil = isRenewed || !expires ? Infinity : nowMs + TTL_MS
-    if (fate === 'dies' || fate === 'releases')
-      call(process, 'release', fate === 'dies' ? 'info' : 'ok')
+    if (fate === 'dies' || fate === 'releases') call(process, 'release', fate === 'dies' ? 'info' : 'ok')
     if (fate === 'releases') takenUntil = -1
   }
   return { history: History.from(events), isStuck: takenUntil === Infinity && !isRenewed }
@@ -53,9 +49,7 @@ test('a lock is never free exactly if a client that is gone keeps it', () => {
   fc.assert(
     fc.property(fc.array(client, { maxLength: 5 }), fc.boolean(), (clients, expires) => {
       const { history, isStuck } = simulate(clients, expires)
-      expect(listAnomalyTypes(lockSafetyChecker(history, unlimited))).toEqual(
-        isStuck ? ['never-free'] : [],
-      )
+      expect(listAnomalyTypes(lockSafetyChecker(history, unlimited))).toEqual(isStuck ? ['never-free'] : [])
     }),
     { numRuns: propertyRuns(500) },
   )

@@ -1,9 +1,9 @@
 /**
- * Follows who wants each lock. It finds a lock that stays taken although nobody holds it, and counts the situations that test
- * the rules of locks. O(n).
+ * Follows who wants each lock. It finds a lock that stays taken although nobody holds it, and counts the situations
+ * that test the rules of locks. O(n).
  *
- * A client that has acquired a lock may renew its lease, so it may hold the lock until it calls `release`. After that call, or
- * after an acquire of unknown outcome, the client is gone, and the lease must end.
+ * A client that has acquired a lock may renew its lease, so it may hold the lock until it calls `release`. After that
+ * call, or after an acquire of unknown outcome, the client is gone, and the lease must end.
  */
 
 import type { Anomaly } from '../../core/checker.ts'
@@ -17,8 +17,8 @@ import type { LockHolding } from './holdings.ts'
 import { formatLockName } from './violations.ts'
 
 /**
- * How long a lock may stay taken after its last holder. It is many leases, because servers round leases up, check them rarely,
- * and start them anew after a failover.
+ * How long a lock may stay taken after its last holder. It is many leases, because servers round leases up, check them
+ * rarely, and start them anew after a failover.
  */
 export const findExpiryLimitMs = (ttlMs: number): number => Math.max(30_000, 15 * ttlMs)
 
@@ -68,7 +68,10 @@ export class LockTakeovers {
     return this.history.timed && [...this.locks.values()].some(({ ttlMs }) => ttlMs > 0)
   }
 
-  /** Judges the locks that no acquire got at the end. The verdict is unknown unless the system refused one for long enough. */
+  /**
+   * Judges the locks that no acquire got at the end. The verdict is unknown unless the system refused one for long
+   * enough.
+   */
   judge(): { readonly anomaly?: Anomaly; readonly reason?: string } {
     const { history } = this
     const { time, partner } = history.columns
@@ -83,10 +86,7 @@ export class LockTakeovers {
         `no acquire got ${formatLockName(history, lock)} for ${formatTime(time[at]! - since)} after its last use and the last fault, ` +
         `although its lease is ${ttlMs} ms`
       if (time[failure]! - since < limitNs) continue
-      if (
-        refusal !== undefined &&
-        time[refusal]! - since >= limitNs + findClockShiftMs(history) * 1e6
-      )
+      if (refusal !== undefined && time[refusal]! - since >= limitNs + findClockShiftMs(history) * 1e6)
         return {
           anomaly: makeAnomaly(history, 'never-free', describe(refusal), [partner[used]!, refusal]),
         }

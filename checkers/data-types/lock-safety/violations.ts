@@ -1,10 +1,10 @@
 /**
  * Finds overlapping holders and invalid fencing tokens.
  *
- * To find overlaps, it sweeps the holdings in the order in which they began. For each lock it keeps the holding that ends
- * last, and the one that ends last among the other owners. A new holding overlaps another owner's exactly when it overlaps
- * one of these two. For example, if A holds the lock from 1 to 9 and B from 2 to 3, a holding of C from 5 to 6 is compared
- * with A's. O(n).
+ * To find overlaps, it sweeps the holdings in the order in which they began. For each lock it keeps the holding that
+ * ends last, and the one that ends last among the other owners. A new holding overlaps another owner's exactly when it
+ * overlaps one of these two. For example, if A holds the lock from 1 to 9 and B from 2 to 3, a holding of C from 5 to 6
+ * is compared with A's. O(n).
  */
 import type { Anomaly } from '../../core/checker.ts'
 import { type History, NONE } from '../../core/history/history.ts'
@@ -52,14 +52,9 @@ const findLongestTwo = (
 
 /** A proof needs a renewal only if the lease had expired at the position of the overlap. */
 const dropNeedlessRenewal = (holding: LockHolding, overlap: number): LockHolding =>
-  overlap < holding.leaseEnd
-    ? { ...holding, renewed: NONE, until: Math.min(holding.until, holding.leaseEnd) }
-    : holding
+  overlap < holding.leaseEnd ? { ...holding, renewed: NONE, until: Math.min(holding.until, holding.leaseEnd) } : holding
 
-const formatTwoHolders = (
-  history: History,
-  [first, second]: readonly [LockHolding, LockHolding],
-): Anomaly => {
+const formatTwoHolders = (history: History, [first, second]: readonly [LockHolding, LockHolding]): Anomaly => {
   const rival = dropNeedlessRenewal(first, second.from)
   const holding = dropNeedlessRenewal(second, second.from)
   const summary =
@@ -86,8 +81,9 @@ export const formatLockName = ({ keys }: History, { key }: Pick<LockHolding, 'ke
  * - the token of another owner;
  * - a token that its owner got before it released the lock.
  *
- * An owner that did not release the lock may get the same token again, because it may still be the holder. That includes an
- * owner whose release failed or whose lease has expired. O(n log n). Holdings must be in the order in which they began.
+ * An owner that did not release the lock may get the same token again, because it may still be the holder. That
+ * includes an owner whose release failed or whose lease has expired. O(n log n). Holdings must be in the order in which
+ * they began.
  */
 
 export const checkFencingTokens = (
@@ -127,10 +123,7 @@ export const checkFencingTokens = (
 const mayStillHold = (before: LockHolding, again: LockHolding): boolean =>
   before.owner === again.owner && again.released < before.from
 
-const formatFencingOrder = (
-  history: History,
-  [rival, holding]: readonly [LockHolding, LockHolding],
-): Anomaly => {
+const formatFencingOrder = (history: History, [rival, holding]: readonly [LockHolding, LockHolding]): Anomaly => {
   const isBefore = rival.from < holding.start
   // For one owner, the release in between is part of the proof.
   const isSameOwnerAndToken = rival.owner === holding.owner && rival.token === holding.token

@@ -1,6 +1,6 @@
 /**
- * Finds lost offset commits of the consumer group. A member that subscribes after a commit must not receive messages below
- * the committed offset, unless another commit may have moved the offset back. O(polls · commits).
+ * Finds lost offset commits of the consumer group. A member that subscribes after a commit must not receive messages
+ * below the committed offset, unless another commit may have moved the offset back. O(polls · commits).
  */
 import { FAIL, OK } from '../../core/history/history.ts'
 import type { Partition } from './partitions.ts'
@@ -31,11 +31,7 @@ export const findLostCommits = (
         .filter((one) => getOffset(one) <= offset && one.start < poll.end)
         .reduce((last, one) => Math.max(last, one.type === OK ? one.end : Infinity), -1)
       const lost = commits.findLast(
-        (one) =>
-          one.type === OK &&
-          getOffset(one) > offset &&
-          lastLower < one.start &&
-          one.end < subscription.start,
+        (one) => one.type === OK && getOffset(one) > offset && lastLower < one.start && one.end < subscription.start,
       )
       if (lost === undefined) return []
       return [

@@ -1,17 +1,14 @@
 /** Finds log anomalies that concern a single message, such as loss or duplication, and checks the order of sends. */
 import { FAIL } from '../../core/history/history.ts'
-import {
-  isAborted,
-  isAcknowledged,
-  type LogMessage,
-  type Partition,
-  proveObservation,
-} from './partitions.ts'
+import { isAborted, isAcknowledged, type LogMessage, type Partition, proveObservation } from './partitions.ts'
 import type { LogOperation } from './records.ts'
 import type { ConsumerSession } from './sessions.ts'
 import type { LogViolation } from './violations.ts'
 
-/** Finds messages at two offsets, offsets with two messages, aborted reads, and messages that were polled before they were sent. */
+/**
+ * Finds messages at two offsets, offsets with two messages, aborted reads, and messages that were polled before they
+ * were sent.
+ */
 export const findContradictions = (partition: Partition): readonly LogViolation[] => {
   const violations: LogViolation[] = []
   for (const [a, b] of partition.conflicts)
@@ -34,8 +31,7 @@ export const findContradictions = (partition: Partition): readonly LogViolation[
         `it was sent once and is at offsets ${a!.offset} and ${b.offset}`,
       )
     if (poller === undefined) continue
-    if (isAborted(message))
-      found('G1a', [sender!, poller], `process ${poller.process} got it, but sending it failed`)
+    if (isAborted(message)) found('G1a', [sender!, poller], `process ${poller.process} got it, but sending it failed`)
     else if (sender === undefined || sender.start > poller.end)
       found('unexpected', [poller], `process ${poller.process} got it before it was sent`)
   }
@@ -66,8 +62,8 @@ export const findPrecommittedReads = (
     )
 
 /**
- * Finds lost and unseen messages. Such a message was acknowledged but never polled, although a consumer read past its offset
- * or reached the end of the partition.
+ * Finds lost and unseen messages. Such a message was acknowledged but never polled, although a consumer read past its
+ * offset or reached the end of the partition.
  */
 export const findMissingMessages = (
   partition: Partition,
@@ -77,9 +73,7 @@ export const findMissingMessages = (
   const violations: LogViolation[] = []
   for (const message of partition.messages.values()) {
     if (!isAcknowledged(message) || message.isDelivered) continue
-    const missed = (
-      test: (session: ConsumerSession) => LogViolation | undefined,
-    ): LogViolation | undefined => {
+    const missed = (test: (session: ConsumerSession) => LogViolation | undefined): LogViolation | undefined => {
       for (const session of sessions) {
         step()
         const violation = startsBefore(session, message) ? test(session) : undefined
@@ -88,14 +82,16 @@ export const findMissingMessages = (
       return undefined
     }
     const violation =
-      missed((session) => findLost(message, session)) ??
-      missed((session) => findUnseen(message, session))
+      missed((session) => findLost(message, session)) ?? missed((session) => findUnseen(message, session))
     if (violation !== undefined) violations.push(violation)
   }
   return violations
 }
 
-/** Reports each of these messages, acknowledged but never polled, as `unseen`. This assumes that clients polled long enough. */
+/**
+ * Reports each of these messages, acknowledged but never polled, as `unseen`. This assumes that clients polled long
+ * enough.
+ */
 export const reportUnseen = (messages: readonly LogMessage[]): readonly LogViolation[] =>
   messages.map((message) => ({
     type: 'unseen',
@@ -133,7 +129,10 @@ const describeConfirmation = ({ sender, confirmation }: LogMessage): string =>
     ? 'it was acknowledged'
     : `process ${confirmation!.process} got another message of its transaction`
 
-/** Whether a consumer started at or before the message's offset. If that offset is unknown, the consumer must start at 0. */
+/**
+ * Whether a consumer started at or before the message's offset. If that offset is unknown, the consumer must start
+ * at 0.
+ */
 const startsBefore = ({ start }: ConsumerSession, { offset }: LogMessage): boolean =>
   start !== undefined && (offset === undefined ? start === 0 : start <= offset)
 
@@ -164,10 +163,7 @@ const findLost = (message: LogMessage, session: ConsumerSession): LogViolation |
   }
 }
 
-const findUnseen = (
-  message: LogMessage,
-  { ended, began }: ConsumerSession,
-): LogViolation | undefined =>
+const findUnseen = (message: LogMessage, { ended, began }: ConsumerSession): LogViolation | undefined =>
   ended === undefined || ended.start < message.confirmation!.end
     ? undefined
     : {
@@ -203,9 +199,7 @@ export const checkSendOrder = (
       last.set(session, message)
       if (before === undefined) continue
       const isInternal = before.sender === operation
-      const observations = [before, message].flatMap((one) =>
-        proveObservation(one.observations[0]!),
-      )
+      const observations = [before, message].flatMap((one) => proveObservation(one.observations[0]!))
       const violation = { message, operations: [before.sender!, operation, ...observations] }
       if (message.offset < before.offset!)
         reordered.push({

@@ -1,10 +1,11 @@
 /**
  * Finds dependency cycles among transactions (Adya 1999). There is a `wr` edge from the sender of a message to each
- * operation that polled it, and a `ww` edge to the sender of the next message in the partition. For example, if T1 sends a
- * and polls b while T2 sends b and polls a, the two `wr` edges form a cycle.
+ * operation that polled it, and a `ww` edge to the sender of the next message in the partition. For example, if T1
+ * sends a and polls b while T2 sends b and polls a, the two `wr` edges form a cycle.
  *
- * A cycle of only `ww` edges is G0, and any other cycle is G1c. Kafka interleaves the messages of different transactions, so
- * `ww` edges are added only if isolation is promised. G1c-realtime is a cycle of `wr` and real-time edges.
+ * A cycle of only `ww` edges is G0, and any other cycle is G1c. Kafka interleaves the messages of different
+ * transactions, so `ww` edges are added only if isolation is promised. G1c-realtime is a cycle of `wr` and real-time
+ * edges.
  */
 import { FAIL, OK } from '../../core/history/history.ts'
 import { findShortCycles } from '../../shared/cycles.ts'
@@ -18,7 +19,9 @@ const WR = 2
 const REAL_TIME = 4
 const MAX_CYCLES = 10
 
-/** Whether an operation combines a send with another send or a poll. The cycle search runs only if some operation does. */
+/**
+ * Whether an operation combines a send with another send or a poll. The cycle search runs only if some operation does.
+ */
 const isTransaction = ({ parts }: LogOperation): boolean =>
   parts.length > 1 && parts.some(({ kind }) => kind === 'send')
 
@@ -46,12 +49,7 @@ export const findCycles = (
   const edges = new EdgeList(operations.length)
   /** For each edge of the graph, a message that proves the dependency. */
   const proofs = new Map<string, { readonly message: LogMessage; readonly relation: number }>()
-  const add = (
-    from: LogOperation,
-    to: LogOperation,
-    message: LogMessage,
-    relation: number,
-  ): void => {
+  const add = (from: LogOperation, to: LogOperation, message: LogMessage, relation: number): void => {
     const [a, b] = [numbers.get(from)!, numbers.get(to)!]
     edges.add(a, b, relation)
     // Prefer `ww`, so that a cycle is reported as G0 if possible.
@@ -87,8 +85,8 @@ export const findCycles = (
 }
 
 /**
- * Finds G1c-realtime: cycles of write-read and real-time edges. To encode real-time order in O(n) edges, the graph has a
- * chain of extra vertices, one for each completion.
+ * Finds G1c-realtime: cycles of write-read and real-time edges. To encode real-time order in O(n) edges, the graph has
+ * a chain of extra vertices, one for each completion.
  */
 const findRealTimeCycles = (
   operations: readonly LogOperation[],
@@ -119,9 +117,7 @@ const findRealTimeCycles = (
     const cycle = vertices.filter((vertex) => vertex < length)
     const links = cycle.map((from, at) => reads.get(`${from} ${cycle[(at + 1) % cycle.length]}`))
     const steps = links.map((message) =>
-      message === undefined
-        ? 'the next one began after it'
-        : `the next one polled message ${message.value}`,
+      message === undefined ? 'the next one began after it' : `the next one polled message ${message.value}`,
     )
     return {
       type: 'G1c-realtime',

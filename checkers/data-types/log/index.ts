@@ -1,10 +1,11 @@
 /**
- * Checks that a partitioned log keeps every acknowledged message at exactly one offset, and delivers messages in order. The
- * anomaly names follow Jepsen's Kafka tests (jepsen.io/analyses: Redpanda 21.10.1, Bufstream 0.1.0).
+ * Checks that a partitioned log keeps every acknowledged message at exactly one offset, and delivers messages in order.
+ * The anomaly names follow Jepsen's Kafka tests (jepsen.io/analyses: Redpanda 21.10.1, Bufstream 0.1.0).
  *
  * - `lost-write`: no poll returned an acknowledged message, although a client polled a later one.
  * - `unseen`: no poll returned an acknowledged message, although a client reached the end of the log (sessions.ts).
- * - `vanished`: a message was polled, but a client later reached the end of the log without it, and it never reappeared.
+ * - `vanished`: a message was polled, but a client later reached the end of the log without it, and it never
+ *   reappeared.
  * - `lost-commit`: a new member of the consumer group polled a message below the group's committed offset.
  * - `inconsistent-offsets`: two messages are at one offset. `duplicate`: one message is at two offsets.
  * - `poll-skip`, `nonmonotonic-poll`: a client skipped messages or went back between polls; with `int-`, within one
@@ -16,8 +17,9 @@
  * - `G0`, `G1c`, `G1c-realtime`: dependency cycles among transactions (cycles.ts).
  * - `unexpected`: a client polled a message before it was sent.
  *
- * An indeterminate send may be in the log or not, unless a client polled another message of its transaction. Offsets may
- * have gaps. O(n log n), plus a scan of the sessions for each message and of the commits for each poll of a group member.
+ * An indeterminate send may be in the log or not, unless a client polled another message of its transaction. Offsets
+ * may have gaps. O(n log n), plus a scan of the sessions for each message and of the commits for each poll of a group
+ * member.
  */
 
 import type { Checker, CheckerPlugin } from '../../core/checker.ts'
@@ -74,14 +76,10 @@ export const createLogChecker = ({
       )
       const polled = messages.filter(({ poller }) => poller !== undefined).length
       const provenMissing = new Set(missing.map(({ message }) => message))
-      const neverPolled = messages.filter(
-        (one) => isAcknowledged(one) && !one.isDelivered && !provenMissing.has(one),
-      )
+      const neverPolled = messages.filter((one) => isAcknowledged(one) && !one.isDelivered && !provenMissing.has(one))
       const vanished = [...partitions.values()].flatMap((partition) => {
         const ended = (sessions.get(partition.name) ?? []).filter((one) => one.ended !== undefined)
-        return [...partition.messages.values()].flatMap((one) =>
-          findVanishedMessage(one, ended, step),
-        )
+        return [...partition.messages.values()].flatMap((one) => findVanishedMessage(one, ended, step))
       })
       return makeVerdict(
         toAnomalies(history, [

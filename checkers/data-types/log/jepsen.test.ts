@@ -9,7 +9,10 @@ import { createLogChecker } from './index.ts'
 type Call = readonly unknown[]
 type Events = readonly EventInput[]
 
-/** Parses a list of messages. `x3=c` is message c at offset 3 of partition x; `x=c` is the same message without an offset. */
+/**
+ * Parses a list of messages. `x3=c` is message c at offset 3 of partition x; `x=c` is the same message without an
+ * offset.
+ */
 const parse = (text: string) =>
   [...text.matchAll(/(\w)(\d*)=(\w+)/g)].map(([, partition, offset, message]) => ({
     partition: partition!,
@@ -30,20 +33,15 @@ const pollCall = (text: string): Call => {
 const stripResults = (calls: readonly Call[]): Call[] =>
   calls
     .filter(([kind]) => kind !== 'rebalance')
-    .map(([kind, partition, sent]) =>
-      kind === 'poll' ? [kind] : [kind, partition, (sent as Call)[1]],
-    )
+    .map(([kind, partition, sent]) => (kind === 'poll' ? [kind] : [kind, partition, (sent as Call)[1]]))
 
 const operation = (process: number, type: OpType, f: string, calls: readonly Call[]): Events => [
   { process, type: 'invoke', f, value: stripResults(calls) },
   { process, type, f, value: calls },
 ]
-const send = (process: number, text: string, type: OpType = 'ok') =>
-  operation(process, type, 'send', sends(text))
-const poll = (process: number, text: string, type: OpType = 'ok') =>
-  operation(process, type, 'poll', [pollCall(text)])
-const txn = (process: number, type: OpType, ...calls: readonly Call[]) =>
-  operation(process, type, 'txn', calls)
+const send = (process: number, text: string, type: OpType = 'ok') => operation(process, type, 'send', sends(text))
+const poll = (process: number, text: string, type: OpType = 'ok') => operation(process, type, 'poll', [pollCall(text)])
+const txn = (process: number, type: OpType, ...calls: readonly Call[]) => operation(process, type, 'txn', calls)
 const join = (process: number, f: string, value: Call, type: OpType = 'ok'): Events => [
   { process, type: 'invoke', f, value },
   { process, type, f, value },
@@ -54,10 +52,7 @@ const concurrently = (...operations: readonly Events[]): Events => [
 ]
 
 /** Checks a history. Returns `valid`, `unknown`, or each anomaly with its messages, such as `lost-write ab`. */
-const judge = (
-  operations: readonly Events[],
-  options: Parameters<typeof createLogChecker>[0] = {},
-) => {
+const judge = (operations: readonly Events[], options: Parameters<typeof createLogChecker>[0] = {}) => {
   const verdict = createLogChecker(options)(History.from(operations.flat()), unlimited)
   if (verdict.valid !== false) return verdict.valid === true ? 'valid' : 'unknown'
   const found = verdict.anomalies.map(({ type, elements }) => `${type} ${elements!.join('')}`)
@@ -66,23 +61,9 @@ const judge = (
 
 /** Setup: one client sends five messages, and another polls them all. */
 const filled = [send(8, 'x0=a x1=b x2=c x3=d x4=e'), poll(9, 'x0=a x1=b x2=c x3=d x4=e')]
-const skipping = (...between: readonly Events[]) => [
-  ...filled,
-  poll(1, 'x0=a'),
-  ...between,
-  poll(1, 'x2=c'),
-]
-const repeating = (...between: readonly Events[]) => [
-  ...filled,
-  poll(1, 'x0=a x1=b'),
-  ...between,
-  poll(1, 'x1=b x2=c'),
-]
-const descending = (...between: readonly Events[]) => [
-  send(1, 'x3=c x4=d'),
-  ...between,
-  send(1, 'x1=a x2=b'),
-]
+const skipping = (...between: readonly Events[]) => [...filled, poll(1, 'x0=a'), ...between, poll(1, 'x2=c')]
+const repeating = (...between: readonly Events[]) => [...filled, poll(1, 'x0=a x1=b'), ...between, poll(1, 'x1=b x2=c')]
+const descending = (...between: readonly Events[]) => [send(1, 'x3=c x4=d'), ...between, send(1, 'x1=a x2=b')]
 const aborted = [...filled, txn(1, 'ok', pollCall('x0=a')), txn(1, 'fail', pollCall('x1=b x2=c'))]
 const torn = [send(1, 'x=a y0=b', 'info'), send(2, 'y=c', 'info'), poll(3, 'y1=c')]
 const indeterminateSend = [send(1, 'x0=a y=b', 'info'), send(2, 'x0=c'), poll(3, 'x0=c')]
@@ -126,32 +107,16 @@ const agreeing: readonly Scenario[] = [
     'lost-write b, poll-skip b',
     [send(2, 'x0=a x2=b x3=c'), poll(1, 'x0=a'), poll(1, 'x3=c')],
   ],
-  [
-    'a client skips an unused offset',
-    'valid',
-    [send(2, 'x0=a x2=b'), poll(1, 'x0=a'), poll(1, 'x2=b')],
-  ],
-  [
-    'a client skips a message after an assignment without the partition',
-    'valid',
-    skipping(join(1, 'assign', ['y'])),
-  ],
+  ['a client skips an unused offset', 'valid', [send(2, 'x0=a x2=b'), poll(1, 'x0=a'), poll(1, 'x2=b')]],
+  ['a client skips a message after an assignment without the partition', 'valid', skipping(join(1, 'assign', ['y']))],
   [
     'a client skips a message after an assignment with the partition',
     'poll-skip b',
     skipping(join(1, 'assign', ['x', 'y'])),
   ],
-  [
-    'a client skips a message after a failed assignment',
-    'poll-skip b',
-    skipping(join(1, 'assign', ['y'], 'fail')),
-  ],
+  ['a client skips a message after a failed assignment', 'poll-skip b', skipping(join(1, 'assign', ['y'], 'fail'))],
   ['a client skips a message after a failed send', 'poll-skip b', skipping(send(1, 'y=z', 'fail'))],
-  [
-    'a client skips a message after a failed poll',
-    'poll-skip b',
-    skipping(poll(1, 'x1=b', 'fail')),
-  ],
+  ['a client skips a message after a failed poll', 'poll-skip b', skipping(poll(1, 'x1=b', 'fail'))],
   [
     'a client skips a message after a subscription without the partition',
     'valid',
@@ -183,11 +148,7 @@ const agreeing: readonly Scenario[] = [
     'valid',
     repeating(join(1, 'subscribe', ['x', 'y'])),
   ],
-  [
-    'an aborted transaction is repeated',
-    'valid',
-    [...aborted, txn(1, 'ok', pollCall('x1=b x2=c'))],
-  ],
+  ['an aborted transaction is repeated', 'valid', [...aborted, txn(1, 'ok', pollCall('x1=b x2=c'))]],
   [
     'an aborted transaction is repeated with an unknown outcome',
     'valid',
@@ -250,11 +211,7 @@ const agreeing: readonly Scenario[] = [
     'valid',
     [...subscribed, txn(1, 'ok', pollCall('x0=a'), pollCall('x2=c'), ['rebalance', ['x']])],
   ],
-  [
-    'a single poll returns decreasing offsets',
-    'int-nonmonotonic-poll a',
-    [...filled, poll(1, 'x2=c x0=a')],
-  ],
+  ['a single poll returns decreasing offsets', 'int-nonmonotonic-poll a', [...filled, poll(1, 'x2=c x0=a')]],
   [
     'two polls of one operation return the same message',
     'int-nonmonotonic-poll c',
@@ -265,11 +222,7 @@ const agreeing: readonly Scenario[] = [
     'valid',
     [send(1, 'x1=a x=c'), send(2, 'x=b', 'info'), poll(3, 'x1=a x2=b x3=c')],
   ],
-  [
-    'the sends of one operation get decreasing offsets',
-    'int-nonmonotonic-send a',
-    [send(1, 'x3=c x1=a')],
-  ],
+  ['the sends of one operation get decreasing offsets', 'int-nonmonotonic-send a', [send(1, 'x3=c x1=a')]],
   [
     'a poll reveals that the sends of an indeterminate operation got decreasing offsets',
     'int-nonmonotonic-send a',
@@ -305,26 +258,13 @@ const agreeing: readonly Scenario[] = [
     ],
   ],
   ['a poll has no offsets', 'valid', [send(1, 'x=a x=b'), poll(2, 'x=a x=b')]],
-  [
-    'polls catch up with the sends',
-    'valid',
-    [poll(1, ''), send(1, 'x0=a x1=b'), poll(1, 'x0=a'), poll(1, 'x1=b')],
-  ],
+  ['polls catch up with the sends', 'valid', [poll(1, ''), send(1, 'x0=a x1=b'), poll(1, 'x0=a'), poll(1, 'x1=b')]],
   [
     'two transactions each poll a message of the other',
     'G1c b',
-    [
-      concurrently(
-        txn(1, 'ok', ...sends('x0=a'), pollCall('y0=b')),
-        txn(2, 'ok', ...sends('y0=b'), pollCall('x0=a')),
-      ),
-    ],
+    [concurrently(txn(1, 'ok', ...sends('x0=a'), pollCall('y0=b')), txn(2, 'ok', ...sends('y0=b'), pollCall('x0=a')))],
   ],
-  [
-    'a transaction polls its own message',
-    'precommitted-read a',
-    [txn(1, 'ok', ...sends('x0=a'), pollCall('x0=a'))],
-  ],
+  ['a transaction polls its own message', 'precommitted-read a', [txn(1, 'ok', ...sends('x0=a'), pollCall('x0=a'))]],
 ]
 
 /** Scenarios in which schism deliberately disagrees with Jepsen. docs/reference/checkers.md gives the reasons. */
@@ -341,16 +281,8 @@ const different: readonly Scenario[] = [
     'nonmonotonic-send a',
     descending(join(1, 'subscribe', ['y'])),
   ],
-  [
-    'a failed poll gets a message of a failed send',
-    'G1a a',
-    [send(1, 'x2=a', 'fail'), poll(2, 'x12=a', 'fail')],
-  ],
-  [
-    'a client skips a message after an empty poll',
-    'poll-skip b',
-    skipping(txn(1, 'ok', ['poll', { x: [] }])),
-  ],
+  ['a failed poll gets a message of a failed send', 'G1a a', [send(1, 'x2=a', 'fail'), poll(2, 'x12=a', 'fail')]],
+  ['a client skips a message after an empty poll', 'poll-skip b', skipping(txn(1, 'ok', ['poll', { x: [] }]))],
   [
     'a client seeks to the beginning and polls again',
     'valid',
@@ -412,8 +344,8 @@ const step = fc.record({
 type Step = typeof step extends fc.Arbitrary<infer S> ? S : never
 
 /**
- * Simulates a correct Kafka with transactions and one consumer group. A consumer's position is an index into the committed
- * messages, not an offset.
+ * Simulates a correct Kafka with transactions and one consumer group. A consumer's position is an index into the
+ * committed messages, not an offset.
  */
 class Kafka {
   private readonly logs: Record<string, (readonly [number, number])[]> = { x: [], y: [] }
@@ -431,11 +363,9 @@ class Kafka {
     const kept = (name: string) => (isMember ? undefined : client.positions[name])
     const at = (names: readonly string[]) =>
       Object.fromEntries(names.map((name) => [name, kept(name) ?? this.committed[name]!]))
-    if (type === 'info')
-      this.clients[thread] = { process: process + 3, isMember: false, positions: {} }
+    if (type === 'info') this.clients[thread] = { process: process + 3, isMember: false, positions: {} }
     if (f !== 'txn') {
-      if (type === 'ok')
-        Object.assign(client, { isMember: f === 'subscribe', positions: at(partitions) })
+      if (type === 'ok') Object.assign(client, { isMember: f === 'subscribe', positions: at(partitions) })
       return join(process, f, partitions, type)
     }
     const positions = at(Object.keys(client.positions))
@@ -449,8 +379,7 @@ class Kafka {
       return ['poll', Object.fromEntries(polled)]
     })
     if (type === 'ok' || (type === 'info' && takesEffect))
-      for (const [kind, name, sent] of done)
-        if (kind === 'send') this.logs[name as string]!.push(sent as never)
+      for (const [kind, name, sent] of done) if (kind === 'send') this.logs[name as string]!.push(sent as never)
     if (type === 'ok') {
       client.positions = positions
       Object.assign(this.committed, positions)

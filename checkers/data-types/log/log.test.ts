@@ -7,12 +7,12 @@ import { propertyRuns } from '../../testing/runs.ts'
 import { createLogChecker, logChecker } from './index.ts'
 
 const numRuns = propertyRuns(600)
-const judge = (...text: readonly string[]): Verdict =>
-  logChecker(parseHistoryLines(...text), unlimited)
-const found = (verdict: Verdict): readonly Anomaly[] =>
-  verdict.valid === false ? verdict.anomalies : []
+const judge = (...text: readonly string[]): Verdict => logChecker(parseHistoryLines(...text), unlimited)
+const found = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
 
-/** Sends messages to partition 0. A plain message is acknowledged without an offset; `[5, 1]` is message 1 at offset 5. */
+/**
+ * Sends messages to partition 0. A plain message is acknowledged without an offset; `[5, 1]` is message 1 at offset 5.
+ */
 const send = (process: number, ...messages: readonly unknown[]): string[] =>
   messages.flatMap((message) => [
     `${process} invoke send [["send", 0, ${Array.isArray(message) ? message[1] : message}]]`,
@@ -41,31 +41,17 @@ const commit = (process: number, offset: number, outcome = 'ok'): string[] => [
 
 const exampleByAnomaly: Readonly<Record<string, readonly string[]>> = {
   vanished: [...send(0, 1), ...poll(1, [4, 1]), ...assign(2, 0), ...poll(2)],
-  'lost-commit': [
-    ...send(0, 1),
-    ...commit(2, 3),
-    ...commit(2, 5),
-    ...subscribe,
-    ...poll(1, [4, 1]),
-  ],
+  'lost-commit': [...send(0, 1), ...commit(2, 3), ...commit(2, 5), ...subscribe, ...poll(1, [4, 1])],
   'lost-write': [...send(0, 1, 2), ...assign(1, 0), ...poll(1, [4, 2])],
   unseen: [...send(0, 1), ...assign(1, 0), ...poll(1)],
   'inconsistent-offsets': [...send(0, 1, 2), ...poll(1, [4, 1]), ...poll(2, [4, 2])],
   duplicate: [...send(0, 1), ...poll(1, [4, 1], [5, 1])],
-  'poll-skip': [
-    ...send(0, 1, 2, 3),
-    ...poll(1, [1, 1], [2, 2]),
-    ...poll(2, [1, 1]),
-    ...poll(2, [3, 3]),
-  ],
+  'poll-skip': [...send(0, 1, 2, 3), ...poll(1, [1, 1], [2, 2]), ...poll(2, [1, 1]), ...poll(2, [3, 3])],
   'int-poll-skip': [...send(0, 1, 2, 3), ...poll(1, [1, 1], [2, 2]), ...poll(2, [1, 1], [3, 3])],
   'nonmonotonic-poll': [...send(0, 1), ...poll(1, [1, 1]), ...poll(1, [1, 1])],
   'int-nonmonotonic-poll': [...send(0, 1, 2), ...poll(1, [1, 1], [2, 2], [1, 1])],
   'nonmonotonic-send': [...send(0, [2, 1], [1, 2]), ...poll(1, [1, 2], [2, 1])],
-  'int-nonmonotonic-send': [
-    ...txn(0, ['send', 0, [2, 1]], ['send', 0, [1, 2]]),
-    ...poll(1, [1, 2], [2, 1]),
-  ],
+  'int-nonmonotonic-send': [...txn(0, ['send', 0, [2, 1]], ['send', 0, [1, 2]]), ...poll(1, [1, 2], [2, 1])],
   'precommitted-read': txn(0, ['send', 0, [1, 1]], ['poll', { 0: [[1, 1]] }]),
   G1c: [
     '0 invoke txn [["send", 0, 1], ["poll", null]]',
@@ -73,21 +59,14 @@ const exampleByAnomaly: Readonly<Record<string, readonly string[]>> = {
     '0 ok txn [["send", 0, [0, 1]], ["poll", {"1": [[0, 2]]}]]',
     '1 ok txn [["send", 1, [0, 2]], ["poll", {"0": [[0, 1]]}]]',
   ],
-  G1a: [
-    '0 invoke send [["send", 0, 1]]',
-    '0 fail send [["send", 0, 1]] !refused',
-    ...poll(1, [1, 1]),
-  ],
+  G1a: ['0 invoke send [["send", 0, 1]]', '0 fail send [["send", 0, 1]] !refused', ...poll(1, [1, 1])],
   unexpected: [...poll(1, [1, 1]), ...send(0, 1)],
 }
 
 describe('the log checker reports', () => {
-  test.each(Object.entries(exampleByAnomaly))(
-    'only %s for a minimal example of that anomaly',
-    (type, text) => {
-      expect(found(judge(...text)).map((anomaly) => anomaly.type)).toEqual([type])
-    },
-  )
+  test.each(Object.entries(exampleByAnomaly))('only %s for a minimal example of that anomaly', (type, text) => {
+    expect(found(judge(...text)).map((anomaly) => anomaly.type)).toEqual([type])
+  })
 
   test('int-send-skip only if transactions are isolated', () => {
     const history = parseHistoryLines(

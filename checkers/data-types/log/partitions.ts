@@ -17,13 +17,13 @@ export class LogMessage {
   poller: LogOperation | undefined
   lastPoller: LogOperation | undefined
   /**
-   * Whether a successful operation polled the message. An aborted transaction does not count, because its polls are rolled
-   * back.
+   * Whether a successful operation polled the message. An aborted transaction does not count, because its polls are
+   * rolled back.
    */
   isDelivered = false
   /**
-   * The operation that proves the message was committed: either its acknowledged send, or the first poll that returned any
-   * message of the same transaction.
+   * The operation that proves the message was committed: either its acknowledged send, or the first poll that returned
+   * any message of the same transaction.
    */
   confirmation: LogOperation | undefined
   /** One observation for each offset at which the message was seen. In a correct log, there is at most one. */
@@ -107,8 +107,7 @@ export const collectPartitions = (
             `message ${part.message} was sent twice to partition ${part.partition}: expected different messages`,
           )
         message.sender = operation
-        if (operation.type === OK && part.offset !== undefined)
-          partition.observe(message, part.offset, operation)
+        if (operation.type === OK && part.offset !== undefined) partition.observe(message, part.offset, operation)
       } else
         for (const [offset, value] of part.messages) {
           step()
@@ -124,13 +123,10 @@ export const collectPartitions = (
 }
 
 /**
- * Marks all messages of `sender` as committed if the operation was acknowledged, or if any of its messages was polled. The
- * sends of one operation are atomic, so they are then all in the log, at the offsets that they reported.
+ * Marks all messages of `sender` as committed if the operation was acknowledged, or if any of its messages was polled.
+ * The sends of one operation are atomic, so they are then all in the log, at the offsets that they reported.
  */
-const confirmMessages = (
-  sender: LogOperation,
-  partitions: ReadonlyMap<string, Partition>,
-): void => {
+const confirmMessages = (sender: LogOperation, partitions: ReadonlyMap<string, Partition>): void => {
   if (sender.type === FAIL) return
   const sends = sender.parts
     .filter((part) => part.kind === 'send')
@@ -147,11 +143,11 @@ const confirmMessages = (
   }
 }
 
-/** Lists the operations that prove a message was at an offset. For an indeterminate send, this includes the confirming poll. */
-export const proveObservation = ({
-  operation,
-  message,
-}: OffsetObservation): readonly LogOperation[] =>
+/**
+ * Lists the operations that prove a message was at an offset. For an indeterminate send, this includes the confirming
+ * poll.
+ */
+export const proveObservation = ({ operation, message }: OffsetObservation): readonly LogOperation[] =>
   operation === message.sender ? [operation, message.confirmation ?? operation] : [operation]
 
 export const isAcknowledged = ({ confirmation }: LogMessage): boolean => confirmation !== undefined

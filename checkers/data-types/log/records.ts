@@ -1,7 +1,8 @@
 /**
  * Reads the calls of a log in the form of Jepsen's Kafka tests: `["send", partition, message]`, which completes with
- * `[offset, message]` if the offset is known, and `["poll"]`, which completes with `{partition: [[offset, message], …]}`.
- * A completion may add `["rebalance", [partition, …]]`: the consumer group gave or took these partitions meanwhile.
+ * `[offset, message]` if the offset is known, and `["poll"]`, which completes with
+ * `{partition: [[offset, message], …]}`. A completion may add `["rebalance", [partition, …]]`: the consumer group gave
+ * or took these partitions meanwhile.
  */
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { type Primitive, primitive, UnsupportedOperationError } from '../../core/model.ts'
@@ -22,7 +23,10 @@ export interface PollResult {
   readonly messages: readonly (readonly [offset: number | undefined, message: Primitive])[]
 }
 
-/** Where a consumer starts to read: at an offset, at the beginning of the partition, or (undefined) at its current position. */
+/**
+ * Where a consumer starts to read: at an offset, at the beginning of the partition, or (undefined) at its current
+ * position.
+ */
 export type StartOffset = number | 'beginning' | undefined
 
 /** One client operation on the log, with its sends and polls parsed. */
@@ -90,9 +94,7 @@ const readOperation = (history: History, start: number): LogOperation => {
       const list = readList((outcome === OK ? response : undefined) ?? request ?? [])
       return { ...operation, offsets: new Map(list.map(readStart)) }
     }
-    const calls = (outcome === OK ? readList(response) : mergeCalls(request, response)).map(
-      readList,
-    )
+    const calls = (outcome === OK ? readList(response) : mergeCalls(request, response)).map(readList)
     const rebalances = calls.filter(([kind]) => kind === 'rebalance')
     return {
       ...operation,
@@ -116,26 +118,25 @@ const readList = (value: unknown): readonly unknown[] => {
 }
 
 /**
- * Lists the sends and polls of a failed or indeterminate operation. Uses the partial results in its completion, if any, and
- * takes the remaining calls from its invocation.
+ * Lists the sends and polls of a failed or indeterminate operation. Uses the partial results in its completion, if any,
+ * and takes the remaining calls from its invocation.
  */
 const mergeCalls = (request: unknown, response: unknown): readonly unknown[] => {
   const results = Array.isArray(response) && response.every(Array.isArray) ? response : []
   return [...results, ...readList(request).slice(results.length)]
 }
 
-const readCall = ([kind, first, second]: readonly unknown[]): readonly (
-  | SendCall
-  | PollResult
-)[] => {
+const readCall = ([kind, first, second]: readonly unknown[]): readonly (SendCall | PollResult)[] => {
   if (kind === 'send') return [readSend(first, second)]
   if (kind === 'rebalance') return []
-  if (kind !== 'poll' || typeof (first ?? {}) !== 'object')
-    throw new UnsupportedOperationError(CALLS)
+  if (kind !== 'poll' || typeof (first ?? {}) !== 'object') throw new UnsupportedOperationError(CALLS)
   return Object.entries(first ?? {}).map(readPoll)
 }
 
-/** Converts a partition to a string. Poll results are JSON objects with string keys, so partition 1 must equal partition "1". */
+/**
+ * Converts a partition to a string. Poll results are JSON objects with string keys, so partition 1 must equal partition
+ * "1".
+ */
 const toPartitionName = (partition: unknown): string =>
   String(typeof partition === 'object' ? keyNames.of(partition) : partition)
 
@@ -145,7 +146,9 @@ const readOffset = (offset: unknown): number | undefined => {
   throw new UnsupportedOperationError('a number as the offset')
 }
 
-/** Parses one entry of an assignment or commit: `[partition, offset]`, `[partition, "beginning"]`, or just a partition. */
+/**
+ * Parses one entry of an assignment or commit: `[partition, offset]`, `[partition, "beginning"]`, or just a partition.
+ */
 const readStart = (one: unknown): readonly [string, StartOffset] => {
   if (!Array.isArray(one)) return [toPartitionName(one), undefined]
   return [toPartitionName(one[0]), one[1] === 'beginning' ? one[1] : readOffset(one[1])]

@@ -1,11 +1,11 @@
 /**
- * Tracks the position of each consumer in each partition. A client must receive all messages of an assigned partition in
- * order. It keeps its position across errors, and across assignments that include the partition again. An aborted
- * transaction rewinds to where it began. A member of a consumer group keeps its position only within one operation, because
- * the group may rebalance.
+ * Tracks the position of each consumer in each partition. A client must receive all messages of an assigned partition
+ * in order. It keeps its position across errors, and across assignments that include the partition again. An aborted
+ * transaction rewinds to where it began. A member of a consumer group keeps its position only within one operation,
+ * because the group may rebalance.
  *
- * schism assigns its clients explicit offsets; Jepsen does not. With an explicit offset, an empty poll means the end of the
- * partition, and an error outside a transaction ends the assignment, because the client may be replaced.
+ * schism assigns its clients explicit offsets; Jepsen does not. With an explicit offset, an empty poll means the end of
+ * the partition, and an error outside a transaction ends the assignment, because the client may be replaced.
  */
 import { INVOKE, OK } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
@@ -17,7 +17,10 @@ import type { LogViolation } from './violations.ts'
 export interface ConsumerSession {
   /** Whether the assignment gave an explicit start offset. */
   readonly hasOffset: boolean
-  /** The offset at which the consumer started, and the assignment or poll that revealed it. Both are undefined until known. */
+  /**
+   * The offset at which the consumer started, and the assignment or poll that revealed it. Both are undefined until
+   * known.
+   */
   start: number | undefined
   began: LogOperation | undefined
   /** The offset that the consumer must receive next, and the assignment or poll that moved it there. */
@@ -45,8 +48,7 @@ export const trackConsumers = (
   // If no operation has an explicit offset, each client starts at the beginning or where earlier polls stopped. The
   // consumers together then cover the whole log, so treat each one as starting at offset 0.
   if (!operations.some(hasExplicitOffsets))
-    for (const session of [...tracker.sessions.values()].flat())
-      if (session.start !== undefined) session.start = 0
+    for (const session of [...tracker.sessions.values()].flat()) if (session.start !== undefined) session.start = 0
   return tracker
 }
 
@@ -76,8 +78,7 @@ class ConsumerTracker implements TrackedConsumers {
     if (f === 'crash') this.clients.delete(process)
     else if (type !== OK) this.fail(client, operation)
     else if (f === 'assign') this.clients.set(process, this.assign(client, operation))
-    else if (f === 'subscribe')
-      this.clients.set(process, { isSubscribed: true, sessions: new Map() })
+    else if (f === 'subscribe') this.clients.set(process, { isSubscribed: true, sessions: new Map() })
     else this.poll(operation, (name) => this.getSession(client, name))
     for (const name of operation.rebalanced) client.sessions.delete(name)
   }
@@ -86,15 +87,16 @@ class ConsumerTracker implements TrackedConsumers {
     const sessions = new Map<string, ConsumerSession>()
     for (const [name, start] of assignment.offsets) {
       const session =
-        start === undefined
-          ? this.getSession(before, name)
-          : this.register(name, createSession(assignment, start))
+        start === undefined ? this.getSession(before, name) : this.register(name, createSession(assignment, start))
       sessions.set(name, session)
     }
     return { isSubscribed: false, sessions }
   }
 
-  /** Checks the polls of a failed or indeterminate operation on copies of the sessions, so that positions do not advance. */
+  /**
+   * Checks the polls of a failed or indeterminate operation on copies of the sessions, so that positions do not
+   * advance.
+   */
   private fail({ sessions }: Client, operation: LogOperation): void {
     const copies = new Map<string, ConsumerSession>()
     this.poll(operation, (name) => {
@@ -163,8 +165,7 @@ const advance = (
     session.began ??= poll
     session.next = offset + 1
     session.last = poll
-    if (session.furthest === undefined || offset >= session.furthest.offset)
-      session.furthest = { offset, poll }
+    if (session.furthest === undefined || offset >= session.furthest.offset) session.furthest = { offset, poll }
     const sent = message.sender?.start ?? -1
     if (sent > (session.latest?.message.sender?.start ?? -1)) session.latest = { message, poll }
   }

@@ -16,10 +16,7 @@ export interface LogViolation {
   readonly why: string
 }
 
-export const toAnomalies = (
-  history: History,
-  violations: readonly LogViolation[],
-): readonly Anomaly[] => {
+export const toAnomalies = (history: History, violations: readonly LogViolation[]): readonly Anomaly[] => {
   const byType = new Map<string, LogViolation[]>()
   for (const violation of violations) appendTo(byType, violation.type, violation)
   return [...byType].map(([type, all]) => {

@@ -1,6 +1,6 @@
 /**
- * Formats set anomalies. Each type gets one sentence and a minimal proof for one example element. For a lost element, the
- * proof is its add and the last read that should have contained it.
+ * Formats set anomalies. Each type gets one sentence and a minimal proof for one example element. For a lost element,
+ * the proof is its add and the last read that should have contained it.
  */
 import type { Anomaly } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
@@ -9,7 +9,9 @@ import { abbreviateList, makeAnomaly, pluralize } from '../../shared/format.ts'
 import { type ElementTimelines, NEVER } from './element-fates.ts'
 import type { ReplicaGap } from './final-gaps.ts'
 
-/** The IDs of a set's elements, grouped by outcome (lost, stale, and so on). Each list is in order of first appearance. */
+/**
+ * The IDs of a set's elements, grouped by outcome (lost, stale, and so on). Each list is in order of first appearance.
+ */
 export interface ElementsByOutcome {
   /** Number of acknowledged adds. */
   acked: number
@@ -55,8 +57,7 @@ export class AnomalyFormatter {
     const [example] = gap.elements as readonly [number]
     const { start } = this.fates.reads[gap.read]!
     const sites = gaps.map(
-      ({ site, elements }) =>
-        `${site} lacks ${elements.length} (${formatElements(this.fates, elements)})`,
+      ({ site, elements }) => `${site} lacks ${elements.length} (${formatElements(this.fates, elements)})`,
     )
     const summary =
       `${divergent.length} of ${acked} acknowledged adds ${isOrAre(divergent)} missing from some replicas ` +
@@ -111,12 +112,7 @@ export class AnomalyFormatter {
     return this.anomaly('duplicated', summary, duplicated, [...add, read.start])
   }
 
-  private anomaly(
-    type: string,
-    summary: string,
-    elements: readonly number[],
-    positions: readonly number[],
-  ): Anomaly {
+  private anomaly(type: string, summary: string, elements: readonly number[], positions: readonly number[]): Anomaly {
     // Leave out the adds of initial elements: they are not in the history, and have negative positions.
     const proof = positions.filter((position) => position >= 0)
     const values = elements.map((element) => this.fates.elements[element]!)

@@ -1,6 +1,6 @@
 /**
- * Computes when each element of a set was added, acknowledged, read and missed, in columns indexed by element. The cost is
- * near-linear in the number of adds and the total length of the reads.
+ * Computes when each element of a set was added, acknowledged, read and missed, in columns indexed by element. The cost
+ * is near-linear in the number of adds and the total length of the reads.
  */
 import { FAIL, type History, NONE, OK } from '../../core/history/history.ts'
 import type { Primitive } from '../../core/model.ts'
@@ -17,7 +17,10 @@ export interface ElementTimelines {
   readonly elements: readonly Primitive[]
   /** The position of the element's first add, ignoring failed adds; or NEVER. */
   readonly added: Int32Array
-  /** The positions of the invocation (`ackedAdd`) and completion (`acked`) of the element's first acknowledged add; or NEVER. */
+  /**
+   * The positions of the invocation (`ackedAdd`) and completion (`acked`) of the element's first acknowledged add; or
+   * NEVER.
+   */
   readonly ackedAdd: Int32Array
   readonly acked: Int32Array
   /** The position of the element's first add, even if that add failed; or NEVER. */
@@ -116,12 +119,12 @@ const noteRead = (fates: ElementTimelines, read: SetRead, at: number): void => {
 /**
  * Fills in `known` and `absent`: for each element, the last read that began after the element was known, yet lacks it.
  *
- * Visits the reads in reverse order of invocation, with a list of candidate elements. A candidate leaves the list at the
- * first read that lacks it, or once the reads begin before it was known. For example, if x is acknowledged and then the
- * reads {}, {}, {x} follow, x survives the third read and is recorded as absent from the second.
+ * Visits the reads in reverse order of invocation, with a list of candidate elements. A candidate leaves the list at
+ * the first read that lacks it, or once the reads begin before it was known. For example, if x is acknowledged and then
+ * the reads {}, {}, {x} follow, x survives the third read and is recorded as absent from the second.
  *
- * A candidate survives a read only by being in it. So, after sorting, the work is linear in the number of elements and the
- * total length of the reads.
+ * A candidate survives a read only by being in it. So, after sorting, the work is linear in the number of elements and
+ * the total length of the reads.
  */
 const findAbsent = (fates: ElementTimelines, meter: ResourceMeter): void => {
   const { acked, firstSeen, known, absent, reads } = fates
@@ -134,9 +137,7 @@ const findAbsent = (fates: ElementTimelines, meter: ResourceMeter): void => {
     .sort((a, b) => known[a]! - known[b]!)
   let size = candidates.length
   const lastReadWith = new Int32Array(known.length).fill(NEVER)
-  const latestFirst = Int32Array.from(reads.keys()).sort(
-    (a, b) => reads[b]!.start - reads[a]!.start,
-  )
+  const latestFirst = Int32Array.from(reads.keys()).sort((a, b) => reads[b]!.start - reads[a]!.start)
   for (const at of latestFirst) {
     const { start, elements } = reads[at]!
     while (size > 0 && known[candidates[size - 1]!]! >= start) size--
@@ -152,10 +153,7 @@ const findAbsent = (fates: ElementTimelines, meter: ResourceMeter): void => {
   }
 }
 
-const findMissing = (
-  { acked, absent, missing, reads }: ElementTimelines,
-  seenIsKnown: boolean,
-): void => {
+const findMissing = ({ acked, absent, missing, reads }: ElementTimelines, seenIsKnown: boolean): void => {
   for (let element = 0; element < missing.length; element++) {
     const at = absent[element]!
     if (at === NEVER) continue

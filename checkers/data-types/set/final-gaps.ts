@@ -1,7 +1,7 @@
 /**
  * Finds acknowledged elements that are missing from the final reads of some replicas (`shared/quiescence.ts`). If the
- * history names no nodes, two processes may have read the same replica while it caught up. A final read then counts only if
- * no later read contains the element.
+ * history names no nodes, two processes may have read the same replica while it caught up. A final read then counts
+ * only if no later read contains the element.
  */
 import type { History } from '../../core/history/history.ts'
 import { readObservations } from '../../shared/fault-events.ts'
@@ -31,25 +31,17 @@ export interface FinalGaps {
   readonly unread: readonly string[]
 }
 
-export const findFinalGaps = (
-  history: History,
-  fates: ElementTimelines,
-  meter: ResourceMeter,
-): FinalGaps => {
+export const findFinalGaps = (history: History, fates: ElementTimelines, meter: ResourceMeter): FinalGaps => {
   if (explainUnhealedFault(history) !== undefined) return { gaps: [], unread: [] }
   const quiescentFrom = findQuiescence(history)
-  const replicas = [
-    ...findFinalReads(history, fates.reads, ({ start }) => start > quiescentFrom).values(),
-  ].flat()
+  const replicas = [...findFinalReads(history, fates.reads, ({ start }) => start > quiescentFrom).values()].flat()
   const missing: number[] = []
   fates.missing.forEach((read, element) => {
     if (read !== NEVER && fates.acked[element] !== NEVER) missing.push(element)
   })
   return {
     gaps:
-      missing.length === 0 || endedBeforeFinalReads(history)
-        ? []
-        : findGaps(history, fates, replicas, missing, meter),
+      missing.length === 0 || endedBeforeFinalReads(history) ? [] : findGaps(history, fates, replicas, missing, meter),
     unread: listUnreadNodes(history, replicas),
   }
 }
@@ -81,16 +73,14 @@ const findGaps = (
     return { site: name, read, elements }
   })
   return gaps.flatMap((gap) => {
-    const elements = gap.elements.filter(
-      (element) => lackedBy[element]! < replicas.length || !isLost(fates, element),
-    )
+    const elements = gap.elements.filter((element) => lackedBy[element]! < replicas.length || !isLost(fates, element))
     return elements.length === 0 ? [] : [{ ...gap, elements }]
   })
 }
 
 /**
- * Lists the nodes without a final read. This applies only to schism's own runs, which record a final phase. Histories from
- * other tools need not read every node.
+ * Lists the nodes without a final read. This applies only to schism's own runs, which record a final phase. Histories
+ * from other tools need not read every node.
  */
 const listUnreadNodes = (history: History, replicas: readonly ReplicaReads[]): readonly string[] =>
   readObservations(history).some((one) => one.kind === 'phase' && one.phase === 'final')

@@ -1,6 +1,6 @@
 /**
- * Checks that a grow-only set keeps every acknowledged element, like Jepsen's set and set-full. `add` inserts an element,
- * and `read` returns all elements.
+ * Checks that a grow-only set keeps every acknowledged element, like Jepsen's set and set-full. `add` inserts an
+ * element, and `read` returns all elements.
  *
  * If a read begins after an add was acknowledged and lacks its element, the element is one of:
  * - `lost`: it is also missing from every read that ended after that read began.
@@ -14,11 +14,12 @@
  * - `recovered`, which is not an anomaly: an indeterminate add took effect.
  * - `neverRead`: no read had to contain an acknowledged element. The verdict is then `unknown`.
  *
- * Final reads must begin after all faults were healed and all adds had ended. If the system did not recover or the run was
- * cut off, there are no final reads, and missing elements are violations only with `linearizable` or `readAfterWrite`.
+ * Final reads must begin after all faults were healed and all adds had ended. If the system did not recover or the run
+ * was cut off, there are no final reads, and missing elements are violations only with `linearizable` or
+ * `readAfterWrite`.
  *
- * Jepsen's set-full differs in two ways. It orders overlapping reads by their invocations. It also reports an element as
- * lost that was read but never acknowledged, which here requires `linearizable: true`.
+ * Jepsen's set-full differs in two ways. It orders overlapping reads by their invocations. It also reports an element
+ * as lost that was read but never acknowledged, which here requires `linearizable: true`.
  */
 
 import type { Checker, CheckerPlugin, InitialValues, Stats } from '../../core/checker.ts'
@@ -100,11 +101,7 @@ export const createSetChecker = ({
       return makeVerdict(
         // A lost element also violates the order rules, so check those only if there is no other anomaly.
         anomalies.length > 0 ? anomalies : [findOrderViolation(history, fates, order, meter)],
-        [
-          unjudged.length + finalGaps.unread.length > 0
-            ? { code: 'no-final-reads', reason }
-            : undefined,
-        ],
+        [unjudged.length + finalGaps.unread.length > 0 ? { code: 'no-final-reads', reason } : undefined],
         stats,
         fates.reads.length === 0 ? 'the set was never read' : vacuous,
       )
@@ -114,11 +111,7 @@ export const createSetChecker = ({
 /** The eventually consistent set checker: stale reads are allowed. */
 export const setChecker: Checker = createSetChecker({})
 
-const classifyElements = (
-  fates: ElementTimelines,
-  { gaps }: FinalGaps,
-  isFinal: boolean,
-): ElementsByOutcome => {
+const classifyElements = (fates: ElementTimelines, { gaps }: FinalGaps, isFinal: boolean): ElementsByOutcome => {
   const groups: ElementsByOutcome = {
     acked: 0,
     lost: [],
@@ -186,21 +179,17 @@ const makeStats = (history: History, fates: ElementTimelines, groups: ElementsBy
 /**
  * Measures three latencies per element:
  * - `visible`: from the acknowledgement to the first read that contains the element.
- * - `stable`: from when it became known, by acknowledgement or by a read, to the last read that lacked it; 0 if none did.
+ * - `stable`: from when it became known, by acknowledgement or by a read, to the last read that lacked it; 0 if none
+ *   did.
  * - `lost`: from when a lost element became known to the last read that contained it.
  */
-const measureVisibility = (
-  history: History,
-  fates: ElementTimelines,
-  { lost }: ElementsByOutcome,
-) => {
+const measureVisibility = (history: History, fates: ElementTimelines, { lost }: ElementsByOutcome) => {
   const { time } = history.columns
   const visibleMs: number[] = []
   const stableMs: number[] = []
   const lostMs: number[] = []
   const isLost = new Set(lost)
-  const after = (to: number, from: number): number =>
-    Math.max(0, time[to]! - time[Math.max(0, from)]!) / 1e6
+  const after = (to: number, from: number): number => Math.max(0, time[to]! - time[Math.max(0, from)]!) / 1e6
   fates.known.forEach((known, element) => {
     const [acked, seen] = [fates.acked[element]!, fates.firstSeen[element]!]
     if (acked >= 0 && seen !== NEVER) visibleMs.push(after(seen, acked))
@@ -222,8 +211,7 @@ export default {
     {
       reads: {
         type: 'choice',
-        summary:
-          'eventual: elements may appear late; linearizable: every read must contain all earlier elements',
+        summary: 'eventual: elements may appear late; linearizable: every read must contain all earlier elements',
         choices: ['eventual', 'linearizable'],
         default: 'eventual',
       },

@@ -8,10 +8,7 @@ import { listAnomalyTypes } from '../../testing/verdicts.ts'
 import { createSetChecker } from './index.ts'
 import { type OrderRule, orderRules } from './order.ts'
 
-const add = (process: number, element: number) => [
-  `${process} invoke add ${element}`,
-  `${process} ok add ${element}`,
-]
+const add = (process: number, element: number) => [`${process} invoke add ${element}`, `${process} ok add ${element}`]
 const read = (process: number, ...elements: number[]) => [
   `${process} invoke read`,
   `${process} ok read ${JSON.stringify(elements)}`,
@@ -27,10 +24,7 @@ const examples: Readonly<Record<OrderRule, readonly (readonly string[])[]>> = {
 }
 
 test.each(orderRules)('%s is a violation only if that rule is enabled', (rule) => {
-  const history = parseHistoryLines(
-    ...examples[rule].flat(),
-    ...[0, 1, 2, 3].flatMap((one) => read(one, 1, 2)),
-  )
+  const history = parseHistoryLines(...examples[rule].flat(), ...[0, 1, 2, 3].flatMap((one) => read(one, 1, 2)))
   expect(listAnomalyTypes(createSetChecker({ order: [rule] })(history, unlimited))).toEqual([rule])
   expect(createSetChecker({})(history, unlimited).valid).toBe(true)
 })
@@ -42,7 +36,10 @@ interface Step {
   readonly mask?: number
 }
 
-/** The oracle for sequential consistency: whether the steps have an interleaving in which every read returns the current set. */
+/**
+ * The oracle for sequential consistency: whether the steps have an interleaving in which every read returns the current
+ * set.
+ */
 const isSequential = (steps: readonly Step[], state = 0): boolean =>
   steps.length === 0 ||
   steps.some((step, at) => {

@@ -1,7 +1,7 @@
 /**
- * Checks order rules on the reads of a grow-only set. The first four are the session guarantees (Terry et al. 1994), which
- * together give causal consistency. With `long-fork` they give sequential consistency: the reads then form a chain under
- * inclusion, and each add can be placed just before the first read that contains it.
+ * Checks order rules on the reads of a grow-only set. The first four are the session guarantees (Terry et al. 1994),
+ * which together give causal consistency. With `long-fork` they give sequential consistency: the reads then form a
+ * chain under inclusion, and each add can be placed just before the first read that contains it.
  *
  * Each rule has the name of the anomaly that violates it:
  * - `read-your-writes`: a read contains the acknowledged adds of its own process.
@@ -11,8 +11,8 @@
  * - `long-fork`: of any two reads, one is a subset of the other.
  * - `causal-reverse`: a read that contains x also contains every element acknowledged before the add of x began.
  *
- * Assumes that every element is added once, and that no read contains an element twice or before its add. O(length of the
- * reads); without `long-fork`, `writes-follow-reads` multiplies that by the number of processes.
+ * Assumes that every element is added once, and that no read contains an element twice or before its add. O(length of
+ * the reads); without `long-fork`, `writes-follow-reads` multiplies that by the number of processes.
  */
 import type { Anomaly } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
@@ -59,7 +59,9 @@ class ReadOrder {
   private readonly addsByProcess = new Map<number, number[]>()
   /** The acknowledged elements, in the order of their acknowledgements. */
   private readonly acknowledged: readonly number[]
-  /** True once we know that the reads are totally ordered by inclusion. A subset test then only has to compare sizes. */
+  /**
+   * True once we know that the reads are totally ordered by inclusion. A subset test then only has to compare sizes.
+   */
   private isChain = false
 
   constructor(
@@ -73,11 +75,8 @@ class ReadOrder {
     this.readBeforeAdd = new Array(elements.length).fill(undefined)
     this.previousAdd = new Int32Array(elements.length).fill(NEVER)
     const attempted = [...elements.keys()].filter((element) => added[element]! >= 0)
-    this.acknowledged = attempted
-      .filter((element) => acked[element]! >= 0)
-      .sort((a, b) => acked[a]! - acked[b]!)
-    const getStart = (step: number | SetRead): number =>
-      typeof step === 'number' ? added[step]! : step.start
+    this.acknowledged = attempted.filter((element) => acked[element]! >= 0).sort((a, b) => acked[a]! - acked[b]!)
+    const getStart = (step: number | SetRead): number => (typeof step === 'number' ? added[step]! : step.start)
     const lastReads = new Map<number, SetRead>()
     for (const step of [...attempted, ...reads].sort((a, b) => getStart(a) - getStart(b))) {
       const process = this.processAt(getStart(step))
@@ -94,8 +93,8 @@ class ReadOrder {
   }
 
   /**
-   * Finds a long fork: two reads of which neither is a subset of the other, such as {1, 2} and {1, 3}. It sorts the reads by
-   * size and compares neighbours. If each read is a subset of the next, there is no fork.
+   * Finds a long fork: two reads of which neither is a subset of the other, such as {1, 2} and {1, 3}. It sorts the
+   * reads by size and compares neighbours. If each read is a subset of the next, there is no fork.
    */
   findFork(): Anomaly | undefined {
     const bySize = this.fates.reads.toSorted((a, b) => a.elements.length - b.elements.length)
@@ -107,10 +106,7 @@ class ReadOrder {
       this.mark(smaller)
       const other = this.findMissing(smaller, larger.elements)!
       const why = `holds ${this.name(other)}, and ${this.describe(smaller)} shows the opposite`
-      return this.report('long-fork', larger, missing, why, [
-        smaller.start,
-        this.getAddPosition(other),
-      ])
+      return this.report('long-fork', larger, missing, why, [smaller.start, this.getAddPosition(other)])
     }
     this.isChain = true
     return undefined
@@ -162,16 +158,15 @@ class ReadOrder {
   }
 
   private checkReadsBeforeAdds(read: SetRead): Anomaly | undefined {
-    // A subset test can cost the length of a read, so test only the latest relevant read of each process. That is enough
-    // because this rule is always checked together with `monotonic-reads`.
+    // A subset test can cost the length of a read, so test only the latest relevant read of each process. That is
+    // enough because this rule is always checked together with `monotonic-reads`.
     const lastAdds = new Map<number, number>()
     for (const element of read.elements) {
       const earlier = this.readBeforeAdd[element]
       if (earlier === undefined || this.isKnownToHold(read, earlier)) continue
       const process = this.processAt(earlier.start)
       const last = lastAdds.get(process)
-      if (last === undefined || this.getAddPosition(last) < this.getAddPosition(element))
-        lastAdds.set(process, element)
+      if (last === undefined || this.getAddPosition(last) < this.getAddPosition(element)) lastAdds.set(process, element)
     }
     for (const element of lastAdds.values()) {
       const earlier = this.readBeforeAdd[element]!
@@ -217,18 +212,10 @@ class ReadOrder {
     return this.isChain && other.elements.length <= read.elements.length
   }
 
-  private report(
-    rule: OrderRule,
-    read: SetRead,
-    missing: number,
-    why: string,
-    others: readonly number[],
-  ): Anomaly {
+  private report(rule: OrderRule, read: SetRead, missing: number, why: string, others: readonly number[]): Anomaly {
     const summary = `${this.describe(read)} lacks ${this.name(missing)}, although it ${why}`
     // Initial elements have no add in the history, so drop their negative positions.
-    const proof = [this.getAddPosition(missing), read.start, ...others].filter(
-      (position) => position >= 0,
-    )
+    const proof = [this.getAddPosition(missing), read.start, ...others].filter((position) => position >= 0)
     return makeAnomaly(this.history, rule, summary, proof)
   }
 

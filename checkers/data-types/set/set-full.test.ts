@@ -120,25 +120,17 @@ type Fate = 'lost' | 'divergence' | 'stale-read' | undefined
 const classifyElement = (history: History, element: number, linearizable: boolean): Fate => {
   const all = [...history.operations()]
   const reads = all.filter(({ invoke, outcome }) => invoke.f === 'read' && outcome === 'ok')
-  const holds = ({ completion }: Operation): boolean =>
-    (completion!.value as number[]).includes(element)
-  const before = (one: Operation, other: Operation): boolean =>
-    one.completion!.index < other.invoke.index
+  const holds = ({ completion }: Operation): boolean => (completion!.value as number[]).includes(element)
+  const before = (one: Operation, other: Operation): boolean => one.completion!.index < other.invoke.index
   const acked = (read: Operation): boolean =>
     all.some(
-      (one) =>
-        one.invoke.f === 'add' &&
-        one.invoke.value === element &&
-        one.outcome === 'ok' &&
-        before(one, read),
+      (one) => one.invoke.f === 'add' && one.invoke.value === element && one.outcome === 'ok' && before(one, read),
     )
   const known = (read: Operation): boolean =>
     acked(read) || (linearizable && reads.some((one) => holds(one) && before(one, read)))
   const lacking = reads.filter((read) => known(read) && !holds(read))
   const lost = lacking.some((read) => !reads.some((one) => holds(one) && !before(one, read)))
-  const lastAddEvent = [...history].findLast(
-    ({ f, type }) => f === 'add' && (type === 'invoke' || type === 'ok'),
-  )
+  const lastAddEvent = [...history].findLast(({ f, type }) => f === 'add' && (type === 'invoke' || type === 'ok'))
   const rest = lastAddEvent?.index ?? -1
   const nodes = [...new Set(reads.map(({ invoke }) => invoke.node))]
   if (nodes.some((node) => node !== undefined)) {
@@ -164,12 +156,8 @@ const classifyElement = (history: History, element: number, linearizable: boolea
 }
 
 const interleaved = interleavings({
-  call: fc.oneof(
-    fc.record({ f: fc.constant('add'), value: fc.nat(2) }),
-    fc.constant({ f: 'read', value: null }),
-  ),
-  answer: ({ f, value }, pick) =>
-    f === 'add' ? value : [0, 1, 2].filter((element) => ((pick % 8) >> element) & 1),
+  call: fc.oneof(fc.record({ f: fc.constant('add'), value: fc.nat(2) }), fc.constant({ f: 'read', value: null })),
+  answer: ({ f, value }, pick) => (f === 'add' ? value : [0, 1, 2].filter((element) => ((pick % 8) >> element) & 1)),
   maxEvents: 20,
 })
 
@@ -183,26 +171,25 @@ const finals = fc.array(
   { maxLength: 6 },
 )
 
-/** Adds and reads, followed by final reads that may overlap. Some histories assign each process to one of three nodes. */
-const histories = fc
-  .tuple(interleaved, finals, fc.boolean())
-  .map(([history, reads, isReplicated]) => {
-    const last = reads.flatMap(({ process, held, start, lasts }, at) => {
-      const read = { process: process + 6 * at, f: 'read' }
-      const value = [0, 1, 2].filter((element) => (held >> element) & 1)
-      return [
-        { time: start, event: { ...read, type: 'invoke', value: null } as const },
-        { time: start + lasts + 0.5, event: { ...read, type: 'ok', value } as const },
-      ]
-    })
-    const events: readonly EventInput[] = [
-      ...[...history].map(({ index: _, time: __, ...event }) => event),
-      ...last.toSorted((a, b) => a.time - b.time).map(({ event }) => event),
+/**
+ * Adds and reads, followed by final reads that may overlap. Some histories assign each process to one of three nodes.
+ */
+const histories = fc.tuple(interleaved, finals, fc.boolean()).map(([history, reads, isReplicated]) => {
+  const last = reads.flatMap(({ process, held, start, lasts }, at) => {
+    const read = { process: process + 6 * at, f: 'read' }
+    const value = [0, 1, 2].filter((element) => (held >> element) & 1)
+    return [
+      { time: start, event: { ...read, type: 'invoke', value: null } as const },
+      { time: start + lasts + 0.5, event: { ...read, type: 'ok', value } as const },
     ]
-    const assignNode = ({ process }: EventInput) =>
-      isReplicated ? { node: `n${Number(process) % 3}` } : {}
-    return History.from(events.map((event) => ({ ...event, ...assignNode(event) })))
   })
+  const events: readonly EventInput[] = [
+    ...[...history].map(({ index: _, time: __, ...event }) => event),
+    ...last.toSorted((a, b) => a.time - b.time).map(({ event }) => event),
+  ]
+  const assignNode = ({ process }: EventInput) => (isReplicated ? { node: `n${Number(process) % 3}` } : {})
+  return History.from(events.map((event) => ({ ...event, ...assignNode(event) })))
+})
 
 describe.each([false, true])('on random histories, linearizable: %s', (linearizable) => {
   test('the checker classifies every element as the oracle does, and proofs of loss and divergence hold on their own', () => {
@@ -210,8 +197,7 @@ describe.each([false, true])('on random histories, linearizable: %s', (lineariza
       fc.property(histories, (history) => {
         const verdict = createSetChecker({ linearizable })(history, unlimited)
         const anomalies = verdict.valid === false ? verdict.anomalies : []
-        const elements = (type: string) =>
-          (anomalies.find((one) => one.type === type)?.elements ?? []).toSorted()
+        const elements = (type: string) => (anomalies.find((one) => one.type === type)?.elements ?? []).toSorted()
         const expected = (fate: Fate) =>
           [0, 1, 2].filter((element) => classifyElement(history, element, linearizable) === fate)
         expect(elements('lost')).toEqual(expected('lost'))
@@ -222,9 +208,7 @@ describe.each([false, true])('on random histories, linearizable: %s', (lineariza
           if (type !== 'lost' && type !== 'divergence') continue
           const showsLoss = (some: readonly number[]): boolean =>
             [0, 1, 2].some(
-              (element) =>
-                classifyElement(restrictToOperations(history, some), element, linearizable) ===
-                'lost',
+              (element) => classifyElement(restrictToOperations(history, some), element, linearizable) === 'lost',
             )
           expect(showsLoss(ops)).toBe(true)
         }

@@ -16,16 +16,12 @@ const read = (process: number, elements: readonly number[]): string[] => [
   `${process} invoke read`,
   `${process} ok read ${JSON.stringify(elements)}`,
 ]
-const judge = (...text: readonly string[]): Verdict =>
-  setChecker(parseHistoryLines(...text), unlimited)
+const judge = (...text: readonly string[]): Verdict => setChecker(parseHistoryLines(...text), unlimited)
 /** Puts each process on its own node: process 1 on n1. */
 const replicated = (...text: readonly string[]): History =>
-  History.from(
-    [...parseHistoryLines(...text)].map((event) => ({ ...event, node: `n${event.process}` })),
-  )
+  History.from([...parseHistoryLines(...text)].map((event) => ({ ...event, node: `n${event.process}` })))
 const withoutIndexAndTime = ({ index: _, time: __, ...event }: EventInput): EventInput => event
-const found = (verdict: Verdict): readonly Anomaly[] =>
-  verdict.valid === false ? verdict.anomalies : []
+const found = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
 
 describe('a set is valid when', () => {
   test('the final read contains every acknowledged element', () => {
@@ -127,9 +123,7 @@ describe('a set is invalid when', () => {
     const text = ['0 invoke add 1', '0 info add 1 !timeout', ...read(1, [1]), ...read(2, [])]
     const verdict = strict(parseHistoryLines(...text), unlimited)
     expect(found(verdict)).toMatchObject([{ type: 'lost', ops: [0, 2, 4] }])
-    expect(found(verdict)[0]?.summary).toMatch(
-      /^1 element that had been there is lost: 1, there at/,
-    )
+    expect(found(verdict)[0]?.summary).toMatch(/^1 element that had been there is lost: 1, there at/)
     expect(verdict.stats).not.toHaveProperty('lost.firstAckS')
     expect(setChecker(parseHistoryLines(...text), unlimited).valid).toBe(true)
   })
@@ -167,17 +161,9 @@ describe('a set is unknown when', () => {
     const phase = { kind: 'phase', phase: 'final' } as const
     const final = { process: 'nemesis', type: 'info', f: 'observe', value: phase } as const
     const withFinalReads = (...reads: readonly string[]): History =>
-      History.from(
-        [...replicated(...add(1, 5), ...add(2, 6)), final, ...replicated(...reads)].map(
-          withoutIndexAndTime,
-        ),
-      )
-    expect(
-      setChecker(withFinalReads(...read(1, [5, 6]), ...read(2, [5, 6])), unlimited).valid,
-    ).toBe(true)
-    expect(
-      setChecker(withFinalReads(...read(1, [5, 6]), '2 invoke read', '2 fail read'), unlimited),
-    ).toMatchObject({
+      History.from([...replicated(...add(1, 5), ...add(2, 6)), final, ...replicated(...reads)].map(withoutIndexAndTime))
+    expect(setChecker(withFinalReads(...read(1, [5, 6]), ...read(2, [5, 6])), unlimited).valid).toBe(true)
+    expect(setChecker(withFinalReads(...read(1, [5, 6]), '2 invoke read', '2 fail read'), unlimited)).toMatchObject({
       valid: 'unknown',
       reason: 'not read in the end: n2',
     })
@@ -202,9 +188,7 @@ test('visibility is the time from the acknowledgement to the first read that sho
 })
 
 /** Simulates a correct set under an interleaving of threads, and ends with a final read. */
-const simulateSet = (
-  steps: readonly (readonly [thread: number, late: boolean])[],
-): EventInput[] => {
+const simulateSet = (steps: readonly (readonly [thread: number, late: boolean])[]): EventInput[] => {
   const events: EventInput[] = []
   const elements = new Set<number>()
   const open = new Map<number, { f: string; value: number | null; done: boolean }>()
@@ -249,17 +233,10 @@ describe('on random histories', () => {
         const elements = final.value as number[]
         if (elements.length === 0) return
         const gone = elements[pick % elements.length]!
-        const broken = [
-          ...events.slice(0, -1),
-          { ...final, value: elements.filter((e) => e !== gone) },
-        ]
-        const acked = events.some(
-          ({ type, f, value }) => type === 'ok' && f === 'add' && value === gone,
-        )
+        const broken = [...events.slice(0, -1), { ...final, value: elements.filter((e) => e !== gone) }]
+        const acked = events.some(({ type, f, value }) => type === 'ok' && f === 'add' && value === gone)
         const verdict = setChecker(History.from(broken), unlimited)
-        expect(found(verdict).map(({ type, elements: lost }) => [type, lost])).toEqual(
-          acked ? [['lost', [gone]]] : [],
-        )
+        expect(found(verdict).map(({ type, elements: lost }) => [type, lost])).toEqual(acked ? [['lost', [gone]]] : [])
       }),
       { numRuns: propertyRuns(5000) },
     )
@@ -294,9 +271,7 @@ describe('initial elements', () => {
       valid: true,
       stats: { stable: 2 },
     })
-    expect(
-      found(checkWithInitial(parseHistoryLines(...text, ...read(0, [2])), unlimited)),
-    ).toMatchObject([
+    expect(found(checkWithInitial(parseHistoryLines(...text, ...read(0, [2])), unlimited))).toMatchObject([
       {
         type: 'lost',
         ops: [6],
@@ -304,22 +279,14 @@ describe('initial elements', () => {
       },
     ])
     const keyed = parseHistoryLines(...text.map((line) => line.replace(/add|read/, '$&@x')))
-    expect(createSetChecker({ beginning: { initials: { x: [1] } } })(keyed, unlimited).valid).toBe(
-      true,
-    )
-    expect(createSetChecker({ beginning: { initials: { y: [1] } } })(keyed, unlimited).valid).toBe(
-      false,
-    )
+    expect(createSetChecker({ beginning: { initials: { x: [1] } } })(keyed, unlimited).valid).toBe(true)
+    expect(createSetChecker({ beginning: { initials: { y: [1] } } })(keyed, unlimited).valid).toBe(false)
   })
 
   test('are checked as if they had been added before the history began', () => {
     const histories = interleavings({
-      call: fc.oneof(
-        fc.constant({ f: 'read', value: null }),
-        fc.record({ f: fc.constant('add'), value: fc.nat(3) }),
-      ),
-      answer: ({ f, value }, pick) =>
-        f === 'add' ? value : [0, 1, 2, 3].filter((bit) => ((pick % 16) >> bit) & 1),
+      call: fc.oneof(fc.constant({ f: 'read', value: null }), fc.record({ f: fc.constant('add'), value: fc.nat(3) })),
+      answer: ({ f, value }, pick) => (f === 'add' ? value : [0, 1, 2, 3].filter((bit) => ((pick % 16) >> bit) & 1)),
       maxEvents: 16,
     })
     const initial = fc.uniqueArray(fc.nat(3), { minLength: 1 })

@@ -5,8 +5,8 @@ import { abbreviateList, makeAnomaly, pluralize } from '../../shared/format.ts'
 import type { QueueFlow } from './flow.ts'
 
 /**
- * Reports lost elements: acknowledged enqueues that were never dequeued. Copies of an element are indistinguishable, so the
- * proof lists all enqueues of the example element.
+ * Reports lost elements: acknowledged enqueues that were never dequeued. Copies of an element are indistinguishable, so
+ * the proof lists all enqueues of the example element.
  * @param maybeRemoved how many of the missing elements indeterminate dequeues may have removed
  */
 export const formatLost = (
@@ -26,9 +26,7 @@ export const formatLost = (
       ? `, and the queue was empty when process ${process[emptyStart]} asked at ${history.moment(emptyStart)}`
       : ''
   const caveat =
-    maybeRemoved === 0
-      ? ''
-      : `; dequeues of unknown outcome can have taken no more than ${maybeRemoved} of them`
+    maybeRemoved === 0 ? '' : `; dequeues of unknown outcome can have taken no more than ${maybeRemoved} of them`
   const summary =
     `${pluralize(copies.length, 'acknowledged enqueue')} never came out: ${listElements(flow, copies)}; ` +
     `${show(flow.element(example))} was acknowledged to process ${process[put]} at ` +
@@ -67,9 +65,7 @@ export const formatDuplicated = (flow: QueueFlow): Anomaly | undefined => {
   if (example === undefined) return undefined
   const { history } = flow
   const [before, given] = findSurplus(flow.enqueues.of(example), flow.dequeues.of(example))
-  const receivers = given.map(
-    (out) => `process ${history.columns.process[out]} at ${history.moment(out)}`,
-  )
+  const receivers = given.map((out) => `process ${history.columns.process[out]} at ${history.moment(out)}`)
   const summary =
     `${pluralize(elements.length, 'element')} came out more often than put in: ${listElements(flow, elements)}; ` +
     `${show(flow.element(example))} was enqueued ${pluralize(before.length, 'time')} and then given to ${abbreviateList(receivers)}`

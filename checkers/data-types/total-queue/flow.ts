@@ -1,6 +1,6 @@
 /**
- * The enqueues and dequeues of each element of a queue. An element may be enqueued more than once; its copies cannot be told
- * apart. O(n).
+ * The enqueues and dequeues of each element of a queue. An element may be enqueued more than once; its copies cannot be
+ * told apart. O(n).
  */
 import { FAIL, type History, INFO, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { growArray } from '../../core/history/typed-arrays.ts'
@@ -69,8 +69,8 @@ export class QueueFlow {
 
   /**
    * Returns the position at which the last operation that found the queue empty was invoked. Every element acknowledged
-   * before that position must have left the queue. Returns 0 if the queue was never found empty, or if a later dequeue or
-   * peek returned an element.
+   * before that position must have left the queue. Returns 0 if the queue was never found empty, or if a later dequeue
+   * or peek returned an element.
    */
   emptyFrom(): number {
     return this.emptyStart === NONE || this.lastNonEmptyStart > this.emptyEnd ? 0 : this.emptyStart
@@ -94,16 +94,14 @@ export class QueueFlow {
       const early = acked.filter((put) => partner[put]! < empty)
       const unmatchedCount = acked.length - countMatched(acked, dequeues)
       const certain = early.length - countMatched(early, dequeues)
-      for (let copy = 0; copy < unmatchedCount; copy++)
-        (copy < certain ? proven : waiting).push(element)
+      for (let copy = 0; copy < unmatchedCount; copy++) (copy < certain ? proven : waiting).push(element)
     }
     return { proven, waiting }
   }
 
   /** Returns the position at which a dequeue, drain or peek first returned the element, or Infinity if none did. */
   findFirstReturn(element: number): number {
-    const out =
-      this.dequeues.count(element) === 0 ? Number.POSITIVE_INFINITY : this.dequeues.first(element)
+    const out = this.dequeues.count(element) === 0 ? Number.POSITIVE_INFINITY : this.dequeues.first(element)
     return Math.min(out, this.peeked.get(element) ?? out)
   }
 
@@ -227,8 +225,8 @@ class PositionsByElement {
 }
 
 /**
- * The size of a maximum matching of enqueues to dequeues, where a dequeue must complete after its enqueue was invoked. Both
- * lists are ascending positions.
+ * The size of a maximum matching of enqueues to dequeues, where a dequeue must complete after its enqueue was invoked.
+ * Both lists are ascending positions.
  *
  * It matches greedily from the end, because the last enqueue has the fewest dequeues to choose from. For example, with
  * enqueues at 1 and 6 and dequeues at 3 and 4, only the first enqueue is matched. O(enqueues).

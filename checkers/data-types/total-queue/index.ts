@@ -2,16 +2,17 @@
  * Checks that every enqueued element is dequeued, in any order. `enqueue` adds an element, `dequeue` returns one, and
  * `drain` returns a list of all remaining elements.
  *
- * - `lost`: acknowledged elements were never dequeued. This is certain only if the queue was found empty afterwards, and
- *   more elements are missing than indeterminate dequeues can have removed.
+ * - `lost`: acknowledged elements were never dequeued. This is certain only if the queue was found empty afterwards,
+ *   and more elements are missing than indeterminate dequeues can have removed.
  * - `unexpected`: an element was dequeued before any enqueue of it that did not fail had begun.
- * - `duplicated`: an element was dequeued more often than it was enqueued. This is a violation only with `exactly-once`.
+ * - `duplicated`: an element was dequeued more often than it was enqueued. This is a violation only with
+ *   `exactly-once`.
  * - `recovered` is not an anomaly: an indeterminate enqueue took effect.
  *
  * A dequeue found the queue empty if it completed ok with nil, or failed with the error `empty` or without an error.
  *
- * Jepsen's `total-queue` counts failed enqueues as attempts, and every missing element as lost. To count losses as Jepsen does, use
- * `drained: 'assumed'` with `indeterminate: 'takes-nothing'`. O(n).
+ * Jepsen's `total-queue` counts failed enqueues as attempts, and every missing element as lost. To count losses as
+ * Jepsen does, use `drained: 'assumed'` with `indeterminate: 'takes-nothing'`. O(n).
  */
 
 import type { Checker, CheckerPlugin } from '../../core/checker.ts'
@@ -34,8 +35,7 @@ const options = {
   },
   drained: {
     type: 'choice',
-    summary:
-      'shown: an element counts as lost only if the history shows that the queue was empty in the end',
+    summary: 'shown: an element counts as lost only if the history shows that the queue was empty in the end',
     choices: ['shown', 'assumed'],
     default: 'shown',
   },
@@ -90,9 +90,7 @@ export const createTotalQueueChecker = ({
             : undefined,
         ],
         stats,
-        flow.dequeues.size > 0 || flow.emptyStart !== NONE
-          ? undefined
-          : (waiting ?? 'nothing came out of the queue'),
+        flow.dequeues.size > 0 || flow.emptyStart !== NONE ? undefined : (waiting ?? 'nothing came out of the queue'),
       )
     }),
   )

@@ -8,16 +8,11 @@ import { propertyRuns } from '../../testing/runs.ts'
 import { createTotalQueueChecker, totalQueueChecker } from './index.ts'
 
 const numRuns = propertyRuns(600)
-const judge = (...text: readonly string[]): Verdict =>
-  totalQueueChecker(parseHistoryLines(...text), unlimited)
-const found = (verdict: Verdict): readonly Anomaly[] =>
-  verdict.valid === false ? verdict.anomalies : []
+const judge = (...text: readonly string[]): Verdict => totalQueueChecker(parseHistoryLines(...text), unlimited)
+const found = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
 const enqueue = (value: number): string[] => [`0 invoke enqueue ${value}`, `0 ok enqueue ${value}`]
 const dequeue = (value: number | null): string[] => ['1 invoke dequeue', `1 ok dequeue ${value}`]
-const drain = (elements: readonly number[]): string[] => [
-  '1 invoke drain',
-  `1 ok drain ${JSON.stringify(elements)}`,
-]
+const drain = (elements: readonly number[]): string[] => ['1 invoke drain', `1 ok drain ${JSON.stringify(elements)}`]
 
 // jepsen/test/jepsen/checker_test.clj, total-queue-test.
 describe("Jepsen's total-queue-test", () => {
@@ -121,11 +116,9 @@ describe('a queue is invalid when', () => {
       valid: true,
       stats: { duplicated: 1 },
     })
-    expect(createTotalQueueChecker({ delivery: 'exactly-once' })(history, unlimited)).toMatchObject(
-      {
-        anomalies: [{ type: 'duplicated', ops: [0, 2, 4], elements: [1] }],
-      },
-    )
+    expect(createTotalQueueChecker({ delivery: 'exactly-once' })(history, unlimited)).toMatchObject({
+      anomalies: [{ type: 'duplicated', ops: [0, 2, 4], elements: [1] }],
+    })
   })
 })
 
@@ -162,11 +155,7 @@ describe('on random histories', () => {
       { weight: 1, arbitrary: fc.constant({ f: 'drain', value: null }) },
     ),
     answer: ({ f, value }, pick) =>
-      f === 'enqueue'
-        ? value
-        : f === 'dequeue'
-          ? [0, 1, 2, null][pick % 4]
-          : [[], [0], [1], [1, 2], [0, 0]][pick % 5],
+      f === 'enqueue' ? value : f === 'dequeue' ? [0, 1, 2, null][pick % 4] : [[], [0], [1], [1, 2], [0, 0]][pick % 5],
     maxEvents: 20,
   })
 

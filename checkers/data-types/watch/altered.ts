@@ -15,9 +15,7 @@ export interface AlteredEvent {
 export const findAlteredEvents = ({ watches, attempts }: WatchHistory): readonly AlteredEvent[] =>
   watches.flatMap((call) => {
     const reports = call.notices.flatMap(({ revision, changes = [] }) =>
-      changes
-        .filter(([, value]) => value !== null)
-        .map((one) => ({ revision, name: formatChange(one) })),
+      changes.filter(([, value]) => value !== null).map((one) => ({ revision, name: formatChange(one) })),
     )
     const reported = new Set(reports.map(({ revision, name }) => `${revision} ${name}`))
     return reports.flatMap(({ revision, name }): readonly AlteredEvent[] => {
@@ -26,12 +24,8 @@ export const findAlteredEvents = ({ watches, attempts }: WatchHistory): readonly
       const got = `${name} at revision ${revision}`
       if ((write.revision ?? revision) !== revision)
         return [{ call, write, why: `${got}, but it was written at revision ${write.revision}` }]
-      const lacking = write.changes.find(
-        (one) => one[1] !== null && !reported.has(`${revision} ${formatChange(one)}`),
-      )
+      const lacking = write.changes.find((one) => one[1] !== null && !reported.has(`${revision} ${formatChange(one)}`))
       if (lacking === undefined) return []
-      return [
-        { call, write, why: `${got} without ${formatChange(lacking)} of the same transaction` },
-      ]
+      return [{ call, write, why: `${got} without ${formatChange(lacking)} of the same transaction` }]
     })
   })

@@ -78,7 +78,9 @@ export class WatchFormatter {
     return makeAnomaly(this.history, 'undelivered', text, [source.start, first.start, last.start])
   }
 
-  /** Reports the first stale read: it began after a watch had delivered some revision, yet returned an older revision. */
+  /**
+   * Reports the first stale read: it began after a watch had delivered some revision, yet returned an older revision.
+   */
   formatUnreadable({ watches, reads }: WatchHistory): Anomaly | undefined {
     const reports = watches
       .map((call) => ({ call, newest: findNewestRevision(call) }))
@@ -104,10 +106,7 @@ export class WatchFormatter {
 }
 
 const findNewestRevision = ({ notices }: WatchCall): number =>
-  notices.reduce(
-    (max, { revision, changes }) => (changes === undefined ? max : Math.max(max, revision)),
-    0,
-  )
+  notices.reduce((max, { revision, changes }) => (changes === undefined ? max : Math.max(max, revision)), 0)
 
 const headings: Readonly<Record<MisplacedNotice['type'], string>> = {
   'before-start': 'before the requested start',

@@ -8,7 +8,9 @@ import type { ResourceMeter } from '../../shared/limits.ts'
 /** A key and its new value, which is null if the key was deleted. */
 export type KeyChange = readonly [key: string, value: number | null]
 
-/** One message on a watch: the changes made at one revision. If `changes` is undefined, it is a progress notification. */
+/**
+ * One message on a watch: the changes made at one revision. If `changes` is undefined, it is a progress notification.
+ */
 export interface WatchNotice {
   readonly revision: number
   readonly changes: readonly KeyChange[] | undefined
@@ -81,8 +83,7 @@ export const readWatchHistory = (history: History, meter: ResourceMeter): WatchH
         const { revision } = (result ?? {}) as { readonly revision?: number }
         const attempt = { start, revision, changes: readChanges(value.at(start)) }
         for (const change of attempt.changes) appendTo(attempts, formatChange(change), attempt)
-        if (revision !== undefined)
-          writes.push({ revision, changes: readChanges(result), start, acked: end })
+        if (revision !== undefined) writes.push({ revision, changes: readChanges(result), start, acked: end })
         break
       }
       case 'read':
@@ -90,13 +91,7 @@ export const readWatchHistory = (history: History, meter: ResourceMeter): WatchH
         break
       case 'watch':
         if (outcome === OK) {
-          const call = readWatch(
-            value.at(start),
-            result,
-            start,
-            end,
-            firstRevisions.get(process[start]!),
-          )
+          const call = readWatch(value.at(start), result, start, end, firstRevisions.get(process[start]!))
           firstRevisions.set(process[start]!, call.first)
           watches.push(call)
           meter.hold(call.notices.length * 150)
@@ -123,7 +118,8 @@ const isList = (changes: unknown): changes is readonly KeyChange[] =>
 
 /**
  * Parses one call of a watch.
- * @param previousFirst the revision at which the process opened its previous watch; used if this call continues that watch
+ * @param previousFirst the revision at which the process opened its previous watch; used if this call continues that
+ * watch
  */
 const readWatch = (
   request: unknown,
@@ -145,15 +141,11 @@ const readWatch = (
     readonly compacted?: number
   }
   if (typeof from !== 'number' || typeof first !== 'number' || !Array.isArray(notices))
-    throw new UnsupportedOperationError(
-      'a watch completed without its first revision or without notices',
-    )
+    throw new UnsupportedOperationError('a watch completed without its first revision or without notices')
   const list = notices.map((notice): WatchNotice => {
     const [revision, changes] = Array.isArray(notice) ? notice : []
     if (typeof revision !== 'number' || !(changes === undefined || isList(changes)))
-      throw new UnsupportedOperationError(
-        'a notice without a revision or with something else than changes',
-      )
+      throw new UnsupportedOperationError('a notice without a revision or with something else than changes')
     return { revision, changes }
   })
   return {

@@ -1,18 +1,20 @@
 /**
  * Checks watches: streams that report every change to a set of keys, each with the revision of its transaction. The
  * guarantees are etcd's (etcd.io, learning/api_guarantees, Watch APIs):
- * - Ordered, unique, atomic: revisions only increase (`out-of-order`), no change is reported twice (`duplicated`), and all
- *   changes of a transaction arrive in one message (`split-transaction`).
+ * - Ordered, unique, atomic: revisions only increase (`out-of-order`), no change is reported twice (`duplicated`), and
+ *   all changes of a transaction arrive in one message (`split-transaction`).
  * - Resumable: a watch from a revision reports nothing before it (`before-start`) and everything from there on.
- * - Reliable: no change between the first and the last revision is missing (`missing`). The checker knows only the changes
- *   that were acknowledged or that some watch reported. So two watches that disagree prove a violation.
+ * - Reliable: no change between the first and the last revision is missing (`missing`). The checker knows only the
+ *   changes that were acknowledged or that some watch reported. So two watches that disagree prove a violation.
  * - Bookmarkable: no change up to revision N follows a progress notice for N (`after-progress`), and no notice is for a
  *   lower revision than the watch has already reported (`nonmonotonic-progress`).
  *
  * It also checks that:
- * - every reported change was written by a client (`phantom`), at that revision and with the same other values (`altered`);
+ * - every reported change was written by a client (`phantom`), at that revision and with the same other values
+ *   (`altered`);
  * - a linearizable read that begins after a report is at least as recent as the report (`unreadable`);
- * - an open watch reports a write within `graceMs` after it was acknowledged and all faults were healed (`undelivered`).
+ * - an open watch reports a write within `graceMs` after it was acknowledged and all faults were healed
+ *   (`undelivered`).
  *
  * Each call of a watch is checked separately, over the revisions that it covers. O(reported changes · log writes).
  */
@@ -44,13 +46,7 @@ export interface WatchOptions {
 }
 
 const listRules = (promise: WatchPromise): readonly Rule[] => {
-  const {
-    'after-compaction': compaction,
-    missing,
-    undelivered,
-    unreadable,
-    ...ordered
-  } = watchRules
+  const { 'after-compaction': compaction, missing, undelivered, unreadable, ...ordered } = watchRules
   return [
     ...Object.values(ordered),
     ...(promise === 'ordered' ? [] : [compaction, missing, undelivered]),
@@ -58,10 +54,7 @@ const listRules = (promise: WatchPromise): readonly Rule[] => {
   ]
 }
 
-export const createWatchChecker = ({
-  promise = 'complete',
-  graceMs = 10_000,
-}: WatchOptions): Checker =>
+export const createWatchChecker = ({ promise = 'complete', graceMs = 10_000 }: WatchOptions): Checker =>
   withRules(
     listRules(promise),
     defineChecker('watch', (history, meter) => {
@@ -89,9 +82,7 @@ export const createWatchChecker = ({
       }
       if (promise === 'linearizable') anomalies.push(formatter.formatUnreadable(events))
       const reported = watches.reduce((sum, { notices }) => sum + notices.length, 0)
-      const progressNotices = watches
-        .flatMap(({ notices }) => notices)
-        .filter(({ changes }) => !changes).length
+      const progressNotices = watches.flatMap(({ notices }) => notices).filter(({ changes }) => !changes).length
       const stats = {
         writes: writes.length,
         transactions: writes.filter(({ changes }) => changes.length > 1).length,
@@ -99,12 +90,7 @@ export const createWatchChecker = ({
         reported,
         progressNotices,
       }
-      return makeVerdict(
-        anomalies,
-        reasons,
-        stats,
-        reported === 0 ? 'no watch reported anything' : undefined,
-      )
+      return makeVerdict(anomalies, reasons, stats, reported === 0 ? 'no watch reported anything' : undefined)
     }),
   )
 

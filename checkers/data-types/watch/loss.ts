@@ -1,13 +1,9 @@
-/** Finds changes that a watch failed to report, although an acknowledgement or another watch proves that they happened. */
+/**
+ * Finds changes that a watch failed to report, although an acknowledgement or another watch proves that they happened.
+ */
 import { type History, NONE } from '../../core/history/history.ts'
 import type { ResourceMeter } from '../../shared/limits.ts'
-import {
-  formatChange,
-  type KeyChange,
-  type KnownTransaction,
-  type WatchCall,
-  type WatchHistory,
-} from './events.ts'
+import { formatChange, type KeyChange, type KnownTransaction, type WatchCall, type WatchHistory } from './events.ts'
 
 export interface MissingChange {
   readonly change: KeyChange
@@ -16,8 +12,8 @@ export interface MissingChange {
 }
 
 /**
- * Finds committed changes that a watch skipped: their revision lies within the range of a call, but the call did not report
- * them. O(reported changes · log transactions).
+ * Finds committed changes that a watch skipped: their revision lies within the range of a call, but the call did not
+ * report them. O(reported changes · log transactions).
  */
 export const findMissingChanges = (
   { watches, writes }: WatchHistory,
@@ -40,17 +36,14 @@ export const findMissingChanges = (
       const source = sources[at]!
       if (source.revision > call.to) break
       const names = reported.get(source.revision)
-      for (const change of source.changes)
-        if (!names?.has(formatChange(change))) missing.push({ change, source, call })
+      for (const change of source.changes) if (!names?.has(formatChange(change))) missing.push({ change, source, call })
     }
     return missing
   })
 }
 
 const listReportedTransactions = ({ notices, start }: WatchCall): readonly KnownTransaction[] =>
-  notices.flatMap(({ revision, changes }) =>
-    changes === undefined ? [] : [{ revision, changes, start, acked: NONE }],
-  )
+  notices.flatMap(({ revision, changes }) => (changes === undefined ? [] : [{ revision, changes, start, acked: NONE }]))
 
 /** Returns the index of the first transaction at or after `revision`, by binary search. */
 const findFirstAtRevision = (sources: readonly KnownTransaction[], revision: number): number => {
@@ -72,8 +65,8 @@ export interface UndeliveredWrite {
 }
 
 /**
- * Finds writes that a watch did not report, although it stayed open for `graceMs` after both the acknowledgement and the
- * last fault.
+ * Finds writes that a watch did not report, although it stayed open for `graceMs` after both the acknowledgement and
+ * the last fault.
  * @param quiet position of the last fault event, or -1
  */
 export const findUndeliveredWrites = (

@@ -18,20 +18,20 @@ export interface MisplacedNotice {
   readonly type: OrderAnomaly
   readonly call: WatchCall
   readonly revision: number
-  /** The revision that `revision` conflicts with. It belongs to an earlier event or notice, or is the call's start revision. */
+  /**
+   * The revision that `revision` conflicts with. It belongs to an earlier event or notice, or is the call's start
+   * revision.
+   */
   readonly other: number
 }
 
-export const findMisplacedNotices = (
-  call: WatchCall,
-  meter: ResourceMeter,
-): readonly MisplacedNotice[] => {
+export const findMisplacedNotices = (call: WatchCall, meter: ResourceMeter): readonly MisplacedNotice[] => {
   const found: MisplacedNotice[] = []
   const reported = new Map<number, Set<string>>()
   let newest = Number.NEGATIVE_INFINITY
   let progress = Number.NEGATIVE_INFINITY
-  // `earlier` is the revision that previous calls of this watch reached. It is unset if they reported nothing, because the
-  // server may then still be behind the requested revision.
+  // `earlier` is the revision that previous calls of this watch reached. It is unset if they reported nothing, because
+  // the server may then still be behind the requested revision.
   const earlier = call.from > call.first ? call.from - 1 : Number.NEGATIVE_INFINITY
   for (const { revision, changes } of call.notices) {
     meter.step()

@@ -9,8 +9,7 @@ import type { KeyChange } from './events.ts'
 import { createWatchChecker, type WatchOptions } from './index.ts'
 
 const numRuns = propertyRuns(400)
-const found = (verdict: Verdict): readonly Anomaly[] =>
-  verdict.valid === false ? verdict.anomalies : []
+const found = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
 
 type Notice = readonly [revision: number, changes?: readonly KeyChange[]]
 interface Op {
@@ -70,9 +69,7 @@ describe('a watch', () => {
       valid: true,
       stats: { writes: 3, transactions: 1, watches: 1, reported: 3, progressNotices: 0 },
     })
-    expect(
-      findAnomalyTypes(...writes, open(0, 3, log[1]!, [3]), resume(0, 4, log[2]!, [9])),
-    ).toEqual([])
+    expect(findAnomalyTypes(...writes, open(0, 3, log[1]!, [3]), resume(0, 4, log[2]!, [9]))).toEqual([])
   })
 
   test('may report an indeterminate write, but not a failed one', () => {
@@ -84,9 +81,7 @@ describe('a watch', () => {
         { process: 1, type: 'ok', f: 'watch', value: { from: 1, notices: [[2, [a1]]] } },
       ])
     expect(createWatchChecker({})(history('info'), unlimited).valid).toBe(true)
-    expect(found(createWatchChecker({})(history('fail'), unlimited))).toMatchObject([
-      { type: 'phantom' },
-    ])
+    expect(found(createWatchChecker({})(history('fail'), unlimited))).toMatchObject([{ type: 'phantom' }])
   })
 
   test('that promises only order may lose changes', () => {
@@ -145,17 +140,15 @@ describe('the checker detects the known bug in which', () => {
   })
 
   test('a watch of a future revision reports old changes (etcd-io/etcd#20221)', () => {
-    expect(found(judge({}, ...writes, open(1, 2, ...log), open(0, 20_000, log[2]!)))).toMatchObject(
-      [
-        {
-          type: 'before-start',
-          ops: [8],
-          summary:
-            '1 report before the requested start: process 0 got revision 4 although it had asked for changes from ' +
-            'revision 20000 on',
-        },
-      ],
-    )
+    expect(found(judge({}, ...writes, open(1, 2, ...log), open(0, 20_000, log[2]!)))).toMatchObject([
+      {
+        type: 'before-start',
+        ops: [8],
+        summary:
+          '1 report before the requested start: process 0 got revision 4 although it had asked for changes from ' +
+          'revision 20000 on',
+      },
+    ])
     const later = { ...resume(0, 20_000), result: { start: 20_000, from: 20_000, notices: log } }
     expect(findAnomalyTypes(...writes, open(0, 20_000), later)).toEqual(['before-start'])
   })
@@ -176,13 +169,7 @@ describe('the checker detects the known bug in which', () => {
   test('a slow watch skips changes and is not told of the compaction (etcd-io/etcd#17529)', () => {
     // No write reports its revision, so only the other watch proves that the skipped change happened.
     const lost = writes.map((one): Op => ({ ...one, result: { changes: [] } }))
-    const verdict = judge(
-      {},
-      ...lost,
-      open(0, 2, ...log),
-      open(1, 2, log[0]!),
-      resume(1, 3, log[2]!),
-    )
+    const verdict = judge({}, ...lost, open(0, 2, ...log), open(1, 2, log[0]!), resume(1, 3, log[2]!))
     expect(found(verdict)).toMatchObject([{ type: 'missing', ops: [6, 10] }])
   })
 
@@ -209,12 +196,7 @@ describe('the checker detects the known bug in which', () => {
 test('the verdict is unknown for other operations, for malformed values, and when time runs out', () => {
   const other = [{ process: 0, type: 'invoke', f: 'add', value: 1 }] as const
   expect(createWatchChecker({})(History.from(other), unlimited)).toMatchObject({ valid: 'unknown' })
-  for (const value of [
-    null,
-    { from: 1 },
-    { from: 1, notices: [5] },
-    { from: 1, notices: [[1, [2]]] },
-  ])
+  for (const value of [null, { from: 1 }, { from: 1, notices: [5] }, { from: 1, notices: [[1, [2]]] }])
     expect(judge({}, { process: 0, f: 'watch', value: {}, result: value })).toMatchObject({
       reason: expect.stringContaining('cannot read this history'),
     })
@@ -265,13 +247,7 @@ const buildHistory = ({
   reads,
 }: typeof scenarios extends fc.Arbitrary<infer T> ? T : never): History => {
   const timedEvents: { readonly at: number; readonly event: EventInput }[] = []
-  const addOperation = (
-    at: number,
-    to: number,
-    call: object,
-    type: string,
-    result: unknown,
-  ): void => {
+  const addOperation = (at: number, to: number, call: object, type: string, result: unknown): void => {
     timedEvents.push({ at, event: { ...call, type: 'invoke' } as EventInput })
     timedEvents.push({ at: to, event: { ...call, type, value: result } as EventInput })
   }

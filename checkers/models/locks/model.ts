@@ -1,16 +1,12 @@
 /**
- * Sequential models of locks. Each acquire must get a larger fencing token than all earlier acquires, so that a store can
- * reject former holders (Kleppmann, "How to do distributed locking", 2016). The holder of a reentrant lock may acquire it
- * again with the same token, and must release it once per acquire.
+ * Sequential models of locks. Each acquire must get a larger fencing token than all earlier acquires, so that a store
+ * can reject former holders (Kleppmann, "How to do distributed locking", 2016). The holder of a reentrant lock may
+ * acquire it again with the same token, and must release it once per acquire.
  *
- * A holder may lose the lock at any time after its lease expires. It may still call release afterwards, which has no effect.
+ * A holder may lose the lock at any time after its lease expires. It may still call release afterwards, which has no
+ * effect.
  */
-import {
-  type Model,
-  type ModelSettings,
-  type RecordedOperation,
-  UnsupportedOperationError,
-} from '../../core/model.ts'
+import { type Model, type ModelSettings, type RecordedOperation, UnsupportedOperationError } from '../../core/model.ts'
 import { type ExactNumber, parseExactNumber } from '../../shared/exact-numbers.ts'
 import { type LockOp, type LockOwner, mayBeSameOwner, readLockOperation } from './operations.ts'
 
@@ -68,9 +64,9 @@ export const createLockModel = ({ reentrant, ...named }: LockDefinition) => {
       },
       pure: () => false,
       partition: (_op, key) => key,
-      // Operations are grouped by owner. Dropping all operations of one owner keeps an order legal, because the lock is only
-      // free more often. The initial holder has no group, because the lock would never be released. An operation of unknown
-      // outcome has no group, because its owner is uncertain.
+      // Operations are grouped by owner. Dropping all operations of one owner keeps an order legal, because the lock is
+      // only free more often. The initial holder has no group, because the lock would never be released. An operation
+      // of unknown outcome has no group, because its owner is uncertain.
       group: ({ owner, answered }) =>
         answered < Number.POSITIVE_INFINITY && owner !== init.holder ? owner : undefined,
     }
@@ -94,10 +90,7 @@ const initialState = (initial: unknown): LockState => {
   const { holder, token: last } = given as { readonly holder?: unknown; readonly token?: unknown }
   const token = parseExactNumber(last)
   const isOwner = typeof holder === 'number' || typeof holder === 'string'
-  if (
-    (!isOwner && holder !== undefined) ||
-    (token === undefined && (last !== undefined || !isOwner))
-  )
+  if ((!isOwner && holder !== undefined) || (token === undefined && (last !== undefined || !isOwner)))
     throw new UnsupportedOperationError(
       `initial state ${JSON.stringify(initial)}: expected the process that holds the lock, or ` +
         '{"holder": process, "token": the last fencing token}',
@@ -132,9 +125,7 @@ const acquire = (state: LockState, op: Acquire, reentrant: boolean): LockState |
     token: op.token,
     largest: op.token ?? largest,
     until: op.until,
-    ...(holder === undefined
-      ? { now, lapsed }
-      : { now: Math.max(now, until), lapsed: withOwner(lapsed, holder) }),
+    ...(holder === undefined ? { now, lapsed } : { now: Math.max(now, until), lapsed: withOwner(lapsed, holder) }),
   }
 }
 
@@ -159,9 +150,7 @@ const opKey = (op: Op): string =>
   )
 
 const explains = (cause: Op, effect: Op): boolean =>
-  cause.f === 'acquire'
-    ? effect.f === 'release' && mayBeSameOwner(effect.owner, cause.owner)
-    : effect.f === 'acquire'
+  cause.f === 'acquire' ? effect.f === 'release' && mayBeSameOwner(effect.owner, cause.owner) : effect.f === 'acquire'
 
 const describeOperation = (op: Op): string => {
   if (op.f === 'release') return 'released the lock'

@@ -2,8 +2,8 @@
  * Parses the owner, fencing token and lease of a lock operation, in all supported history formats.
  *
  * The token is the result of the acquire, or the result's `token` or `fence` field. A `fence` of 0 means no token
- * (Hazelcast's locks, as Jepsen records them). Non-numeric tokens are unordered. The owner is the `client` field if there is
- * one, and otherwise the process. `ttlMs` is the length of the lease.
+ * (Hazelcast's locks, as Jepsen records them). Non-numeric tokens are unordered. The owner is the `client` field if
+ * there is one, and otherwise the process. `ttlMs` is the length of the lease.
  */
 import { primitive, type RecordedOperation, UnsupportedOperationError } from '../../core/model.ts'
 import { type ExactNumber, parseExactNumber } from '../../shared/exact-numbers.ts'
@@ -47,15 +47,14 @@ export const readLockOperation = (recorded: RecordedOperation): LockOp | undefin
 }
 
 /** Whether a release says that the lease was renewed, so that its owner held the lock until then. */
-export const isRenewed = ({ result }: RecordedOperation): boolean =>
-  fieldsOf(result).renewed === true
+export const isRenewed = ({ result }: RecordedOperation): boolean => fieldsOf(result).renewed === true
 
 export const readOwner = ({ process, value, result }: RecordedOperation): LockOwner =>
   readName(result) ?? readName(value) ?? process
 
 /**
- * Whether two owners may be the same client. A process number may match any client name, because some histories name the
- * client only in responses.
+ * Whether two owners may be the same client. A process number may match any client name, because some histories name
+ * the client only in responses.
  */
 export const mayBeSameOwner = (one: LockOwner, other: LockOwner): boolean =>
   one === other || typeof one !== typeof other

@@ -1,9 +1,10 @@
 /**
- * Hash-consed immutable maps from small integers to integers. Maps with equal contents are the same object, so the search
- * can compare large states by one id.
+ * Hash-consed immutable maps from small integers to integers. Maps with equal contents are the same object, so the
+ * search can compare large states by one id.
  *
- * A map is a binary trie over the bits of its keys. Its shape depends only on its contents, and every node is interned. For
- * example, setting keys 1 and 2 in either order gives the same root node. Nodes live as long as their `CanonicalMaps`.
+ * A map is a binary trie over the bits of its keys. Its shape depends only on its contents, and every node is interned.
+ * For example, setting keys 1 and 2 in either order gives the same root node. Nodes live as long as their
+ * `CanonicalMaps`.
  *
  * Cost: an update visits at most one node per bit of the largest key.
  * Source: Pugh and Teitelbaum (POPL 1989).

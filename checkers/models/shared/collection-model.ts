@@ -70,45 +70,33 @@ export const createCollectionModel = <S>(kind: CollectionDefinition<S>) => {
 export const readInitialElements = (initial: unknown): readonly unknown[] => {
   if (initial === undefined || initial === null) return []
   if (Array.isArray(initial)) return initial
-  throw new UnsupportedOperationError(
-    `initial state ${JSON.stringify(initial)}: expected a list of elements`,
-  )
+  throw new UnsupportedOperationError(`initial state ${JSON.stringify(initial)}: expected a list of elements`)
 }
 
-const readOperation = (
-  recorded: RecordedOperation,
-  vocabulary: CollectionVocabulary,
-): CollectionOp | undefined => {
+const readOperation = (recorded: RecordedOperation, vocabulary: CollectionVocabulary): CollectionOp | undefined => {
   const { f, outcome, value, result } = recorded
   const { insert, remove, element } = vocabulary
   if (insert.includes(f)) {
     if (value === null || value === undefined)
-      throw new UnsupportedOperationError(
-        `${f} of nothing: expected an element; null stands for none`,
-      )
+      throw new UnsupportedOperationError(`${f} of nothing: expected an element; null stands for none`)
     requireAcknowledgement(recorded)
     return outcome === 'fail' ? undefined : { f: 'insert', value: element(value) }
   }
   if (f === 'peek') {
     if (outcome !== 'ok') return undefined
-    return result === null || result === undefined
-      ? { f: 'empty', isPeek: true }
-      : { f, value: element(result) }
+    return result === null || result === undefined ? { f: 'empty', isPeek: true } : { f, value: element(result) }
   }
   if (!remove.includes(f))
-    throw new UnsupportedOperationError(
-      `f ${JSON.stringify(f)}: expected ${insert[0]}, ${remove[0]} or peek`,
-    )
+    throw new UnsupportedOperationError(`f ${JSON.stringify(f)}: expected ${insert[0]}, ${remove[0]} or peek`)
   if (outcome === 'info') return { f: 'take' }
   if (outcome === 'fail') return undefined
-  return result === null || result === undefined
-    ? { f: 'empty' }
-    : { f: 'remove', value: element(result) }
+  return result === null || result === undefined ? { f: 'empty' } : { f: 'remove', value: element(result) }
 }
 
 /**
- * An insertion explains the removal and the peeks of its element. A removal may explain any later result, because it exposes
- * the next element or empties the collection. A removal of unknown outcome needs no cause, because it may never take effect.
+ * An insertion explains the removal and the peeks of its element. A removal may explain any later result, because it
+ * exposes the next element or empties the collection. A removal of unknown outcome needs no cause, because it may never
+ * take effect.
  */
 const explains = (cause: CollectionOp, effect: CollectionOp): boolean => {
   if (effect.f === 'insert' || effect.f === 'take') return false
@@ -116,10 +104,7 @@ const explains = (cause: CollectionOp, effect: CollectionOp): boolean => {
   return cause.f === 'take' || cause.f === 'remove'
 }
 
-const describeOperation = (
-  op: CollectionOp,
-  { inserted, removed }: CollectionVocabulary,
-): string => {
+const describeOperation = (op: CollectionOp, { inserted, removed }: CollectionVocabulary): string => {
   switch (op.f) {
     case 'insert':
       return `${inserted} ${show(op.value)}`

@@ -19,10 +19,7 @@ interface Shape {
 }
 
 /** Simulates concurrent threads on a correct queue, using only the elements 1, 2 and 3. */
-const simulateQueue = (
-  seed: number,
-  { operations, threads, removals, unknown = 0, wrong }: Shape,
-) => {
+const simulateQueue = (seed: number, { operations, threads, removals, unknown = 0, wrong }: Shape) => {
   let random = seed * 7919 + 13
   const randomBelow = (bound: number): number => {
     random = (Math.imul(random, 1_664_525) + 1_013_904_223) >>> 0

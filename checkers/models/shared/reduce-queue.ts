@@ -5,14 +5,14 @@
  * removals of that value that can come next, pick the first to complete. The search state is then the set of unmatched
  * removals instead of the queue's contents, and a wrong insertion order fails at once.
  *
- * Example: enqueues of a and b overlap, and much later one process dequeues b and then a. Trying a first fails immediately,
- * because the only removal that can come next returned b.
+ * Example: enqueues of a and b overlap, and much later one process dequeues b and then a. Trying a first fails
+ * immediately, because the only removal that can come next returned b.
  *
  * The greedy match may be wrong if a removal has an unknown outcome or found the queue empty. A linearization that the
  * search finds is then still valid, but finding none proves nothing.
  *
- * Cost: still exponential in the worst case, but in the number of overlapping operations, not in the length of the queue.
- * Source: docs/concepts/algorithms.md has the proof.
+ * Cost: still exponential in the worst case, but in the number of overlapping operations, not in the length of the
+ * queue. Source: docs/concepts/algorithms.md has the proof.
  */
 import type { Model, Part, Primitive, ReducedProblem } from '../../core/model.ts'
 import { NEVER } from '../../shared/part.ts'
@@ -32,8 +32,7 @@ export const reduceToRemovals = (
   const { ops, start, end } = part
   // A peek needs the contents of the queue, which this search does not keep.
   if (ops.some(({ f }) => f === 'peek')) return undefined
-  const firstInsertStart =
-    initial.length > 0 ? -1 : (start[ops.findIndex(({ f }) => f === 'insert')] ?? NEVER)
+  const firstInsertStart = initial.length > 0 ? -1 : (start[ops.findIndex(({ f }) => f === 'insert')] ?? NEVER)
   const isEmptyAfterInsert = ({ f }: CollectionOp, number: number): boolean =>
     f === 'empty' && end[number]! > firstInsertStart
   const removals = new RemovalMatcher(part, ops.some(isEmptyAfterInsert) ? firstInsertStart : NEVER)
@@ -114,8 +113,6 @@ const findLegalOrder = (
     }
   }
   return moments
-    .sort(
-      (a, b) => Math.floor(a.turn / 3) - Math.floor(b.turn / 3) || a.at - b.at || a.turn - b.turn,
-    )
+    .sort((a, b) => Math.floor(a.turn / 3) - Math.floor(b.turn / 3) || a.at - b.at || a.turn - b.turn)
     .map(({ op }) => op)
 }

@@ -34,14 +34,15 @@ export class RemovalMatcher {
   private readonly known = new Map<string, RemovalMatching>()
   private readonly names = new Map<Primitive, number>()
 
-  /** @param firstInsertStart when the first insertion began, if an empty removal completed after that; otherwise NEVER */
+  /**
+   * @param firstInsertStart when the first insertion began, if an empty removal completed after that; otherwise NEVER
+   */
   constructor(
     private readonly part: Part<CollectionOp>,
     private readonly firstInsertStart: number,
   ) {
     const { ops, start, end, returns } = part
-    const isTake = (f: string, op: number): boolean =>
-      f === 'take' || (f === 'remove' && end[op] === NEVER)
+    const isTake = (f: string, op: number): boolean => f === 'take' || (f === 'remove' && end[op] === NEVER)
     this.takes = ops.flatMap(({ f }, op) => (isTake(f, op) ? [op] : []))
     this.removes = Array.from(returns).filter((op) => ops[op]!.f === 'remove')
     this.removalIndex = new Map(this.removes.map((op, removal) => [op, removal]))
@@ -83,8 +84,8 @@ export class RemovalMatcher {
   }
 
   /**
-   * Returns the state after inserting `value` with an operation that completes at `end`. Undefined if no removal can match
-   * it.
+   * Returns the state after inserting `value` with an operation that completes at `end`. Undefined if no removal can
+   * match it.
    */
   withOne(matched: RemovalMatching, value: Primitive, end: number): RemovalMatching | undefined {
     const { first, others, taken, left, floor } = matched
@@ -93,9 +94,7 @@ export class RemovalMatcher {
       return this.firstInsertStart === NEVER ? matched : this.intern({ ...matched, left: left + 1 })
     const match = this.findRemoval(matched, value)
     if (match === undefined)
-      return this.nextOf(matched, value) === undefined
-        ? undefined
-        : this.intern({ ...matched, taken: taken + 1 })
+      return this.nextOf(matched, value) === undefined ? undefined : this.intern({ ...matched, taken: taken + 1 })
     if (match !== first) {
       const all = [...others, match].sort((a, b) => a - b)
       return this.intern({ ...matched, others: all })
@@ -118,14 +117,9 @@ export class RemovalMatcher {
     const latest = this.takes[taken + left - 1]
     const done = others.map((removal) => this.removes[removal]!)
     const all = latest === undefined ? [op, ...done] : [op, latest, ...done]
-    const floor = all.reduce(
-      (until, one) => Math.max(until, start[one]!),
-      Math.max(matched.floor, this.latest[first]!),
-    )
+    const floor = all.reduce((until, one) => Math.max(until, start[one]!), Math.max(matched.floor, this.latest[first]!))
     if (floor >= end[op]!) return undefined
-    return floor < this.firstInsertStart
-      ? matched
-      : this.intern({ ...matched, taken: taken + left, left: 0, floor })
+    return floor < this.firstInsertStart ? matched : this.intern({ ...matched, taken: taken + left, left: 0, floor })
   }
 
   private findRemoval({ first, others }: RemovalMatching, value: Primitive): number | undefined {

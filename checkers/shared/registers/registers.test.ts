@@ -18,8 +18,7 @@ describe('the columns of a register history', () => {
       fc.property(randomHistories(casRegisterDataType, 9), choice, (history, failedCas) => {
         const model = configure({ failedCas })
         const found = toRegisterColumns(history, { ...settings, failedCas })
-        const value = (version: number) =>
-          version === NONE ? undefined : { value: found.versions.value(version) }
+        const value = (version: number) => (version === NONE ? undefined : { value: found.versions.value(version) })
         const ours = Array.from({ length: found.size }, (_, op) => ({
           start: found.start[op]!,
           end: found.end[op]!,
@@ -44,12 +43,7 @@ describe('the columns of a register history', () => {
 
   test('give equal values different versions under different keys, or under no key', () => {
     const { key, installed, versions } = toRegisterColumns(
-      parseHistoryLines(
-        '0 invoke write@x 1',
-        '1 invoke write@y 1',
-        '2 invoke write 1',
-        '3 invoke write@x 1',
-      ),
+      parseHistoryLines('0 invoke write@x 1', '1 invoke write@y 1', '2 invoke write 1', '3 invoke write@x 1'),
       settings,
     )
     expect([...key]).toEqual([0, 1, 2, 0])
@@ -70,12 +64,10 @@ describe('the columns of a register history', () => {
     expect(() => toRegisterColumns(parseHistoryLines('0 invoke pop 1'), settings)).toThrow(
       new UnsupportedOperationError('operation 0: f "pop": expected read, write, cas or delete'),
     )
-    expect(() => toRegisterColumns(parseHistoryLines('0 invoke cas 1'), settings)).toThrow(
-      /cas of 1: expected \[from/,
+    expect(() => toRegisterColumns(parseHistoryLines('0 invoke cas 1'), settings)).toThrow(/cas of 1: expected \[from/)
+    expect(() => toRegisterColumns(parseHistoryLines('0 invoke cas [1,2]'), { ...settings, cas: false })).toThrow(
+      'f "cas": expected read, write or delete',
     )
-    expect(() =>
-      toRegisterColumns(parseHistoryLines('0 invoke cas [1,2]'), { ...settings, cas: false }),
-    ).toThrow('f "cas": expected read, write or delete')
   })
 })
 

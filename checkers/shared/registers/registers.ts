@@ -1,28 +1,15 @@
 /**
- * A history of registers in columns: what each operation observed and what it installed, as versions. A version is a value
- * of one key. Allocating an object for each of a million operations would take longer than checking them.
+ * A history of registers in columns: what each operation observed and what it installed, as versions. A version is a
+ * value of one key. Allocating an object for each of a million operations would take longer than checking them.
  *
- * The columns hold what the model `cas-register` reads. A failed compare-and-set that returned the current value is a read,
- * and a delete is a write of null. Operations that did not happen, and reads without an answer, are left out.
+ * The columns hold what the model `cas-register` reads. A failed compare-and-set that returned the current value is a
+ * read, and a delete is a write of null. Operations that did not happen, and reads without an answer, are left out.
  */
 
-import {
-  FAIL,
-  type History,
-  INFO,
-  INVOKE,
-  type Key,
-  NEMESIS,
-  NONE,
-  OK,
-} from '../../core/history/history.ts'
+import { FAIL, type History, INFO, INVOKE, type Key, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { getOwnValue } from '../../core/maps.ts'
 import { type RegisterSettings, UnsupportedOperationError } from '../../core/model.ts'
-import {
-  describeDeleteArgument,
-  describeMalformedCas,
-  requireAcknowledgements,
-} from '../../core/results.ts'
+import { describeDeleteArgument, describeMalformedCas, requireAcknowledgements } from '../../core/results.ts'
 import { NEVER } from '../part.ts'
 import { VersionTable } from './versions.ts'
 
@@ -65,14 +52,13 @@ export const getKeyNumber = ({ columns: { key }, keys }: History, position: numb
   key[position] === NONE ? keys.length : key[position]!
 
 /** The key's name, or undefined for operations without one. */
-export const getKeyName = ({ history }: RegisterColumns, key: number): Key | undefined =>
-  history.keys[key]
+export const getKeyName = ({ history }: RegisterColumns, key: number): Key | undefined => history.keys[key]
 
-/** Converts a register history to columns. O(n). @throws UnsupportedOperationError for an operation that registers do not support */
-export const toRegisterColumns = (
-  history: History,
-  settings: RegisterSettings,
-): RegisterColumns => {
+/**
+ * Converts a register history to columns. O(n).
+ * @throws UnsupportedOperationError for an operation that registers do not support
+ */
+export const toRegisterColumns = (history: History, settings: RegisterSettings): RegisterColumns => {
   const { length, columns } = history
   const { type, partner, process, value } = columns
   const kinds = Uint8Array.from(history.fs, (f) => getOwnValue(kindByName, f) ?? OTHER)
@@ -122,16 +108,7 @@ export const toRegisterColumns = (
     size++
   }
   const trim = (full: Int32Array): Int32Array => full.subarray(0, size)
-  return new RegisterColumns(
-    history,
-    size,
-    trim(start),
-    trim(end),
-    trim(observed),
-    trim(installed),
-    differs,
-    versions,
-  )
+  return new RegisterColumns(history, size, trim(start), trim(end), trim(observed), trim(installed), differs, versions)
 }
 
 const initialVersions = (
@@ -157,18 +134,11 @@ const kindByName: Readonly<Record<string, number>> = {
 const requireNoArgument = ({ columns: { index, value } }: History, position: number): void => {
   const given = value.at(position) ?? null
   if (given !== null)
-    throw new UnsupportedOperationError(
-      `operation ${index[position]}: ${describeDeleteArgument(given)}`,
-    )
+    throw new UnsupportedOperationError(`operation ${index[position]}: ${describeDeleteArgument(given)}`)
 }
 
-const malformedCas = (
-  { columns: { index, value } }: History,
-  position: number,
-): UnsupportedOperationError =>
-  new UnsupportedOperationError(
-    `operation ${index[position]}: ${describeMalformedCas(value.at(position))}`,
-  )
+const malformedCas = ({ columns: { index, value } }: History, position: number): UnsupportedOperationError =>
+  new UnsupportedOperationError(`operation ${index[position]}: ${describeMalformedCas(value.at(position))}`)
 
 const unsupportedOperation = (
   history: History,

@@ -3,14 +3,7 @@
  * values in an open-addressing hash table on typed arrays. A `Map` keyed by pairs costs ten times as much.
  */
 import { growArray } from '../../core/history/typed-arrays.ts'
-import {
-  type IntegerRange,
-  NULL_ELEMENT,
-  NUMBER,
-  PAIR,
-  TRIPLE,
-  type ValueColumn,
-} from '../../core/history/values.ts'
+import { type IntegerRange, NULL_ELEMENT, NUMBER, PAIR, TRIPLE, type ValueColumn } from '../../core/history/values.ts'
 import { type Primitive, primitive } from '../../core/model.ts'
 
 /** How to read a version's code: as the integer itself, or as an index into `others`. */
@@ -23,7 +16,10 @@ export class VersionTable {
   size = 0
   /** Two integers per version, adjacent because they are read together: its code, and key * 2 + kind. */
   private entries: Int32Array
-  /** The direct table: `width` entries per key, for the integers from `least` up. An entry is version + 1, or 0 if unused. */
+  /**
+   * The direct table: `width` entries per key, for the integers from `least` up. An entry is version + 1, or 0 if
+   * unused.
+   */
   private readonly direct: Int32Array
   private readonly least: number
   private readonly width: number
@@ -52,11 +48,8 @@ export class VersionTable {
     this.width = usesDirectTable ? width : 0
     this.direct = new Int32Array(this.width * keys)
     this.entries = new Int32Array(capacity * 2)
-    this.slots = new Int32Array(
-      2 ** Math.ceil(Math.log2(usesDirectTable ? 16 : Math.max(16, capacity * 2))),
-    )
-    for (let key = 0; key < keys; key++)
-      this.ofPrimitive(key, typeof initial === 'function' ? initial(key) : initial)
+    this.slots = new Int32Array(2 ** Math.ceil(Math.log2(usesDirectTable ? 16 : Math.max(16, capacity * 2))))
+    for (let key = 0; key < keys; key++) this.ofPrimitive(key, typeof initial === 'function' ? initial(key) : initial)
   }
 
   /** Returns the version number of a key's value, and assigns a new number to a new value. Amortised O(1). */
@@ -64,7 +57,9 @@ export class VersionTable {
     return this.ofPrimitive(key, primitive(value))
   }
 
-  /** Like `of`, for a value that is already a Primitive. Encoding it again would mistake an encoded list for a string. */
+  /**
+   * Like `of`, for a value that is already a Primitive. Encoding it again would mistake an encoded list for a string.
+   */
   ofPrimitive(key: number, value: Primitive): number {
     if (typeof value === 'number' && (value | 0) === value) return this.ofInteger(key, value)
     let id = this.otherIds.get(value)
@@ -86,8 +81,7 @@ export class VersionTable {
   /** Returns the version number of the `nth` element of the list at `position` in `values`. */
   element(key: number, values: ValueColumn, position: number, nth: number): number {
     const kind = values.kind[position]
-    if (kind !== PAIR && kind !== TRIPLE)
-      return this.of(key, (values.at(position) as readonly unknown[])[nth])
+    if (kind !== PAIR && kind !== TRIPLE) return this.of(key, (values.at(position) as readonly unknown[])[nth])
     const element = values.elements[values.code[position]! + nth]!
     return element === NULL_ELEMENT ? this.of(key, null) : this.ofInteger(key, element)
   }

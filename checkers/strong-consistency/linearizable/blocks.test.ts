@@ -58,9 +58,7 @@ describe('the block algorithm agrees with the search and with brute force', () =
           if (history.length < 14) expect(bruteForceLinearizable(history, casRegister)).toBe(linear)
           if (verdict.valid !== false) return
           for (const { ops } of verdict.anomalies)
-            expect(bruteForceLinearizable(restrictToOperations(history, ops), casRegister)).toBe(
-              false,
-            )
+            expect(bruteForceLinearizable(restrictToOperations(history, ops), casRegister)).toBe(false)
         }),
         { numRuns },
         () => {

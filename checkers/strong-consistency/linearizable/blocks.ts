@@ -1,13 +1,13 @@
 /**
  * Decides whether registers are linearizable when no value is written twice to the same key.
  *
- * A block is a write, the reads of its value, the compare-and-set that replaces that value, the reads of the new value, and
- * so on. No other write can take effect inside a block, so a linearization is an order of whole blocks. Block A must precede
- * block B if an operation of A completes before an operation of B is invoked. A key is linearizable if and only if each
- * block respects real time internally and no two blocks must each precede the other.
+ * A block is a write, the reads of its value, the compare-and-set that replaces that value, the reads of the new value,
+ * and so on. No other write can take effect inside a block, so a linearization is an order of whole blocks. Block A
+ * must precede block B if an operation of A completes before an operation of B is invoked. A key is linearizable if and
+ * only if each block respects real time internally and no two blocks must each precede the other.
  *
- * Example: write 1, write 2 and a read of 1 run one after another. The block {write 1, read 1} must come both before and
- * after the block {write 2}, so the history is not linearizable.
+ * Example: write 1, write 2 and a read of 1 run one after another. The block {write 1, read 1} must come both before
+ * and after the block {write 2}, so the history is not linearizable.
  *
  * Cost: linear in the length of the history.
  * Source: Gibbons and Korach, "Testing shared memories" (SIAM J. Comput. 1997), extended with compare-and-set.
@@ -18,18 +18,23 @@ import { NEVER } from '../../shared/part.ts'
 import { LIMIT_CHECK_MASK, type VersionChains } from './version-chains.ts'
 
 /**
- * Splits each register's operations into blocks (a write and all operations that depend on it) and checks that the blocks
- * can be ordered.
+ * Splits each register's operations into blocks (a write and all operations that depend on it) and checks that the
+ * blocks can be ordered.
  */
 export class WriteBlocks {
   /** Maps the position of each block's last invocation to 1 + the block's first version. Other entries are 0. */
   private readonly heads: Int32Array
-  /** The position of each block's earliest completion, indexed by the block's first version. NONE for the initial value. */
+  /**
+   * The position of each block's earliest completion, indexed by the block's first version. NONE for the initial value.
+   */
   private readonly first: Int32Array
   /** The position of each block's latest invocation, or NONE, indexed by the block's first version. */
   private readonly last: Int32Array
 
-  /** Builds and compares the blocks, and records any contradictions in `chains`. O(operations). @throws LimitExceededError */
+  /**
+   * Builds and compares the blocks, and records any contradictions in `chains`. O(operations).
+   * @throws LimitExceededError
+   */
   constructor(private readonly chains: VersionChains) {
     const { history, versions } = chains.registers
     this.heads = new Int32Array(history.length)
@@ -44,8 +49,9 @@ export class WriteBlocks {
   }
 
   /**
-   * Assigns each block a linearization point. Returns an array that maps that position to 1 + the block's first version, and
-   * other positions to 0. From left to right, it lists the blocks of each linearizable key in a legal order.
+   * Assigns each block a linearization point. Returns an array that maps that position to 1 + the block's first
+   * version, and other positions to 0. From left to right, it lists the blocks of each linearizable key in a legal
+   * order.
    */
   places(): Int32Array {
     const places = new Int32Array(this.heads.length)
@@ -72,11 +78,13 @@ export class WriteBlocks {
     }
     for (let version = initial; version < size; version++)
       if (reached[version] === 0 && producer[version] !== NONE)
-        if (chains.counts(producer[version]!) && chains.isOpen(versions.key(version)))
-          this.reportCycle(version)
+        if (chains.counts(producer[version]!) && chains.isOpen(versions.key(version))) this.reportCycle(version)
   }
 
-  /** Checks real-time order within the block that starts at `head`, and records its earliest completion and latest invocation. */
+  /**
+   * Checks real-time order within the block that starts at `head`, and records its earliest completion and latest
+   * invocation.
+   */
   private followChain(head: number, reached: Uint8Array): void {
     const { chains } = this
     const { start, end, installed, versions } = chains.registers
@@ -111,7 +119,9 @@ export class WriteBlocks {
     if (!isInitial) this.heads[last] = head + 1
   }
 
-  /** Reports a cycle of compare-and-sets: each expects a value that another installed, and no write starts the chain. */
+  /**
+   * Reports a cycle of compare-and-sets: each expects a value that another installed, and no write starts the chain.
+   */
   private reportCycle(from: number): void {
     const { chains } = this
     const { observed, start, versions } = chains.registers
@@ -124,8 +134,8 @@ export class WriteBlocks {
   }
 
   /**
-   * Finds two blocks that must each precede the other, sweeping from the latest block to the earliest. Each block needs only
-   * one comparison: with the already visited block of its key that has the earliest completion.
+   * Finds two blocks that must each precede the other, sweeping from the latest block to the earliest. Each block needs
+   * only one comparison: with the already visited block of its key that has the earliest completion.
    */
   private compareBlocks(): void {
     const { chains, heads, first, last } = this
@@ -139,8 +149,7 @@ export class WriteBlocks {
       if (first[block]! < last[key]!) this.reportConflict(key, key, block)
       const other = earliest[key]!
       if (other !== NONE) {
-        if (first[other]! < position && first[block]! < last[other]!)
-          this.reportConflict(key, other, block)
+        if (first[other]! < position && first[block]! < last[other]!) this.reportConflict(key, other, block)
         if (first[block]! > first[other]!) continue
       }
       earliest[key] = block

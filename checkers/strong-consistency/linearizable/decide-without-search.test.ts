@@ -54,18 +54,13 @@ describe('a proof for registers with unique values', () => {
         if (verdict.valid !== false) return
         for (const { ops } of verdict.anomalies) {
           proofs++
-          expect(bruteForceLinearizable(restrictToOperations(history, ops), casRegister)).toBe(
-            false,
-          )
+          expect(bruteForceLinearizable(restrictToOperations(history, ops), casRegister)).toBe(false)
           const [part] = splitIntoParts(restrictToOperations(history, ops), casRegister)
           for (const [gone, op] of part!.ops.entries()) {
             // Dropping the cause of a kept operation would create a false violation, so skip those.
-            if (part!.ops.some((other, kept) => kept !== gone && casRegister.explains!(op, other)))
-              continue
+            if (part!.ops.some((other, kept) => kept !== gone && casRegister.explains!(op, other))) continue
             const rest = ops.filter((_, number) => number !== gone)
-            expect(bruteForceLinearizable(restrictToOperations(history, rest), casRegister)).toBe(
-              true,
-            )
+            expect(bruteForceLinearizable(restrictToOperations(history, rest), casRegister)).toBe(true)
           }
         }
       }),
@@ -76,12 +71,7 @@ describe('a proof for registers with unique values', () => {
 
   test('contains both compare-and-sets when each expects the value of the other', () => {
     const [{ type, ops, summary }] = anomalies(
-      parseHistoryLines(
-        '0 invoke cas [1,2]',
-        '1 invoke cas [2,1]',
-        '0 ok cas [1,2]',
-        '1 ok cas [2,1]',
-      ),
+      parseHistoryLines('0 invoke cas [1,2]', '1 invoke cas [2,1]', '0 ok cas [1,2]', '1 ok cas [2,1]'),
     )
     expect(ops).toEqual([0, 1])
     expect(type).toBe('nonlinearizable')
@@ -125,8 +115,7 @@ describe('a proof for registers with unique values', () => {
   /** Builds a sequential chain of compare-and-sets, followed by a read of one of its values. */
   const chain = (length: number, seen: number): History => {
     const text: string[] = ['0 invoke write 0', '0 ok write 0']
-    for (let i = 0; i < length; i++)
-      text.push(`0 invoke cas [${i},${i + 1}]`, `0 ok cas [${i},${i + 1}]`)
+    for (let i = 0; i < length; i++) text.push(`0 invoke cas [${i},${i + 1}]`, `0 ok cas [${i},${i + 1}]`)
     return parseHistoryLines(...text, '1 invoke read', `1 ok read ${seen}`)
   }
 

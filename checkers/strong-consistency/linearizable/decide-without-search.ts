@@ -1,18 +1,14 @@
 /**
  * Decides as much of a history as possible before the search. For registers, linear-time passes decide the keys whose
- * written values are unique (blocks.ts) and find most violations on the other keys (find-stale-reads.ts). Collections in
- * which no element is inserted twice take near-linear time (collections/).
+ * written values are unique (blocks.ts) and find most violations on the other keys (find-stale-reads.ts). Collections
+ * in which no element is inserted twice take near-linear time (collections/).
  */
 import type { Anomaly, Limits } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import type { Model, RegisterSettings } from '../../core/model.ts'
 import { checkLimits, searchKeepingViolations } from '../../shared/limits.ts'
 import { classifyOperations, NEVER, splitIntoParts } from '../../shared/part.ts'
-import {
-  getKeyNumber,
-  type RegisterColumns,
-  toRegisterColumns,
-} from '../../shared/registers/registers.ts'
+import { getKeyNumber, type RegisterColumns, toRegisterColumns } from '../../shared/registers/registers.ts'
 import { WriteBlocks } from './blocks.ts'
 import { decidePart, type PartDecision } from './collections/decide-part.ts'
 import { decideFailedCas } from './failed-cas.ts'
@@ -42,11 +38,7 @@ const BYTES_PER_EVENT = 32
  * Decides the keys that need no search, and returns the others as `undecided`.
  * @throws UnsupportedOperationError, LimitExceededError
  */
-export const decideWithoutSearch = <S, O>(
-  history: History,
-  model: Model<S, O>,
-  limits: Limits,
-): FastDecision<O> => {
+export const decideWithoutSearch = <S, O>(history: History, model: Model<S, O>, limits: Limits): FastDecision<O> => {
   const { ends, keys, proofs, undecided } =
     model.registers === undefined
       ? decideParts(history, model, limits)
@@ -70,11 +62,7 @@ interface KeyDecisions<O> {
   readonly undecided: readonly UndecidedPart<O>[]
 }
 
-const decideParts = <S, O>(
-  history: History,
-  model: Model<S, O>,
-  limits: Limits,
-): KeyDecisions<O> => {
+const decideParts = <S, O>(history: History, model: Model<S, O>, limits: Limits): KeyDecisions<O> => {
   const all = splitIntoParts(history, model)
   const decisions: PartDecision<O>[] = []
   searchKeepingViolations(
@@ -118,8 +106,7 @@ const decideRegisters = <S, O>(
   for (const one of undecided) {
     const staleRead = staleReads.get(one.key)
     if (staleRead === undefined) continue
-    const createKeyProblem = (): SearchProblem<S, O> =>
-      createClassifiedProblem(buildKeyPart(all, model, one), model)
+    const createKeyProblem = (): SearchProblem<S, O> => createClassifiedProblem(buildKeyPart(all, model, one), model)
     const prove = (): Anomaly => proveStaleRead(all, staleRead, createKeyProblem, model, limits)
     violations.push({ at: all.start[staleRead.observer]!, prove })
   }

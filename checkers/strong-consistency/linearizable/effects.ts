@@ -1,6 +1,7 @@
 /**
- * Computes which operations may depend on which (`Model.explains`): a read of 1 depends on a write of 1. It works on classes
- * of identical operations. If the model reports observed and installed values, an index by value avoids comparing all pairs.
+ * Computes which operations may depend on which (`Model.explains`): a read of 1 depends on a write of 1. It works on
+ * classes of identical operations. If the model reports observed and installed values, an index by value avoids
+ * comparing all pairs.
  */
 import { appendTo } from '../../core/maps.ts'
 import type { Model, Primitive } from '../../core/model.ts'

@@ -1,4 +1,7 @@
-/** Describes a violation by the longest legal order, the operation that cannot follow it, and what the model expects there. */
+/**
+ * Describes a violation by the longest legal order, the operation that cannot follow it, and what the model expects
+ * there.
+ */
 import type { Anomaly, Limits } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import { findLongestOrder } from './longest-prefix.ts'

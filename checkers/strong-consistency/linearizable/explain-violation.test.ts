@@ -2,11 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import casRegister from '../../models/cas-register.ts'
 import { splitIntoParts } from '../../shared/part.ts'
-import {
-  bruteForceLinearizable,
-  parseHistoryLines,
-  randomHistories,
-} from '../../testing/histories.ts'
+import { bruteForceLinearizable, parseHistoryLines, randomHistories } from '../../testing/histories.ts'
 import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { casRegisterDataType } from '../../testing/subjects.ts'
 import { explainViolation } from './explain-violation.ts'
@@ -34,8 +30,7 @@ describe('the explanation of a violation', () => {
   test('mentions a failed write that would have explained the read', () => {
     const summarize = (...text: readonly string[]): string => {
       const history = parseHistoryLines(...text)
-      return explainViolation(history, splitIntoParts(history, casRegister)[0]!, casRegister)
-        .summary
+      return explainViolation(history, splitIntoParts(history, casRegister)[0]!, casRegister).summary
     }
     const read = ['1 invoke read', '1 ok read 7']
     expect(summarize(...read)).toMatch(/although 7 had not been written by then$/)
@@ -56,8 +51,7 @@ describe('the explanation of a violation', () => {
       events.forEach(({ time }, at) => {
         history.columns.time[at] = time
       })
-      return explainViolation(history, splitIntoParts(history, casRegister)[0]!, casRegister)
-        .summary
+      return explainViolation(history, splitIntoParts(history, casRegister)[0]!, casRegister).summary
     }
     expect(summarize(5e6)).toContain('process 0 read 7 between 2.000 and 2.005 s')
     expect(summarize(5e3)).toContain('process 0 read 7 between 2.000000 and 2.000005 s')

@@ -1,7 +1,7 @@
 /**
- * Describes a minimized violation in one sentence. Names a read that is stale or returned a value that was never written,
- * and otherwise lists the operations. Makes no claims about values in `writtenElsewhere`, because operations outside the proof may
- * have written them.
+ * Describes a minimized violation in one sentence. Names a read that is stale or returned a value that was never
+ * written, and otherwise lists the operations. Makes no claims about values in `writtenElsewhere`, because operations
+ * outside the proof may have written them.
  *
  * A read of v is stale if some operation x completed before the read began, wrote or saw another value, and took effect
  * after every write of v.
@@ -17,8 +17,8 @@ interface Explanation {
 }
 
 /**
- * A proof with more operations is only listed, because finding its stale read takes cubic time. Proofs get this long when
- * the limits cut minimization short, and the check would then be killed before it reports the violation.
+ * A proof with more operations is only listed, because finding its stale read takes cubic time. Proofs get this long
+ * when the limits cut minimization short, and the check would then be killed before it reports the violation.
  */
 const MAX_EXPLAINED_OPERATIONS = 200
 
@@ -88,9 +88,7 @@ class ViolationExplainer<S, O> extends OperationFormatter<S, O> {
     if (shown === undefined || shown === value) return false
     if (this.writers(value).every((writer) => this.isBefore(writer, x))) return true
     const visited = new Set<string>()
-    return written === undefined
-      ? this.isValueLater(shown, value, visited)
-      : this.isOperationLater(x, value, visited)
+    return written === undefined ? this.isValueLater(shown, value, visited) : this.isOperationLater(x, value, visited)
   }
 
   /** Whether every write of `after` took effect later than every write of `value`. */
@@ -108,8 +106,7 @@ class ViolationExplainer<S, O> extends OperationFormatter<S, O> {
   private isOperationLater(op: number, value: Primitive, visited: Set<string>): boolean {
     const visitKey = `${op} ${typeof value} ${value}`
     const writers = this.writers(value)
-    if (visited.has(visitKey) || writers.includes(op) || this.writtenElsewhere.has(value))
-      return false
+    if (visited.has(visitKey) || writers.includes(op) || this.writtenElsewhere.has(value)) return false
     visited.add(visitKey)
     const laterThan = (writer: number): boolean => {
       if (this.isBefore(writer, op)) return true
@@ -128,19 +125,11 @@ class ViolationExplainer<S, O> extends OperationFormatter<S, O> {
   }
 
   private describeUnwritten(read: number, value: Primitive): string {
-    const failed = this.describeFailedAttempt(
-      read,
-      (op) => this.model.installed?.(op)?.value === value,
-    )
+    const failed = this.describeFailedAttempt(read, (op) => this.model.installed?.(op)?.value === value)
     return `${this.describeWithTimes(read)}, although ${show(value)} had not been written by then${failed}`
   }
 
-  private describeStale(
-    read: number,
-    x: number,
-    value: Primitive,
-    writers: readonly number[],
-  ): string {
+  private describeStale(read: number, x: number, value: Primitive, writers: readonly number[]): string {
     const { end, start } = this.proof
     const [last] = writers.toSorted((a, b) => end[b]! - end[a]!)
     const origin =

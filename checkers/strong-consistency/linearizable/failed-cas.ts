@@ -1,10 +1,10 @@
 /**
  * Checks failed compare-and-sets that do not report the value they saw, on registers whose written values are unique.
  *
- * Each such failure shows that the expected value was absent at some moment while the operation ran. Deciding whether all of
- * them can be satisfied is NP-complete, so there are three possible answers:
- * - Linearizable, if all failures fit the legal order from blocks.ts, with every operation scheduled as early as possible or
- *   with every operation scheduled as late as possible.
+ * Each such failure shows that the expected value was absent at some moment while the operation ran. Deciding whether
+ * all of them can be satisfied is NP-complete, so there are three possible answers:
+ * - Linearizable, if all failures fit the legal order from blocks.ts, with every operation scheduled as early as
+ *   possible or with every operation scheduled as late as possible.
  * - A violation, if the expected value was certainly present for the whole duration of a failure.
  * - Otherwise the key is left to the general search.
  *
@@ -19,11 +19,11 @@ import type { VersionChains } from './version-chains.ts'
 /** The maximum number of compare-and-sets to follow when looking for proof that a version was already current. */
 const MAX_CHAIN_STEPS = 64
 
-/** Checks the failed compare-and-sets, and records definite violations in `chains`. Returns the keys that stay undecided. */
-export const decideFailedCas = (
-  chains: VersionChains,
-  blocks: WriteBlocks,
-): ReadonlySet<number> => {
+/**
+ * Checks the failed compare-and-sets, and records definite violations in `chains`. Returns the keys that stay
+ * undecided.
+ */
+export const decideFailedCas = (chains: VersionChains, blocks: WriteBlocks): ReadonlySet<number> => {
   const { differs, key } = chains.registers
   const open = [...differs].filter(([op]) => chains.isOpen(key[op]!))
   if (open.length === 0) return new Set()
@@ -54,9 +54,7 @@ const findConflictingKeys = (
   { from, to }: Schedule,
 ): ReadonlySet<number> => {
   const { key, start, end } = registers
-  const wrong = open.filter(
-    ([op, version]) => !(from[version]! > start[op]! || to[version]! < end[op]!),
-  )
+  const wrong = open.filter(([op, version]) => !(from[version]! > start[op]! || to[version]! < end[op]!))
   return new Set(wrong.map(([op]) => key[op]!))
 }
 
@@ -104,11 +102,7 @@ const createSchedule = (size: number): Schedule => ({
 })
 
 /** Returns the positions of events that prove that `version` was current throughout `op`, if it finds any. */
-const findProofOfPresence = (
-  chains: VersionChains,
-  op: number,
-  version: number,
-): number[] | undefined => {
+const findProofOfPresence = (chains: VersionChains, op: number, version: number): number[] | undefined => {
   const { start, end, installed, versions } = chains.registers
   const { consumer, firstEnd, lastStart } = chains
   const taken = consumer[version] === NONE ? NONE : start[consumer[version]!]!

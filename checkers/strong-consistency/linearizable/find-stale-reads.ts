@@ -2,12 +2,12 @@
  * Finds stale reads of registers, even when values repeat. This catches most violations without a search.
  *
  * A read of v is stale if another operation wrote or saw a different value, began after all candidate writes of v had
- * completed, and completed before the read began. One sweep over the events tracks the last write of each value and, per
- * key, the two most recently invoked completed operations that show different values. The check is sound but not complete:
- * the search decides the keys that have no stale read.
+ * completed, and completed before the read began. One sweep over the events tracks the last write of each value and,
+ * per key, the two most recently invoked completed operations that show different values. The check is sound but not
+ * complete: the search decides the keys that have no stale read.
  *
- * Example: write 1, write 1, write 2 and a read of 1 run one after another. Write 2 lies between the last write of 1 and the
- * read.
+ * Example: write 1, write 1, write 2 and a read of 1 run one after another. Write 2 lies between the last write of 1
+ * and the read.
  *
  * Cost: O(events).
  */
@@ -49,10 +49,7 @@ export const findStaleReads = (
 }
 
 /** Maps each history position to 1 + the number of its operation, or to 0 if the operation's key is not in `wanted`. */
-const getOperationsByPosition = (
-  registers: RegisterColumns,
-  wanted: ReadonlySet<number>,
-): Int32Array => {
+const getOperationsByPosition = (registers: RegisterColumns, wanted: ReadonlySet<number>): Int32Array => {
   const { history, size, key, start, end } = registers
   const all = wanted.size === registers.versions.keys
   const opAt = new Int32Array(history.length)
@@ -105,11 +102,9 @@ class StaleReadFinder {
   private checkRead(observer: number, version: number): StaleRead | undefined {
     const { start, end, versions } = this.registers
     const install = this.lastInstall[version]!
-    if (install === NONE && version >= versions.keys)
-      return { observer, between: NONE, install: NONE }
+    if (install === NONE && version >= versions.keys) return { observer, between: NONE, install: NONE }
     const latest = this.latestThen[observer]!
-    const between =
-      latest !== NONE && this.versionAfter(latest) === version ? this.otherThen[observer]! : latest
+    const between = latest !== NONE && this.versionAfter(latest) === version ? this.otherThen[observer]! : latest
     if (between === NONE) return undefined
     const isOverwritten = install === NONE || end[install]! < start[between]!
     return isOverwritten ? { observer, between, install } : undefined

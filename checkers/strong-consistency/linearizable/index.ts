@@ -1,13 +1,13 @@
 /**
  * Checks linearizability (Herlihy and Wing 1990): every operation appears to take effect at one instant between its
- * invocation and its completion, in an order that the model allows. A history is linearizable if and only if each object's
- * history is, so each object is checked separately.
+ * invocation and its completion, in an order that the model allows. A history is linearizable if and only if each
+ * object's history is, so each object is checked separately.
  *
- * Fast algorithms run first (decide-without-search.ts). They decide registers and collections whose values are unique, and
- * find most violations on other registers. The search decides the rest (search-parts.ts).
+ * Fast algorithms run first (decide-without-search.ts). They decide registers and collections whose values are unique,
+ * and find most violations on other registers. The search decides the rest (search-parts.ts).
  *
- * The general problem is NP-complete. A key with repeated values and many concurrent operations may exceed the limits; the
- * verdict is then `unknown`.
+ * The general problem is NP-complete. A key with repeated values and many concurrent operations may exceed the limits;
+ * the verdict is then `unknown`.
  */
 
 import type { Anomaly, Checker, CheckerPlugin, Limits, Stats } from '../../core/checker.ts'
@@ -31,17 +31,10 @@ export const linearizable = <S, O>(model: Model<S, O>): Checker =>
       runWithinLimits(`the model ${model.name}`, () => {
         const decided = decideWithoutSearch(history, model, limits)
         const [first, ...more] = decided.anomalies
-        if (first !== undefined)
-          return { valid: false, anomalies: [first, ...more], stats: getStats(decided, 0) }
+        if (first !== undefined) return { valid: false, anomalies: [first, ...more], stats: getStats(decided, 0) }
         const heldBytes = history.length * BYTES_PER_EVENT
         const { keys, undecided } = decided
-        const { configurations, violation, reason } = searchParts(
-          undecided,
-          model,
-          limits,
-          keys,
-          heldBytes,
-        )
+        const { configurations, violation, reason } = searchParts(undecided, model, limits, keys, heldBytes)
         const stats = getStats(decided, configurations)
         if (violation !== undefined) {
           const anomaly = proveViolation(history, model, violation, limits)
@@ -57,10 +50,7 @@ const BYTES_PER_EVENT = 32
 const proveViolation = <S, O>(
   history: History,
   model: Model<S, O>,
-  {
-    problem,
-    search,
-  }: { readonly problem: SearchProblem<S, O>; readonly search: LinearizationSearch },
+  { problem, search }: { readonly problem: SearchProblem<S, O>; readonly search: LinearizationSearch },
   limits: Limits,
 ): Anomaly => {
   const { key, start } = problem.part

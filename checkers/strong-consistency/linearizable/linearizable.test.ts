@@ -55,16 +55,8 @@ describe('a register is linearizable when', () => {
       '1 invoke cas [1,2]',
       '1 fail cas [1,2] !connection refused',
     ],
-    'a failed read carries a value that was never written': [
-      '0 invoke read',
-      '0 fail read 7 !timeout',
-    ],
-    'two keys hold different values': [
-      '0 invoke write@x 1',
-      '0 ok write@x 1',
-      '0 invoke read@y',
-      '0 ok read@y null',
-    ],
+    'a failed read carries a value that was never written': ['0 invoke read', '0 fail read 7 !timeout'],
+    'two keys hold different values': ['0 invoke write@x 1', '0 ok write@x 1', '0 invoke read@y', '0 ok read@y null'],
     'a rewrite of the current value takes effect only after a concurrent write': [
       '0 invoke write 1',
       '0 ok write 1',
@@ -83,16 +75,8 @@ describe('a register is linearizable when', () => {
 describe('a register is not linearizable when', () => {
   const invalid: Record<string, { text: readonly string[]; message: RegExp; type: string }> = {
     'a read sees an overwritten value': {
-      text: [
-        '0 invoke write 1',
-        '0 ok write 1',
-        '0 invoke write 2',
-        '0 ok write 2',
-        '1 invoke read',
-        '1 ok read 1',
-      ],
-      message:
-        /^process 1 read 1 .* although process 0 wrote 2, acknowledged at event 3; 1 was last/,
+      text: ['0 invoke write 1', '0 ok write 1', '0 invoke write 2', '0 ok write 2', '1 invoke read', '1 ok read 1'],
+      message: /^process 1 read 1 .* although process 0 wrote 2, acknowledged at event 3; 1 was last/,
       type: 'stale-read',
     },
     'a read sees the initial value after a write': {
@@ -122,8 +106,7 @@ describe('a register is not linearizable when', () => {
         '2 ok read 1',
         '0 ok write 1',
       ],
-      message:
-        /although process 1 did compare-and-set 1 to 2.* in every order that came after process 0/,
+      message: /although process 1 did compare-and-set 1 to 2.* in every order that came after process 0/,
       type: 'stale-read',
     },
     'a read sees a value after an earlier read showed that a concurrent write had replaced it': {
@@ -151,8 +134,7 @@ describe('a register is not linearizable when', () => {
         '2 invoke read',
         '2 ok read 2',
       ],
-      message:
-        /^process 2 read 2 .* although process 0 wrote 3, .*; in every order that came after/,
+      message: /^process 2 read 2 .* although process 0 wrote 3, .*; in every order that came after/,
       type: 'stale-read',
     },
     'a read sees a value before it was written': {
@@ -186,8 +168,7 @@ describe('a register is not linearizable when', () => {
     },
     'a compare-and-set fails although the register held the expected value': {
       text: ['0 invoke write 1', '0 ok write 1', '1 invoke cas [1,2]', '1 fail cas [1,2]'],
-      message:
-        /explains them all: process 0 wrote 1 .*; process 1 failed to compare-and-set 1 to 2/,
+      message: /explains them all: process 0 wrote 1 .*; process 1 failed to compare-and-set 1 to 2/,
       type: 'nonlinearizable',
     },
   }
@@ -298,9 +279,7 @@ describe('a proof', () => {
         const history = generateLinearizableHistory(random, 400)
         expect(check(history, unlimited).valid).toBe(true)
         const events = [...history]
-        const at = events.findIndex(
-          ({ f, type, index }) => f === 'read' && type === 'ok' && index > 400,
-        )
+        const at = events.findIndex(({ f, type, index }) => f === 'read' && type === 'ok' && index > 400)
         const { start } = [...history.operations()]
           .filter(({ completion }) => completion?.index === at)
           .map(({ invoke }) => ({ start: invoke.index }))[0]!
@@ -322,8 +301,8 @@ describe('a proof', () => {
 
 describe('time and memory limits', () => {
   /**
-   * A violation that is expensive to find: many concurrent updates with repeated values, then reads of 7, 5 and 7. Only one
-   * compare-and-set goes from 5 to 7. The other way to reach 7 is from 9, which the register can never hold.
+   * A violation that is expensive to find: many concurrent updates with repeated values, then reads of 7, 5 and 7. Only
+   * one compare-and-set goes from 5 to 7. The other way to reach 7 is from 9, which the register can never hold.
    */
   const hardHistory = (): History => {
     const text: string[] = []
@@ -343,9 +322,7 @@ describe('time and memory limits', () => {
     const verdict = check(hardHistory(), limits)
     expect(verdict.valid).toBe('unknown')
     expect(verdict).toMatchObject({
-      reason: expect.stringMatching(
-        /^out of time \(1 s\): 1 of 1 keys undecided; hardest: .* of 23/,
-      ),
+      reason: expect.stringMatching(/^out of time \(1 s\): 1 of 1 keys undecided; hardest: .* of 23/),
     })
   })
 

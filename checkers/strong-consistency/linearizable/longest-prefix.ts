@@ -50,15 +50,18 @@ export const findLongestPrefix = <S, O>(
   }
 }
 
-/** Returns the longest prefix and the operation that cannot follow it, as operation numbers. @throws LimitExceededError */
+/**
+ * Returns the longest prefix and the operation that cannot follow it, as operation numbers.
+ * @throws LimitExceededError
+ */
 export const findLongestOrder = <S, O>(
   problem: SearchProblem<S, O>,
   limits: Limits,
 ): { readonly order: readonly number[]; readonly stuck: number } => {
   let end = searchToEnd(problem, limits).deepest
   let prefix = searchToEnd(cutBeforeReturn(problem, end), limits)
-  // The search looks ahead to the next read, so `deepest` may lie beyond the first impossible completion. Cut again until
-  // the prefix is linearizable.
+  // The search looks ahead to the next read, so `deepest` may lie beyond the first impossible completion. Cut again
+  // until the prefix is linearizable.
   while (!prefix.found) {
     end = prefix.deepest
     prefix = searchToEnd(cutBeforeReturn(problem, end), limits)
@@ -90,19 +93,13 @@ interface SearchedProblem {
   readonly deepest: number
 }
 
-export const searchToEnd = <S, O>(
-  problem: SearchProblem<S, O>,
-  limits: Limits,
-): SearchedProblem => {
+export const searchToEnd = <S, O>(problem: SearchProblem<S, O>, limits: Limits): SearchedProblem => {
   const search = createSearch(problem)
   const found = runSearch(search, limits) === 'linearizable'
   return { found, order: found ? getFoundOrder(problem, search) : [], deepest: search.deepest }
 }
 
-const showStates = <S, O>(
-  { part, model }: SearchProblem<S, O>,
-  order: readonly number[],
-): string[] => {
+const showStates = <S, O>({ part, model }: SearchProblem<S, O>, order: readonly number[]): string[] => {
   const texts: string[] = []
   let state = model.init
   order.forEach((number, at) => {

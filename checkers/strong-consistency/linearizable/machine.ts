@@ -1,6 +1,6 @@
 /**
- * Wraps a model as a state machine over small integers. States and operation classes are interned. Transitions are kept in a
- * fixed-size direct-mapped cache, so a collision only costs another call to the model.
+ * Wraps a model as a state machine over small integers. States and operation classes are interned. Transitions are kept
+ * in a fixed-size direct-mapped cache, so a collision only costs another call to the model.
  */
 import { internKey } from '../../core/maps.ts'
 import type { Model, Primitive } from '../../core/model.ts'
@@ -39,25 +39,19 @@ export class InternedModel<S, O> {
     const line = this.line(state, cls)
     const { cache } = this
     if (cache[line] === state + 1 && cache[line + 1] === cls) return cache[line + 2]!
-    return this.cacheTransition(
-      state,
-      cls,
-      line,
-      this.model.step(this.states[state]!, this.ops[cls]!),
-    )
+    return this.cacheTransition(state, cls, line, this.model.step(this.states[state]!, this.ops[cls]!))
   }
 
   /**
-   * Like `step`, but returns CANNOT_REACH_READ if appends cannot turn the new state into the result of the read in class
-   * `read`. Most states fail this test, so it saves the cost of interning them.
+   * Like `step`, but returns CANNOT_REACH_READ if appends cannot turn the new state into the result of the read in
+   * class `read`. Most states fail this test, so it saves the cost of interning them.
    */
   stepToward(state: number, cls: number, read: number): number {
     const line = this.line(state, cls)
     const { cache, ops, model } = this
     if (cache[line] === state + 1 && cache[line + 1] === cls) return cache[line + 2]!
     const after = model.step(this.states[state]!, ops[cls]!)
-    if (after !== undefined && model.growing?.leadsTo(after, ops[read]!) === false)
-      return CANNOT_REACH_READ
+    if (after !== undefined && model.growing?.leadsTo(after, ops[read]!) === false) return CANNOT_REACH_READ
     return this.cacheTransition(state, cls, line, after)
   }
 

@@ -1,7 +1,7 @@
 /**
- * The memoization table of the linearizability search: the set of configurations (see search.ts) already visited. It is an
- * open-addressing hash table with integer rows [k + 1, state, mask…, used…]. A configuration is skipped if a visited one has
- * the same k, state and mask and used a subset of its indeterminate operations.
+ * The memoization table of the linearizability search: the set of configurations (see search.ts) already visited. It is
+ * an open-addressing hash table with integer rows [k + 1, state, mask…, used…]. A configuration is skipped if a visited
+ * one has the same k, state and mask and used a subset of its indeterminate operations.
  */
 export class VisitedConfigurations {
   private table: Int32Array

@@ -2,8 +2,8 @@
  * Shrinks a nonlinearizable part to a minimal set of operations that still violates the model.
  *
  * Dropping operations freely would create false violations: without write 1, a correct read of 1 looks wrong. So each
- * operation is dropped together with everything that it may explain (`Model.explains`), or with its group (`Model.group`). A
- * search with a bounded budget checks each candidate.
+ * operation is dropped together with everything that it may explain (`Model.explains`), or with its group
+ * (`Model.group`). A search with a bounded budget checks each candidate.
  */
 import type { Limits } from '../../core/checker.ts'
 import type { Part, Primitive } from '../../core/model.ts'
@@ -19,7 +19,10 @@ export interface FoundViolation {
   readonly configurations: number
 }
 
-/** Returns the operation numbers of a minimal violation, ascending. If the limits are exceeded, the result may not be minimal. */
+/**
+ * Returns the operation numbers of a minimal violation, ascending. If the limits are exceeded, the result may not be
+ * minimal.
+ */
 export const minimizeViolation = <S, O>(
   problem: SearchProblem<S, O>,
   { deepest, configurations }: FoundViolation,
@@ -38,8 +41,8 @@ export const minimizeViolation = <S, O>(
 }
 
 /**
- * Drops the operations invoked after the first impossible completion, and all operations that may depend on them. If the
- * rest no longer violates the model, tries a later cut.
+ * Drops the operations invoked after the first impossible completion, and all operations that may depend on them. If
+ * the rest no longer violates the model, tries a later cut.
  */
 const cutAfterViolation = <S, O>(
   part: Part<O>,
@@ -61,9 +64,9 @@ class Dependents<S, O> {
   constructor(private readonly problem: SearchProblem<S, O>) {}
 
   /**
-   * Removes `dropped` from `kept`, along with all operations that may depend on them, transitively. A completed operation
-   * that loses a cause is removed, and so are its dependents. An indeterminate operation that loses a cause stays, because
-   * it need not take effect; only its later dependents are removed.
+   * Removes `dropped` from `kept`, along with all operations that may depend on them, transitively. A completed
+   * operation that loses a cause is removed, and so are its dependents. An indeterminate operation that loses a cause
+   * stays, because it need not take effect; only its later dependents are removed.
    */
   without(kept: readonly number[], dropped: readonly number[]): number[] {
     const { part, classes } = this.problem
@@ -104,10 +107,7 @@ class Dependents<S, O> {
     const { part, classes, effects } = this.problem
     const explained = new Set(effects.of(classes.of[number]!))
     return kept.every(
-      (other) =>
-        other === number ||
-        part.end[other]! < part.start[number]! ||
-        !explained.has(classes.of[other]!),
+      (other) => other === number || part.end[other]! < part.start[number]! || !explained.has(classes.of[other]!),
     )
   }
 

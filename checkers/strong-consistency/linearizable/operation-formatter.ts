@@ -25,11 +25,8 @@ export class OperationFormatter<S, O> {
   describeAll(): string {
     const { length } = this.proof.ops
     // Show the last operations, because the offending operation is at the end of a proof.
-    const shown = [...this.proof.ops.keys()]
-      .slice(-MAX_OPERATIONS_SHOWN)
-      .map((op) => this.describeWithTimes(op))
-    const more =
-      length > MAX_OPERATIONS_SHOWN ? `${length - MAX_OPERATIONS_SHOWN} earlier ones; ` : ''
+    const shown = [...this.proof.ops.keys()].slice(-MAX_OPERATIONS_SHOWN).map((op) => this.describeWithTimes(op))
+    const more = length > MAX_OPERATIONS_SHOWN ? `${length - MAX_OPERATIONS_SHOWN} earlier ones; ` : ''
     return length === 1
       ? `${shown[0]}, which is not possible in any order`
       : `no order of these ${length} operations explains them all: ${more}${shown.join('; ')}`
@@ -61,9 +58,9 @@ export class OperationFormatter<S, O> {
   }
 
   /**
-   * Looks for a failed operation that would explain what `observer` saw. Returns a clause such as "; the write that process
-   * 3 began at 1.204 s failed", or ''. Proofs omit failed operations, so without this clause a reader who finds the write in
-   * the history might doubt the proof.
+   * Looks for a failed operation that would explain what `observer` saw. Returns a clause such as "; the write that
+   * process 3 began at 1.204 s failed", or ''. Proofs omit failed operations, so without this clause a reader who finds
+   * the write in the history might doubt the proof.
    */
   protected describeFailedAttempt(observer: number, explains: (op: O) => boolean): string {
     const { history, model, proof } = this
@@ -71,8 +68,7 @@ export class OperationFormatter<S, O> {
     for (let position = 0; position < proof.end[observer]!; position++) {
       const completion = columns.partner[position]!
       const process = columns.process[position]!
-      if (process === NEMESIS || completion < position || columns.type[completion] !== FAIL)
-        continue
+      if (process === NEMESIS || completion < position || columns.type[completion] !== FAIL) continue
       const f = fs[columns.f[position]!]!
       const value = columns.value.at(position)
       // Models drop failed operations, so this one is read as if its outcome were unknown.

@@ -1,6 +1,6 @@
 /**
- * A search problem holds the operations on one object, the model, and lookup tables derived from both. Minimization creates
- * many subproblems, which share these tables.
+ * A search problem holds the operations on one object, the model, and lookup tables derived from both. Minimization
+ * creates many subproblems, which share these tables.
  */
 import type { Limits } from '../../core/checker.ts'
 import { getObjectModel, type Model, type Part } from '../../core/model.ts'
@@ -40,18 +40,12 @@ export const createClassifiedProblem = <S, O>(
 }
 
 /** Restricts the problem to the operations in `keep`, which must be ascending. */
-export const restrictProblem = <S, O>(
-  problem: SearchProblem<S, O>,
-  keep: readonly number[],
-): SearchProblem<S, O> => {
+export const restrictProblem = <S, O>(problem: SearchProblem<S, O>, keep: readonly number[]): SearchProblem<S, O> => {
   const of = Int32Array.from(keep, (op) => problem.classes.of[op]!)
   return { ...problem, part: restrictPart(problem.part, keep), classes: { ...problem.classes, of } }
 }
 
-export const createSearch = <S, O>(
-  of: SearchProblem<S, O>,
-  rules?: PruningRules,
-): LinearizationSearch => {
+export const createSearch = <S, O>(of: SearchProblem<S, O>, rules?: PruningRules): LinearizationSearch => {
   const { part, classes, effects, machine, model } = of
   const reduced = model.reduced?.(part)
   if (reduced !== undefined && reduced.certain === undefined)
@@ -67,16 +61,16 @@ export const createSearch = <S, O>(
 }
 
 /** Returns the linearization that a search found, as operation numbers. */
-export const getFoundOrder = <S, O>(
-  { part, model }: SearchProblem<S, O>,
-  search: LinearizationSearch,
-): number[] => {
+export const getFoundOrder = <S, O>({ part, model }: SearchProblem<S, O>, search: LinearizationSearch): number[] => {
   const order = search.order()
   const reduced = model.reduced?.(part)
   return reduced === undefined || reduced.certain !== undefined ? order : reduced.legalOrder(order)
 }
 
-/** Runs the search until the outcome is known, or for about `maxConfigurations` configurations. @throws LimitExceededError */
+/**
+ * Runs the search until the outcome is known, or for about `maxConfigurations` configurations.
+ * @throws LimitExceededError
+ */
 export const runSearch = (
   search: LinearizationSearch,
   limits: Limits,

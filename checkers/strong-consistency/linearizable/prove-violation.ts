@@ -52,24 +52,20 @@ export const proveContradiction = <S, O>(
   const all = addCauses(ops, MAX_PROOF_OPERATIONS, causesOf)
   const positions = getPositions(registers, all)
   const name = getKeyName(registers, key)
-  const incomplete = [...all].filter((op) =>
-    causesOf(op).some((cause) => cause !== NONE && !all.has(cause)),
-  )
+  const incomplete = [...all].filter((op) => causesOf(op).some((cause) => cause !== NONE && !all.has(cause)))
   const writtenElsewhere = new Set(incomplete.map((op) => versions.value(observed[op]!)))
-  if (writtenElsewhere.size > 0)
-    return describeViolation(history, model, name, positions, writtenElsewhere)
+  if (writtenElsewhere.size > 0) return describeViolation(history, model, name, positions, writtenElsewhere)
   const problem = createProblem(readPart(history, model, name, positions), model)
   const search = createSearch(problem)
-  if (search.run(SHORT_SEARCH_CONFIGURATIONS) !== 'violation')
-    return describeViolation(history, model, name, positions)
+  if (search.run(SHORT_SEARCH_CONFIGURATIONS) !== 'violation') return describeViolation(history, model, name, positions)
   const kept = minimizeViolation(problem, search, limits).map((number) => positions[number]!)
   return describeViolation(history, model, name, kept)
 }
 
 /**
- * Builds the anomaly for a stale read. The proof holds the read, the last write of its value, an operation in between that
- * shows another value, and the writes that these operations observed. If that set is not minimal, the key's history up to
- * the read is minimized instead.
+ * Builds the anomaly for a stale read. The proof holds the read, the last write of its value, an operation in between
+ * that shows another value, and the writes that these operations observed. If that set is not minimal, the key's
+ * history up to the read is minimized instead.
  * @param createKeyProblem creates the search problem for all operations on the key
  */
 export const proveStaleRead = <S, O>(
@@ -115,8 +111,7 @@ const addCauses = (
   const all = new Set(ops.filter((op) => op !== NONE))
   // The loop also visits the operations that it adds.
   for (const op of all)
-    for (const cause of causesOf(op, all))
-      if (cause !== NONE && all.size < maxOperations) all.add(cause)
+    for (const cause of causesOf(op, all)) if (cause !== NONE && all.size < maxOperations) all.add(cause)
   return all
 }
 
@@ -129,46 +124,38 @@ const isMinimal = <S, O>(small: SearchProblem<S, O>, read: number): boolean => {
   return (
     createSearch(small).run(SHORT_SEARCH_CONFIGURATIONS) === 'violation' &&
     (rest.length === 0 ||
-      createSearch(restrictProblem(small, rest)).run(SHORT_SEARCH_CONFIGURATIONS) ===
-        'linearizable')
+      createSearch(restrictProblem(small, rest)).run(SHORT_SEARCH_CONFIGURATIONS) === 'linearizable')
   )
 }
 
 /**
- * Looks for a plain write that overwrote the stale value, and falls back to `between`. A plain write is preferred because it
- * observes nothing, so the proof needs no further operations.
+ * Looks for a plain write that overwrote the stale value, and falls back to `between`. A plain write is preferred
+ * because it observes nothing, so the proof needs no further operations.
  */
-const findWriteBetween = (
-  registers: RegisterColumns,
-  { observer, between, install }: StaleRead,
-): number => {
+const findWriteBetween = (registers: RegisterColumns, { observer, between, install }: StaleRead): number => {
   const { key, start, end, observed, installed } = registers
   if (between === NONE || observed[between] === NONE) return between
   const after = install === NONE ? -1 : end[install]!
   const least = Math.max(0, observer - MAX_SCAN)
   for (let op = observer - 1; op >= least && start[op]! > after; op--)
     if (key[op] === key[observer] && end[op]! < start[observer]!)
-      if (observed[op] === NONE && installed[op] !== NONE && installed[op] !== observed[observer])
-        return op
+      if (observed[op] === NONE && installed[op] !== NONE && installed[op] !== observed[observer]) return op
   return between
 }
 
 /** Finds a write of the value that `op` saw. Returns NONE if `known` already has one, or if there is none nearby. */
-const findMissingWrite = (
-  registers: RegisterColumns,
-  op: number,
-  known: ReadonlySet<number>,
-): number => {
+const findMissingWrite = (registers: RegisterColumns, op: number, known: ReadonlySet<number>): number => {
   const { start, end, observed, installed, versions } = registers
   const version = observed[op]!
   if (version === NONE || version < versions.keys) return NONE
-  const isKnown = [...known].some(
-    (other) => other !== op && installed[other] === version && start[other]! < end[op]!,
-  )
+  const isKnown = [...known].some((other) => other !== op && installed[other] === version && start[other]! < end[op]!)
   return isKnown ? NONE : findInstallBefore(registers, op, version)
 }
 
-/** Finds the nearest write of `version` invoked before `op` completed, or failing that a compare-and-set that installs it. */
+/**
+ * Finds the nearest write of `version` invoked before `op` completed, or failing that a compare-and-set that installs
+ * it.
+ */
 const findInstallBefore = (
   { size, start, end, observed, installed }: RegisterColumns,
   op: number,

@@ -1,4 +1,7 @@
-/** Converts the columns of a register history into search problems, one per key. Identical operations are parsed only once. */
+/**
+ * Converts the columns of a register history into search problems, one per key. Identical operations are parsed only
+ * once.
+ */
 import { NONE } from '../../core/history/history.ts'
 import { internKey } from '../../core/maps.ts'
 import type { Model, Part } from '../../core/model.ts'
@@ -7,7 +10,10 @@ import { getKeyName, type RegisterColumns } from '../../shared/registers/registe
 import { bucketSort } from '../../shared/sorting.ts'
 import type { SubhistoryWithOperationClasses } from './problem.ts'
 
-/** The operation numbers of one key. `returns` lists the completed operations, as indices into `ops`, in completion order. */
+/**
+ * The operation numbers of one key. `returns` lists the completed operations, as indices into `ops`, in completion
+ * order.
+ */
 export interface KeyOperations {
   readonly key: number
   readonly ops: Int32Array
@@ -15,10 +21,7 @@ export interface KeyOperations {
 }
 
 /** Collects the operations of each key in `wanted`. O(events). */
-export const groupByKey = (
-  registers: RegisterColumns,
-  wanted: ReadonlySet<number>,
-): KeyOperations[] => {
+export const groupByKey = (registers: RegisterColumns, wanted: ReadonlySet<number>): KeyOperations[] => {
   const { history, key, end, versions } = registers
   const { offset, items } = bucketSort(key, versions.keys)
   // These map the position of a completion to its operation's key, and to its index among that key's operations.
@@ -33,9 +36,7 @@ export const groupByKey = (
   return [...wanted].map((one) => ({
     key: one,
     ops: items.subarray(offset[one]!, offset[one + 1]!),
-    returns: ends.items
-      .subarray(ends.offset[one]!, ends.offset[one + 1]!)
-      .map((position) => numberAt[position]!),
+    returns: ends.items.subarray(ends.offset[one]!, ends.offset[one + 1]!).map((position) => numberAt[position]!),
   }))
 }
 

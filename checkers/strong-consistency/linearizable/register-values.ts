@@ -1,8 +1,9 @@
 /**
- * Indexes register operations by the value that they observe or install, for two pruning rules of search.ts. The index costs
- * more than most searches, so it is built only once a search has run for a while.
+ * Indexes register operations by the value that they observe or install, for two pruning rules of search.ts. The index
+ * costs more than most searches, so it is built only once a search has run for a while.
  *
- * R7 If no remaining operation observes a blind write's value, that write is linearized just before another blind write,
+ * R7 If no remaining operation observes a blind write's value, that write is linearized just before another blind
+ * write,
  *    which hides it. The rule is off if a failed compare-and-set only shows that a value was absent.
  * R8 Never overwrite a value that a remaining operation must observe, unless another operation can install it again.
  */
@@ -31,11 +32,7 @@ export class RegisterValues {
   private readonly ofStates: number[] = []
   private readonly numbers = new Map<Primitive, number>()
 
-  constructor(
-    plan: SearchPlan,
-    classes: OperationClasses<unknown>,
-    model: Model<unknown, unknown>,
-  ) {
+  constructor(plan: SearchPlan, classes: OperationClasses<unknown>, model: Model<unknown, unknown>) {
     const number = (of: { readonly value: Primitive } | undefined): number =>
       of === undefined ? NO_VALUE : internKey(this.numbers, of.value)
     this.observed = Int32Array.from(classes.ops, (op) => number(model.observed?.(op)))
@@ -51,12 +48,13 @@ export class RegisterValues {
     this.optionalObservers = new OperationsByRegisterValue(optional, this.observed, count)
     this.optionalProducers = new OperationsByRegisterValue(optional, this.installed, count)
     this.bytes = cls.length * 8 + count * 16 + classes.ops.length * 8
-    this.canHideWrites = done.every(
-      (one) => this.observed[one] !== NO_VALUE || classes.pure[one] === 0,
-    )
+    this.canHideWrites = done.every((one) => this.observed[one] !== NO_VALUE || classes.pure[one] === 0)
   }
 
-  /** Returns the number of the value that the register holds in `state`, or NO_VALUE if no operation observes or installs it. */
+  /**
+   * Returns the number of the value that the register holds in `state`, or NO_VALUE if no operation observes or
+   * installs it.
+   */
   of(machine: InternedModel<unknown, unknown>, state: number): number {
     const known = this.ofStates[state]
     if (known !== undefined) return known

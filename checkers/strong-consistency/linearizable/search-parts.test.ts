@@ -5,11 +5,7 @@ import { type EventInput, History } from '../../core/history/history.ts'
 import type { Model } from '../../core/model.ts'
 import casRegister from '../../models/cas-register.ts'
 import kv from '../../models/kv.ts'
-import {
-  randomHistories,
-  restrictToOperations,
-  type TestedDataType,
-} from '../../testing/histories.ts'
+import { randomHistories, restrictToOperations, type TestedDataType } from '../../testing/histories.ts'
 import { assertWithCoverage, FIXED_SEED, propertyRuns } from '../../testing/runs.ts'
 import { casRegisterDataType, kvDataType } from '../../testing/subjects.ts'
 import { linearizable } from './index.ts'
@@ -17,9 +13,9 @@ import { linearizable } from './index.ts'
 const runs = propertyRuns(400)
 
 /**
- * Generates a key that is hard to decide: concurrent indeterminate compare-and-sets and writes over a few values, followed
- * by reads. One compare-and-set goes from 5 to 7 and another from 9 to 7, but 9 is reachable only from 8. So reading 7, 5, 7
- * is a violation unless 8 is written.
+ * Generates a key that is hard to decide: concurrent indeterminate compare-and-sets and writes over a few values,
+ * followed by reads. One compare-and-set goes from 5 to 7 and another from 9 to 7, but 9 is reachable only from 8. So
+ * reading 7, 5, 7 is a violation unless 8 is written.
  */
 const hardKey = fc
   .record({

@@ -29,7 +29,10 @@ interface SearchedPart<S, O> {
   readonly search: LinearizationSearch
 }
 
-/** Keys are searched in turns. These are the budget of the first turn, in configurations, and its growth factor per turn. */
+/**
+ * Keys are searched in turns. These are the budget of the first turn, in configurations, and its growth factor per
+ * turn.
+ */
 const FIRST_TURN = 1024
 const GROWTH = 8
 /** The limits are checked once per this many configurations, which take about a millisecond. */
@@ -47,9 +50,7 @@ export const searchParts = <S, O>(
   keys: number,
   heldBytes: number,
 ): SearchResult<S, O> => {
-  const undecided = new Map<UndecidedPart<O>, SearchedPart<S, O> | undefined>(
-    parts.map((part) => [part, undefined]),
-  )
+  const undecided = new Map<UndecidedPart<O>, SearchedPart<S, O> | undefined>(parts.map((part) => [part, undefined]))
   let configurations = 0
   let bytes = heldBytes
   const stop = (reason: string): SearchResult<S, O> => {
@@ -96,11 +97,11 @@ const searchFor = (
   return undefined
 }
 
-/** Describes how far the search got, such as "2 of 6 keys undecided; hardest: key x, 40 of 100 completions put in order". */
-const describeProgress = <S, O>(
-  undecided: readonly (SearchedPart<S, O> | undefined)[],
-  keys: number,
-): string => {
+/**
+ * Describes how far the search got, such as "2 of 6 keys undecided; hardest: key x, 40 of 100 completions put in
+ * order".
+ */
+const describeProgress = <S, O>(undecided: readonly (SearchedPart<S, O> | undefined)[], keys: number): string => {
   const [hardest] = undecided
     .filter((part) => part !== undefined)
     .toSorted((a, b) => b.search.configurations - a.search.configurations)

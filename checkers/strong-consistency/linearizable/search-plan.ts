@@ -1,17 +1,23 @@
 /**
  * Precomputes the tables for searching one part. Completed operations are numbered in the order of their returns (their
  * rank). Each gets a slot, a bit in the configuration's mask, which is reused after it returns. The size of the mask
- * therefore depends on the concurrency, not on the length of the history. Indeterminate ("optional") operations are numbered
- * after the completed operations, and are left out if they explain nothing.
+ * therefore depends on the concurrency, not on the length of the history. Indeterminate ("optional") operations are
+ * numbered after the completed operations, and are left out if they explain nothing.
  */
 import type { Part } from '../../core/model.ts'
 import { NEVER, type OperationClasses } from '../../shared/part.ts'
 import type { OperationDependencies } from './effects.ts'
 
 export interface SearchPlan {
-  /** The number of completed operations, which must take effect. They have the ranks 0 … required-1, in completion order. */
+  /**
+   * The number of completed operations, which must take effect. They have the ranks 0 … required-1, in completion
+   * order.
+   */
   readonly required: number
-  /** The number of indeterminate operations, which may take effect. Their ranks follow those of the completed operations. */
+  /**
+   * The number of indeterminate operations, which may take effect. Their ranks follow those of the completed
+   * operations.
+   */
   readonly optional: number
   /** Maps each rank to the operation's number in the `Part`. */
   readonly op: Int32Array
@@ -19,7 +25,10 @@ export interface SearchPlan {
   readonly pure: Uint8Array
   readonly slot: Int32Array
   readonly slots: number
-  /** `open[offset[k] … offset[k+1]-1]` lists the ranks of the operations that are running at the k-th completion, ascending. */
+  /**
+   * `open[offset[k] … offset[k+1]-1]` lists the ranks of the operations that are running at the k-th completion,
+   * ascending.
+   */
   readonly offset: Int32Array
   readonly open: Int32Array
   /** For each operation, the index of the first completion at which it is running. */
@@ -83,8 +92,8 @@ export const planSearch = <S, O>(
 }
 
 /**
- * Returns the indeterminate operations that a completed operation may depend on, directly or transitively, in invocation
- * order.
+ * Returns the indeterminate operations that a completed operation may depend on, directly or transitively, in
+ * invocation order.
  */
 const findUsefulOptional = <S, O>(
   part: Part<O>,
@@ -111,7 +120,9 @@ const findUsefulOptional = <S, O>(
   return indeterminate.filter((number) => kept.has(classes.of[number]!))
 }
 
-/** Returns the length that `SearchPlan.open` will have: the number of running operations, summed over all completions. */
+/**
+ * Returns the length that `SearchPlan.open` will have: the number of running operations, summed over all completions.
+ */
 export const countOpenEntries = <O>(part: Part<O>): number => {
   const { start, end, returns } = part
   let entries = 0
@@ -123,9 +134,7 @@ export const countOpenEntries = <O>(part: Part<O>): number => {
   return entries
 }
 
-const assignSlots = <O>(
-  part: Part<O>,
-): Pick<SearchPlan, 'slot' | 'slots' | 'offset' | 'open' | 'since'> => {
+const assignSlots = <O>(part: Part<O>): Pick<SearchPlan, 'slot' | 'slots' | 'offset' | 'open' | 'since'> => {
   const required = part.returns.length
   const rank = new Int32Array(part.ops.length).fill(-1)
   part.returns.forEach((number, k) => {
@@ -159,12 +168,7 @@ const assignSlots = <O>(
   return { slot, slots, offset, open, since }
 }
 
-const findTwins = (
-  offset: Int32Array,
-  open: Int32Array,
-  cls: Int32Array,
-  classCount: number,
-): Int32Array => {
+const findTwins = (offset: Int32Array, open: Int32Array, cls: Int32Array, classCount: number): Int32Array => {
   const twin = new Int32Array(open.length)
   const last = new Int32Array(classCount).fill(-1)
   for (let k = 0; k + 1 < offset.length; k++)
@@ -177,9 +181,9 @@ const findTwins = (
 }
 
 /**
- * Tables that let the search look ahead to the next read (rule R6), for states that only grow, such as appended strings. The
- * current state must be a prefix of that read's result, unless an overwrite, such as a put, can still come first. The tables
- * count overwrites, so that the search can tell when none is left before the read.
+ * Tables that let the search look ahead to the next read (rule R6), for states that only grow, such as appended
+ * strings. The current state must be a prefix of that read's result, unless an overwrite, such as a put, can still come
+ * first. The tables count overwrites, so that the search can tell when none is left before the read.
  */
 export interface LookAhead {
   /** For each rank, the first read-only operation at or after it, or the number of ranks if there is none. */
@@ -191,10 +195,7 @@ export interface LookAhead {
   readonly overwriting: Uint8Array
 }
 
-export const planLookAhead = <O>(
-  part: Part<O>,
-  classes: OperationClasses<O>,
-): LookAhead | undefined => {
+export const planLookAhead = <O>(part: Part<O>, classes: OperationClasses<O>): LookAhead | undefined => {
   const { overwriting } = classes
   if (overwriting === undefined) return undefined
   const required = part.returns.length

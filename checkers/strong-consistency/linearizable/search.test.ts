@@ -105,9 +105,7 @@ describe('pruning unobserved writes (rule R7) still finds a linearization', () =
     ],
   }
   for (const [claim, text] of Object.entries(right))
-    test(claim, () =>
-      expect(search(parseHistoryLines(...text), casRegister, allRulesFromStart)).toBeDefined(),
-    )
+    test(claim, () => expect(search(parseHistoryLines(...text), casRegister, allRulesFromStart)).toBeDefined())
 })
 
 test('unobserved blind writes do not blow up the search: 100,000 configurations suffice for a long history', () => {

@@ -1,10 +1,10 @@
 /**
  * Searches for a linearization of one part, depth first, skipping configurations that it has already visited.
  *
- * A configuration is (k, state, mask, used): the first k operations to return have taken effect, `mask` marks the operations
- * open at return k that have too, `state` is the model's state, and `used` marks the indeterminate operations applied so
- * far. Each step applies one open operation. Example: write 1 and write 2 overlap, then a read returns 1. The order 1, 2
- * gets stuck at the read, so the search backtracks and finds 2, 1.
+ * A configuration is (k, state, mask, used): the first k operations to return have taken effect, `mask` marks the
+ * operations open at return k that have too, `state` is the model's state, and `used` marks the indeterminate
+ * operations applied so far. Each step applies one open operation. Example: write 1 and write 2 overlap, then a read
+ * returns 1. The order 1, 2 gets stuck at the read, so the search backtracks and finds 2, 1.
  *
  * These rules prune the search. Each keeps at least one linearization, if any exists:
  * R1 Apply an open pure operation, such as a read, as soon as the state allows it.
@@ -16,8 +16,8 @@
  * R7 and R8 apply to registers, in long searches (register-values.ts).
  *
  * Cost: up to n × states × 2^(concurrency + indeterminate operations) configurations. The stack is an array, so deep
- * searches cannot overflow. Source: Wing and Gong (1993) with the memoization of Lowe ("Testing for linearizability", 2017),
- * as in Porcupine.
+ * searches cannot overflow. Source: Wing and Gong (1993) with the memoization of Lowe ("Testing for linearizability",
+ * 2017), as in Porcupine.
  */
 import { growArray } from '../../core/history/typed-arrays.ts'
 import { CANNOT_REACH_READ, IMPOSSIBLE, type InternedModel } from './machine.ts'
@@ -124,20 +124,14 @@ export class LinearizationSearch {
     for (let entry = offset[k]!; k < required && entry < offset[k + 1]!; entry++)
       if (this.isApplied(base, open[entry]!)) ranks.push(open[entry]!)
     const before = base - stride
-    return base === 0
-      ? ranks
-      : ranks.filter((rank) => !(this.isOpen(from, rank) && this.isApplied(before, rank)))
+    return base === 0 ? ranks : ranks.filter((rank) => !(this.isOpen(from, rank) && this.isApplied(before, rank)))
   }
 
   /** Explores about this many more configurations, or fewer if each has very many candidates. */
   run(configurations: number): SearchOutcome {
     const until = this.configurations + configurations
     const maxExamined = this.examined + configurations * 256
-    while (
-      this.outcome === 'undecided' &&
-      this.configurations < until &&
-      this.examined < maxExamined
-    ) {
+    while (this.outcome === 'undecided' && this.configurations < until && this.examined < maxExamined) {
       if (this.values === undefined && this.configurations >= this.rules.valuesAfter)
         this.values = this.createValueIndex?.()
       if (this.depth < 0) this.outcome = 'violation'
@@ -165,10 +159,7 @@ export class LinearizationSearch {
       const op = optional < 0 ? plan.open[from + cursor]! : plan.required + optional
       if (optional < 0 && this.isApplied(base, op)) continue
       const cls = plan.cls[op]!
-      const next =
-        nextRead < 0
-          ? machine.step(state, cls)
-          : machine.stepToward(state, cls, plan.cls[nextRead]!)
+      const next = nextRead < 0 ? machine.step(state, cls) : machine.stepToward(state, cls, plan.cls[nextRead]!)
       if (next === CANNOT_REACH_READ && nextRead > this.deepest) this.deepest = nextRead
       if (next === IMPOSSIBLE || next === CANNOT_REACH_READ) continue
       if (optional < 0) {
@@ -192,8 +183,8 @@ export class LinearizationSearch {
   }
 
   /**
-   * Whether an indeterminate operation may be applied now. It must be unused, and no identical operation may be ahead of it
-   * (R2, R3).
+   * Whether an indeterminate operation may be applied now. It must be unused, and no identical operation may be ahead
+   * of it (R2, R3).
    */
   private mayUse(base: number, optional: number, k: number): boolean {
     const { plan } = this
@@ -244,8 +235,7 @@ export class LinearizationSearch {
       const other = plan.open[entry]!
       if (!this.isBlind(other) || this.isApplied(base, other)) continue
       const value = values.installed[plan.cls[other]!]!
-      if (!this.isAwaited(base, value, op) && !values.optionalObservers.some(value, 0, always))
-        this.mark(base, other)
+      if (!this.isAwaited(base, value, op) && !values.optionalObservers.some(value, 0, always)) this.mark(base, other)
     }
   }
 
@@ -259,24 +249,18 @@ export class LinearizationSearch {
     return this.hasRemaining(this.values!.observers, base, value, except)
   }
 
-  private hasRemaining(
-    ranks: OperationsByRegisterValue,
-    base: number,
-    value: number,
-    except: number,
-  ): boolean {
+  private hasRemaining(ranks: OperationsByRegisterValue, base: number, value: number, except: number): boolean {
     const k = this.stack[base + K]!
     const last = ranks.last(value)
     if (last < k) return false
     if (this.plan.since[last]! > k) return true
-    return ranks.some(
-      value,
-      k,
-      (rank) => rank !== except && !(this.isOpen(k, rank) && this.isApplied(base, rank)),
-    )
+    return ranks.some(value, k, (rank) => rank !== except && !(this.isOpen(k, rank) && this.isApplied(base, rank)))
   }
 
-  /** Whether `op` overwrites a value that a remaining operation must observe and that nothing can install again (rule R8). */
+  /**
+   * Whether `op` overwrites a value that a remaining operation must observe and that nothing can install again (rule
+   * R8).
+   */
   private losesNeededValue(base: number, op: number, state: number): boolean {
     const { values } = this
     if (values === undefined) return false
@@ -315,8 +299,7 @@ export class LinearizationSearch {
   /** Whether appends can still turn the state into the result of the next read (rule R6). */
   private canReachRead(base: number): boolean {
     const nextRead = this.nextRead(base)
-    if (nextRead < 0 || this.machine.leadsTo(this.stack[base + STATE]!, this.plan.cls[nextRead]!))
-      return true
+    if (nextRead < 0 || this.machine.leadsTo(this.stack[base + STATE]!, this.plan.cls[nextRead]!)) return true
     if (nextRead > this.deepest) this.deepest = nextRead
     return false
   }
@@ -327,8 +310,7 @@ export class LinearizationSearch {
     if (ahead === undefined || !this.rules.lookAhead) return -1
     const k = this.stack[base + K]!
     let read = ahead.read[k]!
-    while (read < required && this.isOpen(k, read) && this.isApplied(base, read))
-      read = ahead.read[read + 1]!
+    while (read < required && this.isOpen(k, read) && this.isApplied(base, read)) read = ahead.read[read + 1]!
     if (read === required) return -1
     const undone = ahead.overwritesInvoked[read]! - ahead.overwritesCompleted[k]!
     return undone === 0 || undone === this.countOverwrites(base, k) ? read : -1
@@ -349,7 +331,9 @@ export class LinearizationSearch {
     return rank >= k && this.plan.since[rank]! <= k
   }
 
-  /** Applies every read-only operation that the state allows (rule R1), and advances k. Returns whether it applied any. */
+  /**
+   * Applies every read-only operation that the state allows (rule R1), and advances k. Returns whether it applied any.
+   */
   private applyPure(base: number): boolean {
     const { plan, machine, stack } = this
     const state = stack[base + STATE]!

@@ -36,7 +36,10 @@ export class VersionChains {
   private readonly open: Uint8Array
   readonly contradictions = new Map<number, Contradiction>()
 
-  /** Builds the index, and records the contradictions that it finds on the way. O(operations). @throws LimitExceededError */
+  /**
+   * Builds the index, and records the contradictions that it finds on the way. O(operations).
+   * @throws LimitExceededError
+   */
   constructor(
     readonly registers: RegisterColumns,
     private readonly limits: Limits,
@@ -130,16 +133,15 @@ export class VersionChains {
   }
 
   /**
-   * Marks the indeterminate write that `observer` saw as having taken effect. If that is a compare-and-set, repeats for the
-   * value that it expected.
+   * Marks the indeterminate write that `observer` saw as having taken effect. If that is a compare-and-set, repeats for
+   * the value that it expected.
    */
   private markObservedWrites(observer: number): void {
     const { start, end, observed, versions } = this.registers
     for (let op = observer; observed[op] !== NONE; ) {
       const version = observed[op]!
       const cause = this.producer[version]!
-      if (cause === NONE && version >= versions.keys)
-        this.contradict(versions.key(version), [start[op]!])
+      if (cause === NONE && version >= versions.keys) this.contradict(versions.key(version), [start[op]!])
       if (cause === NONE || end[cause] !== NEVER || this.happened.has(cause)) return
       this.happened.set(cause, op)
       if (observed[cause] !== NONE) this.recordConsumer(cause)

@@ -19,10 +19,7 @@ import { findWitness } from './witness.ts'
 
 const numRuns = propertyRuns(240)
 const unique = uniqueWriteHistories(8, { unknown: 15, wrong: 8, reportsFoundValue: true })
-const subjects: Record<
-  string,
-  { model: TestedDataType<unknown>['model']; histories: fc.Arbitrary<History> }
-> = {
+const subjects: Record<string, { model: TestedDataType<unknown>['model']; histories: fc.Arbitrary<History> }> = {
   'registers with unique values': { model: casRegister, histories: unique },
   registers: { model: registerDataType.model, histories: randomHistories(registerDataType, 6) },
   'compare-and-set registers': {
@@ -32,13 +29,14 @@ const subjects: Record<
   'key-value stores': { model: kvDataType.model, histories: randomHistories(kvDataType, 6) },
 }
 
-/** Truncates a key's history at event `until`. Operations that complete later become pending, or are dropped if they fail. */
+/**
+ * Truncates a key's history at event `until`. Operations that complete later become pending, or are dropped if they
+ * fail.
+ */
 const truncateAt = (history: History, key: Key | undefined, until: number): History => {
   const operations = [...history.operations()].filter(
     ({ invoke, completion, outcome }) =>
-      invoke.key === key &&
-      invoke.index <= until &&
-      (outcome !== 'fail' || completion!.index <= until),
+      invoke.key === key && invoke.index <= until && (outcome !== 'fail' || completion!.index <= until),
   )
   const events = operations.flatMap(({ invoke, completion }) =>
     completion === undefined || completion.index > until ? [invoke] : [invoke, completion],
@@ -58,7 +56,8 @@ describe('findWitness', () => {
           if (found.valid !== false) return
           const { ops, stuck, pending } = found.partial
           expect(pending).toContain(stuck)
-          // The history is linearizable up to just before the stuck operation completes, but not including that completion.
+          // The history is linearizable up to just before the stuck operation completes, but not including that
+          // completion.
           const end = history.columns.partner[history.columns.index.indexOf(stuck)]!
           const before = truncateAt(history, found.partial.key, end - 1)
           const until = truncateAt(history, found.partial.key, end)
@@ -79,35 +78,17 @@ describe('findWitness', () => {
 })
 
 describe('findOrderError rejects', () => {
-  const history = parseHistoryLines(
-    '0 invoke write 1',
-    '0 ok write 1',
-    '1 invoke read',
-    '1 ok read 1',
-  )
+  const history = parseHistoryLines('0 invoke write 1', '0 ok write 1', '1 invoke read', '1 ok read 1')
   const wrong: Record<string, readonly [readonly number[], string]> = {
-    'an order with a step that the model does not allow': [
-      [2, 0],
-      'operation 2 is not possible where it stands',
-    ],
-    'an order that contains an operation twice': [
-      [0, 0, 2],
-      'operation 0 does not belong there, or not twice',
-    ],
+    'an order with a step that the model does not allow': [[2, 0], 'operation 2 is not possible where it stands'],
+    'an order that contains an operation twice': [[0, 0, 2], 'operation 0 does not belong there, or not twice'],
     'an order that omits a completed operation': [[0], 'operation 2 is missing'],
   }
   for (const [what, [ops, message]] of Object.entries(wrong))
-    test(what, () =>
-      expect(findOrderError(history, casRegister, [{ key: undefined, ops }])).toBe(message),
-    )
+    test(what, () => expect(findOrderError(history, casRegister, [{ key: undefined, ops }])).toBe(message))
 
   test('an order that violates real time', () => {
-    const twice = parseHistoryLines(
-      '0 invoke write 1',
-      '0 ok write 1',
-      '1 invoke write 2',
-      '1 ok write 2',
-    )
+    const twice = parseHistoryLines('0 invoke write 1', '0 ok write 1', '1 invoke write 2', '1 ok write 2')
     expect(findOrderError(twice, casRegister, [{ key: undefined, ops: [2, 0] }])).toBe(
       'operation 0 was over before one in front of it began',
     )

@@ -18,14 +18,10 @@ export type Witness =
   | { readonly valid: 'unknown'; readonly reason: string }
 
 /**
- * Every order is verified by verify-order.ts. Takes O(operations) for registers whose values are unique and whose failed
- * compare-and-sets report the value they saw; other histories need a search.
+ * Every order is verified by verify-order.ts. Takes O(operations) for registers whose values are unique and whose
+ * failed compare-and-sets report the value they saw; other histories need a search.
  */
-export const findWitness = <S, O>(
-  history: History,
-  model: Model<S, O>,
-  limits: Limits,
-): Witness => {
+export const findWitness = <S, O>(history: History, model: Model<S, O>, limits: Limits): Witness => {
   try {
     const { orders, left } =
       model.registers === undefined
@@ -46,13 +42,15 @@ export const findWitness = <S, O>(
       ? { valid: true, orders }
       : { valid: 'unknown', reason: `the order that was found does not hold: ${wrong}` }
   } catch (error) {
-    if (!(error instanceof LimitExceededError || error instanceof UnsupportedOperationError))
-      throw error
+    if (!(error instanceof LimitExceededError || error instanceof UnsupportedOperationError)) throw error
     return { valid: 'unknown', reason: error.message }
   }
 }
 
-/** Returns linearizations of the keys that the block algorithm (blocks.ts) decides, and search problems for the other keys. */
+/**
+ * Returns linearizations of the keys that the block algorithm (blocks.ts) decides, and search problems for the other
+ * keys.
+ */
 const orderRegisters = <S, O>(
   history: History,
   model: Model<S, O>,
@@ -70,8 +68,6 @@ const orderRegisters = <S, O>(
   for (const key of byKey.keys()) left.delete(key)
   return {
     orders: [...byKey].map(([key, ops]) => ({ key: getKeyName(all, key), ops })),
-    left: groupByKey(all, left).map(
-      (one) => () => createClassifiedProblem(buildKeyPart(all, model, one), model),
-    ),
+    left: groupByKey(all, left).map((one) => () => createClassifiedProblem(buildKeyPart(all, model, one), model)),
   }
 }

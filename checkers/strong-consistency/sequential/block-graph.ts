@@ -1,7 +1,7 @@
 /**
- * The precedence graph for sequential consistency. It has a node for each operation, and a "close" node for each block that
- * follows all of the block's operations. Base edges come directly from the history. "Block A precedes block B" is an edge
- * from A's close to B's head (its write). These edges are added during the search and removed in reverse order.
+ * The precedence graph for sequential consistency. It has a node for each operation, and a "close" node for each block
+ * that follows all of the block's operations. Base edges come directly from the history. "Block A precedes block B" is
+ * an edge from A's close to B's head (its write). These edges are added during the search and removed in reverse order.
  */
 import { NONE } from '../../core/history/history.ts'
 import { growArray } from '../../core/history/typed-arrays.ts'
@@ -16,12 +16,19 @@ export class BlockGraph {
   /** The source block and the target block of each added edge. */
   before: Int32Array = new Int32Array(1024)
   after: Int32Array = new Int32Array(1024)
-  /** The logical time of each added edge. An inferred edge depends only on the history and on edges with smaller stamps. */
+  /**
+   * The logical time of each added edge. An inferred edge depends only on the history and on edges with smaller stamps.
+   */
   stamp: Int32Array = new Int32Array(1024)
-  /** The edges that come directly from the history. A node's successors are `to[offset[node] … offset[node + 1] - 1]`. */
+  /**
+   * The edges that come directly from the history. A node's successors are `to[offset[node] … offset[node + 1] - 1]`.
+   */
   readonly offset: Int32Array
   readonly to: Int32Array
-  /** Linked lists of added edges: `lastOut` is each block's newest outgoing edge, and `previousOut` links to the next older. */
+  /**
+   * Linked lists of added edges: `lastOut` is each block's newest outgoing edge, and `previousOut` links to the next
+   * older.
+   */
   readonly lastOut: Int32Array
   previousOut: Int32Array = new Int32Array(1024)
   /** The incoming edges of each node and block, in the same layout as the outgoing edges above. */
@@ -82,8 +89,8 @@ export class BlockGraph {
   }
 
   /**
-   * Calls `visit` for each direct successor of a node. `edge` is the number of the added edge, or NONE for an edge from the
-   * history.
+   * Calls `visit` for each direct successor of a node. `edge` is the number of the added edge, or NONE for an edge from
+   * the history.
    */
   each(node: number, visit: (to: number, edge: number) => void): void {
     for (let at = this.offset[node]!; at < this.offset[node + 1]!; at++) visit(this.to[at]!, NONE)
@@ -109,14 +116,10 @@ export class BlockGraph {
   }
 
   /**
-   * Finds a shortest nonempty path from any node in `from` to a node that satisfies `wanted`. Of the added edges, it uses
-   * only those with a stamp smaller than `stamp`.
+   * Finds a shortest nonempty path from any node in `from` to a node that satisfies `wanted`. Of the added edges, it
+   * uses only those with a stamp smaller than `stamp`.
    */
-  path(
-    from: readonly number[],
-    wanted: (node: number) => boolean,
-    stamp: number,
-  ): readonly number[] | undefined {
+  path(from: readonly number[], wanted: (node: number) => boolean, stamp: number): readonly number[] | undefined {
     const visit = ++this.visit
     const queue: number[] = [...from]
     const cameFrom = new Map<number, number>()
@@ -165,14 +168,7 @@ export class BlockGraph {
 /** The stamp of an ignored edge. */
 const LEFT_OUT = 2 ** 31 - 1
 
-const listBaseEdges = ({
-  registers,
-  counts,
-  installed,
-  producer,
-  block,
-  chains,
-}: RegisterBlocks) => {
+const listBaseEdges = ({ registers, counts, installed, producer, block, chains }: RegisterBlocks) => {
   const { observed, size, versions } = registers
   const from: number[] = []
   const to: number[] = []

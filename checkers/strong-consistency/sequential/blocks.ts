@@ -1,7 +1,7 @@
 /**
- * Splits a register history with unique values into blocks. A block is a write, the reads of its value, the compare-and-set
- * that replaced it, and so on. In a legal order, no other write to the key falls inside a block. Each key's first block
- * starts with the initial value.
+ * Splits a register history with unique values into blocks. A block is a write, the reads of its value, the
+ * compare-and-set that replaced it, and so on. In a legal order, no other write to the key falls inside a block. Each
+ * key's first block starts with the initial value.
  *
  * An operation of unknown outcome counts only if a counted operation observed its value.
  */
@@ -21,7 +21,10 @@ export interface RegisterBlocks {
   readonly installed: Int32Array
   /** For each version, the operation that installed it, or NONE. */
   readonly producer: Int32Array
-  /** The block of each operation. NONE if the operation may not have taken effect, or only shows that a value was absent. */
+  /**
+   * The block of each operation. NONE if the operation may not have taken effect, or only shows that a value was
+   * absent.
+   */
   readonly block: Int32Array
   /** The number of blocks. Block k is the initial block of key k. */
   readonly size: number
@@ -53,8 +56,7 @@ export const findProducers = (registers: RegisterColumns): Int32Array | string =
   for (let op = 0; op < size; op++) {
     const version = installed[op]!
     if (version === NONE || version === observed[op]) continue
-    if (version < versions.keys)
-      return `the initial value of ${describeKey(registers, op)} is written`
+    if (version < versions.keys) return `the initial value of ${describeKey(registers, op)} is written`
     if (producer[version] !== NONE)
       return `${String(versions.value(version))} is written more than once to ${describeKey(registers, op)}`
     producer[version] = op
@@ -67,13 +69,14 @@ const describeKey = (registers: RegisterColumns, op: number): string => {
   return key === undefined ? 'the register' : `key ${key}`
 }
 
-/** Groups the operations into blocks: a write, the reads of its value, the compare-and-set that replaced it, and so on. O(n). */
+/**
+ * Groups the operations into blocks: a write, the reads of its value, the compare-and-set that replaced it, and so on.
+ * O(n).
+ */
 export const createBlocks = (registers: RegisterColumns, producer: Int32Array): RegisterBlocks => {
   const { size, observed, versions } = registers
   const { counts, shownBy } = findEffectiveOperations(registers, producer)
-  const installed = registers.installed.map((version, op) =>
-    version === observed[op] ? NONE : version,
-  )
+  const installed = registers.installed.map((version, op) => (version === observed[op] ? NONE : version))
   const heads: number[] = []
   const keys: number[] = []
   const open = (head: number, ofKey: number): number => {

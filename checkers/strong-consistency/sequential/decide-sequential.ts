@@ -1,6 +1,6 @@
 /**
- * Decides whether a history is sequentially consistent. Registers with unique values are decided by ordering their blocks;
- * everything else needs a search.
+ * Decides whether a history is sequentially consistent. Registers with unique values are decided by ordering their
+ * blocks; everything else needs a search.
  */
 import type { Limits, Stats } from '../../core/checker.ts'
 import { type History, NONE } from '../../core/history/history.ts'
@@ -30,11 +30,11 @@ export interface Contradiction {
   readonly refuted?: { readonly refutation: Refutation; readonly blocks: RegisterBlocks }
 }
 
-/** Decides a register history by ordering its blocks (order-blocks.ts). If that method does not apply, returns the reason.  */
-export const decideByBlocks = (
-  all: RegisterColumns,
-  limits: Limits,
-): SequentialOutcome | string => {
+/**
+ * Decides a register history by ordering its blocks (order-blocks.ts). If that method does not apply, returns the
+ * reason.
+ */
+export const decideByBlocks = (all: RegisterColumns, limits: Limits): SequentialOutcome | string => {
   const thinAir = findThinAirReads(all)
   const [first, ...others] = thinAir.cores.map((core) => ({ core }))
   if (first !== undefined) {
@@ -67,8 +67,8 @@ export const decideByBlocks = (
 }
 
 /**
- * Adds, transitively, the writes that the operations observed and the operations that prove that an indeterminate operation
- * took effect.
+ * Adds, transitively, the writes that the operations observed and the operations that prove that an indeterminate
+ * operation took effect.
  */
 const addSources = (blocks: RegisterBlocks, ops: ReadonlySet<number>): ReadonlySet<number> => {
   const { producer, shownBy, registers: all } = blocks
@@ -88,11 +88,7 @@ const getPositions = ({ start }: RegisterColumns, ops: ReadonlySet<number>): num
  * Decides whether a history is sequentially consistent, trying the cheapest method first.
  * @throws LimitExceededError, UnsupportedOperationError
  */
-export const decideSequential = <S, O>(
-  history: History,
-  model: Model<S, O>,
-  limits: Limits,
-): SequentialOutcome => {
+export const decideSequential = <S, O>(history: History, model: Model<S, O>, limits: Limits): SequentialOutcome => {
   let why = 'the model is no register'
   if (model.registers !== undefined) {
     const outcome = decideByBlocks(toRegisterColumns(history, model.registers), limits)
@@ -104,7 +100,10 @@ export const decideSequential = <S, O>(
   return new AlternatingSearch(groupByProcess(history, model), limits, why).run()
 }
 
-/** How long to try proving linearizability, which implies sequential consistency. Counted in limit checks; about ten seconds. */
+/**
+ * How long to try proving linearizability, which implies sequential consistency. Counted in limit checks; about ten
+ * seconds.
+ */
 const LINEARIZABLE_POLLS = 1000
 
 /** Wraps `limits` so that they are also exceeded after `polls` checks. */
@@ -116,8 +115,8 @@ export const withStepLimit = (limits: Limits, polls: number): Limits => {
 }
 
 /**
- * Alternates between searching each object alone and all objects together, with growing budgets. A search of one object can
- * find a violation cheaply, but only the joint search can show that the history is valid.
+ * Alternates between searching each object alone and all objects together, with growing budgets. A search of one object
+ * can find a violation cheaply, but only the joint search can show that the history is valid.
  */
 export class AlternatingSearch<S, O> {
   private readonly joint: SequentialSearch<S, O>
@@ -148,18 +147,15 @@ export class AlternatingSearch<S, O> {
       this.perObject = this.perObject.filter(({ search }) => search.run(0) === 'undecided')
       const outcome = this.continueSearch(this.joint, budget)
       if (outcome === 'violation') return this.toViolation(() => true)
-      if (
-        outcome === 'valid' ||
-        (budget === CONFIGURATIONS_PER_POLL && this.findsOrderWithFewIndeterminate())
-      )
+      if (outcome === 'valid' || (budget === CONFIGURATIONS_PER_POLL && this.findsOrderWithFewIndeterminate()))
         return { valid: true, stats: this.stats() }
     }
   }
 
   /**
    * Runs short searches that apply at most 0, 1 or 2 operations of unknown outcome. They avoid a weakness of the full
-   * search, which tries every subset of those operations before it undoes a wrong choice. An order found here is legal, but
-   * finding none proves nothing.
+   * search, which tries every subset of those operations before it undoes a wrong choice. An order found here is legal,
+   * but finding none proves nothing.
    */
   private findsOrderWithFewIndeterminate(): boolean {
     if (!this.program.end.includes(NEVER)) return false
@@ -169,10 +165,7 @@ export class AlternatingSearch<S, O> {
     })
   }
 
-  private continueSearch(
-    search: SequentialSearch<S, O>,
-    budget: number,
-  ): ReturnType<SequentialSearch<S, O>['run']> {
+  private continueSearch(search: SequentialSearch<S, O>, budget: number): ReturnType<SequentialSearch<S, O>['run']> {
     for (let done = 0; done < budget; done += CONFIGURATIONS_PER_POLL) {
       checkLimits(this.limits, this.joint.bytes + (search === this.joint ? 0 : search.bytes))
       const outcome = search.run(CONFIGURATIONS_PER_POLL)

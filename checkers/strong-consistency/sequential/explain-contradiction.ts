@@ -25,9 +25,7 @@ export const explainContradiction = <S, O>(
   refuted: Contradiction['refuted'],
 ): Anomaly => {
   const program = groupByProcess(history, model)
-  const formatter = new ProcessFormatter(history, program, (position) =>
-    original.moment(from[position]!),
-  )
+  const formatter = new ProcessFormatter(history, program, (position) => original.moment(from[position]!))
   const ops = [...program.start].map((position) => history.columns.index[position]!)
   if (program.ops.length === 1 && model.registers !== undefined)
     return { type: 'thin-air-read', summary: formatter.describeThinAirRead(), ops }
@@ -49,16 +47,10 @@ const formatCycle = (cycle: readonly Edge[]): string => {
 }
 
 /** Returns the anomaly's name in the literature, based only on the proof. */
-const nameAnomaly = <S, O>(
-  program: ProcessOrderedHistory<S, O>,
-  edges: ExplainedEdges | undefined,
-): string => {
-  if (edges?.cycle.length === 2 && edges.cycle.every(({ relation }) => relation === 'rw'))
-    return 'lost-update'
+const nameAnomaly = <S, O>(program: ProcessOrderedHistory<S, O>, edges: ExplainedEdges | undefined): string => {
+  if (edges?.cycle.length === 2 && edges.cycle.every(({ relation }) => relation === 'rw')) return 'lost-update'
   const objects = new Set(program.object)
-  return objects.size === 1 && program.model.registers !== undefined
-    ? 'incoherent'
-    : 'nonsequential'
+  return objects.size === 1 && program.model.registers !== undefined ? 'incoherent' : 'nonsequential'
 }
 
 interface ExplainedEdges {
@@ -117,8 +109,7 @@ class ProcessFormatter<S, O> {
     })
     const more = length > MAX_SHOWN ? `; and ${length - MAX_SHOWN} more operations` : ''
     return (
-      `${perProcess.join('; ')}${more} – ` +
-      'no single order that keeps the order of each process explains them all'
+      `${perProcess.join('; ')}${more} – ` + 'no single order that keeps the order of each process explains them all'
     )
   }
 }
@@ -138,8 +129,8 @@ class EdgeFormatter<S, O> {
   }
 
   /**
-   * Turns a path into pairs of operations. It skips the nodes that mark a block's end, and merges consecutive steps of one
-   * process.
+   * Turns a path into pairs of operations. It skips the nodes that mark a block's end, and merges consecutive steps of
+   * one process.
    */
   private toPairs(nodes: readonly number[], cycle: boolean): [number, number][] {
     const operations = this.blocks.block.length
@@ -150,10 +141,7 @@ class EdgeFormatter<S, O> {
       ops.push(ops[0]!)
     }
     const stops = ops.filter(
-      (op, at) =>
-        at === 0 ||
-        at === ops.length - 1 ||
-        !this.areInProgramOrder(ops[at - 1]!, op, ops[at + 1]!),
+      (op, at) => at === 0 || at === ops.length - 1 || !this.areInProgramOrder(ops[at - 1]!, op, ops[at + 1]!),
     )
     return stops.slice(1).map((to, at) => [stops[at]!, to])
   }
@@ -186,25 +174,18 @@ class EdgeFormatter<S, O> {
     const { observed, start, versions } = registers
     const process = (op: number): string => this.formatter.process(start[op]!)
     const action = (op: number): string => this.formatter.describeAction(start[op]!)
-    if (this.precedes(from, to))
-      return ['process', `${process(from)} ${action(from)} before it ${action(to)}`]
+    if (this.precedes(from, to)) return ['process', `${process(from)} ${action(from)} before it ${action(to)}`]
     const value = (version: number): string => show(versions.value(version))
     if (observed[to] !== NONE && producer[observed[to]!] === from)
-      return [
-        'wr',
-        `${process(to)} ${action(to)} after ${process(from)} had left ${value(observed[to]!)} there`,
-      ]
+      return ['wr', `${process(to)} ${action(to)} after ${process(from)} had left ${value(observed[to]!)} there`]
     const left = installed[from] === NONE ? observed[from]! : installed[from]!
     const observes = installed[from] === NONE || observed[from] === observed[to]
     const relation = observes && observed[from] !== NONE ? 'rw' : 'ww'
     const order = `${process(from)} ${action(from)} before ${process(to)} ${action(to)}`
-    if (head[block[to]!] !== to)
-      return [relation, `${order}, which took ${value(observed[to]!)} away`]
+    if (head[block[to]!] !== to) return [relation, `${order}, which took ${value(observed[to]!)} away`]
     if (block[from]! < this.blocks.keys)
       return [relation, `${order}, for ${value(left)} was there before the first write`]
-    const claim = steps.find(
-      ({ claim: pair }) => pair?.before === block[from] && pair?.after === block[to],
-    )
+    const claim = steps.find(({ claim: pair }) => pair?.before === block[from] && pair?.after === block[to])
     const chain = claim?.nodes.filter((node) => node < block.length) ?? []
     const [first, last] = [chain[0], chain.at(-1)]
     const because =

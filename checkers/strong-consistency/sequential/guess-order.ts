@@ -6,9 +6,9 @@ import type { RegisterBlocks } from './blocks.ts'
 
 /**
  * Orders the blocks by real time, which gives a legal order if the history is linearizable. A block's zone (Gibbons and
- * Korach, 1997) runs from its earliest completion to its latest invocation. In a linearizable history the forward zones of a
- * key do not overlap, so they keep their order. A backward zone, which ends before it begins, is placed at its latest
- * invocation, or after the forward zone that contains that point.
+ * Korach, 1997) runs from its earliest completion to its latest invocation. In a linearizable history the forward zones
+ * of a key do not overlap, so they keep their order. A backward zone, which ends before it begins, is placed at its
+ * latest invocation, or after the forward zone that contains that point.
  */
 export const orderByRealTime = (blocks: RegisterBlocks): Int32Array => {
   const { registers, block, counts, size, keys, key } = blocks
@@ -33,18 +33,13 @@ export const orderByRealTime = (blocks: RegisterBlocks): Int32Array => {
     place[one] = inside ? last[around]! : last[one]!
   }
   const zoneKind = (one: number): number => (first[one]! < last[one]! ? 0 : 1)
-  return ordered.sort(
-    (a, b) => place[a]! - place[b]! || zoneKind(a) - zoneKind(b) || last[a]! - last[b]!,
-  )
+  return ordered.sort((a, b) => place[a]! - place[b]! || zoneKind(a) - zoneKind(b) || last[a]! - last[b]!)
 }
 
-/** Returns, for each block, the latest time at which its write can have taken effect: the block's earliest completion. */
-export const getLatestWriteTimes = ({
-  registers,
-  block,
-  counts,
-  size,
-}: RegisterBlocks): Float64Array => {
+/**
+ * Returns, for each block, the latest time at which its write can have taken effect: the block's earliest completion.
+ */
+export const getLatestWriteTimes = ({ registers, block, counts, size }: RegisterBlocks): Float64Array => {
   const moment = new Float64Array(size).fill(Number.POSITIVE_INFINITY)
   for (let op = 0; op < block.length; op++) {
     const own = block[op]!

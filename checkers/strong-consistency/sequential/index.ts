@@ -1,13 +1,14 @@
 /**
  * Checks sequential consistency (Lamport 1979): there is a total order of all operations that respects each process's
- * program order and that the model allows. Real time does not matter. Keys cannot be checked separately, because each key
- * may have a legal order while no combined order exists.
+ * program order and that the model allows. Real time does not matter. Keys cannot be checked separately, because each
+ * key may have a legal order while no combined order exists.
  *
  * An operation of unknown outcome is the last of its process. It may take effect anywhere after that process's earlier
  * operations, or never.
  *
- * Registers with unique values are decided by ordering their blocks (`order-blocks.ts`). Any other history is valid if it is
- * linearizable, and otherwise needs a search (`search.ts`). Both problems are NP-complete, so the verdict may be `unknown`.
+ * Registers with unique values are decided by ordering their blocks (`order-blocks.ts`). Any other history is valid if
+ * it is linearizable, and otherwise needs a search (`search.ts`). Both problems are NP-complete, so the verdict may be
+ * `unknown`.
  */
 
 import type { Anomaly, Checker, CheckerPlugin, Limits } from '../../core/checker.ts'
@@ -36,8 +37,7 @@ export const sequential = <S, O>(model: Model<S, O>): Checker =>
         const { stats } = outcome
         if (outcome.valid) return { valid: true, stats }
         const [first, ...rest] = outcome.contradictions
-        const prove = (one: Contradiction): Anomaly =>
-          proveContradiction(history, model, one, limits)
+        const prove = (one: Contradiction): Anomaly => proveContradiction(history, model, one, limits)
         return { valid: false, anomalies: [prove(first), ...rest.map(prove)], stats }
       }),
   )

@@ -1,6 +1,6 @@
 /**
- * Shrinks a violation of sequential consistency to a minimal set of operations. Each operation is dropped together with all
- * operations that may depend on it. Otherwise, dropping a write would make a correct read look wrong.
+ * Shrinks a violation of sequential consistency to a minimal set of operations. Each operation is dropped together with
+ * all operations that may depend on it. Otherwise, dropping a write would make a correct read look wrong.
  */
 import type { Limits } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'

@@ -1,13 +1,15 @@
 /**
  * Decides whether a register history with unique values is sequentially consistent.
  *
- * The history is consistent if each key's blocks (blocks.ts) can be ordered so that the precedence graph (block-graph.ts)
- * has no cycle. First try real-time order, which works for linearizable histories. Otherwise add the edges that every legal
- * order must have (saturate.ts) and guess again. If the guesses still fail, branch on the order of the conflicting pairs of
- * blocks, as a SAT solver would. On a cycle, jump back to the latest decision that it depends on and reverse that decision.
+ * The history is consistent if each key's blocks (blocks.ts) can be ordered so that the precedence graph
+ * (block-graph.ts) has no cycle. First try real-time order, which works for linearizable histories. Otherwise add the
+ * edges that every legal order must have (saturate.ts) and guess again. If the guesses still fail, branch on the order
+ * of the conflicting pairs of blocks, as a SAT solver would. On a cycle, jump back to the latest decision that it
+ * depends on and reverse that decision.
  *
- * Example: process 1 writes x and then reads y as nil; process 2 writes y and then reads x as nil. Each read is in its key's
- * initial block, so it precedes the other process's write. With program order that is a cycle, and no branching is needed.
+ * Example: process 1 writes x and then reads y as nil; process 2 writes y and then reads x as nil. Each read is in its
+ * key's initial block, so it precedes the other process's write. With program order that is a cycle, and no branching
+ * is needed.
  *
  * Cost: exponential in the worst case; the problem is NP-complete (Gibbons and Korach, 1997).
  * Source: conflict-directed backjumping is from Prosser (1993).
@@ -18,12 +20,7 @@ import { checkLimits } from '../../shared/limits.ts'
 import { type Buckets, bucketSort } from '../../shared/sorting.ts'
 import { BlockGraph } from './block-graph.ts'
 import type { RegisterBlocks } from './blocks.ts'
-import {
-  addBlockOrder,
-  getBlockOrder,
-  getLatestWriteTimes,
-  orderByRealTime,
-} from './guess-order.ts'
+import { addBlockOrder, getBlockOrder, getLatestWriteTimes, orderByRealTime } from './guess-order.ts'
 import { OrderSaturator } from './saturate.ts'
 import { sortTopologically, sortWithGuesses } from './topological-sort.ts'
 
@@ -51,7 +48,10 @@ interface BranchDecision {
   readonly after: number
   readonly kept: number
   edge: number
-  /** Set once this decision has been reversed. Lists the other decisions that contributed to the conflict of its first branch. */
+  /**
+   * Set once this decision has been reversed. Lists the other decisions that contributed to the conflict of its first
+   * branch.
+   */
   blamed: Set<number> | undefined
 }
 
@@ -88,8 +88,7 @@ export class BlockOrdering {
       const outcome = saturation.round()
       if (typeof outcome !== 'boolean') {
         const { used, steps } = this.explain(outcome)
-        if (!this.backjump(used))
-          return { core: this.core, steps: used.size === 0 ? steps : undefined }
+        if (!this.backjump(used)) return { core: this.core, steps: used.size === 0 ? steps : undefined }
         checkLimits(this.limits, saturation.bytes)
         continue
       }
@@ -129,13 +128,14 @@ export class BlockOrdering {
     return first!
   }
 
-  /** Sorts the graph under a guessed block order. Returns a topological order, or the guessed pairs that cause cycles. */
+  /**
+   * Sorts the graph under a guessed block order. Returns a topological order, or the guessed pairs that cause cycles.
+   */
   private tryOrder(inOrder: Int32Array): Int32Array | readonly Pair[] {
     const { order, moments } = this
     const kept = order.added
     addBlockOrder(order, inOrder, this.saturation.stamp)
-    const gap = (edge: number): number =>
-      Math.abs(moments[order.after[edge]!]! - moments[order.before[edge]!]!)
+    const gap = (edge: number): number => Math.abs(moments[order.after[edge]!]! - moments[order.before[edge]!]!)
     const outcome = sortWithGuesses(order, kept, gap)
     order.undo(kept)
     if (outcome instanceof Int32Array) return outcome
@@ -165,7 +165,10 @@ export class BlockOrdering {
     this.order.add(before, after, this.saturation.stamp++)
   }
 
-  /** Backjumps to the latest decision involved in the conflict and reverses it. Returns false if no such decision is left. */
+  /**
+   * Backjumps to the latest decision involved in the conflict and reverses it. Returns false if no such decision is
+   * left.
+   */
   private backjump(used: Set<number>): boolean {
     const blamed = new Set(used)
     for (let top = this.levels.length - 1; top >= 0; top--) {

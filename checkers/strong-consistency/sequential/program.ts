@@ -28,10 +28,7 @@ export interface ProcessOrderedHistory<S, O> {
 }
 
 /** Parses a history with the model, and groups its operations by process. @throws UnsupportedOperationError */
-export const groupByProcess = <S, O>(
-  history: History,
-  model: Model<S, O>,
-): ProcessOrderedHistory<S, O> => {
+export const groupByProcess = <S, O>(history: History, model: Model<S, O>): ProcessOrderedHistory<S, O> => {
   const { whole, group, keys } = readOperations(history, model)
   const { ops, start, end } = whole
   const classes = classifyOperations(whole, model)

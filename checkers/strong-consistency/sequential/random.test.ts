@@ -84,11 +84,7 @@ describe('the verdict agrees with brute force or the general search', () => {
     assertWithCoverage(
       fc.property(randomImplications(4, 12), (history) => {
         const blocks = decideByBlocks(toRegisterColumns(history, casRegister.registers!), unlimited)
-        const search = new AlternatingSearch(
-          groupByProcess(history, casRegister),
-          unlimited,
-          '',
-        ).run()
+        const search = new AlternatingSearch(groupByProcess(history, casRegister), unlimited, '').run()
         if (typeof blocks === 'string') throw new Error(blocks)
         expect(blocks.valid).toBe(search.valid)
         seen[`${search.valid}`]++
@@ -96,9 +92,7 @@ describe('the verdict agrees with brute force or the general search', () => {
         if (blocks.valid) return
         const [{ core }] = blocks.contradictions
         const again = restrictHistory(history, core).history
-        expect(
-          new AlternatingSearch(groupByProcess(again, casRegister), unlimited, '').run().valid,
-        ).toBe(false)
+        expect(new AlternatingSearch(groupByProcess(again, casRegister), unlimited, '').run().valid).toBe(false)
       }),
       { numRuns: runs / 4 },
       () => expect(Math.min(seen.true, seen.false, decided)).toBeGreaterThan(runs / 200),

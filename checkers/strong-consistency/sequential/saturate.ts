@@ -1,12 +1,12 @@
 /**
  * Infers orderings between blocks that every legal order must have, and adds them to the graph.
  *
- * Blocks of one key cannot interleave. So if any operation of block A must precede any operation of block B on the same key,
- * all of A precedes all of B. New edges create new paths, so the rule is applied in rounds. A cycle refutes sequential
- * consistency; the absence of a cycle proves nothing.
+ * Blocks of one key cannot interleave. So if any operation of block A must precede any operation of block B on the same
+ * key, all of A precedes all of B. New edges create new paths, so the rule is applied in rounds. A cycle refutes
+ * sequential consistency; the absence of a cycle proves nothing.
  *
- * Example: process 1 reads x = 1 and then writes y = 1; process 2 reads y = 1 and then x = 2. A path leads from the first
- * read of x to the second, so the block of x = 1 precedes the block of x = 2.
+ * Example: process 1 reads x = 1 and then writes y = 1; process 2 reads y = 1 and then x = 2. A path leads from the
+ * first read of x to the second, so the block of x = 1 precedes the block of x = 2.
  *
  * Cost: reachability uses vector clocks. To bound memory, a round makes one pass over the graph for every 32 processes.
  * Source: the saturation of Bouajjani, Enea and Hamza (POPL 2017) and Zennou et al. (CAV 2019), applied to blocks.
@@ -29,8 +29,8 @@ export class OrderSaturator {
   stamp = 1
   private readonly clock: Int32Array
   /**
-   * A vector clock for each block. It counts each process's operations up to its last one in this block or in a preceding
-   * block.
+   * A vector clock for each block. It counts each process's operations up to its last one in this block or in a
+   * preceding block.
    */
   private readonly passed: Int32Array
   private readonly width: number
@@ -57,8 +57,8 @@ export class OrderSaturator {
   }
 
   /**
-   * Adds the edges that need no inference, with stamp 0. A key's initial block comes before its other blocks. Blocks of one
-   * key that the same process accessed come in program order.
+   * Adds the edges that need no inference, with stamp 0. A key's initial block comes before its other blocks. Blocks of
+   * one key that the same process accessed come in program order.
    */
   begin(): void {
     const { order } = this
@@ -74,13 +74,15 @@ export class OrderSaturator {
         if (now === NONE) continue
         const before = last[blocks.key[now]!]!
         last[blocks.key[now]!] = now
-        if (before >= blocks.keys && before !== now && blocks.head[now] !== NONE)
-          order.add(before, now, 0)
+        if (before >= blocks.keys && before !== now && blocks.head[now] !== NONE) order.add(before, now, 0)
       }
     }
   }
 
-  /** Runs one round of inference over all blocks. Returns a cycle if the graph has one, otherwise whether an edge was added. */
+  /**
+   * Runs one round of inference over all blocks. Returns a cycle if the graph has one, otherwise whether an edge was
+   * added.
+   */
   round(): readonly number[] | boolean {
     // Sorting close to real time keeps related operations near each other, so each pass can visit a short window.
     const sorted = sortTopologically(this.order, this.moments)
@@ -124,8 +126,8 @@ export class OrderSaturator {
   }
 
   /**
-   * Returns the range of ranks that a pass visits. It covers the operations of these processes, and extends past them by the
-   * same length plus MIN_WINDOW. The branching search finds any orderings beyond that range.
+   * Returns the range of ranks that a pass visits. It covers the operations of these processes, and extends past them
+   * by the same length plus MIN_WINDOW. The branching search finds any orderings beyond that range.
    */
   private window(chain: number): readonly [number, number] {
     const { chains } = this.order.blocks
@@ -161,8 +163,8 @@ export class OrderSaturator {
   }
 
   /**
-   * Adds an edge to `block` from each block of the same key that has a path to it, unless other edges already imply that
-   * edge.
+   * Adds an edge to `block` from each block of the same key that has a path to it, unless other edges already imply
+   * that edge.
    */
   private inferEdges(block: number, index: LastOperationIndex): void {
     const { order, clock, passed, width, rank } = this
@@ -199,7 +201,9 @@ export class OrderSaturator {
   }
 }
 
-/** An index for finding a process's last operation on a key before a given point. One index covers a group of processes. */
+/**
+ * An index for finding a process's last operation on a key before a given point. One index covers a group of processes.
+ */
 class LastOperationIndex {
   /** Operations of a process on a key are in bucket `column * keys + key`. */
   private readonly offset: Int32Array
@@ -215,9 +219,7 @@ class LastOperationIndex {
     const until = Math.min(chain + width, chains.size)
     const all = chains.op.subarray(chains.offset[chain]!, chains.offset[until]!)
     this.keys = all.reduce((max, op) => Math.max(max, key[op]! + 1), 0)
-    const bucketOf = all.map((op) =>
-      key[op] === NONE ? NONE : (chains.of[op]! - chain) * this.keys + key[op]!,
-    )
+    const bucketOf = all.map((op) => (key[op] === NONE ? NONE : (chains.of[op]! - chain) * this.keys + key[op]!))
     const { offset, items } = bucketSort(bucketOf, width * this.keys)
     this.offset = offset
     this.ops = items.map((at) => all[at]!)

@@ -1,12 +1,13 @@
 /**
- * Searches for a total order of all operations that respects program order and that the model allows. Works for any model.
+ * Searches for a total order of all operations that respects program order and that the model allows. Works for any
+ * model.
  *
- * The search interleaves the processes depth first and skips configurations that it has already visited. A configuration is
- * the progress of each process and the state of each object. A pure operation, such as a read, is applied as soon as the
- * state allows it. Other operations are tried in completion order.
+ * The search interleaves the processes depth first and skips configurations that it has already visited. A
+ * configuration is the progress of each process and the state of each object. A pure operation, such as a read, is
+ * applied as soon as the state allows it. Other operations are tried in completion order.
  *
- * Example: process 1 writes 1, and process 2 later reads nil. The initial state allows the read, so it is applied first and
- * the write follows.
+ * Example: process 1 writes 1, and process 2 later reads nil. The initial state allows the read, so it is applied first
+ * and the write follows.
  *
  * Cost: up to (operations per process + 1)^processes configurations for each combination of object states.
  * Source: adapted from the linearizability search of Wing and Gong (1993) and Lowe (2017).
@@ -51,9 +52,7 @@ export class SequentialSearch<S, O> {
     private readonly maxIndeterminate = Number.POSITIVE_INFINITY,
   ) {
     const { end, keys, start } = program
-    this.chains = program.chains
-      .map((chain) => chain.filter(wanted))
-      .filter((chain) => chain.length > 0)
+    this.chains = program.chains.map((chain) => chain.filter(wanted)).filter((chain) => chain.length > 0)
     this.rank = end.map((at, op) => (at === NEVER ? NEVER - end.length + op : at))
     const width = Math.max(2, this.chains.length + keys.length)
     this.now = new Int32Array(width)
@@ -124,7 +123,10 @@ export class SequentialSearch<S, O> {
     }
   }
 
-  /** Returns the process to try next, or -1. Its next operation is possible and has the lowest rank greater than `above`. */
+  /**
+   * Returns the process to try next, or -1. Its next operation is possible and has the lowest rank greater than
+   * `above`.
+   */
   private candidate(above: number): number {
     let best = -1
     // Indeterminate operations have the highest ranks, so lowering this bound excludes them once their quota is used.

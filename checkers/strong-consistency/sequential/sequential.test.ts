@@ -15,29 +15,17 @@ const anomalyOf = (history: History): Anomaly => {
 }
 
 /**
- * Standard litmus tests, named as in Sarkar et al., "Understanding POWER multiprocessors" (PLDI 2011) and Alglave, Maranget
- * and Tautschnig, "Herding cats" (TOPLAS 2014).
+ * Standard litmus tests, named as in Sarkar et al., "Understanding POWER multiprocessors" (PLDI 2011) and Alglave,
+ * Maranget and Tautschnig, "Herding cats" (TOPLAS 2014).
  */
 describe('sequential consistency forbids', () => {
   const forbidden: Record<string, readonly [type: string, ops: number, ...texts: string[]]> = {
     'SB, store buffering (Dekker)': ['nonsequential', 4, 'wx=1 ry=nil', 'wy=1 rx=nil'],
     'MP, message passing': ['nonsequential', 4, 'wx=1 wy=1', 'ry=1 rx=nil'],
     'LB, load buffering': ['nonsequential', 4, 'rx=1 wy=1', 'ry=1 wx=1'],
-    'IRIW, independent reads of independent writes': [
-      'nonsequential',
-      6,
-      'wx=1',
-      'wy=1',
-      'rx=1 ry=nil',
-      'ry=1 rx=nil',
-    ],
+    'IRIW, independent reads of independent writes': ['nonsequential', 6, 'wx=1', 'wy=1', 'rx=1 ry=nil', 'ry=1 rx=nil'],
     'WRC, write-to-read causality': ['nonsequential', 5, 'wx=1', 'rx=1 wy=1', 'ry=1 rx=nil'],
-    '2+2W, two writes each in opposite orders': [
-      'nonsequential',
-      6,
-      'wx=1 wy=2 ry=3',
-      'wy=3 wx=4 rx=1',
-    ],
+    '2+2W, two writes each in opposite orders': ['nonsequential', 6, 'wx=1 wy=2 ry=3', 'wy=3 wx=4 rx=1'],
     'CoRR, two processes that read two writes in opposite orders': [
       'incoherent',
       6,
@@ -46,12 +34,7 @@ describe('sequential consistency forbids', () => {
       'rx=1 rx=2',
       'rx=2 rx=1',
     ],
-    'CoWR, a read of a value that its own process has overwritten': [
-      'incoherent',
-      4,
-      'wx=1',
-      'rx=1 wx=2 rx=1',
-    ],
+    'CoWR, a read of a value that its own process has overwritten': ['incoherent', 4, 'wx=1', 'rx=1 wx=2 rx=1'],
     'a lost update (P4 in Berenson et al. 1995)': ['lost-update', 3, 'wx=1', 'cx=1>2', 'cx=1>3'],
     'a read out of thin air (Bouajjani et al., POPL 2017)': ['thin-air-read', 1, 'rx=7'],
   }
@@ -68,21 +51,10 @@ describe('sequential consistency allows', () => {
   const allowed: Record<string, readonly string[]> = {
     'a stale read by another process (Attiya and Welch, 1994)': ['wx=1', 'rx=nil'],
     'a read of a value that another process writes later in real time': ['rx=1', 'wx=1'],
-    'store buffering in which one process sees the write of the other': [
-      'wx=1 ry=nil',
-      'wy=1 rx=1',
-    ],
-    'an indeterminate write that one process sees and another does not': [
-      'wx=1 wx=2?',
-      'rx=1 rx=2',
-      'rx=1 rx=1',
-    ],
+    'store buffering in which one process sees the write of the other': ['wx=1 ry=nil', 'wy=1 rx=1'],
+    'an indeterminate write that one process sees and another does not': ['wx=1 wx=2?', 'rx=1 rx=2', 'rx=1 rx=1'],
     'an indeterminate write that nobody sees': ['wx=1 wx=2?', 'rx=1 rx=1'],
-    'reads that follow the order of a chain of compare-and-sets': [
-      'cx=nil>1 cx=2>3',
-      'cx=1>2',
-      'rx=1 rx=3',
-    ],
+    'reads that follow the order of a chain of compare-and-sets': ['cx=nil>1 cx=2>3', 'cx=1>2', 'rx=1 rx=3'],
   }
   for (const [claim, texts] of Object.entries(allowed))
     test(claim, () => expect(check(parsePrograms(...texts), unlimited).valid).toBe(true))
@@ -153,9 +125,7 @@ describe('a proof', () => {
     const events = [...history] as EventInput[]
     const at = events.findLastIndex(({ f, type }) => f === 'read' && type === 'ok')
     const { process, key } = events[at]!
-    const own = events.filter(
-      (event) => event.process === process && event.key === key && event.type === 'ok',
-    )
+    const own = events.filter((event) => event.process === process && event.key === key && event.type === 'ok')
     events[at] = { ...events[at]!, value: own.find(({ value }) => value !== null)!.value }
     const { ops } = anomalyOf(History.from(events))
     expect(ops.length).toBeLessThanOrEqual(8)
@@ -163,8 +133,8 @@ describe('a proof', () => {
 })
 
 /**
- * Generates a sequentially consistent history. Replicas apply one log of writes at their own pace, and each process reads
- * its own replica.
+ * Generates a sequentially consistent history. Replicas apply one log of writes at their own pace, and each process
+ * reads its own replica.
  */
 const simulateReplicas = (operations: number, seed: number): History => {
   let random = seed
@@ -180,9 +150,7 @@ const simulateReplicas = (operations: number, seed: number): History => {
       const key = randomBelow(5)
       const write = randomBelow(2) === 0
       if (write) log.push({ key, value: at })
-      applied[process] = write
-        ? log.length
-        : randomBelow(log.length - applied[process]! + 1) + applied[process]!
+      applied[process] = write ? log.length : randomBelow(log.length - applied[process]! + 1) + applied[process]!
       const seen = log.slice(0, applied[process]).findLast((entry) => entry.key === key)
       const shared = { process, f: write ? 'write' : 'read', key }
       return [
@@ -203,9 +171,7 @@ describe('the verdict is unknown', () => {
   })
 
   test('when the model cannot read the history', () => {
-    expect(
-      plugin.check(parseHistoryLines('0 invoke add 1', '0 ok add 1'), unlimited),
-    ).toMatchObject({
+    expect(plugin.check(parseHistoryLines('0 invoke add 1', '0 ok add 1'), unlimited)).toMatchObject({
       valid: 'unknown',
       reason: expect.stringContaining('operation 0: f "add"'),
     })
@@ -213,12 +179,7 @@ describe('the verdict is unknown', () => {
 })
 
 test('the checker uses the initial and failedCas settings of the model', () => {
-  const failed = parseHistoryLines(
-    '0 invoke read',
-    '0 ok read 0',
-    '0 invoke cas [0,1]',
-    '0 fail cas [0,1]',
-  )
+  const failed = parseHistoryLines('0 invoke read', '0 ok read 0', '0 invoke cas [0,1]', '0 fail cas [0,1]')
   expect(check(failed, unlimited).valid).toBe(false)
   expect(sequential(configure({ initial: 0 }))(failed, unlimited).valid).toBe(false)
   const dropping = configure({ initial: 0, failedCas: 'drop' })

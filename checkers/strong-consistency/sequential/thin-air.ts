@@ -1,8 +1,8 @@
 /**
  * Finds thin-air reads (ThinAirRead in Bouajjani, Enea and Hamza, POPL 2017): operations that observed a value that the
- * register cannot hold in any order. A value is possible if it is initial, written, or installed by a compare-and-set that
- * expects a possible value. For example, compare-and-sets from 1 to 2 and from 2 to 1 make neither value possible. Values
- * may repeat.
+ * register cannot hold in any order. A value is possible if it is initial, written, or installed by a compare-and-set
+ * that expects a possible value. For example, compare-and-sets from 1 to 2 and from 2 to 1 make neither value possible.
+ * Values may repeat.
  */
 import { NONE } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
@@ -32,12 +32,7 @@ export const findThinAirReads = (registers: RegisterColumns): ThinAirReads => {
   return { reads, cores: shown.map((op) => findCore(registers, op)) }
 }
 
-const findPossibleVersions = ({
-  size,
-  observed,
-  installed,
-  versions,
-}: RegisterColumns): Uint8Array => {
+const findPossibleVersions = ({ size, observed, installed, versions }: RegisterColumns): Uint8Array => {
   const possible = new Uint8Array(versions.size).fill(1, 0, versions.keys)
   /** Maps each version to the versions that compare-and-sets replaced it with. */
   const successors = new Map<number, number[]>()
@@ -56,7 +51,9 @@ const findPossibleVersions = ({
   return possible
 }
 
-/** Returns the proof of a thin-air read: the read and, transitively, the compare-and-sets that installed what it saw. */
+/**
+ * Returns the proof of a thin-air read: the read and, transitively, the compare-and-sets that installed what it saw.
+ */
 const findCore = ({ size, observed, installed, start }: RegisterColumns, op: number): number[] => {
   const ops = new Set([op])
   const wanted = new Set([observed[op]!])

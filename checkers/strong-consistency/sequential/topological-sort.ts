@@ -7,10 +7,7 @@ import type { BlockGraph } from './block-graph.ts'
  *
  * @param rank a priority per block: of several ready writes, the lowest goes first. Without it the sort takes O(n).
  */
-export const sortTopologically = (
-  order: BlockGraph,
-  rank?: Float64Array,
-): Int32Array | readonly number[] => {
+export const sortTopologically = (order: BlockGraph, rank?: Float64Array): Int32Array | readonly number[] => {
   const sorting = new TopologicalSorter(order, rank)
   sorting.sortReadyNodes()
   return sorting.size === order.nodes ? sorting.sorted : sorting.cycle()
@@ -20,8 +17,8 @@ export const sortTopologically = (
 const MAX_BROKEN_CYCLES = 64
 
 /**
- * Sorts a graph that contains guessed edges. Returns a topological order if there is one. Otherwise it breaks each cycle by
- * ignoring its cheapest guessed edge, and returns those edges.
+ * Sorts a graph that contains guessed edges. Returns a topological order if there is one. Otherwise it breaks each
+ * cycle by ignoring its cheapest guessed edge, and returns those edges.
  *
  * @param guessed number of the first guessed edge
  */
@@ -37,8 +34,7 @@ export const sortWithGuesses = (
     if (sorting.size === order.nodes) return broken.length === 0 ? sorting.sorted : broken
     let cheapest: number | undefined
     for (const edge of order.along(sorting.cycle()))
-      if (edge >= guessed && (cheapest === undefined || cost(edge) < cost(cheapest)))
-        cheapest = edge
+      if (edge >= guessed && (cheapest === undefined || cost(edge) < cost(cheapest))) cheapest = edge
     if (cheapest === undefined) return broken
     broken.push(cheapest)
     if (broken.length === MAX_BROKEN_CYCLES) return broken
@@ -88,8 +84,8 @@ class TopologicalSorter {
   }
 
   /**
-   * Finds a short cycle among the unsorted nodes. Each has an unsorted predecessor, so walking backwards from any of them
-   * reaches a cycle.
+   * Finds a short cycle among the unsorted nodes. Each has an unsorted predecessor, so walking backwards from any of
+   * them reaches a cycle.
    */
   cycle(): readonly number[] {
     const { order, waits } = this

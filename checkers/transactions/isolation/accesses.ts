@@ -7,8 +7,8 @@ export interface ReadWriteSets {
   /** The transaction's number. */
   readonly one: number
   /**
-   * Maps each key to the transaction's first read of it. Reads that follow the transaction's own write are left out. Empty
-   * unless the transaction committed.
+   * Maps each key to the transaction's first read of it. Reads that follow the transaction's own write are left out.
+   * Empty unless the transaction committed.
    */
   readonly reads: ReadonlyMap<number, number>
   /** The micro-operation that last wrote each key. */
@@ -23,8 +23,7 @@ export function* listReadWriteSets(transactions: TransactionColumns): Iterable<R
     const writes = new Map<number, number>()
     for (let at = first[txn]!; at < end[txn]!; at++)
       if (kind[at] !== READ) writes.set(key[at]!, at)
-      else if (outcome[txn] === OK && !writes.has(key[at]!) && !reads.has(key[at]!))
-        reads.set(key[at]!, at)
+      else if (outcome[txn] === OK && !writes.has(key[at]!) && !reads.has(key[at]!)) reads.set(key[at]!, at)
     yield { one: txn, reads, writes }
   }
 }
@@ -33,13 +32,7 @@ export function* listReadWriteSets(transactions: TransactionColumns): Iterable<R
  * Returns 'no read completed' if no committed transaction has a read, because the check then proves nothing.
  * O(micro-operations)
  */
-export const vacuousReason = ({
-  size,
-  first,
-  end,
-  kind,
-  outcome,
-}: TransactionColumns): string | undefined => {
+export const vacuousReason = ({ size, first, end, kind, outcome }: TransactionColumns): string | undefined => {
   for (let txn = 0; txn < size; txn++)
     if (outcome[txn] === OK && kind.subarray(first[txn], end[txn]).includes(READ)) return undefined
   return 'no read completed'

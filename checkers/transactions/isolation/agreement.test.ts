@@ -1,4 +1,6 @@
-/** Compares the isolation levels with their definitions on small random histories, and checks the proofs of violations. */
+/**
+ * Compares the isolation levels with their definitions on small random histories, and checks the proofs of violations.
+ */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited, type Verdict } from '../../core/checker.ts'
@@ -53,21 +55,16 @@ const listViolatedLevels = ({ stats = {} }: Verdict): ReadonlySet<string> =>
 type Step = readonly [f: string, key: string, value: unknown]
 
 /**
- * Rewrites the history as if its keys had started with the values in `initial`. One read in 19 is left unchanged, to create
- * violations.
+ * Rewrites the history as if its keys had started with the values in `initial`. One read in 19 is left unchanged, to
+ * create violations.
  */
 const withInitialValues = (history: History, initial: InitialState): History =>
   History.from(
     [...history].map(({ process, type, f, value }, at): EventInput => {
       const seen = (value as readonly Step[]).map(([kind, key, read], index): Step => {
         const begin = initial[key]
-        if (type !== 'ok' || kind !== 'r' || begin === undefined || (at + index) % 19 === 0)
-          return [kind, key, read]
-        return [
-          kind,
-          key,
-          Array.isArray(begin) ? [...begin, ...(read as unknown[])] : (read ?? begin),
-        ]
+        if (type !== 'ok' || kind !== 'r' || begin === undefined || (at + index) % 19 === 0) return [kind, key, read]
+        return [kind, key, Array.isArray(begin) ? [...begin, ...(read as unknown[])] : (read ?? begin)]
       })
       return { process, type, f, value: seen }
     }),
@@ -129,8 +126,7 @@ test('a history that is valid at a level is valid at every weaker level', () => 
       const valid = (level: string) => checkers[type](level)(history!, unlimited).valid
       for (const level of isolationLevels)
         if (valid(level) === true)
-          for (const weaker of listImpliedLevels(level))
-            expect([weaker, valid(weaker)]).toEqual([weaker, true])
+          for (const weaker of listImpliedLevels(level)) expect([weaker, valid(weaker)]).toEqual([weaker, true])
     }),
     { numRuns: Math.ceil(numRuns / 10) },
   )

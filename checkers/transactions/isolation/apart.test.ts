@@ -71,11 +71,6 @@ test.each(kinds)('a G-single is found among many other transactions %s', (_, key
   const history = createHistoryBuilders('rw-register').oneByOne('wx1wy1', 'rywy2', 'rx1ry2')
   for (const level of ['serializable', 'snapshot-isolation'])
     expect(
-      summarizeVerdict(
-        createRwRegisterChecker(level)(
-          withManyTransactions(history, 'rw-register', keys),
-          unlimited,
-        ),
-      ),
+      summarizeVerdict(createRwRegisterChecker(level)(withManyTransactions(history, 'rw-register', keys), unlimited)),
     ).toMatchObject({ types: ['G-single-item'], not: 'consistent-view, repeatable-read' })
 })

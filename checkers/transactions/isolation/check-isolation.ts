@@ -39,24 +39,23 @@ import { WriterIndex } from './writers.ts'
 /** A data type's search for invalid reads and dependency cycles. */
 export interface AnomalySearch {
   /** Adds the anomalies to the tally. @throws LimitExceededError */
-  readonly find: (
-    transactions: TransactionColumns,
-    tally: AnomalyTally,
-    meter: ResourceMeter,
-  ) => void
+  readonly find: (transactions: TransactionColumns, tally: AnomalyTally, meter: ResourceMeter) => void
   /**
-   * Whether the search infers a version order. Such a search always runs, even if the commit-order search has already proven
-   * the requested level.
+   * Whether the search infers a version order. Such a search always runs, even if the commit-order search has already
+   * proven the requested level.
    */
   readonly knowsVersions: boolean
 }
 
-/** The levels that hold if the search for invalid reads and cycles finds nothing, provided that written values are unique. */
+/**
+ * The levels that hold if the search for invalid reads and cycles finds nothing, provided that written values are
+ * unique.
+ */
 const CYCLE_LEVELS = ['strong-read-committed', 'cursor-stability']
 
 /**
- * The step budget, about a second's worth, for deciding the levels that the user did not request. Linear-time work is not
- * counted.
+ * The step budget, about a second's worth, for deciding the levels that the user did not request. Linear-time work is
+ * not counted.
  */
 const SPARE_STEPS = 60_000_000
 
@@ -101,8 +100,8 @@ class IsolationCheck {
   private readonly transactions: TransactionColumns
   private readonly scans: readonly PredicateScan[]
   /**
-   * One tally for each search, the most precise search first. The verdict shows the first tally that has a violation of the
-   * requested level.
+   * One tally for each search, the most precise search first. The verdict shows the first tally that has a violation of
+   * the requested level.
    */
   private readonly cycles: AnomalyTally
   private readonly weak = new AnomalyTally()
@@ -115,7 +114,9 @@ class IsolationCheck {
   /** Set if a time or memory limit ended the check. */
   private limitMessage: string | undefined
   private hasCheckedReads = false
-  /** Set if the user chose sources of version order, but duplicate writes or predicate reads keep us from applying them. */
+  /**
+   * Set if the user chose sources of version order, but duplicate writes or predicate reads keep us from applying them.
+   */
   private lacksVersions = false
   private spareSteps = SPARE_STEPS
 
@@ -126,14 +127,12 @@ class IsolationCheck {
     choice: IsolationOptions,
     private readonly meter: ResourceMeter,
   ) {
-    // With `tolerate`, describe every anomaly. Each round removes only the described anomalies, so a cap would add rounds.
+    // With `tolerate`, describe every anomaly. Each round removes only the described anomalies, so a cap would add
+    // rounds.
     this.cycles = new AnomalyTally(choice.tolerate && Number.POSITIVE_INFINITY)
-    const rows =
-      type === 'rw-register' ? readRows(history, Object.keys(choice.initials ?? {})) : undefined
+    const rows = type === 'rw-register' ? readRows(history, Object.keys(choice.initials ?? {})) : undefined
     const initials =
-      rows?.initials === undefined
-        ? choice
-        : { ...choice, initials: { ...choice.initials, ...rows.initials } }
+      rows?.initials === undefined ? choice : { ...choice, initials: { ...choice.initials, ...rows.initials } }
     this.transactions = buildTransactionColumns(rows?.history ?? history, type, initials, {
       deletes: true,
     })
@@ -167,19 +166,11 @@ class IsolationCheck {
   private prepare(): void {
     const { transactions, type, scans, meter } = this
     const writers = new WriterIndex(transactions)
-    const reason = describeDuplicateWrites(
-      transactions,
-      writers,
-      type === 'list-append' ? 'append' : 'write',
-    )
+    const reason = describeDuplicateWrites(transactions, writers, type === 'list-append' ? 'append' : 'write')
     if (reason !== undefined) this.blindSpot = { code: 'duplicate-writes', reason }
-    else if (scans.length > 0)
-      this.blindSpot = 'the history has predicate reads: expected only reads of single keys'
+    else if (scans.length > 0) this.blindSpot = 'the history has predicate reads: expected only reads of single keys'
     if (type === 'list-append' && reason !== undefined) return
-    this.decider = new IsolationDecider(
-      buildCommitOrderProblem(transactions, type, scans, writers, meter),
-      meter,
-    )
+    this.decider = new IsolationDecider(buildCommitOrderProblem(transactions, type, scans, writers, meter), meter)
   }
 
   /** Whether the commit-order search proves the level within its linear-time budget. */
@@ -209,11 +200,9 @@ class IsolationCheck {
   }
 
   private decideOthers(): void {
-    // For registers, decide the plain levels (e.g. serializable) first. That search also decides their strong-session and
-    // strict variants.
-    const first = [...levelDefinitions].filter(
-      ([, { given }]) => given === NO_ORDER && this.type === 'rw-register',
-    )
+    // For registers, decide the plain levels (e.g. serializable) first. That search also decides their strong-session
+    // and strict variants.
+    const first = [...levelDefinitions].filter(([, { given }]) => given === NO_ORDER && this.type === 'rw-register')
     for (const [name, { given }] of [...first, ...levelDefinitions])
       if (given !== REAL_TIME || this.transactions.history.hasRealTime) this.decide(name)
     if (!weakLevels.has(this.requested)) this.searchWeak()
@@ -221,15 +210,12 @@ class IsolationCheck {
 
   private searchWeak(): void {
     if (this.decider?.proven.has('causal')) return
-    this.addSearched(
-      findWeakLevelViolations(this.transactions, this.type, this.requested, this.weak, this.meter),
-    )
+    this.addSearched(findWeakLevelViolations(this.transactions, this.type, this.requested, this.weak, this.meter))
   }
 
   private addSearched(names: readonly string[]): void {
     if (this.blindSpot !== undefined) return
-    for (const name of names)
-      for (const weaker of listImpliedLevels(name)) this.searched.add(weaker)
+    for (const name of names) for (const weaker of listImpliedLevels(name)) this.searched.add(weaker)
   }
 
   private decide(name: string): void {
@@ -238,8 +224,7 @@ class IsolationCheck {
     if (decider === undefined || this.searched.has(name) || violated.has(name)) return
     const before = decider.steps
     decider.decide(name, name === requested ? Number.POSITIVE_INFINITY : this.spareSteps)
-    if (name !== requested)
-      this.spareSteps = Math.max(0, this.spareSteps - (decider.steps - before))
+    if (name !== requested) this.spareSteps = Math.max(0, this.spareSteps - (decider.steps - before))
   }
 
   private types(): readonly string[] {
@@ -247,18 +232,14 @@ class IsolationCheck {
   }
 
   private isProven(name: string): boolean {
-    return (
-      this.hasCheckedReads && (this.searched.has(name) || this.decider?.proven.has(name) === true)
-    )
+    return this.hasCheckedReads && (this.searched.has(name) || this.decider?.proven.has(name) === true)
   }
 
   private conclude(): Verdict {
     const { transactions, requested } = this
     const tallies = [this.cycles, this.weak, this.orders]
     const found = new Map(tallies.toReversed().flatMap((tally) => [...tally.found]))
-    const { not, alsoNot, strongest, undecided } = classifyLevels(found.keys(), (name) =>
-      this.isProven(name),
-    )
+    const { not, alsoNot, strongest, undecided } = classifyLevels(found.keys(), (name) => this.isProven(name))
     const formatLevels = (names: readonly string[]): string => names.join(', ') || 'none'
     const stats = {
       transactions: transactions.size,
@@ -271,8 +252,7 @@ class IsolationCheck {
     const violations = tallies
       .map(({ anomalies }) => anomalies.filter(({ type }) => isForbiddenAtLevel(requested, type)))
       .find((anomalies) => anomalies.length > 0)
-    const unknownReason =
-      this.isProven(requested) && !this.lacksVersions ? undefined : this.describeDoubt(requested)
+    const unknownReason = this.isProven(requested) && !this.lacksVersions ? undefined : this.describeDoubt(requested)
     const vacuous = this.scans.length === 0 ? vacuousReason(transactions) : undefined
     return makeVerdict(violations ?? [], [unknownReason], stats, vacuous)
   }

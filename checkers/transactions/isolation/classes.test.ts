@@ -24,9 +24,7 @@ const edges = fc
     { maxLength: 12, selector: ({ from, to, relation }) => `${from} ${to} ${relation}` },
   )
   // Process and real-time edges always point forwards.
-  .map((all) =>
-    all.filter(({ from, to, relation }) => (relation >= PROCESS ? from < to : from !== to)),
-  )
+  .map((all) => all.filter(({ from, to, relation }) => (relation >= PROCESS ? from < to : from !== to)))
 
 const listSimpleCycles = (all: readonly Edge[]): readonly (readonly Edge[])[] => {
   const found: (readonly Edge[])[] = []
@@ -37,8 +35,7 @@ const listSimpleCycles = (all: readonly Edge[]): readonly (readonly Edge[])[] =>
       return
     }
     for (const edge of all)
-      if (edge.from === to && edge.to >= path[0]!.from && !path.some(({ from }) => from === to))
-        follow([...path, edge])
+      if (edge.from === to && edge.to >= path[0]!.from && !path.some(({ from }) => from === to)) follow([...path, edge])
   }
   for (const edge of all) if (edge.to > edge.from) follow([edge])
   return found
@@ -56,8 +53,8 @@ const classifyCycle = (cycle: readonly Edge[]): string => {
 
 const orders = ['', '-process', '-realtime']
 /**
- * For each cycle class: the worse classes that suppress it. For example, G1c is not reported if there is a G0. A class is
- * also suppressed by its own variant with fewer orders: G0 suppresses G0-realtime.
+ * For each cycle class: the worse classes that suppress it. For example, G1c is not reported if there is a G0. A class
+ * is also suppressed by its own variant with fewer orders: G0 suppresses G0-realtime.
  */
 const suppressedBy: Readonly<Record<string, readonly string[]>> = {
   G0: [],
@@ -78,9 +75,7 @@ const expectedClasses = (all: readonly Edge[]): ReadonlyMap<string, number> => {
     const order = orders.findLastIndex((suffix) => type.endsWith(suffix))
     const base = type.slice(0, type.length - orders[order]!.length)
     const fewer = orders.slice(0, order).map((suffix) => base + suffix)
-    const others = suppressedBy[base]!.flatMap((one) =>
-      orders.slice(0, order + 1).map((o) => one + o),
-    )
+    const others = suppressedBy[base]!.flatMap((one) => orders.slice(0, order + 1).map((o) => one + o))
     return ![...fewer, ...others].some((one) => lengths.has(one))
   })
   return new Map(kept)
@@ -97,9 +92,7 @@ test('the cycle classes of a random graph and their shortest cycles match brute 
         const found = classifyCycles(component(), () => true)
         const wanted = expectedClasses(inside)
         for (const { type, steps } of found) {
-          expect(steps.map(({ to }) => to)).toEqual(
-            [...steps.slice(1), steps[0]!].map(({ from }) => from),
-          )
+          expect(steps.map(({ to }) => to)).toEqual([...steps.slice(1), steps[0]!].map(({ from }) => from))
           expect(classifyCycle(steps)).toBe(type)
           expect(steps).toHaveLength(wanted.get(type)!)
         }

@@ -9,10 +9,11 @@
  * - G-nonadjacent: an rw edge is on a cycle in which no two rw edges are adjacent.
  * - G2: an rw edge is on any cycle.
  *
- * It repeats this with process edges, then with real-time edges. A class suppresses the classes that it implies. Example: T1
- * -ww-> T2 -rw-> T1 is reported as G-single-item, and not also as G2-item.
+ * It repeats this with process edges, then with real-time edges. A class suppresses the classes that it implies.
+ * Example: T1 -ww-> T2 -rw-> T1 is reported as G-single-item, and not also as G2-item.
  *
- * Each pass over components is linear. The search for the shortest example has a budget; beyond it, a longer cycle is shown.
+ * Each pass over components is linear. The search for the shortest example has a budget; beyond it, a longer cycle is
+ * shown.
  */
 import { type Components, findComponents, isCyclic } from '../../shared/components.ts'
 import { buildDigraph, type Digraph, EdgeList } from '../../shared/graph.ts'
@@ -27,7 +28,10 @@ export interface ClassifiedCycle {
   readonly steps: readonly DependencyEdge[]
 }
 
-/** A cycle may use dependency edges only, process edges too, or real-time edges too. Each case adds a suffix to the class name. */
+/**
+ * A cycle may use dependency edges only, process edges too, or real-time edges too. Each case adds a suffix to the
+ * class name.
+ */
 const orders = [
   { suffix: '', order: 0, newest: 0 },
   { suffix: '-process', order: PROCESS, newest: PROCESS },
@@ -41,10 +45,8 @@ const MAX_EDGE_VISITS = 400_000
  * The cycle classes of a component, worst first. O(nodes + edges), plus the searches for cycles.
  * @param wanted whether to find an example of a class
  */
-export const classifyCycles = (
-  graph: Digraph,
-  wanted: (type: string) => boolean,
-): readonly ClassifiedCycle[] => new CycleClassifier(graph, wanted).findAll()
+export const classifyCycles = (graph: Digraph, wanted: (type: string) => boolean): readonly ClassifiedCycle[] =>
+  new CycleClassifier(graph, wanted).findAll()
 
 class CycleClassifier {
   private readonly cycles: ClassifiedCycle[] = []
@@ -95,26 +97,15 @@ class CycleClassifier {
     const nonadjacentEdges = this.findNonadjacentEdges(relations)
     if (nonadjacentEdges.length > 0) {
       const dependencyComponents = findComponents(this.graph, WW | WR | order | PASS)
-      const pairs = nonadjacentEdges.map(
-        (edge) => [this.sourceNode(edge), this.graph.to[edge]!] as const,
-      )
-      const closing = findClosingEdges(
-        this.graph,
-        dependencyComponents,
-        WW | WR | order | PASS,
-        pairs,
-        MAX_EDGE_VISITS,
-      )
+      const pairs = nonadjacentEdges.map((edge) => [this.sourceNode(edge), this.graph.to[edge]!] as const)
+      const closing = findClosingEdges(this.graph, dependencyComponents, WW | WR | order | PASS, pairs, MAX_EDGE_VISITS)
       if (closing.length > 0) {
         this.hasGSingle = true
         const edges = closing.map((index) => nonadjacentEdges[index]!)
         this.addCycle(`G-single-item${suffix}`, edges, relations, { single: true })
         return
       }
-      if (
-        !this.hasGNonadjacent &&
-        this.hasSimpleCycle(nonadjacentEdges, relations, dependencyComponents)
-      ) {
+      if (!this.hasGNonadjacent && this.hasSimpleCycle(nonadjacentEdges, relations, dependencyComponents)) {
         this.hasGNonadjacent = true
         this.addCycle(`G-nonadjacent-item${suffix}`, nonadjacentEdges, relations, {
           adjacent: false,
@@ -137,8 +128,8 @@ class CycleClassifier {
   }
 
   /**
-   * Finds the rw edges that lie on a closed walk with no two rw edges in a row. To forbid two in a row, each node is split
-   * into two copies: rw edges lead to the second copy, which has no outgoing rw edges.
+   * Finds the rw edges that lie on a closed walk with no two rw edges in a row. To forbid two in a row, each node is
+   * split into two copies: rw edges lead to the second copy, which has no outgoing rw edges.
    */
   private findNonadjacentEdges(relations: number): readonly number[] {
     const { size, offset, to, relation } = this.graph
@@ -163,35 +154,23 @@ class CycleClassifier {
   }
 
   /**
-   * Whether one of the rw edges lies on a simple G-nonadjacent cycle, not just on a closed walk. The two can differ only if
-   * the graph also has a cycle without rw edges (G0 or G1c), which the walk may pass through.
+   * Whether one of the rw edges lies on a simple G-nonadjacent cycle, not just on a closed walk. The two can differ
+   * only if the graph also has a cycle without rw edges (G0 or G1c), which the walk may pass through.
    */
-  private hasSimpleCycle(
-    edges: readonly number[],
-    relations: number,
-    dependencyComponents: Components,
-  ): boolean {
+  private hasSimpleCycle(edges: readonly number[], relations: number, dependencyComponents: Components): boolean {
     if (!isCyclic(dependencyComponents)) return true
     const steps = this.findShortestCycle(edges, { relations: relations | PASS, adjacent: false })
     return steps !== undefined && isSimplePath(steps)
   }
 
-  private addCycle(
-    type: string,
-    edges: readonly number[],
-    relations: number,
-    rules: Partial<CycleRules> = {},
-  ): void {
+  private addCycle(type: string, edges: readonly number[], relations: number, rules: Partial<CycleRules> = {}): void {
     const all = { relations: relations | PASS, adjacent: true, ...rules }
     const steps = this.wanted(type) ? this.findShortestCycle(edges, all)! : []
     this.cycles.push({ type, steps })
   }
 
   /** The shortest cycle through any of the edges that can be found within the budget. */
-  private findShortestCycle(
-    edges: readonly number[],
-    rules: CycleRules,
-  ): readonly DependencyEdge[] | undefined {
+  private findShortestCycle(edges: readonly number[], rules: CycleRules): readonly DependencyEdge[] | undefined {
     const { paths } = this
     const minLength = rules.adjacent ? 2 : 4
     const until = paths.visits + MAX_EDGE_VISITS

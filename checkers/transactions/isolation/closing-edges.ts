@@ -1,9 +1,9 @@
 /**
  * Finds the rw edges that form a cycle with dependency edges alone (Adya's G-single).
  *
- * An edge a -rw-> b does so if dependencies lead from b to a. These reachability queries run 32 at a time: each gets one
- * bit, which is set at b's component and propagated in topological order. For example, with b -ww-> c -wr-> a the bit moves
- * from b to c to a, so the edge closes a cycle. Each batch takes O(nodes + edges).
+ * An edge a -rw-> b does so if dependencies lead from b to a. These reachability queries run 32 at a time: each gets
+ * one bit, which is set at b's component and propagated in topological order. For example, with b -ww-> c -wr-> a the
+ * bit moves from b to c to a, so the edge closes a cycle. Each batch takes O(nodes + edges).
  */
 import type { Components } from '../../shared/components.ts'
 import type { Digraph } from '../../shared/graph.ts'

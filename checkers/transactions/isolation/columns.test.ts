@@ -20,8 +20,7 @@ const txn = (type: EventInput['type'], process: number, value: unknown): EventIn
   value,
 })
 
-const columnsOf = (type: DataType, ...events: EventInput[]) =>
-  buildTransactionColumns(History.from(events), type)
+const columnsOf = (type: DataType, ...events: EventInput[]) => buildTransactionColumns(History.from(events), type)
 
 describe('the columns of a history', () => {
   const columns = columnsOf(

@@ -1,33 +1,20 @@
 /**
- * Stores the transactions of a history in typed arrays, for speed. Some arrays have one entry per transaction, in invocation
- * order; the others have one entry per micro-operation (a read, write or append).
+ * Stores the transactions of a history in typed arrays, for speed. Some arrays have one entry per transaction, in
+ * invocation order; the others have one entry per micro-operation (a read, write or append).
  *
  * A committed transaction's micro-operations come from its completion event. For any other outcome they come from the
  * invocation, so the reads have no values.
  */
 
 import { NULL_CODE } from '../../core/history/elements.ts'
-import {
-  type History,
-  INFO,
-  INVOKE,
-  type Key,
-  NEMESIS,
-  NONE,
-  OK,
-} from '../../core/history/history.ts'
+import { type History, INFO, INVOKE, type Key, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { type MicroOperations, SCALAR } from '../../core/history/micro-operations.ts'
 import { TRANSACTION } from '../../core/history/values.ts'
 import { getOwnValue } from '../../core/maps.ts'
 import { UnsupportedOperationError } from '../../core/model.ts'
 import { unexpectedOperationError } from '../../shared/define-checker.ts'
 import { filterIndices } from '../../shared/sorting.ts'
-import {
-  type DataType,
-  type EncodedInitialValues,
-  encodeInitialValues,
-  type InitialValues,
-} from './initial.ts'
+import { type DataType, type EncodedInitialValues, encodeInitialValues, type InitialValues } from './initial.ts'
 
 export { NULL_CODE, SCALAR }
 
@@ -63,8 +50,8 @@ export interface TransactionColumns {
   /** The key of each micro-operation, as a number from 0 to `keys` - 1. */
   readonly key: Int32Array
   /**
-   * The value that each micro-operation wrote or read, as an integer code (NULL_CODE for null). For a list read, it is the
-   * number of a stored list that starts with the elements read: see `core/history/lists.ts`.
+   * The value that each micro-operation wrote or read, as an integer code (NULL_CODE for null). For a list read, it is
+   * the number of a stored list that starts with the elements read: see `core/history/lists.ts`.
    */
   readonly value: Int32Array
   /** The length of the list that a micro-operation read, or SCALAR if its value is not a list. */
@@ -90,28 +77,22 @@ export const buildTransactionColumns = (
   type: DataType,
   initials: InitialValues = {},
   { deletes = false } = {},
-): TransactionColumns =>
-  new TransactionParser(history, type, initials, deletes && type === 'rw-register').read()
+): TransactionColumns => new TransactionParser(history, type, initials, deletes && type === 'rw-register').read()
 
 /** The name of a key in the original history. */
 export const getKeyName = ({ names }: TransactionColumns, key: number): Key => names.keys[key]!
 
 /** The value that a code stands for. */
-export const valueOfCode = ({ names }: TransactionColumns, code: number): unknown =>
-  names.elements.value(code)
+export const valueOfCode = ({ names }: TransactionColumns, code: number): unknown => names.elements.value(code)
 
 /** The initial elements of a list. */
 export const initialElements = ({ encodedInitials }: TransactionColumns, key: number): Int32Array =>
-  (encodedInitials.elements.size === 0 ? undefined : encodedInitials.elements.get(key)) ??
-  NO_ELEMENTS
+  (encodedInitials.elements.size === 0 ? undefined : encodedInitials.elements.get(key)) ?? NO_ELEMENTS
 
 const NO_ELEMENTS = new Int32Array(0)
 
 /** The element codes of a list read. A read of nil counts as the empty list. */
-export const readCodes = (
-  { length, value, names }: TransactionColumns,
-  read: number,
-): Int32Array =>
+export const readCodes = ({ length, value, names }: TransactionColumns, read: number): Int32Array =>
   length[read] === SCALAR ? NO_ELEMENTS : names.lists.codes(value[read]!, length[read]!)
 
 /** The micro-operations of transaction `one` that have the wanted kind (READ, APPEND or WRITE). */
@@ -120,19 +101,14 @@ export const listMicroOperationsOfKind = (
   one: number,
   wanted: number,
 ): readonly number[] =>
-  filterIndices(end[one]! - first[one]!, (at) => kind[first[one]! + at] === wanted).map(
-    (at) => first[one]! + at,
-  )
+  filterIndices(end[one]! - first[one]!, (at) => kind[first[one]! + at] === wanted).map((at) => first[one]! + at)
 
 /** The `index` of the transaction's invocation, by which anomalies refer to it. */
-export const getInvocationIndex = (
-  { history, invoked }: TransactionColumns,
-  transaction: number,
-): number => history.columns.index[invoked[transaction]!]!
+export const getInvocationIndex = ({ history, invoked }: TransactionColumns, transaction: number): number =>
+  history.columns.index[invoked[transaction]!]!
 
 /** The memory that the columns use in addition to the history's. */
-export const countColumnBytes = ({ size, owner }: TransactionColumns): number =>
-  size * 21 + owner.length * 5
+export const countColumnBytes = ({ size, owner }: TransactionColumns): number => size * 21 + owner.length * 5
 
 class TransactionParser {
   private readonly names: MicroOperations
@@ -140,7 +116,9 @@ class TransactionParser {
   private readonly owner: Int32Array
   private readonly written: number
   private readonly encodedInitials: EncodedInitialValues
-  /** The columns of the same names in `MicroOperations`. They are copied if `encodeListsAsScalars` has to change them. */
+  /**
+   * The columns of the same names in `MicroOperations`. They are copied if `encodeListsAsScalars` has to change them.
+   */
   private value: Int32Array
   private length: Int32Array
 
@@ -181,8 +159,7 @@ class TransactionParser {
     const { history, names, kind, owner, value, length } = this
     const { type, process, partner } = history.columns
     let size = 0
-    for (let at = 0; at < history.length; at++)
-      if (type[at] === INVOKE && process[at] !== NEMESIS) size++
+    for (let at = 0; at < history.length; at++) if (type[at] === INVOKE && process[at] !== NEMESIS) size++
     const columns = {
       invoked: new Int32Array(size),
       completed: new Int32Array(size),
@@ -218,8 +195,7 @@ class TransactionParser {
     // A list of micro-operations is a transaction, whatever the operation's `f` is.
     if (this.history.fs[f[invoked]!] !== 'txn' && value.kind[valueEvent] !== TRANSACTION)
       throw unexpectedOperationError(this.history, invoked, '"txn"')
-    if (key[invoked] !== NONE)
-      throw this.error(invoked, 'it has a key: expected keys in the micro-operations alone')
+    if (key[invoked] !== NONE) throw this.error(invoked, 'it has a key: expected keys in the micro-operations alone')
     const number = this.transaction(valueEvent)
     const first = number === NONE ? 0 : this.names.first(number)
     const end = number === NONE ? 0 : this.names.end(number)
@@ -251,8 +227,7 @@ class TransactionParser {
     const lists = this.written === APPEND
     const isWellFormed =
       kind === READ
-        ? !isCommitted ||
-          (lists ? length[at] !== SCALAR || value[at] === NULL_CODE : length[at] === SCALAR)
+        ? !isCommitted || (lists ? length[at] !== SCALAR || value[at] === NULL_CODE : length[at] === SCALAR)
         : kind === this.written && length[at] === SCALAR && (deletes || value[at] !== NULL_CODE)
     if (isWellFormed && (kind === READ || deletes || !this.repeatsInitialValue(at))) return
     if (isWellFormed)
@@ -278,12 +253,7 @@ class TransactionParser {
   }
 
   /** Checks that the completion has the same micro-operations as the invocation, apart from the values read. */
-  private checkMatchesInvocation(
-    invoked: number,
-    completed: number,
-    first: number,
-    end: number,
-  ): void {
+  private checkMatchesInvocation(invoked: number, completed: number, first: number, end: number): void {
     const { value } = this.history.columns
     if (value.kind[invoked] !== TRANSACTION) return
     const { value: code } = this
@@ -305,9 +275,7 @@ class TransactionParser {
   }
 
   private error(position: number, message: string): UnsupportedOperationError {
-    return new UnsupportedOperationError(
-      `operation ${this.history.columns.index[position]}: ${message}`,
-    )
+    return new UnsupportedOperationError(`operation ${this.history.columns.index[position]}: ${message}`)
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Finds the cyclic components of the dependency graph, and reports the shortest cycle of each class with a reason for every
- * edge. Independent code verifies each cycle against the transactions before it is reported.
+ * Finds the cyclic components of the dependency graph, and reports the shortest cycle of each class with a reason for
+ * every edge. Independent code verifies each cycle against the transactions before it is reported.
  */
 import type { Anomaly } from '../../core/checker.ts'
 import { findCyclicComponents } from '../../shared/components.ts'
@@ -49,9 +49,7 @@ export const findCycles = (
   // cycles.
   if (isAcyclic(graph)) return
   addProcessOrder(transactions, edges)
-  const all = findCyclicComponents(buildDigraph(edges)).toSorted(
-    (a, b) => a.nodes.length - b.nodes.length,
-  )
+  const all = findCyclicComponents(buildDigraph(edges)).toSorted((a, b) => a.nodes.length - b.nodes.length)
   for (const { nodes, graph: component } of all) {
     meter.poll()
     for (const { type, steps } of classifyCycles(component(), (one) => tally.wants(one))) {
@@ -81,12 +79,8 @@ const describeCycle = (
   const names = new Map(steps.map(({ from }, index) => [from, `T${index + 1}`]))
   const name = (one: number): string => names.get(one)!
   const whys = steps.map(({ from, to }, index) => reasons[index]!.why(name(from), name(to)))
-  const lines = steps.map(
-    ({ from, to }, index) => `${name(from)} < ${name(to)}, because ${whys[index]}`,
-  )
-  const legend = [...names].map(
-    ([one, short]) => `${short} is operation ${getInvocationIndex(transactions, one)}`,
-  )
+  const lines = steps.map(({ from, to }, index) => `${name(from)} < ${name(to)}, because ${whys[index]}`)
+  const legend = [...names].map(([one, short]) => `${short} is operation ${getInvocationIndex(transactions, one)}`)
   return {
     summary: `${elideMiddle(lines, 0).join('; ')}: a contradiction (${elideMiddle(legend, 1).join(', ')})`,
     ops: toInvocationIndexes(transactions, [...names.keys(), ...witnesses]),

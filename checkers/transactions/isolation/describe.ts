@@ -1,13 +1,6 @@
 /** Formats transactions, keys and values for anomaly descriptions. */
 import { primitive, show } from '../../core/model.ts'
-import {
-  getInvocationIndex,
-  getKeyName,
-  NULL_CODE,
-  SCALAR,
-  type TransactionColumns,
-  valueOfCode,
-} from './columns.ts'
+import { getInvocationIndex, getKeyName, NULL_CODE, SCALAR, type TransactionColumns, valueOfCode } from './columns.ts'
 import type { WriterIndex } from './writers.ts'
 
 /** How many trailing elements of a list are shown. */
@@ -46,10 +39,7 @@ export const describeRead = (transactions: TransactionColumns, read: number): st
   `${formatKey(transactions, transactions.key[read]!)} = ${formatRead(transactions, read)}`
 
 /** Converts transaction numbers to the history indexes of their invocations, sorted and without duplicates. */
-export const toInvocationIndexes = (
-  transactions: TransactionColumns,
-  of: readonly number[],
-): readonly number[] =>
+export const toInvocationIndexes = (transactions: TransactionColumns, of: readonly number[]): readonly number[] =>
   [...new Set(of)].sort((a, b) => a - b).map((one) => getInvocationIndex(transactions, one))
 
 /** Describes the first value that was written twice to one key, if any. A read of such a value has no unique writer. */

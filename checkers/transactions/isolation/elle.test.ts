@@ -2,13 +2,7 @@
 import { expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { History } from '../../core/history/history.ts'
-import {
-  by,
-  createHistoryBuilders,
-  fail,
-  info,
-  parseMicroOperations,
-} from '../../testing/transactions.ts'
+import { by, createHistoryBuilders, fail, info, parseMicroOperations } from '../../testing/transactions.ts'
 import { summarizeVerdict } from '../../testing/verdicts.ts'
 import { createListAppendChecker } from '../list-append.ts'
 import { createRwRegisterChecker } from '../rw-register.ts'
@@ -119,13 +113,7 @@ const listCases: readonly Case[] = [
   },
   {
     name: 'incompatible reads that contradict process order are also G0-process, where Elle reports only real time',
-    history: lists.oneByOne(
-      by(0, 'ax1'),
-      by(0, 'ax3'),
-      by(1, 'rx13'),
-      by(0, 'ax2'),
-      by(1, 'rx123'),
-    ),
+    history: lists.oneByOne(by(0, 'ax1'), by(0, 'ax3'), by(1, 'rx13'), by(0, 'ax2'), by(1, 'rx123')),
     types: ['G0-process', 'incompatible-order'],
     not: 'read-committed, strong-session-read-uncommitted',
   },
@@ -181,9 +169,7 @@ const registerCases: readonly (Case & { readonly sources?: readonly VersionOrder
 ]
 
 test.each(listCases)('$name', ({ history, types, not }) => {
-  expect(
-    summarizeVerdict(createListAppendChecker('strict-serializable')(history, unlimited)),
-  ).toMatchObject({
+  expect(summarizeVerdict(createListAppendChecker('strict-serializable')(history, unlimited))).toMatchObject({
     types,
     not,
   })

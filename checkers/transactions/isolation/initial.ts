@@ -33,8 +33,7 @@ export const encodeInitialValues = (
 ): EncodedInitialValues => {
   const initial = new Int32Array(keys.length).fill(NULL_CODE)
   const lists = new Map<number, Int32Array>()
-  if (chosen.initial === undefined && chosen.initials === undefined)
-    return { initial, elements: lists }
+  if (chosen.initial === undefined && chosen.initials === undefined) return { initial, elements: lists }
   const { initials = {} } = chosen
   validateInitialValues(type, chosen)
   for (const [key, name] of keys.entries()) {
@@ -49,12 +48,13 @@ export const encodeInitialValues = (
   return { initial, elements: lists }
 }
 
-/** Returns `chosen` after validating it: a register may start with any value, a list only with a list. @throws UnsupportedOperationError */
+/**
+ * Returns `chosen` after validating it: a register may start with any value, a list only with a list.
+ * @throws UnsupportedOperationError
+ */
 export const validateInitialValues = <T extends InitialValues>(type: DataType, chosen: T): T => {
   const all = [chosen.initial ?? null, ...Object.values(chosen.initials ?? {})]
   const wrong = all.find((value) => value !== null && !Array.isArray(value))
   if (type === 'rw-register' || wrong === undefined) return chosen
-  throw new UnsupportedOperationError(
-    `initial state ${JSON.stringify(wrong)}: expected a list of elements`,
-  )
+  throw new UnsupportedOperationError(`initial state ${JSON.stringify(wrong)}: expected a list of elements`)
 }

@@ -19,7 +19,10 @@ const MAX_UNREPORTED_FRACTION = 1 / 3
 setFlagsFromString('--expose-gc')
 const collectGarbage = runInNewContext('gc') as () => void
 
-/** Ten clients take turns. Each transaction reads two keys and writes the next number to a third. Each key gets 100 writes. */
+/**
+ * Ten clients take turns. Each transaction reads two keys and writes the next number to a third. Each key gets 100
+ * writes.
+ */
 const serialHistory = (read: (values: readonly number[]) => unknown, write: string): History => {
   const builder = new HistoryBuilder()
   const state = new Map<number, number[]>()
@@ -46,11 +49,7 @@ describe.each<[string, Checker, History]>([
   ['list-append', createListAppendChecker('strict-serializable'), lists],
   ['list-append, causal', createListAppendChecker('causal'), lists],
   ['rw-register', createRwRegisterChecker('strict-serializable'), registers],
-  [
-    'rw-register, linearizable-keys',
-    createRwRegisterChecker('strict-serializable', ['linearizable-keys']),
-    registers,
-  ],
+  ['rw-register, linearizable-keys', createRwRegisterChecker('strict-serializable', ['linearizable-keys']), registers],
   ['rw-register, causal', createRwRegisterChecker('causal'), registers],
 ])('the checker for %s', (_, check, history) => {
   test('uses little memory, reports it accurately, and is unknown if the limit is one byte too low', () => {
@@ -70,13 +69,10 @@ const memoryLimit = (maxBytes: number): Limits => ({
 })
 
 /**
- * Runs a check, and returns the peak memory that it reports and an upper bound of its real peak. Both are sampled whenever the
- * check polls its limits.
+ * Runs a check, and returns the peak memory that it reports and an upper bound of its real peak. Both are sampled
+ * whenever the check polls its limits.
  */
-const measurePeakMemory = (
-  check: Checker,
-  history: History,
-): { readonly reported: number; readonly used: number } => {
+const measurePeakMemory = (check: Checker, history: History): { readonly reported: number; readonly used: number } => {
   collectGarbage()
   const before = process.memoryUsage().arrayBuffers
   let [reported, used] = [0, 0]

@@ -33,10 +33,11 @@ const toEvents = (history: History): EventInput[] =>
 
 const steps = ({ value }: EventInput): readonly Step[] => value as readonly Step[]
 
-const changes: Readonly<
-  Record<string, (events: readonly EventInput[], pick: number) => EventInput[]>
-> = {
-  /** Swaps a completion with the following invocation, so that the two transactions overlap and lose their real-time order. */
+const changes: Readonly<Record<string, (events: readonly EventInput[], pick: number) => EventInput[]>> = {
+  /**
+   * Swaps a completion with the following invocation, so that the two transactions overlap and lose their real-time
+   * order.
+   */
   'more transactions overlap': (events, pick) => {
     const changed = [...events]
     for (let at = 1; at < changed.length; at++) {
@@ -76,11 +77,7 @@ describe.each(types)('%s', (type) => {
       fc.property(transactionalHistories(type, 7), (history) => {
         const events = toEvents(history)
         const renamed = (value: unknown): unknown =>
-          typeof value === 'number'
-            ? 1000 - value
-            : Array.isArray(value)
-              ? value.map(renamed)
-              : value
+          typeof value === 'number' ? 1000 - value : Array.isArray(value) ? value.map(renamed) : value
         const keys: Readonly<Record<string, string>> = { x: 'z', y: 'x', z: 'a long name' }
         const others = events.map((event) => ({
           ...event,

@@ -24,8 +24,6 @@ export const minimizeTransactions = (
   type: DataType,
   isWrong: (transactions: TransactionColumns) => boolean,
 ): TransactionColumns => {
-  const kept = minimize([...all.first.keys()], (rest) =>
-    isWrong(restrictTransactions(all, rest, type)),
-  )
+  const kept = minimize([...all.first.keys()], (rest) => isWrong(restrictTransactions(all, rest, type)))
   return restrictTransactions(all, kept, type)
 }

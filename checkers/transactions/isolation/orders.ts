@@ -1,8 +1,8 @@
 /**
  * Adds process order and real-time order to the dependency graph.
  *
- * Real-time order can have O(n²) pairs. Instead, each ok transaction gets a helper node for its completion time. That node
- * links to the next helper node and to the transactions invoked between the two, so 3n edges are enough.
+ * Real-time order can have O(n²) pairs. Instead, each ok transaction gets a helper node for its completion time. That
+ * node links to the next helper node and to the transactions invoked between the two, so 3n edges are enough.
  */
 import { FAIL, NONE, OK } from '../../core/history/history.ts'
 import type { EdgeList } from '../../shared/graph.ts'
@@ -10,10 +10,7 @@ import { PASS, PROCESS, REALTIME } from '../../shared/relations.ts'
 import type { TransactionColumns } from './columns.ts'
 
 /** Links each transaction to the next one of its process, skipping failed ones. O(transactions) */
-export const addProcessOrder = (
-  { size, process, outcome }: TransactionColumns,
-  edges: EdgeList,
-): void => {
+export const addProcessOrder = ({ size, process, outcome }: TransactionColumns, edges: EdgeList): void => {
   const last = new Map<number, number>()
   for (let one = 0; one < size; one++) {
     if (outcome[one] === FAIL) continue

@@ -1,7 +1,7 @@
 /**
- * Finds the shortest cycle through a given edge, by breadth-first search. Helper nodes are not transactions, so the PASS
- * edges that leave them count as length 0. To forbid two rw edges in a row, the search also tracks whether it entered a node
- * by an rw edge.
+ * Finds the shortest cycle through a given edge, by breadth-first search. Helper nodes are not transactions, so the
+ * PASS edges that leave them count as length 0. To forbid two rw edges in a row, the search also tracks whether it
+ * entered a node by an rw edge.
  */
 import type { Digraph } from '../../shared/graph.ts'
 import { PASS, RW } from '../../shared/relations.ts'
@@ -43,12 +43,7 @@ export class PathFinder {
    * The shortest cycle that starts with `edge` and has fewer than `below` edges, if any. O(edges)
    * @param from the source of the edge, which must be a transaction
    */
-  cycle(
-    from: number,
-    edge: number,
-    rules: CycleRules,
-    below: number,
-  ): readonly DependencyEdge[] | undefined {
+  cycle(from: number, edge: number, rules: CycleRules, below: number): readonly DependencyEdge[] | undefined {
     const { graph, stamp, distance, parent, by } = this
     const { offset, to, relation } = graph
     const relations = rules.single === true ? rules.relations & ~RW : rules.relations

@@ -7,7 +7,10 @@ import { dirtyReadChecker } from '../dirty-read.ts'
 import { longForkChecker } from '../long-fork.ts'
 import { monotonicChecker } from '../monotonic/index.ts'
 
-/** Checks a sequential history. Each operation is written `PROCESS F[@KEY] ARGUMENT -> RESULT`, where RESULT may be `!fail`. */
+/**
+ * Checks a sequential history. Each operation is written `PROCESS F[@KEY] ARGUMENT -> RESULT`, where RESULT may be
+ * `!fail`.
+ */
 const judge = (check: Checker, ...operations: readonly string[]): Verdict =>
   check(
     parseHistoryLines(
@@ -35,9 +38,7 @@ describe('causal-reverse on plain writes of rows', () => {
   test('each key is checked separately', () => {
     const keyed = ['0 write@1 61 -> 61', '1 write@2 62 -> 62', '2 read@2 null -> [62]']
     expect(judge(causalReverseChecker, ...keyed).valid).toBe(true)
-    expect(
-      judge(causalReverseChecker, ...keyed, '3 write@2 63 -> 63', '2 read@2 null -> [63]').valid,
-    ).toBe(false)
+    expect(judge(causalReverseChecker, ...keyed, '3 write@2 63 -> 63', '2 read@2 null -> [63]').valid).toBe(false)
   })
 })
 
@@ -45,8 +46,7 @@ describe('dirty-read on plain writes of all rows', () => {
   const writes = ['0 write 1 -> 1', '1 write 2 -> !fail']
 
   test('a read must not see a failed write or part of a write', () => {
-    const read = (rows: string) =>
-      judge(dirtyReadChecker, ...writes, '0 write 3 -> 3', `2 read null -> ${rows}`)
+    const read = (rows: string) => judge(dirtyReadChecker, ...writes, '0 write 3 -> 3', `2 read null -> ${rows}`)
     expect(read('[1,1,1]').valid).toBe(true)
     expect(types(read('[2,2,2]'))).toEqual(['dirty-read'])
     expect(types(read('[3,1,1]'))).toEqual(['inconsistent-read'])
@@ -58,9 +58,7 @@ test('long-fork accepts transactions that are named read and write', () => {
   const read = (process: number, x: number | null, y: number | null) =>
     `${process} read [["r",0,null],["r",1,null]] -> [["r",0,${x}],["r",1,${y}]]`
   expect(judge(longForkChecker, ...writes, read(2, 1, null), read(3, 1, 1)).valid).toBe(true)
-  expect(types(judge(longForkChecker, ...writes, read(2, 1, null), read(3, null, 1)))).toEqual([
-    'long-fork',
-  ])
+  expect(types(judge(longForkChecker, ...writes, read(2, 1, null), read(3, null, 1)))).toEqual(['long-fork'])
 })
 
 describe('monotonic', () => {
@@ -70,19 +68,13 @@ describe('monotonic', () => {
     const inc = '0 inc 0 -> {"0":1}'
     expect(judge(monotonicChecker, inc, read(1, 1, null), read(1, 2, 0)).valid).toBe(true)
     expect(types(judge(monotonicChecker, inc, read(0, 0, 1)))).toEqual(['non-monotonic-read'])
-    expect(types(judge(monotonicChecker, inc, read(1, 1, 2), read(2, 2, 1)))).toEqual([
-      'cyclic-reads',
-    ])
+    expect(types(judge(monotonicChecker, inc, read(1, 1, 2), read(2, 2, 1)))).toEqual(['cyclic-reads'])
   })
 
   test('a timestamped counter must not decrease', () => {
     const inc = '0 inc null -> ["2018-12-05T22:15:09",2]'
-    expect(judge(monotonicChecker, inc, '0 read null -> ["2018-12-05T22:15:10",2]').valid).toBe(
-      true,
-    )
-    expect(judge(monotonicChecker, inc, '0 read null -> ["2018-12-05T22:15:10",1]').valid).toBe(
-      false,
-    )
+    expect(judge(monotonicChecker, inc, '0 read null -> ["2018-12-05T22:15:10",2]').valid).toBe(true)
+    expect(judge(monotonicChecker, inc, '0 read null -> ["2018-12-05T22:15:10",1]').valid).toBe(false)
   })
 
   test('row numbers and timestamps are compared with arbitrary precision', () => {
@@ -94,9 +86,7 @@ describe('monotonic', () => {
           `1 read null -> ${JSON.stringify(rows.map(([val, sts]) => ({ val, sts })))}`,
         ),
       )
-    expect(
-      judged([1, '1536169571283493000.0000000009'], [2, '1536169571283493000.000000001']),
-    ).toEqual([])
+    expect(judged([1, '1536169571283493000.0000000009'], [2, '1536169571283493000.000000001'])).toEqual([])
     expect(judged(['9007199254740993', '1'], ['9007199254740992', '2'])).toEqual(['reordered'])
   })
 
@@ -106,9 +96,10 @@ describe('monotonic', () => {
       ['[1,2]', '[1]'],
       ['[2,1]', '[3,1]'],
     ])
-      expect(
-        judge(monotonicChecker, `0 read null -> ${longer}`, `0 read null -> ${shorter}`),
-      ).toMatchObject({ valid: 'unknown', reason: expect.stringContaining('expected numbers by') })
+      expect(judge(monotonicChecker, `0 read null -> ${longer}`, `0 read null -> ${shorter}`)).toMatchObject({
+        valid: 'unknown',
+        reason: expect.stringContaining('expected numbers by'),
+      })
   })
 
   test('reordered, lost and duplicated rows are reported', () => {
@@ -117,12 +108,8 @@ describe('monotonic', () => {
       `1 read null -> ${JSON.stringify(rows.map(([val, sts]) => ({ val, sts })))}`
     const both = [add(1), add(2)]
     expect(judge(monotonicChecker, ...both, read([1, '101'], [2, '102'])).valid).toBe(true)
-    expect(types(judge(monotonicChecker, ...both, read([2, '99'], [1, '101'])))).toEqual([
-      'reordered',
-    ])
+    expect(types(judge(monotonicChecker, ...both, read([2, '99'], [1, '101'])))).toEqual(['reordered'])
     expect(types(judge(monotonicChecker, ...both, read([1, '101'])))).toEqual(['lost'])
-    expect(types(judge(monotonicChecker, ...both, read([1, '1'], [2, '2'], [2, '3'])))).toEqual([
-      'duplicated',
-    ])
+    expect(types(judge(monotonicChecker, ...both, read([1, '1'], [2, '2'], [2, '3'])))).toEqual(['duplicated'])
   })
 })

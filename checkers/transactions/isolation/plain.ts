@@ -1,15 +1,8 @@
 /**
- * Some Jepsen workloads record plain `read` and `write` operations, but our checkers for them take transactions. This module
- * converts each such operation to a transaction.
+ * Some Jepsen workloads record plain `read` and `write` operations, but our checkers for them take transactions. This
+ * module converts each such operation to a transaction.
  */
-import {
-  type EventInput,
-  History,
-  INVOKE,
-  type Key,
-  NEMESIS,
-  type Operation,
-} from '../../core/history/history.ts'
+import { type EventInput, History, INVOKE, type Key, NEMESIS, type Operation } from '../../core/history/history.ts'
 import { TRANSACTION } from '../../core/history/values.ts'
 import { UnsupportedOperationError } from '../../core/model.ts'
 import { keyNames } from '../../shared/key-names.ts'
@@ -20,7 +13,10 @@ export type MicroOperation = readonly [f: 'r' | 'w', key: Key, value: unknown]
 export const hasOnlyPlainOperations = ({ fs, length, columns: { value } }: History): boolean =>
   !fs.includes('txn') && !value.kind.subarray(0, length).includes(TRANSACTION)
 
-/** Converts each client operation to a `txn` without a key. Indexes and times are preserved. O(events + micro-operations) */
+/**
+ * Converts each client operation to a `txn` without a key. Indexes and times are preserved. O(events +
+ * micro-operations)
+ */
 export const asTransactions = (
   history: History,
   stepsOf: (operation: Operation, position: number) => readonly MicroOperation[],
@@ -41,12 +37,11 @@ export const asTransactions = (
   return History.from(events)
 }
 
-/** The rows that a read returned, or undefined if it is not ok. @throws UnsupportedOperationError if its value is not a list */
-export const parseReadRows = ({
-  invoke,
-  completion,
-  outcome,
-}: Operation): readonly unknown[] | undefined => {
+/**
+ * The rows that a read returned, or undefined if it is not ok.
+ * @throws UnsupportedOperationError if its value is not a list
+ */
+export const parseReadRows = ({ invoke, completion, outcome }: Operation): readonly unknown[] | undefined => {
   if (outcome !== 'ok') return undefined
   if (Array.isArray(completion!.value)) return completion!.value
   throw new UnsupportedOperationError(`the read ${invoke.index} completed without a list of rows`)

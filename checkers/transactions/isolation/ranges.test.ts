@@ -6,11 +6,7 @@ import { PASS, RW } from '../../shared/relations.ts'
 import { addAllPairEdges, Ranges } from './ranges.ts'
 
 /** The transactions that `from` reaches by one rw edge, followed by any number of helper nodes. */
-const reachableTargets = (
-  edges: EdgeList,
-  from: number,
-  transactions: number,
-): readonly number[] => {
+const reachableTargets = (edges: EdgeList, from: number, transactions: number): readonly number[] => {
   const { offset, to, relation } = buildDigraph(edges)
   const found = new Set<number>()
   const follow = (node: number, wanted: number): void => {

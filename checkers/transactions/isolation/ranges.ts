@@ -1,9 +1,9 @@
 /**
  * Links a node to a contiguous range of targets with few edges, by way of helper nodes.
  *
- * A suffix of the targets takes one edge, into a chain in which node i leads to target i and to node i + 1. Any other range
- * takes O(log n) edges, into a segment tree. For example, with 16 targets the range [4, 12) takes two edges, to the tree
- * nodes for [4, 8) and [8, 12). The chain and the tree are built on first use, in O(n) each.
+ * A suffix of the targets takes one edge, into a chain in which node i leads to target i and to node i + 1. Any other
+ * range takes O(log n) edges, into a segment tree. For example, with 16 targets the range [4, 12) takes two edges, to
+ * the tree nodes for [4, 8) and [8, 12). The chain and the tree are built on first use, in O(n) each.
  */
 import type { EdgeList } from '../../shared/graph.ts'
 import { PASS } from '../../shared/relations.ts'
@@ -12,7 +12,10 @@ import { PASS } from '../../shared/relations.ts'
 const MAX_DIRECT_EDGES = 6
 
 export class Ranges {
-  /** The segment tree, as an array of graph nodes. Entry n has the children 2n and 2n + 1, and the leaves are the targets. */
+  /**
+   * The segment tree, as an array of graph nodes. Entry n has the children 2n and 2n + 1, and the leaves are the
+   * targets.
+   */
   private tree: Int32Array | undefined
   /** The chain, as an array of graph nodes. Node i leads to target i and all later targets. */
   private chain: Int32Array | undefined

@@ -7,9 +7,7 @@ import { createRwRegisterChecker } from '../rw-register.ts'
 /** Checks a history in which all transactions are concurrent, after an `init` operation that sets the initial rows. */
 const check = (level: string, init: object, ...transactions: readonly unknown[]) => {
   const events = (f: string, values: readonly unknown[]): EventInput[] =>
-    (['invoke', 'ok'] as const).flatMap((type) =>
-      values.map((value, process) => ({ type, process, f, value })),
-    )
+    (['invoke', 'ok'] as const).flatMap((type) => values.map((value, process) => ({ type, process, f, value })))
   const history = History.from([...events('init', [init]), ...events('txn', transactions)])
   return createRwRegisterChecker(level)(history, unlimited)
 }
@@ -48,12 +46,7 @@ test.each<[string, string, object, ...unknown[]]>([
     ],
     [all({ x: 1 })],
   ],
-  [
-    'predicate-read-miss',
-    'a scan misses a row that matched all along',
-    { x: 3 },
-    [['rp', ['mod', 2, 1], {}]],
-  ],
+  ['predicate-read-miss', 'a scan misses a row that matched all along', { x: 3 }, [['rp', ['mod', 2, 1], {}]]],
   [
     'predicate-read-miss',
     'a scan misses a row that its own transaction inserted',
@@ -63,12 +56,7 @@ test.each<[string, string, object, ...unknown[]]>([
       ['rp', ['=', 3], {}],
     ],
   ],
-  [
-    'garbage-read',
-    'a scan returns a row that does not match',
-    { x: 3 },
-    [['rp', ['=', 4], { x: 3 }]],
-  ],
+  ['garbage-read', 'a scan returns a row that does not match', { x: 3 }, [['rp', ['=', 4], { x: 3 }]]],
 ])('%s is reported if %s', (type, _, init, ...transactions) => {
   expect(check('serializable', init, ...transactions)).toHaveProperty('anomalies.0.type', type)
 })
@@ -83,12 +71,8 @@ test('repeatable read allows phantoms, but not two transactions that each see th
 
 test('a scan must return an initial row even if no operation mentions its key', () => {
   const value = [all({})]
-  const history = History.from(
-    (['invoke', 'ok'] as const).map((type) => ({ type, process: 0, f: 'txn', value })),
-  )
-  expect(
-    createRwRegisterChecker('serializable', [], { initials: { x: 1 } })(history, unlimited).valid,
-  ).toBe(false)
+  const history = History.from((['invoke', 'ok'] as const).map((type) => ({ type, process: 0, f: 'txn', value })))
+  expect(createRwRegisterChecker('serializable', [], { initials: { x: 1 } })(history, unlimited).valid).toBe(false)
 })
 
 test('an unsupported predicate makes the verdict unknown', () => {

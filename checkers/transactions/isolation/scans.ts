@@ -5,7 +5,8 @@
  * - `["rp", predicate, {key: value, …}]` reads all rows whose values match: `"true"`, `["=", 2]` or `["mod", 2, 0]`;
  * - an operation `init` with a map of rows gives the initial state.
  *
- * A predicate read becomes one read per returned row, plus a `PredicateScan` that accounts for the rows it did not return.
+ * A predicate read becomes one read per returned row, plus a `PredicateScan` that accounts for the rows it did not
+ * return.
  */
 import { type EventInput, History, INVOKE, NEMESIS } from '../../core/history/history.ts'
 import { TRANSACTION } from '../../core/history/values.ts'
@@ -34,13 +35,11 @@ export interface RowHistory {
 
 const ROW_OPERATIONS: readonly unknown[] = ['rp', 'insert', 'delete']
 
-const isRowStep = (step: unknown): boolean =>
-  Array.isArray(step) && ROW_OPERATIONS.includes(step[0])
+const isRowStep = (step: unknown): boolean => Array.isArray(step) && ROW_OPERATIONS.includes(step[0])
 
 /** Whether a history has predicate reads, inserts, deletes or an `init`. O(events) */
 export const hasRowOperations = ({ fs, length, columns: { value, process } }: History): boolean => {
-  if (fs.includes('init') || value.transactions.fs.some((f) => ROW_OPERATIONS.includes(f)))
-    return true
+  if (fs.includes('init') || value.transactions.fs.some((f) => ROW_OPERATIONS.includes(f))) return true
   for (let at = 0; at < length; at++) {
     if (value.kind[at] === TRANSACTION || process[at] === NEMESIS) continue
     const steps = value.at(at)
@@ -65,12 +64,8 @@ const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
 /** Converts numeric keys to strings. Scans return rows as JSON objects, whose keys are always strings. */
 const rowKey = (key: unknown): unknown => (typeof key === 'number' ? String(key) : key)
 
-const parsePredicate = (
-  predicate: unknown,
-  index: number,
-): Pick<PredicateScan, 'text' | 'matches'> => {
-  if (predicate === true || predicate === 'true')
-    return { text: 'all rows', matches: (value) => value !== null }
+const parsePredicate = (predicate: unknown, index: number): Pick<PredicateScan, 'text' | 'matches'> => {
+  if (predicate === true || predicate === 'true') return { text: 'all rows', matches: (value) => value !== null }
   const [operator, first, second] = Array.isArray(predicate) ? (predicate as unknown[]) : []
   if (operator === '=' && first !== undefined)
     return {
@@ -121,9 +116,7 @@ class RowReader {
     const value: unknown = outcome === 'ok' ? completion!.value : invoke.value
     if (invoke.f === 'init') {
       if (!isMap(value) || outcome !== 'ok' || this.initials !== undefined)
-        throw new UnsupportedOperationError(
-          `operation ${index}: expected one successful init, with a map of rows`,
-        )
+        throw new UnsupportedOperationError(`operation ${index}: expected one successful init, with a map of rows`)
       this.initials = value
       return Object.keys(value).map((key) => ['r', key, null])
     }

@@ -1,10 +1,6 @@
 /** Checks histories of 3,000 transactions from simulated databases with known isolation levels. */
 import { expect, test } from 'vitest'
-import {
-  type DatabaseKind,
-  simulateTransactions,
-  type TransactionModel,
-} from '../../../bench/transaction-histories.ts'
+import { type DatabaseKind, simulateTransactions, type TransactionModel } from '../../../bench/transaction-histories.ts'
 import { type Checker, unlimited } from '../../core/checker.ts'
 import { type History, HistoryBuilder } from '../../core/history/history.ts'
 import { createListAppendChecker } from '../list-append.ts'
@@ -25,8 +21,7 @@ const checkers: Readonly<Record<TransactionModel, (level: string) => Checker>> =
 test.each(['list-append', 'rw-register'] as const)(
   '%s histories from simulated databases pass the levels that the database provides, and fail stronger ones',
   (model) => {
-    const judge = (database: DatabaseKind, level: string) =>
-      checkers[model](level)(history(database, model), unlimited)
+    const judge = (database: DatabaseKind, level: string) => checkers[model](level)(history(database, model), unlimited)
     expect(judge('serializable', 'strict-serializable').valid).toBe(true)
     expect(judge('snapshot', 'strong-snapshot-isolation').valid).toBe(true)
     expect(judge('snapshot', 'repeatable-read').valid).toBe(false)

@@ -1,6 +1,7 @@
 /**
- * Checks a level while tolerating the anomalies that the user names. One anomaly can hide another, so we remove the reads of
- * the transactions in each tolerated anomaly and check again, until the level holds or only other anomalies remain.
+ * Checks a level while tolerating the anomalies that the user names. One anomaly can hide another, so we remove the
+ * reads of the transactions in each tolerated anomaly and check again, until the level holds or only other anomalies
+ * remain.
  */
 import type { Anomaly, Verdict } from '../../core/checker.ts'
 import { History, INVOKE, NEMESIS } from '../../core/history/history.ts'
@@ -40,8 +41,8 @@ export const tolerableAnomalies: readonly string[] = [
 ]
 
 /**
- * Maps a serializable level to the matching snapshot isolation level. A history that satisfies the latter can violate the
- * former only by write skew (G2-item).
+ * Maps a serializable level to the matching snapshot isolation level. A history that satisfies the latter can violate
+ * the former only by write skew (G2-item).
  */
 const snapshotCounterpart: ReadonlyMap<string, string> = new Map([
   ['repeatable-read', 'snapshot-isolation'],
@@ -52,13 +53,12 @@ const snapshotCounterpart: ReadonlyMap<string, string> = new Map([
 
 const MAX_REPORTED = 10
 
-/** Whether tolerating `name` also tolerates the anomaly `type`. For example, `G2` covers `G2-item` and `G2-item-realtime`. */
+/**
+ * Whether tolerating `name` also tolerates the anomaly `type`. For example, `G2` covers `G2-item` and
+ * `G2-item-realtime`.
+ */
 const covers = (name: string, type: string): boolean => {
-  const ordered = [
-    type,
-    type.replace('-realtime', '-process'),
-    type.replace(/-(process|realtime)$/, ''),
-  ]
+  const ordered = [type, type.replace('-realtime', '-process'), type.replace(/-(process|realtime)$/, '')]
   return ordered.some((one) => one === name || one.replace('-item', '') === name)
 }
 
@@ -80,9 +80,7 @@ export const checkWithToleratedAnomalies = (
   const levelNote = `${level} itself does not hold, and the history keeps ${stats.strongest}`
   const snapshots = snapshotCounterpart.get(level)
   const kept = String(stats.strongest).split(', ')
-  const keepsSnapshots = kept.some(
-    (one) => one !== 'none' && listImpliedLevels(one).has(snapshots ?? ''),
-  )
+  const keepsSnapshots = kept.some((one) => one !== 'none' && listImpliedLevels(one).has(snapshots ?? ''))
   if (keepsSnapshots && isTolerated({ type: 'G2-item' }) && !hasRowOperations(history))
     return {
       valid: true,
@@ -101,14 +99,11 @@ export const checkWithToleratedAnomalies = (
       for (const index of ops) excused.add(index)
     }
     if (excused.size === before) break
-    unrelated = [...unrelated, ...verdict.anomalies].filter(
-      ({ ops }) => !ops.some((one) => excused.has(one)),
-    )
+    unrelated = [...unrelated, ...verdict.anomalies].filter(({ ops }) => !ops.some((one) => excused.has(one)))
     verdict = check(withoutReads(history, excused), false)
   }
   const omissionNote = `the reads of ${pluralize(excused.size, 'transaction')} were left out`
-  const notes =
-    excused.size === 0 ? [] : [`tolerated ${[...types].join(', ')}: ${omissionNote}; ${levelNote}`]
+  const notes = excused.size === 0 ? [] : [`tolerated ${[...types].join(', ')}: ${omissionNote}; ${levelNote}`]
   if (verdict.valid === true || (verdict.valid === 'unknown' && verdict.code === 'vacuous'))
     return { valid: true, stats, notes }
   const [anomaly, ...others] = verdict.valid === false ? verdict.anomalies : unrelated
@@ -117,10 +112,12 @@ export const checkWithToleratedAnomalies = (
     : { valid: false, anomalies: [anomaly, ...others.slice(0, MAX_REPORTED - 1)], stats, notes }
 }
 
-const isRead = (step: unknown): boolean =>
-  Array.isArray(step) && ['r', 'read', 'rp'].includes(step[0])
+const isRead = (step: unknown): boolean => Array.isArray(step) && ['r', 'read', 'rp'].includes(step[0])
 
-/** Returns a copy of the history without the reads of some transactions. @param indexes the indexes of their invocations */
+/**
+ * Returns a copy of the history without the reads of some transactions.
+ * @param indexes the indexes of their invocations
+ */
 const withoutReads = (history: History, indexes: ReadonlySet<number>): History => {
   const { type, partner, process, index } = history.columns
   const events = Array.from({ length: history.length }, (_, at) => {

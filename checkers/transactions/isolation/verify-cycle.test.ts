@@ -8,25 +8,15 @@ import type { DependencyEdge } from './paths.ts'
 import { verifyCycle } from './verify-cycle.ts'
 
 const { oneByOne } = createHistoryBuilders('list-append')
-const fiveTransactions = oneByOne(
-  by(0, 'ax1'),
-  by(0, 'ax2'),
-  by(1, 'ax3'),
-  fail('ax4'),
-  info('ax5'),
-)
+const fiveTransactions = oneByOne(by(0, 'ax1'), by(0, 'ax2'), by(1, 'ax3'), fail('ax4'), info('ax5'))
 
 const step = (from: number, relation: number, to: number): DependencyEdge => ({
   from,
   to,
   relation,
 })
-const prove = (
-  type: string,
-  steps: readonly DependencyEdge[],
-  proves = true,
-  history: History = fiveTransactions,
-) => verifyCycle(buildTransactionColumns(history, 'list-append'), type, steps, () => proves)
+const prove = (type: string, steps: readonly DependencyEdge[], proves = true, history: History = fiveTransactions) =>
+  verifyCycle(buildTransactionColumns(history, 'list-append'), type, steps, () => proves)
 
 const firstEdge = step(0, WW, 1)
 
@@ -68,8 +58,6 @@ describe('a cycle', () => {
   })
 
   test('is rejected if the transactions do not prove one of its steps', () => {
-    expect(() => prove('G0', [firstEdge, step(1, WW, 0)], false)).toThrow(
-      'G0: no proof of relation',
-    )
+    expect(() => prove('G0', [firstEdge, step(1, WW, 0)], false)).toThrow('G0: no proof of relation')
   })
 })

@@ -1,6 +1,6 @@
 /**
- * Verifies a cycle against the transactions before it is reported. This code is independent of the search, so a bug in the
- * search causes an error instead of a false violation.
+ * Verifies a cycle against the transactions before it is reported. This code is independent of the search, so a bug in
+ * the search causes an error instead of a false violation.
  */
 import { FAIL, OK } from '../../core/history/history.ts'
 import { PROCESS, REALTIME, RW, WR, WW } from '../../shared/relations.ts'
@@ -19,9 +19,7 @@ export const verifyCycle = (
 ): void => {
   const wrong = steps.find((step) => !isEdgeProven(transactions, step, proves))
   if (wrong !== undefined)
-    throw new Error(
-      `${type}: no proof of relation ${wrong.relation} from ${wrong.from} to ${wrong.to}`,
-    )
+    throw new Error(`${type}: no proof of relation ${wrong.relation} from ${wrong.from} to ${wrong.to}`)
   if (!isCycle(steps)) throw new Error(`${type}: no cycle: ${JSON.stringify(steps)}`)
   const found = classifyCycle(steps.map(({ relation }) => relation))
   if (found !== type) throw new Error(`${type}: the cycle is one of ${found}`)
@@ -39,7 +37,9 @@ const isEdgeProven = (
   return relation === PROCESS ? before && process[from] === process[to] : proves(step)
 }
 
-/** Whether the steps form a simple cycle: each step ends where the next one starts, and no transaction appears twice. */
+/**
+ * Whether the steps form a simple cycle: each step ends where the next one starts, and no transaction appears twice.
+ */
 const isCycle = (steps: readonly DependencyEdge[]): boolean =>
   steps.length > 1 &&
   steps.every(({ to }, index) => to === steps[(index + 1) % steps.length]!.from) &&

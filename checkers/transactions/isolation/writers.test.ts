@@ -3,12 +3,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type EventInput, HistoryBuilder } from '../../core/history/history.ts'
 import { NONE } from '../../core/history/typed-arrays.ts'
-import {
-  buildTransactionColumns,
-  getKeyName,
-  type TransactionColumns,
-  valueOfCode,
-} from './columns.ts'
+import { buildTransactionColumns, getKeyName, type TransactionColumns, valueOfCode } from './columns.ts'
 import { WriterIndex } from './writers.ts'
 
 type Write = readonly [key: number, value: number]

@@ -1,7 +1,7 @@
 /**
- * A hash table from (key, value) to the micro-operation that wrote it, with linear probing. Clients usually write ascending
- * numbers, so the table first uses the value as an offset, which keeps consecutive writes close in memory. If that causes
- * too many collisions, it hashes blocks of consecutive values instead.
+ * A hash table from (key, value) to the micro-operation that wrote it, with linear probing. Clients usually write
+ * ascending numbers, so the table first uses the value as an offset, which keeps consecutive writes close in memory. If
+ * that causes too many collisions, it hashes blocks of consecutive values instead.
  */
 import { FAIL, NONE } from '../../core/history/history.ts'
 import { READ, type TransactionColumns, WRITE } from './columns.ts'
@@ -12,7 +12,10 @@ const BLOCK_BITS = 6
 const MAX_PROBES = 32
 
 export class WriterIndex {
-  /** Writes that repeat the initial value or an earlier write to the same key, in ascending order. Failed writes do not count. */
+  /**
+   * Writes that repeat the initial value or an earlier write to the same key, in ascending order. Failed writes do not
+   * count.
+   */
   readonly duplicates: readonly number[]
   private readonly slots: Int32Array
   private readonly mask: number
@@ -58,8 +61,8 @@ export class WriterIndex {
   }
 
   /**
-   * The micro-operation that first wrote the value to the key, or NONE. A write that did not fail is preferred to a failed
-   * one. O(1)
+   * The micro-operation that first wrote the value to the key, or NONE. A write that did not fail is preferred to a
+   * failed one. O(1)
    */
   of(key: number, value: number): number {
     const slot = this.find(key, value)
@@ -83,8 +86,7 @@ export class WriterIndex {
       }
       const isFirst = known === NONE || outcome[owner[known]!] === FAIL
       if (isFirst) slots[slot] = at
-      if (!isFirst || (kind[at] === WRITE && value[at] === encodedInitials.initial[key[at]!]))
-        duplicates.push(at)
+      if (!isFirst || (kind[at] === WRITE && value[at] === encodedInitials.initial[key[at]!])) duplicates.push(at)
     }
     return duplicates
   }
@@ -107,11 +109,7 @@ export class WriterIndex {
 const MAX_INT32 = 2 ** 31 - 1
 
 /** Gives each key a slot range that spans its values. Undefined if the ranges do not fit in the table. */
-const assignSlotRanges = (
-  min: Int32Array,
-  max: Int32Array,
-  size: number,
-): Int32Array | undefined => {
+const assignSlotRanges = (min: Int32Array, max: Int32Array, size: number): Int32Array | undefined => {
   const base = new Int32Array(min.length)
   let used = 0
   for (let key = 0; key < min.length; key++) {

@@ -1,12 +1,12 @@
 /**
- * Checks reads of lists that only grow (Jepsen's `monotonic` workloads). Only lengths are compared; `list-append` checks the
- * contents. O(n log n).
+ * Checks reads of lists that only grow (Jepsen's `monotonic` workloads). Only lengths are compared; `list-append`
+ * checks the contents. O(n log n).
  * - `non-monotonic-read`: a process read a shorter list than it had read before.
- * - `cyclic-reads`: in every order of the reads, some list shrinks. For example, one transaction reads x = [1], y = [], and
- * another reads x = [], y = [1].
+ * - `cyclic-reads`: in every order of the reads, some list shrinks. For example, one transaction reads x = [1], y = [],
+ *   and another reads x = [], y = [1].
  *
- * Counters are treated as lengths, in either of Jepsen's formats: `{0 3, 1 5}`, or a timestamp and a number, `["2018-…" 3]`.
- * Rows of the form `{:val 3, :sts …}` are checked by `rows.ts`.
+ * Counters are treated as lengths, in either of Jepsen's formats: `{0 3, 1 5}`, or a timestamp and a number,
+ * `["2018-…" 3]`. Rows of the form `{:val 3, :sts …}` are checked by `rows.ts`.
  */
 
 import type { Anomaly, CheckerPlugin, Edge, Verdict } from '../../core/checker.ts'
@@ -30,11 +30,7 @@ import {
   valueOfCode,
 } from '../isolation/columns.ts'
 import { formatKey, formatRead, operation, toInvocationIndexes } from '../isolation/describe.ts'
-import {
-  asTransactions,
-  hasOnlyPlainOperations,
-  unexpectedPlainOperation,
-} from '../isolation/plain.ts'
+import { asTransactions, hasOnlyPlainOperations, unexpectedPlainOperation } from '../isolation/plain.ts'
 import { checkRows, hasRows } from './rows.ts'
 
 const MAX_REPORTED = 10
@@ -60,8 +56,7 @@ const MISSING = -1
 const convertCounterReads = (history: History): History =>
   asTransactions(history, (operation) => {
     const { f, value: argument } = operation.invoke
-    if (f !== 'read' && f !== 'inc' && f !== 'read-at')
-      throw unexpectedPlainOperation(operation, '"read" or "inc"')
+    if (f !== 'read' && f !== 'inc' && f !== 'read-at') throw unexpectedPlainOperation(operation, '"read" or "inc"')
     // Ignore `read-at` operations. They read at a chosen timestamp, so they may return older values.
     if (operation.outcome !== 'ok' || f === 'read-at') return []
     const found = operation.completion!.value
@@ -130,20 +125,15 @@ const findBackwardsReads = (
     const readerProcess = process[reading.one]!
     const before = longest.get(readerProcess)
     if (before === undefined || reading.length >= before.length) longest.set(readerProcess, reading)
-    return before !== undefined && reading.length < before.length
-      ? [[before, reading] as const]
-      : []
+    return before !== undefined && reading.length < before.length ? [[before, reading] as const] : []
   })
 }
 
 /**
- * Builds a graph in which each reader precedes the readers of longer lists. The edges go through one helper node per length,
- * so the graph has linear size.
+ * Builds a graph in which each reader precedes the readers of longer lists. The edges go through one helper node per
+ * length, so the graph has linear size.
  */
-const buildGrowthGraph = (
-  transactions: TransactionColumns,
-  byKey: ReadonlyMap<number, readonly ListRead[]>,
-) => {
+const buildGrowthGraph = (transactions: TransactionColumns, byKey: ReadonlyMap<number, readonly ListRead[]>) => {
   const edges = new EdgeList(transactions.size)
   for (const all of byKey.values()) {
     const sorted = all.toSorted((a, b) => a.length - b.length)
@@ -219,8 +209,7 @@ const explainGrowthEdge = (
 export const monotonicChecker = withRules(
   rules,
   definePerKeyChecker('monotonic', (history, meter) => {
-    if (!hasOnlyPlainOperations(history))
-      return checkGrowth(buildTransactionColumns(history, 'list-append'), meter)
+    if (!hasOnlyPlainOperations(history)) return checkGrowth(buildTransactionColumns(history, 'list-append'), meter)
     return hasRows(history)
       ? checkRows(history, meter)
       : checkGrowth(buildTransactionColumns(convertCounterReads(history), 'rw-register'), meter)

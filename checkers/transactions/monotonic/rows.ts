@@ -1,6 +1,6 @@
 /**
- * Jepsen's `monotonic` test of CockroachDB. Each `add` inserts a row with a number larger than all earlier ones, and with
- * its transaction's timestamp. The last read is sorted by timestamp and checked in O(rows log rows):
+ * Jepsen's `monotonic` test of CockroachDB. Each `add` inserts a row with a number larger than all earlier ones, and
+ * with its transaction's timestamp. The last read is sorted by timestamp and checked in O(rows log rows):
  * - `reordered`: the numbers decrease.
  * - `duplicated`: a number occurs twice.
  * - `lost`: a number is missing although its `add` was acknowledged before the read began.
@@ -42,9 +42,7 @@ export const checkRows = (history: History, meter: ResourceMeter): Verdict => {
   }
   if (last === undefined) return makeVerdict([], [], {}, 'no read completed')
   const read = last
-  const rows = (parseReadRows(read) ?? [])
-    .flatMap(parseRow)
-    .toSorted((a, b) => compareNumbers(a.sts, b.sts))
+  const rows = (parseReadRows(read) ?? []).flatMap(parseRow).toSorted((a, b) => compareNumbers(a.sts, b.sts))
   const numbers = new Set<ExactNumber>()
   const duplicated = rows.filter(({ val }) => numbers.has(val) || !numbers.add(val))
   const reordered = rows.filter(({ val }, at) => at > 0 && val < rows[at - 1]!.val)
@@ -52,11 +50,7 @@ export const checkRows = (history: History, meter: ResourceMeter): Verdict => {
     .filter(({ completion }) => completion!.index < read.invoke.index)
     .flatMap(({ completion }) => parseRow(completion!.value))
     .filter(({ val }) => !numbers.has(val))
-  const toAnomaly = (
-    type: string,
-    found: readonly Row[],
-    description: string,
-  ): Anomaly | undefined =>
+  const toAnomaly = (type: string, found: readonly Row[], description: string): Anomaly | undefined =>
     found.length === 0
       ? undefined
       : {

@@ -38,9 +38,7 @@ test.each([
 
 test('a stale read is a violation only if it exceeds the configured bound', () => {
   expect(boundedStaleness({ versions: 3 })(readAfterThreeWrites(1), unlimited).valid).toBe(true)
-  expect(boundedStaleness({ milliseconds: 1500 })(readAfterThreeWrites(1), unlimited).valid).toBe(
-    true,
-  )
+  expect(boundedStaleness({ milliseconds: 1500 })(readAfterThreeWrites(1), unlimited).valid).toBe(true)
   const versions = boundedStaleness({ versions: 2 })(readAfterThreeWrites(1), unlimited)
   expect(versions).toMatchObject({ valid: false, anomalies: [{ type: 'stale-read' }] })
   const late = boundedStaleness({ milliseconds: 1000 })(readAfterThreeWrites(1), unlimited)
@@ -80,19 +78,12 @@ test('thin-air reads and future reads are violations even if no bound is set', (
 })
 
 test('an indeterminate write that nobody read makes no read stale', () => {
-  const history = parseHistoryLines(
-    '0 invoke write 1',
-    '0 info write 1',
-    '1 invoke read',
-    '1 ok read null',
-  )
+  const history = parseHistoryLines('0 invoke write 1', '0 info write 1', '1 invoke read', '1 ok read null')
   expect(plugin.check(history, unlimited)).toMatchObject({ valid: true, stats: { versions: 1 } })
 })
 
 test('the verdict is unknown if a value is written twice', () => {
-  expect(
-    plugin.check(sequentialHistory('0 write 1', '1 write 1', '1 read 1'), unlimited),
-  ).toMatchObject({
+  expect(plugin.check(sequentialHistory('0 write 1', '1 write 1', '1 read 1'), unlimited)).toMatchObject({
     valid: 'unknown',
     reason: expect.stringContaining('1 is written more than once to key x'),
   })
@@ -100,9 +91,7 @@ test('the verdict is unknown if a value is written twice', () => {
 
 test('a model or operation that is not a register is rejected', () => {
   expect(plugin.against(counter)).toContain('staleness is judged for registers')
-  expect(plugin.check(parseHistoryLines('0 invoke add 1', '0 ok add 1'), unlimited).valid).toBe(
-    'unknown',
-  )
+  expect(plugin.check(parseHistoryLines('0 invoke add 1', '0 ok add 1'), unlimited).valid).toBe('unknown')
 })
 
 test('exceeding a limit gives an unknown verdict that names the limit', () => {

@@ -1,7 +1,7 @@
 /**
  * Groups the operations on one key into clusters. A cluster is a write together with the reads that returned its value
- * (Gibbons and Korach, 1997). A successful compare-and-set counts as a write, and the initial value as a write that precedes
- * all others. An indeterminate write counts only if its value was read.
+ * (Gibbons and Korach, 1997). A successful compare-and-set counts as a write, and the initial value as a write that
+ * precedes all others. An indeterminate write counts only if its value was read.
  */
 import { NONE } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
@@ -15,15 +15,15 @@ export interface WriteClusters {
   /** For each write: the history position of its invocation, or -1 for the initial value. */
   readonly begun: Int32Array
   /**
-   * For each write: the position of the first completion of the write or of any read of it. The write had taken effect by
-   * then.
+   * For each write: the position of the first completion of the write or of any read of it. The write had taken effect
+   * by then.
    */
   readonly done: Int32Array
   /** For each write: its operation number in `Registers`, or NONE for the initial value. */
   readonly op: Int32Array
   /**
-   * The number of reads. For each read, the next three arrays hold the write that it saw, its invocation position, and its
-   * operation number.
+   * The number of reads. For each read, the next three arrays hold the write that it saw, its invocation position, and
+   * its operation number.
    */
   readonly reads: number
   readonly source: Int32Array
@@ -31,10 +31,7 @@ export interface WriteClusters {
   readonly reader: Int32Array
 }
 
-export const createWriteClusters = (
-  registers: RegisterColumns,
-  producer: Int32Array,
-): WriteClusters[] => {
+export const createWriteClusters = (registers: RegisterColumns, producer: Int32Array): WriteClusters[] => {
   const byKey = new Map<number, number[]>()
   for (let op = 0; op < registers.size; op++) {
     appendTo(byKey, registers.key[op]!, op)
@@ -52,9 +49,7 @@ export const createWriteCluster = (
   const { observed, end, start } = registers
   const readers = ops.filter((op) => !isWrite(registers, op) && observed[op] !== NONE)
   const seen = new Set(readers.map((op) => observed[op]!))
-  const kept = ops.filter(
-    (op) => isWrite(registers, op) && (end[op] !== NEVER || seen.has(registers.installed[op]!)),
-  )
+  const kept = ops.filter((op) => isWrite(registers, op) && (end[op] !== NEVER || seen.has(registers.installed[op]!)))
   const numberOf = new Map(kept.map((op, at) => [op, at + 1]))
   const op = Int32Array.from([NONE, ...kept])
   const done = Int32Array.from(op, (one) => (one === NONE ? -1 : end[one]!))

@@ -1,13 +1,15 @@
 /**
- * Decides Δ-atomicity (Golab, Li and Shah, PODC 2011): whether the history becomes linearizable when every read is invoked Δ
- * earlier.
+ * Decides Δ-atomicity (Golab, Li and Shah, PODC 2011): whether the history becomes linearizable when every read is
+ * invoked Δ earlier.
  *
- * It uses the zone test of Gibbons and Korach (1997). The zone of a cluster lies between its first completion and its last
- * invocation. If the completion comes first (a forward zone), the register must hold the cluster's value throughout the
- * zone. The history is linearizable unless two forward zones overlap or a forward zone contains a backward one.
+ * It uses the zone test of Gibbons and Korach (1997). The zone of a cluster lies between its first completion and its
+ * last invocation. If the completion comes first (a forward zone), the register must hold the cluster's value
+ * throughout the zone. The history is linearizable unless two forward zones overlap or a forward zone contains a
+ * backward one.
  *
  * Example: write 1 runs from 0 to 1, write 2 from 2 to 3, and a read invoked at 8 returns 1. The forward zone [1, 8] of
- * value 1 contains the backward zone [2, 3] of value 2. Moving the read to 3 resolves the conflict, so the smallest Δ is 5.
+ * value 1 contains the backward zone [2, 3] of value 2. Moving the read to 3 resolves the conflict, so the smallest Δ
+ * is 5.
  *
  * One test costs O(n log n); a binary search finds the smallest Δ.
  */
@@ -31,10 +33,7 @@ export class ClusterZones {
     this.lastReadInvoked = new Float64Array(begun.length).fill(Number.NEGATIVE_INFINITY)
     for (let read = 0; read < reads; read++) {
       const write = source[read]!
-      this.lastReadInvoked[write] = Math.max(
-        this.lastReadInvoked[write]!,
-        clock(readInvoked[read]!),
-      )
+      this.lastReadInvoked[write] = Math.max(this.lastReadInvoked[write]!, clock(readInvoked[read]!))
     }
     this.first = Float64Array.from(done, clock)
     this.inOrder = sortedIndices(done)
@@ -43,9 +42,7 @@ export class ClusterZones {
   /** Whether the history is Δ-atomic; Δ = 0 is linearizability. O(n log n). */
   isAtomic(delta: number): boolean {
     const { first } = this
-    const last = this.begun.map((begun, write) =>
-      Math.max(begun, this.lastReadInvoked[write]! - delta),
-    )
+    const last = this.begun.map((begun, write) => Math.max(begun, this.lastReadInvoked[write]! - delta))
     const forward = this.inOrder.filter((write) => first[write]! < last[write]!)
     const latest = new Float64Array(forward.length)
     for (let at = 0; at < forward.length; at++) {

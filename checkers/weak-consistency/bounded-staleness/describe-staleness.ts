@@ -36,25 +36,17 @@ export class StalenessFormatter {
    * Describes a violation of the `versions` bound.
    * @param read the index in `proof` of a read that is too stale in every order, or -1 if no single read is
    */
-  describeVersionsBehind(
-    ops: readonly number[],
-    proof: WriteClusters,
-    versions: number,
-    read: number,
-  ): Anomaly {
+  describeVersionsBehind(ops: readonly number[], proof: WriteClusters, versions: number, read: number): Anomaly {
     const bound = versions === 1 ? 'the last value' : `one of the last ${versions} values`
     return read < 0
-      ? this.describeAll(
-          'not-k-atomic',
-          `no order that respects real time lets every read return ${bound}`,
-          ops,
-        )
+      ? this.describeAll('not-k-atomic', `no order that respects real time lets every read return ${bound}`, ops)
       : this.describeStaleRead(proof.reader[read]!, `which was not ${bound} when it began`, ops)
   }
 
   /**
    * Describes a violation of the `milliseconds` bound.
-   * @param late how long the value had been overwritten when the read began, in ns; undefined if no single read is too stale
+   * @param late how long the value had been overwritten when the read began, in ns; undefined if no single read is too
+   * stale
    */
   describeMillisecondsLate(
     ops: readonly number[],

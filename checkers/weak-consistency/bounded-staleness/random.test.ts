@@ -43,16 +43,14 @@ const histories = fc
       open.delete(thread)
       const unknown = outcomeRoll === 0
       const type = unknown ? 'info' : 'ok'
-      const value =
-        pending.f === 'write' ? pending.value : begun[Math.max(0, begun.length - 1 - versionsBack)]!
+      const value = pending.f === 'write' ? pending.value : begun[Math.max(0, begun.length - 1 - versionsBack)]!
       events.push({ process, type, time, f: pending.f, value })
       if (unknown) processes[thread]! += 4
     }
     return History.from(events)
   })
 
-const numbers = (text: number | string | undefined): number[] =>
-  [...String(text).matchAll(/\d+/g)].map(Number)
+const numbers = (text: number | string | undefined): number[] => [...String(text).matchAll(/\d+/g)].map(Number)
 
 test('the reported k of k-atomicity is exact for k <= 2, and is a correct range for larger k', () => {
   const seen = new Map<string, number>()
@@ -74,8 +72,7 @@ test('the reported k of k-atomicity is exact for k <= 2, and is a correct range 
     }),
     { numRuns: runs },
     () => {
-      for (const kind of ['1', '2', 'bounds meet'])
-        expect(seen.get(kind)).toBeGreaterThan(runs / 50)
+      for (const kind of ['1', '2', 'bounds meet']) expect(seen.get(kind)).toBeGreaterThan(runs / 50)
     },
   )
 })
@@ -105,8 +102,7 @@ for (const versions of [1, 2, 3])
     assertWithCoverage(
       fc.property(histories, (history) => {
         const verdict = boundedStaleness({ versions })(history, unlimited)
-        if (verdict.valid !== 'unknown')
-          expect(verdict.valid).toBe(bruteForceKAtomic(history, versions))
+        if (verdict.valid !== 'unknown') expect(verdict.valid).toBe(bruteForceKAtomic(history, versions))
         else expect(versions).toBeGreaterThan(2)
         if (verdict.valid !== false) return
         proofs++
@@ -117,14 +113,10 @@ for (const versions of [1, 2, 3])
             history,
             ops.filter((op) => op !== gone),
           )
-          const written = [...rest.operations()].flatMap(({ invoke }) =>
-            invoke.f === 'write' ? [invoke.value] : [],
-          )
+          const written = [...rest.operations()].flatMap(({ invoke }) => (invoke.f === 'write' ? [invoke.value] : []))
           const complete = [...rest.operations()].every(
             ({ invoke, completion }) =>
-              invoke.f === 'write' ||
-              completion?.value === null ||
-              written.includes(completion?.value),
+              invoke.f === 'write' || completion?.value === null || written.includes(completion?.value),
           )
           if (complete) expect(bruteForceKAtomic(rest, versions)).toBe(true)
         }

@@ -98,8 +98,7 @@ export class StalenessAnalysis {
       () => {
         for (const clusters of createWriteClusters(registers, producer)) measure(clusters)
       },
-      () =>
-        found.some(({ atLeast, delta = 0 }) => atLeast > versions || delta > milliseconds * 1e6),
+      () => found.some(({ atLeast, delta = 0 }) => atLeast > versions || delta > milliseconds * 1e6),
     )
     return this.compareWithBounds(found, producer, this.stats(found, behind, late))
   }
@@ -124,11 +123,7 @@ export class StalenessAnalysis {
     return new ClusterZones(clusters, this.clock).findSmallestDelta(span, step)
   }
 
-  private compareWithBounds(
-    found: readonly KeyStaleness[],
-    producer: Int32Array,
-    stats: Stats,
-  ): Verdict {
+  private compareWithBounds(found: readonly KeyStaleness[], producer: Int32Array, stats: Stats): Verdict {
     const { versions, milliseconds } = this.bounds
     const anomalies: Anomaly[] = []
     let reason: string | undefined
@@ -152,11 +147,7 @@ export class StalenessAnalysis {
     return makeVerdict(anomalies, [reason], stats, undefined)
   }
 
-  private describeVersionViolation(
-    clusters: WriteClusters,
-    versions: number,
-    producer: Int32Array,
-  ): Anomaly {
+  private describeVersionViolation(clusters: WriteClusters, versions: number, producer: Int32Array): Anomaly {
     const position: PositionToTime = (at) => at
     const exceeds = (some: WriteClusters): boolean => {
       if (versions === 1) return !isLinearizable(some)
@@ -170,14 +161,9 @@ export class StalenessAnalysis {
     return this.formatter.describeVersionsBehind(ops, proof, versions, read)
   }
 
-  private describeTimeViolation(
-    clusters: WriteClusters,
-    milliseconds: number,
-    producer: Int32Array,
-  ): Anomaly {
+  private describeTimeViolation(clusters: WriteClusters, milliseconds: number, producer: Int32Array): Anomaly {
     const bound = milliseconds * 1e6
-    const exceeds = (some: WriteClusters): boolean =>
-      !new ClusterZones(some, this.clock).isAtomic(bound)
+    const exceeds = (some: WriteClusters): boolean => !new ClusterZones(some, this.clock).isAtomic(bound)
     const ops = this.minimizeProof(clusters, producer, exceeds)
     const proof = createWriteCluster(this.registers, producer, clusters.key, ops)
     const { late } = measureStaleness(proof, this.clock)
@@ -208,7 +194,9 @@ export class StalenessAnalysis {
     return minimize(all, violates, without)
   }
 
-  /** Finds reads that completed before their value's write was invoked. Returns the first few as [read, write] pairs. */
+  /**
+   * Finds reads that completed before their value's write was invoked. Returns the first few as [read, write] pairs.
+   */
   private findFutureReads(producer: Int32Array): [number, number][] {
     const { size, observed, start, end } = this.registers
     const found: [number, number][] = []
@@ -222,18 +210,12 @@ export class StalenessAnalysis {
   private countReads(): number {
     const { size, observed } = this.registers
     let count = 0
-    for (let op = 0; op < size; op++)
-      if (observed[op] !== NONE && !isWrite(this.registers, op)) count++
+    for (let op = 0; op < size; op++) if (observed[op] !== NONE && !isWrite(this.registers, op)) count++
     return count
   }
 
-  private stats(
-    found: readonly KeyStaleness[],
-    behind: readonly number[],
-    late: readonly number[],
-  ): Stats {
-    const largest = (of: (one: KeyStaleness) => number): number =>
-      found.reduce((max, one) => Math.max(max, of(one)), 1)
+  private stats(found: readonly KeyStaleness[], behind: readonly number[], late: readonly number[]): Stats {
+    const largest = (of: (one: KeyStaleness) => number): number => found.reduce((max, one) => Math.max(max, of(one)), 1)
     const atLeast = largest((one) => one.atLeast)
     const atMost = largest((one) => one.atMost)
     const delta = found.reduce((max, one) => Math.max(max, one.delta ?? 0), 0)

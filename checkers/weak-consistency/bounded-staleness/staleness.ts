@@ -1,9 +1,9 @@
 /**
  * Computes how stale each read must have been, which gives a lower and an upper bound for the k of k-atomicity.
  *
- * Lower bound: count the writes that began after the read's value took effect, and that took effect before the read began.
- * The read missed these in every order. Upper bound: let every write take effect as late as possible, and count the writes
- * between the read's value and the read.
+ * Lower bound: count the writes that began after the read's value took effect, and that took effect before the read
+ * began. The read missed these in every order. Upper bound: let every write take effect as late as possible, and count
+ * the writes between the read's value and the read.
  *
  * Example: write 1, write 2, write 3 and a read of 1 run one after another. The read is two versions behind, so k = 3.
  *
@@ -21,17 +21,13 @@ export interface StalenessMeasurement {
   readonly maxBehind: number
 }
 
-export const measureStaleness = (
-  clusters: WriteClusters,
-  clock: PositionToTime,
-): StalenessMeasurement => {
+export const measureStaleness = (clusters: WriteClusters, clock: PositionToTime): StalenessMeasurement => {
   const { begun, done, writes, reads, source, readInvoked } = clusters
   const byDone = sortedIndices(done)
   const byBegun = sortedIndices(begun)
   /** Entry i is the earliest time by which any of the writes `byBegun[i..]` had taken effect. */
   const firstDone = new Float64Array(writes + 1).fill(Number.POSITIVE_INFINITY)
-  for (let at = writes - 1; at >= 0; at--)
-    firstDone[at] = Math.min(firstDone[at + 1]!, done[byBegun[at]!]!)
+  for (let at = writes - 1; at >= 0; at--) firstDone[at] = Math.min(firstDone[at + 1]!, done[byBegun[at]!]!)
   const rankBegun = new Int32Array(writes)
   byBegun.forEach((write, at) => {
     rankBegun[write] = at
@@ -45,8 +41,7 @@ export const measureStaleness = (
   for (let read = 0; read < reads; read++) {
     const valueInstalled = done[source[read]!]!
     const from = readInvoked[read]!
-    while (doneSoFar < writes && done[byDone[doneSoFar]!]! < from)
-      counted.add(rankBegun[byDone[doneSoFar++]!]!)
+    while (doneSoFar < writes && done[byDone[doneSoFar]!]! < from) counted.add(rankBegun[byDone[doneSoFar++]!]!)
     const older = binarySearch(0, writes, (at) => begun[byBegun[at]!]! > valueInstalled)
     behind[read] = doneSoFar - counted.below(older)
     if (firstDone[older]! < from) late[read] = clock(from) - clock(firstDone[older]!)

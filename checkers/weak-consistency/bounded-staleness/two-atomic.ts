@@ -1,12 +1,14 @@
 /**
- * Decides 2-atomicity: whether some order respects real time and lets every read return one of the last two values written.
+ * Decides 2-atomicity: whether some order respects real time and lets every read return one of the last two values
+ * written.
  *
- * The algorithm is limited backtracking (LBT), which builds the order of the writes from last to first. It tries each write
- * W that could come last. Reads that began after W took effect may return only W or one other write, and that other write
- * must come directly before W. This repeats, and forms a chain of writes. A contradiction undoes only the current chain. A
- * chain that ends without a contradiction is never undone; docs/concepts/algorithms.md explains why.
+ * The algorithm is limited backtracking (LBT), which builds the order of the writes from last to first. It tries each
+ * write W that could come last. Reads that began after W took effect may return only W or one other write, and that
+ * other write must come directly before W. This repeats, and forms a chain of writes. A contradiction undoes only the
+ * current chain. A chain that ends without a contradiction is never undone; docs/concepts/algorithms.md explains why.
  *
- * Example: write 1, write 2 and a read of 1, one after another, are 2-atomic: the read forces write 1 directly before write
+ * Example: write 1, write 2 and a read of 1, one after another, are 2-atomic: the read forces write 1 directly before
+ * write
  * 2. With a write 3 before the read, write 1 would have to come directly before write 3, which real time forbids.
  *
  * Source: Golab, Hurwitz and Li, "On the k-Atomicity-Verification Problem", ICDCS 2013.
@@ -18,8 +20,7 @@ import type { WriteClusters } from './clusters.ts'
 /** Whether the operations on one key are 2-atomic. O(n log n + n × concurrency). */
 export const isTwoAtomic = (clusters: WriteClusters): boolean => {
   const search = new WriteOrderSearch(clusters)
-  while (search.left > 0)
-    if (!search.candidates().some((write) => search.place(write))) return false
+  while (search.left > 0) if (!search.candidates().some((write) => search.place(write))) return false
   return true
 }
 
@@ -54,7 +55,8 @@ class WriteOrderSearch {
   }
 
   /**
-   * Places a write last among the remaining writes. Then places each write that the reads force to come directly before it.
+   * Places a write last among the remaining writes. Then places each write that the reads force to come directly before
+   * it.
    * @returns false on a contradiction, after undoing its changes
    */
   place(first: number): boolean {

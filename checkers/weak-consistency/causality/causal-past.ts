@@ -1,17 +1,17 @@
 /**
- * Computes the ordering constraints that causal consistency puts on writes (Cerone, Bernardi & Gotsman, CONCUR 2015, with
- * sessions; Biswas & Enea, OOPSLA 2019): if a transaction reads a key from t1, every other writer t2 of that key in the
- * reader's causal past must come before t1. The caller checks the constraints for cycles.
+ * Computes the ordering constraints that causal consistency puts on writes (Cerone, Bernardi & Gotsman, CONCUR 2015,
+ * with sessions; Biswas & Enea, OOPSLA 2019): if a transaction reads a key from t1, every other writer t2 of that key
+ * in the reader's causal past must come before t1. The caller checks the constraints for cycles.
  *
- * Transactions are visited in topological order, and a vector clock represents the causal past of each. Only the last such
- * t2 of each session is needed, because session order covers the earlier ones.
+ * Transactions are visited in topological order, and a vector clock represents the causal past of each. Only the last
+ * such t2 of each session is needed, because session order covers the earlier ones.
  *
  * Example: session A writes x = 1 and then y = 1, session B writes x = 2, and session C reads y = 1 and then x = 2. The
  * write x = 1 is in the causal past of C's second read, so it must come before x = 2.
  *
- * The cost is O(n · sessions). The algorithm is AWDIT's (Møldrup & Pavlogiannis, PLDI 2025), with two changes that save most
- * of its time and memory: constraints that t1's own past implies are not stored, and the initial state is a transaction that
- * precedes all others.
+ * The cost is O(n · sessions). The algorithm is AWDIT's (Møldrup & Pavlogiannis, PLDI 2025), with two changes that save
+ * most of its time and memory: constraints that t1's own past implies are not stored, and the initial state is a
+ * transaction that precedes all others.
  */
 
 import { NONE } from '../../core/history/typed-arrays.ts'
@@ -56,8 +56,7 @@ export class CausalPast {
     writes.clear()
     this.waiting = new Int32Array(previous.length)
     for (let at = 0; at < seen.length; at++) if (seen[at]! >= 0) this.waiting[seen[at]!]!++
-    for (let one = 0; one < previous.length; one++)
-      if (previous[one] !== NONE) this.waiting[previous[one]!]!++
+    for (let one = 0; one < previous.length; one++) if (previous[one] !== NONE) this.waiting[previous[one]!]!++
     const { firstWrite } = history
     if (keepsClocks)
       for (let one = 0; one < firstWrite.length - 1; one++)
@@ -72,8 +71,7 @@ export class CausalPast {
    */
   visitAll(): boolean {
     const { happened } = this.history
-    for (let one = 0; one < happened.length; one++)
-      if (happened[one] === 1 && !this.visit(one)) return false
+    for (let one = 0; one < happened.length; one++) if (happened[one] === 1 && !this.visit(one)) return false
     return true
   }
 
@@ -130,8 +128,7 @@ export class CausalPast {
     const end = first[one + 1]!
     for (let at = from; at < end; at++) if (seen[at]! >= 0) this.mergeClock(seen[at]!, one)
     if (this.isTransaction(one)) {
-      if (this.observer === undefined || this.observer === this.history.session[one])
-        this.findImplied(one)
+      if (this.observer === undefined || this.observer === this.history.session[one]) this.findImplied(one)
       this.writes.add(one)
     }
     for (let at = from; at < end; at++) if (seen[at]! >= 0) this.releaseClock(seen[at]!)
@@ -152,8 +149,7 @@ export class CausalPast {
     if (this.waiting[before] === 1) this.clocks.move(before, one)
     else this.clocks.copy(before, one)
     this.waiting[before]!--
-    if (this.isTransaction(one))
-      this.clocks.items[this.clocks.at(one) + session[one]!] = sessionIndex[before]!
+    if (this.isTransaction(one)) this.clocks.items[this.clocks.at(one) + session[one]!] = sessionIndex[before]!
   }
 
   /** Merges the clock of a transaction into that of its reader. */
@@ -183,8 +179,8 @@ export class CausalPast {
   }
 
   /**
-   * Adds the constraints for one read. For each session, it finds the last write to the key in the reader's causal past.
-   * That write must precede the version that was read.
+   * Adds the constraints for one read. For each session, it finds the last write to the key in the reader's causal
+   * past. That write must precede the version that was read.
    */
   private addConstraintsForRead(read: number, one: number, node: number): void {
     const { transactions, session, sessionIndex, source } = this.history
@@ -207,8 +203,7 @@ export class CausalPast {
       if (until <= covered) continue
       let write = last[slot]!
       while (write !== NONE && this.sessionIndexOfWrite(write) > until) write = older[write]!
-      if (write !== NONE && this.sessionIndexOfWrite(write) > covered)
-        this.implied.add(this.writes.of(write), to, read)
+      if (write !== NONE && this.sessionIndexOfWrite(write) > covered) this.implied.add(this.writes.of(write), to, read)
     }
   }
 

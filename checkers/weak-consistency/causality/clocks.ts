@@ -1,6 +1,7 @@
 /**
- * A pool of vector clocks. A transaction's clock holds, for each session, the last transaction of that session in its causal
- * past. Clocks are freed once all successors have used them, so a million transactions need only a few thousand at a time.
+ * A pool of vector clocks. A transaction's clock holds, for each session, the last transaction of that session in its
+ * causal past. Clocks are freed once all successors have used them, so a million transactions need only a few thousand
+ * at a time.
  */
 
 import { growArray, NONE } from '../../core/history/typed-arrays.ts'
@@ -8,8 +9,8 @@ import type { ResourceMeter } from '../../shared/limits.ts'
 
 export class VectorClocks {
   /**
-   * All clocks, concatenated. A clock has one entry per session: the index of the last transaction seen from that session,
-   * or NONE.
+   * All clocks, concatenated. A clock has one entry per session: the index of the last transaction seen from that
+   * session, or NONE.
    */
   items: Int32Array
   private readonly row: Int32Array

@@ -20,9 +20,7 @@ const reason = (verdict: Verdict): string => {
 describe('each level reports that it cannot check', () => {
   test('a model that is not a register', () => {
     for (const [, { plugin }] of each) {
-      expect(plugin.against!(kv)).toBe(
-        'only histories of registers can be judged, and the model kv is none',
-      )
+      expect(plugin.against!(kv)).toBe('only histories of registers can be judged, and the model kv is none')
       expect(plugin.against!(register)).toBeTypeOf('function')
     }
   })
@@ -50,12 +48,7 @@ describe('each level reports that it cannot check', () => {
   })
 
   test('a read of the initial value when that value was also written', () => {
-    const history = parseHistoryLines(
-      '0 invoke write null',
-      '0 ok write null',
-      '0 invoke read',
-      '0 ok read',
-    )
+    const history = parseHistoryLines('0 invoke write null', '0 ok write null', '0 invoke read', '0 ok read')
     expect(reason(causal.check(history, unlimited))).toBe(
       'the initial value nil was written as well: a read of it may have come from either',
     )
@@ -170,12 +163,7 @@ describe('a proof', () => {
   test('is shown for only ten of 1,000 keys with violations, but the statistics count all', () => {
     const text: string[] = []
     for (let key = 0; key < 1000; key++)
-      text.push(
-        `0 invoke write@${key} 1`,
-        `0 ok write@${key} 1`,
-        `0 invoke read@${key}`,
-        `0 ok read@${key}`,
-      )
+      text.push(`0 invoke write@${key} 1`, `0 ok write@${key} 1`, `0 invoke read@${key}`, `0 ok read@${key}`)
     const verdict = causal.check(parseHistoryLines(...text), unlimited)
     if (verdict.valid !== false) throw new Error('not found')
     expect(verdict.anomalies.length).toBe(10)

@@ -1,6 +1,6 @@
 /**
- * Builds the checker for a consistency level that is defined on sessions of register operations. The checker searches for
- * violations, then minimizes and describes each one.
+ * Builds the checker for a consistency level that is defined on sessions of register operations. The checker searches
+ * for violations, then minimizes and describes each one.
  */
 
 import { type Anomaly, type Checker, type CheckerPlugin, unlimited } from '../../core/checker.ts'
@@ -14,16 +14,11 @@ import { minimize } from '../../shared/minimize.ts'
 import { toRegisterColumns } from '../../shared/registers/registers.ts'
 import { describeFinding } from './describe-finding.ts'
 import type { SessionSearch, SessionViolation } from './finding.ts'
-import {
-  buildRegisterSessions,
-  type RegisterSessions,
-  restrictSessions,
-  withWitnessReads,
-} from './sessions.ts'
+import { buildRegisterSessions, type RegisterSessions, restrictSessions, withWitnessReads } from './sessions.ts'
 
 /**
- * Builds the two checker fields of a plugin from a search: `check` for the default register model, and `against` for any
- * other.
+ * Builds the two checker fields of a plugin from a search: `check` for the default register model, and `against` for
+ * any other.
  * @param rule the rule that the level adds to the rule against values that nobody has written
  */
 export const defineLevel = (
@@ -36,16 +31,14 @@ export const defineLevel = (
       runWithinLimits(`the model ${name}`, () => {
         const columns = toRegisterColumns(history, settings)
         const sessions = buildRegisterSessions(columns)
-        const meter = new ResourceMeter(
-          limits,
-          columns.size * 24 + columns.versions.bytes + sessions.size * 45,
-        )
+        const meter = new ResourceMeter(limits, columns.size * 24 + columns.versions.bytes + sessions.size * 45)
         const { findings, total } = search(sessions, meter)
         const stats = { operations: sessions.size, sessions: sessions.sessions, violations: total }
         const anomalies = findings.map((finding) =>
           describeFinding(...minimizeFinding(sessions, finding, search, meter)),
         )
-        // No vacuity reason is passed here, because `unknown-if-vacuous.ts` handles histories without reads for all levels.
+        // No vacuity reason is passed here, because `unknown-if-vacuous.ts` handles histories without reads for all
+        // levels.
         return makeVerdict(dedupeByOperations(anomalies), [sessions.hidden], stats, undefined)
       }),
     )
@@ -63,8 +56,8 @@ const dedupeByOperations = (anomalies: readonly Anomaly[]): Anomaly[] => {
 }
 
 /**
- * Minimizes the operations that prove a finding, and returns them with the finding that a new search gives. A write is never
- * dropped while a read of it remains, because that read would become a thin-air read.
+ * Minimizes the operations that prove a finding, and returns them with the finding that a new search gives. A write is
+ * never dropped while a read of it remains, because that read would become a thin-air read.
  */
 export const minimizeFinding = (
   sessions: RegisterSessions,

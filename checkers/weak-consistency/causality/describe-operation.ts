@@ -4,8 +4,7 @@ import { show } from '../../core/model.ts'
 import { getKeyName, type RegisterColumns } from '../../shared/registers/registers.ts'
 
 /** Names the process of an operation, e.g. "process 3". */
-export const describeProcess = ({ process }: RegisterColumns, row: number): string =>
-  `process ${process[row]}`
+export const describeProcess = ({ process }: RegisterColumns, row: number): string => `process ${process[row]}`
 
 /** Describes what an operation did and when, e.g. "read 7 of key x (12.410 s)". */
 export const describeAction = (registers: RegisterColumns, row: number): string =>

@@ -36,10 +36,7 @@ export interface SessionSearchResult {
 }
 
 /** Searches sessions for violations of one consistency level. @throws LimitExceededError */
-export type SessionSearch = (
-  sessions: RegisterSessions,
-  meter: ResourceMeter,
-) => SessionSearchResult
+export type SessionSearch = (sessions: RegisterSessions, meter: ResourceMeter) => SessionSearchResult
 
 /** The maximum number of findings reported per type. */
 export const MAX_FINDINGS = 10

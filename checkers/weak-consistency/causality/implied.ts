@@ -1,4 +1,6 @@
-/** A list of ordering constraints between transactions (`from` must precede `to`), each with the read that implies it. */
+/**
+ * A list of ordering constraints between transactions (`from` must precede `to`), each with the read that implies it.
+ */
 import { growArray, SMALL_LENGTH } from '../../core/history/typed-arrays.ts'
 
 export class OrderConstraints {
@@ -7,8 +9,8 @@ export class OrderConstraints {
   /** May be INITIAL. Nothing can precede the initial state, so such a constraint is a violation by itself. */
   to = new Int32Array(SMALL_LENGTH)
   /**
-   * For each constraint: the read that implies it. That read returned `to`'s version of a key, although its transaction had
-   * seen `from`'s write of the key. NONE if the order comes directly from a list.
+   * For each constraint: the read that implies it. That read returned `to`'s version of a key, although its transaction
+   * had seen `from`'s write of the key. NONE if the order comes directly from a list.
    */
   read = new Int32Array(SMALL_LENGTH)
 

@@ -1,6 +1,6 @@
 /**
- * Tracks each session's last write to each key, and links each write to the previous one. The entries of a key are adjacent
- * in memory, because every read of the key scans all of them.
+ * Tracks each session's last write to each key, and links each write to the previous one. The entries of a key are
+ * adjacent in memory, because every read of the key scans all of them.
  */
 import { NONE } from '../../core/history/typed-arrays.ts'
 import { bucketSort } from '../../shared/sorting.ts'
@@ -8,8 +8,8 @@ import type { SessionHistory } from './session-history.ts'
 
 export class LastWrites {
   /**
-   * The table has one slot for each pair of a key and a session that writes it. A key's slots are the range [start[key],
-   * start[key + 1]).
+   * The table has one slot for each pair of a key and a session that writes it. A key's slots are the range
+   * [start[key], start[key + 1]).
    */
   readonly start: Int32Array
   /** The session of each slot. */
@@ -17,8 +17,8 @@ export class LastWrites {
   /** For each slot: the latest write recorded so far, as an index into `history.write`, or NONE. */
   readonly last: Int32Array
   /**
-   * For each slot: the index within its session of the transaction that made the latest write. Cached because most reads
-   * need only this.
+   * For each slot: the index within its session of the transaction that made the latest write. Cached because most
+   * reads need only this.
    */
   readonly lastSessionIndex: Int32Array
   /** For each write: the same session's previous write to the same key, or NONE. */

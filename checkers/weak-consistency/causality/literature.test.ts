@@ -5,8 +5,8 @@ import { parseHistoryLines, restrictToOperations } from '../../testing/histories
 import { type CheckerWithOracle, type LevelName, weakLevels } from '../../testing/levels.ts'
 
 /**
- * Builds a history from one string per session. `x=1` writes, `x:1` reads, and `x:-` reads the initial value. The sessions
- * run one after another, which is harmless because these levels ignore real time.
+ * Builds a history from one string per session. `x=1` writes, `x:1` reads, and `x:-` reads the initial value. The
+ * sessions run one after another, which is harmless because these levels ignore real time.
  */
 const sessions = (...text: readonly string[]): History =>
   parseHistoryLines(
@@ -118,9 +118,7 @@ const examples: Record<string, Example> = {
   'a read of a value that was never written': {
     history: sessions('x=1', 'x:7'),
     holds: [],
-    violates: Object.fromEntries(
-      Object.keys(weakLevels).map((name) => [name, ['thin-air-read', 1] as const]),
-    ),
+    violates: Object.fromEntries(Object.keys(weakLevels).map((name) => [name, ['thin-air-read', 1] as const])),
   },
 }
 

@@ -1,12 +1,12 @@
 /**
- * Checks read your writes and monotonic reads (Terry et al. 1994). Both constrain the operations of one session on one key,
- * regardless of the other sessions.
+ * Checks read your writes and monotonic reads (Terry et al. 1994). Both constrain the operations of one session on one
+ * key, regardless of the other sessions.
  *
- * Each check makes one O(n) pass, session by session, with one table indexed by key and one by write. The tables are never
- * cleared; entries left by another session are ignored.
+ * Each check makes one O(n) pass, session by session, with one table indexed by key and one by write. The tables are
+ * never cleared; entries left by another session are ignored.
  *
- * Example: a session that reads 1, 2, 1 violates monotonic reads. A session that reads 1, writes 2 and reads 1 violates read
- * your writes.
+ * Example: a session that reads 1, 2, 1 violates monotonic reads. A session that reads 1, writes 2 and reads 1 violates
+ * read your writes.
  */
 import { NONE } from '../../core/history/history.ts'
 import type { ResourceMeter } from '../../shared/limits.ts'
@@ -17,13 +17,10 @@ import { INITIAL, type ProofEdge } from './session-history.ts'
 import { isWrite, type RegisterSessions } from './sessions.ts'
 
 /**
- * Finds violations of monotonic reads: a session reads a new value, and then the initial value or a value that it had read
- * earlier.
+ * Finds violations of monotonic reads: a session reads a new value, and then the initial value or a value that it had
+ * read earlier.
  */
-export const findNonMonotonicReads = (
-  sessions: RegisterSessions,
-  meter: ResourceMeter,
-): SessionSearchResult => {
+export const findNonMonotonicReads = (sessions: RegisterSessions, meter: ResourceMeter): SessionSearchResult => {
   const found = new ViolationsByKey()
   const { size, session, source, transactions } = sessions
   const { key, keys } = transactions
@@ -37,8 +34,7 @@ export const findNonMonotonicReads = (
     const last = lastRead[key[op]!]!
     if (isSameSession(sessions, last, op) && source[last] !== from) {
       const earlier = from === INITIAL ? NONE : lastReadOf[from]!
-      if (from === INITIAL || isSameSession(sessions, earlier, op))
-        found.add(key[op]!, { read: op, by: last, earlier })
+      if (from === INITIAL || isSameSession(sessions, earlier, op)) found.add(key[op]!, { read: op, by: last, earlier })
     }
     lastRead[key[op]!] = op
     if (from >= 0) lastReadOf[from] = op
@@ -46,23 +42,17 @@ export const findNonMonotonicReads = (
   return found.all(({ read, by, earlier }) => ({
     type: 'non-monotonic-read',
     ops: [source[by]!, ...evidenceOfEarlierRead(sessions, read, earlier), by, read],
-    steps: [
-      ...(earlier === NONE ? [] : [programOrderStep(earlier, by)]),
-      programOrderStep(by, read),
-    ],
+    steps: [...(earlier === NONE ? [] : [programOrderStep(earlier, by)]), programOrderStep(by, read)],
     read,
     by,
   }))
 }
 
 /**
- * Finds violations of read your writes. After writing a key, a session reads its initial value, or a value that the session
- * had read or written earlier. Also finds reads of a value that the session writes only later.
+ * Finds violations of read your writes. After writing a key, a session reads its initial value, or a value that the
+ * session had read or written earlier. Also finds reads of a value that the session writes only later.
  */
-export const findReadYourWritesViolations = (
-  sessions: RegisterSessions,
-  meter: ResourceMeter,
-): SessionSearchResult => {
+export const findReadYourWritesViolations = (sessions: RegisterSessions, meter: ResourceMeter): SessionSearchResult => {
   const found = new ViolationsByKey()
   const { size, session, source, transactions } = sessions
   const { key, keys } = transactions
@@ -117,14 +107,10 @@ const programOrderStep = (from: number, to: number): ProofEdge => ({
 })
 
 /**
- * The operations that show that the session had seen the read's value before: the write of that value, and the earlier read
- * of it.
+ * The operations that show that the session had seen the read's value before: the write of that value, and the earlier
+ * read of it.
  */
-const evidenceOfEarlierRead = (
-  { source }: RegisterSessions,
-  read: number,
-  earlier: number,
-): number[] => [
+const evidenceOfEarlierRead = ({ source }: RegisterSessions, read: number, earlier: number): number[] => [
   ...(source[read]! < 0 ? [] : [source[read]!]),
   ...(earlier === NONE ? [] : [earlier]),
 ]

@@ -1,19 +1,21 @@
 /**
- * The bad patterns of causal consistency (Bouajjani, Enea, Guerraoui and Hamza, POPL 2017, section 4). Let co, the causal
- * order, be the transitive closure of program order and reads-from. A history is causally consistent exactly when it has
- * none of these:
+ * The bad patterns of causal consistency (Bouajjani, Enea, Guerraoui and Hamza, POPL 2017, section 4). Let co, the
+ * causal order, be the transitive closure of program order and reads-from. A history is causally consistent exactly
+ * when it has none of these:
  * - CyclicCO: co has a cycle;
  * - ThinAirRead: a read of a value that was never written;
  * - WriteCOInitRead: a read of the initial value, with a write of its key before it in co;
  * - WriteCORead: a read from w1, with a write w2 of its key after w1 and before the read in co.
  *
- * Causal convergence adds CyclicCF (section 5): a cycle in the union of co and the conflict relation, which puts w2 before
- * w1 if both write the same key and w2 precedes a read from w1 in co. A compare-and-set is a read and a write in one.
+ * Causal convergence adds CyclicCF (section 5): a cycle in the union of co and the conflict relation, which puts w2
+ * before w1 if both write the same key and w2 precedes a read from w1 in co. A compare-and-set is a read and a write in
+ * one.
  *
- * Example: one session writes x = 1 and then x = 2, and another reads 2 and then 1. The write of 2 lies between the write of
- * 1 and its read in co, which is WriteCORead.
+ * Example: one session writes x = 1 and then x = 2, and another reads 2 and then 1. The write of 2 lies between the
+ * write of 1 and its read in co, which is WriteCORead.
  *
- * `CausalPast` computes the conflicts in O(n · sessions). A conflict that contradicts co is one of the two WriteCO patterns.
+ * `CausalPast` computes the conflicts in O(n · sessions). A conflict that contradicts co is one of the two WriteCO
+ * patterns.
  */
 import { NONE } from '../../core/history/history.ts'
 import type { ResourceMeter } from '../../shared/limits.ts'
@@ -33,8 +35,8 @@ import {
 import { type RegisterSessions, THIN_AIR } from './sessions.ts'
 
 /**
- * Finds violations of causal consistency. It also returns the write orderings that the reads imply (`conflicts`), which are
- * complete if there are no violations. O(n · sessions)
+ * Finds violations of causal consistency. It also returns the write orderings that the reads imply (`conflicts`), which
+ * are complete if there are no violations. O(n · sessions)
  * @throws LimitExceededError
  */
 export const checkCausality = (
@@ -44,9 +46,7 @@ export const checkCausality = (
   const held = meter.bytes
   const thinAir = findThinAirReads(sessions)
   const past = new CausalPast(sessions, causalGraph(sessions), meter, undefined, true)
-  const cycles = past.visitAll()
-    ? { cycles: [], total: 0 }
-    : findCycles(sessions, new OrderConstraints(), MAX_FINDINGS)
+  const cycles = past.visitAll() ? { cycles: [], total: 0 } : findCycles(sessions, new OrderConstraints(), MAX_FINDINGS)
   const { implied } = past
   /**
    * For each key: the first conflict that is a WriteCOInitRead (`initial`), and the first that is a WriteCORead
@@ -62,19 +62,12 @@ export const checkCausality = (
     if (!found.has(key)) found.set(key, at)
   }
   meter.bytes = held
-  const shown = (
-    type: SessionViolation['type'],
-    found: ReadonlyMap<number, number>,
-  ): readonly SessionViolation[] =>
-    [...found.values()]
-      .slice(0, MAX_FINDINGS)
-      .map((at) => makeStaleReadFinding(sessions, type, implied, at))
+  const shown = (type: SessionViolation['type'], found: ReadonlyMap<number, number>): readonly SessionViolation[] =>
+    [...found.values()].slice(0, MAX_FINDINGS).map((at) => makeStaleReadFinding(sessions, type, implied, at))
   return {
     findings: [
       ...thinAir.findings,
-      ...cycles.cycles.map(
-        (steps): SessionViolation => ({ type: 'cyclic-co', ops: listEndpoints(steps), steps }),
-      ),
+      ...cycles.cycles.map((steps): SessionViolation => ({ type: 'cyclic-co', ops: listEndpoints(steps), steps })),
       ...shown('write-co-init-read', initial),
       ...shown('write-co-read', overwritten),
     ],
@@ -97,7 +90,8 @@ export const checkConvergence = (
   if (total > 0 || conflicts.length === 0) return { findings, total }
   meter.hold(conflicts.bytes)
   const found = findCycles(sessions, conflicts, shown)
-  // Release the memory directly. `meter.hold` checks the limits and could throw, which would lose the cycles just found.
+  // Release the memory directly. `meter.hold` checks the limits and could throw, which would lose the cycles just
+  // found.
   meter.bytes -= conflicts.bytes
   return {
     findings: found.cycles.map((steps) => ({
@@ -110,14 +104,9 @@ export const checkConvergence = (
 }
 
 /** Finds reads of values that were never written, and reports the first such read of each key. */
-export const findThinAirReads = ({
-  source,
-  transactions: { key },
-  size,
-}: RegisterSessions): SessionSearchResult => {
+export const findThinAirReads = ({ source, transactions: { key }, size }: RegisterSessions): SessionSearchResult => {
   const found = new Map<number, number>()
-  for (let op = 0; op < size; op++)
-    if (source[op] === THIN_AIR && !found.has(key[op]!)) found.set(key[op]!, op)
+  for (let op = 0; op < size; op++) if (source[op] === THIN_AIR && !found.has(key[op]!)) found.set(key[op]!, op)
   const findings = [...found.values()]
     .slice(0, MAX_FINDINGS)
     .map((op): SessionViolation => ({ type: 'thin-air-read', ops: [op], steps: [], read: op }))
@@ -140,8 +129,7 @@ const makeStaleReadFinding = (
   return { type, ops: [read, by, ...listEndpoints(steps)], steps, read, by }
 }
 
-export const listEndpoints = (steps: readonly ProofEdge[]): number[] =>
-  steps.flatMap(({ from, to }) => [from, to])
+export const listEndpoints = (steps: readonly ProofEdge[]): number[] => steps.flatMap(({ from, to }) => [from, to])
 
 /** A shortest path along program order, reads-from and the constraints in `pairs`. O(n) */
 export const findShortestProofPath = (
@@ -150,15 +138,12 @@ export const findShortestProofPath = (
   from: number,
   to: number,
 ): readonly ProofEdge[] =>
-  listProofEdgesAlong(
-    sessions,
-    pairs,
-    findPath(addOrderPairs(causalGraph(sessions), pairs), from, to)!,
-  )
+  listProofEdgesAlong(sessions, pairs, findPath(addOrderPairs(causalGraph(sessions), pairs), from, to)!)
 
 /**
  * Extends a proof with the justification of each implied edge: the path by which the reader had seen the earlier write.
- * @param roundStarts the number of constraints at the start of each round; a constraint may depend only on earlier rounds
+ * @param roundStarts the number of constraints at the start of each round; a constraint may depend only on earlier
+ * rounds
  */
 export const withEdgeJustifications = (
   sessions: RegisterSessions,

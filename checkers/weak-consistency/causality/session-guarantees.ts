@@ -1,18 +1,18 @@
 /**
- * Monotonic writes and writes follow reads (Terry et al. 1994), checked from the point of view of each session. For every
- * session there must be a total order of the writes, and for each of its reads a set of visible writes, so that
+ * Monotonic writes and writes follow reads (Terry et al. 1994), checked from the point of view of each session. For
+ * every session there must be a total order of the writes, and for each of its reads a set of visible writes, so that
  * - a read returns the last visible write of its key in that order, or the initial value if there is none;
  * - what is visible to a read stays visible to later reads of the session (monotonic reads);
- * - for each pair (w, w') of the guarantee, w comes before w' and is visible where w' is. Monotonic writes: w precedes w' in
- *   a session. Writes follow reads: a session read from w before it wrote w'.
+ * - for each pair (w, w') of the guarantee, w comes before w' and is visible where w' is. Monotonic writes: w precedes
+ *   w' in a session. Writes follow reads: a session read from w before it wrote w'.
  *
- * These are the arbitration and visibility of Viotti and Vukolić (2016), except that each session may use a different order.
- * The checker makes each visible set as small as possible. A read then forces the other visible writes of its key to precede
- * the write that it returned. An order exists if and only if these edges and the guarantee's pairs form no cycle.
- * O(n · sessions)
+ * These are the arbitration and visibility of Viotti and Vukolić (2016), except that each session may use a different
+ * order. The checker makes each visible set as small as possible. A read then forces the other visible writes of its
+ * key to precede the write that it returned. An order exists if and only if these edges and the guarantee's pairs form
+ * no cycle. O(n · sessions)
  *
- * Example: A writes x = 1 and then y = 1. B reads y = 1, which makes x = 1 visible, and then reads the initial value of x.
- * That violates monotonic writes.
+ * Example: A writes x = 1 and then y = 1. B reads y = 1, which makes x = 1 visible, and then reads the initial value of
+ * x. That violates monotonic writes.
  */
 import { NONE } from '../../core/history/history.ts'
 import { findShortCycles } from '../../shared/cycles.ts'
@@ -20,22 +20,11 @@ import { buildDigraph, type EdgeList } from '../../shared/graph.ts'
 import { type ResourceMeter, searchKeepingViolations } from '../../shared/limits.ts'
 import { IMPLIED, PROCESS, WR } from '../../shared/relations.ts'
 import { bucketSort } from '../../shared/sorting.ts'
-import {
-  MAX_FINDINGS,
-  mergeSessionSearchResults,
-  type SessionSearchResult,
-  type SessionViolation,
-} from './finding.ts'
+import { MAX_FINDINGS, mergeSessionSearchResults, type SessionSearchResult, type SessionViolation } from './finding.ts'
 import { OrderConstraints } from './implied.ts'
 import { findNonMonotonicReads } from './own-reads.ts'
 import { checkConvergence, findThinAirReads, listEndpoints } from './patterns.ts'
-import {
-  findPath,
-  INITIAL,
-  type PrecedenceGraph,
-  type ProofEdge,
-  toEdgeList,
-} from './session-history.ts'
+import { findPath, INITIAL, type PrecedenceGraph, type ProofEdge, toEdgeList } from './session-history.ts'
 import { isWrite, type RegisterSessions } from './sessions.ts'
 
 type Guarantee = 'monotonic-writes' | 'writes-follow-reads'
@@ -60,16 +49,9 @@ export const checkSessionGuarantee =
       found = mergeSessionSearchResults(found, cyclic)
       if (cyclic.total > 0) return
       const { offset, items } = bucketSort(sessions.session, sessions.sessions)
-      for (
-        let session = 0;
-        session < sessions.sessions && found.findings.length < MAX_FINDINGS;
-        session++
-      ) {
+      for (let session = 0; session < sessions.sessions && found.findings.length < MAX_FINDINGS; session++) {
         meter.poll()
-        found = mergeSessionSearchResults(
-          found,
-          checker.check(items.subarray(offset[session], offset[session + 1])),
-        )
+        found = mergeSessionSearchResults(found, checker.check(items.subarray(offset[session], offset[session + 1])))
       }
     }
     searchKeepingViolations(search, () => found.total > 0)
@@ -78,8 +60,8 @@ export const checkSessionGuarantee =
   }
 
 /**
- * Builds the graph of the write orderings that the guarantee requires. Each operation has two nodes: `op` for its write and
- * `size + op` for its read.
+ * Builds the graph of the write orderings that the guarantee requires. Each operation has two nodes: `op` for its write
+ * and `size + op` for its read.
  */
 const buildGuaranteeGraph = (sessions: RegisterSessions, type: Guarantee): PrecedenceGraph => {
   const { size, source, session } = sessions
@@ -105,7 +87,10 @@ class GuaranteeChecker {
   private readonly edges: EdgeList
   /** For each graph node: the last session for which it was marked visible. */
   private readonly visibleTo: Int32Array
-  /** Whether all edges of the guarantee go from a lower operation number to a higher one. This enables a fast path in `check`. */
+  /**
+   * Whether all edges of the guarantee go from a lower operation number to a higher one. This enables a fast path in
+   * `check`.
+   */
   private readonly isAscending: boolean
 
   constructor(
@@ -115,8 +100,7 @@ class GuaranteeChecker {
     this.pairs = buildGuaranteeGraph(sessions, type)
     this.edges = toEdgeList(this.pairs, new OrderConstraints())
     this.visibleTo = new Int32Array(sessions.size * 2).fill(NONE)
-    this.isAscending =
-      type === 'monotonic-writes' || sessions.source.every((from, read) => from < read)
+    this.isAscending = type === 'monotonic-writes' || sessions.source.every((from, read) => from < read)
   }
 
   /** Checks the reads of one session. */
@@ -131,20 +115,21 @@ class GuaranteeChecker {
       this.markVisible(size + read, fresh)
       const key = transactions.key[read]!
       for (const write of fresh.get(key) ?? []) {
-        if (from === INITIAL)
-          return { findings: [this.makeMissedWriteFinding(read, write)], total: 1 }
+        if (from === INITIAL) return { findings: [this.makeMissedWriteFinding(read, write)], total: 1 }
         if (write !== from) order.add(write, from, read)
       }
       fresh.set(key, from === INITIAL ? [] : [from])
     }
     const ordered = order.from.subarray(0, order.length)
     // Fast path: if every edge leads to a higher operation number, there is no cycle.
-    if (this.isAscending && ordered.every((from, at) => from < order.to[at]!))
-      return { findings: [], total: 0 }
+    if (this.isAscending && ordered.every((from, at) => from < order.to[at]!)) return { findings: [], total: 0 }
     return this.cycles(order)
   }
 
-  /** Marks a read's node and all its ancestors as visible to the reading session. Newly visible writes are added to `fresh`. */
+  /**
+   * Marks a read's node and all its ancestors as visible to the reading session. Newly visible writes are added to
+   * `fresh`.
+   */
   private markVisible(node: number, fresh: Map<number, number[]>): void {
     const { previous, first, seen } = this.pairs
     const { size, transactions, session } = this.sessions
@@ -170,13 +155,13 @@ class GuaranteeChecker {
 
   /** Finds the path of edges that made a write visible to a read. */
   private findVisibilityPath(read: number, write: number): readonly ProofEdge[] {
-    return this.stepsAlong(
-      findPath(this.pairs, write, this.sessions.size + read)!,
-      new OrderConstraints(),
-    )
+    return this.stepsAlong(findPath(this.pairs, write, this.sessions.size + read)!, new OrderConstraints())
   }
 
-  /** Looks for cycles after adding `order`, the write orderings that one session's reads imply, to the guarantee's graph. */
+  /**
+   * Looks for cycles after adding `order`, the write orderings that one session's reads imply, to the guarantee's
+   * graph.
+   */
   cycles(order: OrderConstraints): SessionSearchResult {
     const { edges } = this
     const known = edges.length
@@ -187,11 +172,7 @@ class GuaranteeChecker {
       const steps = this.stepsAlong([...cycle, cycle[0]!], order)
       const reasons = steps
         .filter(({ relation }) => relation === IMPLIED)
-        .flatMap(({ from, to, read }) => [
-          to,
-          read,
-          ...listEndpoints(this.findVisibilityPath(read, from)),
-        ])
+        .flatMap(({ from, to, read }) => [to, read, ...listEndpoints(this.findVisibilityPath(read, from))])
       return { type: this.type, ops: [...listEndpoints(steps), ...reasons], steps }
     })
     return { findings, total }

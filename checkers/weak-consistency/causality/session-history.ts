@@ -1,6 +1,6 @@
 /**
- * The input of the causal checkers: sessions of transactions (or of single operations), with their writes and the reads-from
- * relation. Within a session, transactions are numbered in program order.
+ * The input of the causal checkers: sessions of transactions (or of single operations), with their writes and the
+ * reads-from relation. Within a session, transactions are numbered in program order.
  */
 import { NONE } from '../../core/history/typed-arrays.ts'
 import { findShortCycles } from '../../shared/cycles.ts'
@@ -29,17 +29,23 @@ export interface SessionHistory {
   /** The reads of transaction t are the range [firstRead[t], firstRead[t + 1]). */
   readonly firstRead: Int32Array
   /**
-   * For each read: its micro-operation, and the transaction that it read from. The source is INITIAL for the initial state,
-   * and another negative value if unknown.
+   * For each read: its micro-operation, and the transaction that it read from. The source is INITIAL for the initial
+   * state, and another negative value if unknown.
    */
   readonly read: Int32Array
   readonly source: Int32Array
-  /** The writes of transaction t are the range [firstWrite[t], firstWrite[t + 1]). Only its last write to each key is listed. */
+  /**
+   * The writes of transaction t are the range [firstWrite[t], firstWrite[t + 1]). Only its last write to each key is
+   * listed.
+   */
   readonly firstWrite: Int32Array
   readonly write: Int32Array
 }
 
-/** Groups the transactions that took effect into one session per process. @param process the process of each transaction */
+/**
+ * Groups the transactions that took effect into one session per process.
+ * @param process the process of each transaction
+ */
 export const groupIntoSessions = (
   process: Int32Array,
   happened: Uint8Array,
@@ -72,8 +78,8 @@ export interface PrecedenceGraph {
   /** For each node: its predecessor in program order, or NONE. */
   readonly previous: Int32Array
   /**
-   * A node's other predecessors (usually the writers that it read from) are `seen[first[node]]` up to `seen[first[node +
-   * 1]]`, exclusive. Negative entries are ignored.
+   * A node's other predecessors (usually the writers that it read from) are `seen[first[node]]` up to
+   * `seen[first[node + 1]]`, exclusive. Negative entries are ignored.
    */
   readonly first: Int32Array
   readonly seen: Int32Array
@@ -87,10 +93,7 @@ export const causalGraph = ({ previous, firstRead, source }: SessionHistory): Pr
 })
 
 /** Returns a copy of the graph with one extra edge for each ordering constraint. O(nodes + constraints) */
-export const addOrderPairs = (
-  order: PrecedenceGraph,
-  { length, from, to }: OrderConstraints,
-): PrecedenceGraph => {
+export const addOrderPairs = (order: PrecedenceGraph, { length, from, to }: OrderConstraints): PrecedenceGraph => {
   if (length === 0) return order
   const { previous, first, seen } = order
   const extended = new Int32Array(first.length)
@@ -106,15 +109,11 @@ export const addOrderPairs = (
 }
 
 /** Converts a graph and additional constraints to an edge list. O(nodes + pairs) */
-export const toEdgeList = (
-  { previous, first, seen }: PrecedenceGraph,
-  pairs: OrderConstraints,
-): EdgeList => {
+export const toEdgeList = ({ previous, first, seen }: PrecedenceGraph, pairs: OrderConstraints): EdgeList => {
   const edges = new EdgeList(previous.length)
   for (let node = 0; node < previous.length; node++) {
     if (previous[node] !== NONE) edges.add(previous[node]!, node, PROCESS)
-    for (let at = first[node]!; at < first[node + 1]!; at++)
-      if (seen[at]! >= 0) edges.add(seen[at]!, node, WR)
+    for (let at = first[node]!; at < first[node + 1]!; at++) if (seen[at]! >= 0) edges.add(seen[at]!, node, WR)
   }
   for (let at = 0; at < pairs.length; at++)
     if (pairs.to[at] !== INITIAL) edges.add(pairs.from[at]!, pairs.to[at]!, IMPLIED)
@@ -164,8 +163,8 @@ export interface ProofEdge {
   /** PROCESS, WR, WW or IMPLIED. */
   readonly relation: number
   /**
-   * The read that justifies the edge. For WR, it is the read that saw `from`. For IMPLIED, it is a read of `to`'s version by
-   * a transaction that had seen `from`. NONE for other edges.
+   * The read that justifies the edge. For WR, it is the read that saw `from`. For IMPLIED, it is a read of `to`'s
+   * version by a transaction that had seen `from`. NONE for other edges.
    */
   readonly read: number
 }
@@ -184,8 +183,7 @@ export const listProofEdgesAlong = (
   for (const [at, to] of path.slice(1).entries()) {
     const step = stepBetween(history, pairs, path[at]!, to, shows)
     const before = steps.at(-1)
-    if (step.relation === PROCESS && before?.relation === PROCESS)
-      steps[steps.length - 1] = { ...before, to }
+    if (step.relation === PROCESS && before?.relation === PROCESS) steps[steps.length - 1] = { ...before, to }
     else steps.push(step)
   }
   return steps
@@ -215,8 +213,8 @@ export const impliedProofEdge = ({ from, to, read }: OrderConstraints, at: numbe
 })
 
 /**
- * Finds cycles among program order, reads-from and the constraints in `pairs`. Returns at most `maxCycles` of them, and the
- * total count. O(transactions + reads + constraints)
+ * Finds cycles among program order, reads-from and the constraints in `pairs`. Returns at most `maxCycles` of them, and
+ * the total count. O(transactions + reads + constraints)
  */
 export const findCycles = (
   history: SessionHistory,
@@ -224,10 +222,7 @@ export const findCycles = (
   maxCycles: number,
 ): { readonly cycles: readonly (readonly ProofEdge[])[]; readonly total: number } => {
   const { previous } = history
-  const { cycles, total } = findShortCycles(
-    buildDigraph(toEdgeList(causalGraph(history), pairs)),
-    maxCycles,
-  )
+  const { cycles, total } = findShortCycles(buildDigraph(toEdgeList(causalGraph(history), pairs)), maxCycles)
   return {
     cycles: cycles.map((cycle) => {
       // Rotate the cycle to start where it enters a session, so that consecutive program-order steps can be merged.

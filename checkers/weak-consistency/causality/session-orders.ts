@@ -3,13 +3,13 @@
  * causal memory (Ahamad et al. 1995) the order must extend the program order and reads-from of all sessions; for PRAM
  * (Lipton and Sandberg 1988), only their program order.
  *
- * If a write w precedes a read that returned another write w' of the same key, then w must also precede w'. Such constraints
- * are added in rounds until a fixed point is reached (the relation HB of Bouajjani et al., POPL 2017, section 5). An order
- * exists exactly when the result has no cycle and no write precedes a read of its key's initial value; docs/concepts/algorithms.md
- * has the proof.
+ * If a write w precedes a read that returned another write w' of the same key, then w must also precede w'. Such
+ * constraints are added in rounds until a fixed point is reached (the relation HB of Bouajjani et al., POPL 2017,
+ * section 5). An order exists exactly when the result has no cycle and no write precedes a read of its key's initial
+ * value; docs/concepts/algorithms.md has the proof.
  *
- * Example: A writes x = 1. B writes x = 2, reads 1, then reads 2. B's first read puts 2 before 1, and its second read puts 1
- * before 2: a cycle.
+ * Example: A writes x = 1. B writes x = 2, reads 1, then reads 2. B's first read puts 2 before 1, and its second read
+ * puts 1 before 2: a cycle.
  *
  * Each round costs O(n · sessions), and a few rounds usually suffice.
  */
@@ -34,20 +34,14 @@ import { isWrite, type RegisterSessions } from './sessions.ts'
 const MAX_FAST_PATH_ROUNDS = 8
 
 /** Finds violations of causal memory. @throws LimitExceededError */
-export const checkCausalMemory = (
-  sessions: RegisterSessions,
-  meter: ResourceMeter,
-): SessionSearchResult => {
+export const checkCausalMemory = (sessions: RegisterSessions, meter: ResourceMeter): SessionSearchResult => {
   const { findings, total } = checkCausality(sessions, meter)
   if (total > 0) return { findings, total }
   return checkEachSession(sessions, () => sessions, 'cyclic-hb', 'write-hb-init-read', meter)
 }
 
 /** Finds violations of PRAM. @throws LimitExceededError */
-export const checkPram = (
-  sessions: RegisterSessions,
-  meter: ResourceMeter,
-): SessionSearchResult => {
+export const checkPram = (sessions: RegisterSessions, meter: ResourceMeter): SessionSearchResult => {
   const thinAir = findThinAirReads(sessions)
   if (thinAir.total > 0) return thinAir
   return checkEachSession(sessions, makeSessionViews(sessions), 'pram', 'pram', meter)
@@ -86,34 +80,19 @@ const checkEachSession = (
   meter: ResourceMeter,
 ): SessionSearchResult => {
   const findings: SessionViolation[] = []
-  // Fast path: look for one order that explains the reads of all sessions at once. Every sequentially consistent history has
-  // one.
+  // Fast path: look for one order that explains the reads of all sessions at once. Every sequentially consistent
+  // history has one.
   const writes = new LastWrites(sessions)
-  if (
-    addConstraintsToFixedPoint(sessions, undefined, MAX_FAST_PATH_ROUNDS, writes, meter) ===
-    'explained'
-  )
+  if (addConstraintsToFixedPoint(sessions, undefined, MAX_FAST_PATH_ROUNDS, writes, meter) === 'explained')
     return { findings, total: 0 }
   const search = (): void => {
-    for (
-      let session = 0;
-      session < sessions.sessions && findings.length < MAX_FINDINGS;
-      session++
-    ) {
+    for (let session = 0; session < sessions.sessions && findings.length < MAX_FINDINGS; session++) {
       const own = seenBy(session)
-      const found = addConstraintsToFixedPoint(
-        own,
-        session,
-        Number.POSITIVE_INFINITY,
-        writes,
-        meter,
-      )
+      const found = addConstraintsToFixedPoint(own, session, Number.POSITIVE_INFINITY, writes, meter)
       if (typeof found === 'string') continue
       const { pairs, begun, read, by } = found
       const steps =
-        read === undefined
-          ? findCycles(own, pairs, 1).cycles[0]!
-          : findShortestProofPath(own, pairs, by!, read)
+        read === undefined ? findCycles(own, pairs, 1).cycles[0]! : findShortestProofPath(own, pairs, by!, read)
       findings.push({
         type: read === undefined ? cyclic : initial,
         ops: listEndpoints(withEdgeJustifications(own, steps, pairs, begun)),
@@ -127,8 +106,8 @@ const checkEachSession = (
 }
 
 /**
- * The evidence that no order explains the reads. Either `pairs` contains a cycle, or the write `by` precedes `read`, a read
- * of the initial value.
+ * The evidence that no order explains the reads. Either `pairs` contains a cycle, or the write `by` precedes `read`, a
+ * read of the initial value.
  */
 interface Unexplained {
   readonly pairs: OrderConstraints

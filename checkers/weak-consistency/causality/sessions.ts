@@ -3,8 +3,8 @@
  * ignored.
  *
  * If several operations wrote the value that a read returned, the read is dropped. A violation among the remaining
- * operations is still a real violation; if there is none, the verdict is unknown. An indeterminate operation is included if
- * an operation that took effect observed its value (docs/concepts/algorithms.md explains why).
+ * operations is still a real violation; if there is none, the verdict is unknown. An indeterminate operation is
+ * included if an operation that took effect observed its value (docs/concepts/algorithms.md explains why).
  */
 
 import { INFO, INVOKE, NONE } from '../../core/history/history.ts'
@@ -31,15 +31,14 @@ export interface RegisterSessions extends SessionHistory {
   /** For each operation: its number in `registers`. */
   readonly row: Int32Array
   /**
-   * Set if some reads could not be used, e.g. because their value was written twice. A history without violations is then
-   * unknown, for this reason.
+   * Set if some reads could not be used, e.g. because their value was written twice. A history without violations is
+   * then unknown, for this reason.
    */
   readonly hidden: UnknownReason | undefined
 }
 
 /** Whether an operation installed a value. */
-export const isWrite = ({ firstWrite }: SessionHistory, op: number): boolean =>
-  firstWrite[op] !== firstWrite[op + 1]
+export const isWrite = ({ firstWrite }: SessionHistory, op: number): boolean => firstWrite[op] !== firstWrite[op + 1]
 
 /** Groups the operations of a register history into sessions, and finds the write that each read saw. O(n) */
 export const buildRegisterSessions = (registers: RegisterColumns): RegisterSessions => {
@@ -49,20 +48,16 @@ export const buildRegisterSessions = (registers: RegisterColumns): RegisterSessi
   const rows = new Int32Array(registers.size)
   let size = 0
   for (let row = 0; row < registers.size; row++)
-    if (happened[row] === 1 && (registers.installed[row] !== NONE || sources[row] !== NONE))
-      rows[size++] = row
+    if (happened[row] === 1 && (registers.installed[row] !== NONE || sources[row] !== NONE)) rows[size++] = row
   const kept = rows.subarray(0, size)
   return buildSessions(registers, kept, kept, sources, hidden)
 }
 
 /**
- * Keeps only the operations in `some`, which must be sorted. An indeterminate operation is dropped unless a remaining read
- * saw it. A read whose write is gone no longer counts as a read. O(n)
+ * Keeps only the operations in `some`, which must be sorted. An indeterminate operation is dropped unless a remaining
+ * read saw it. A read whose write is gone no longer counts as a read. O(n)
  */
-export const restrictSessions = (
-  sessions: RegisterSessions,
-  some: readonly number[],
-): RegisterSessions => {
+export const restrictSessions = (sessions: RegisterSessions, some: readonly number[]): RegisterSessions => {
   const { registers, source, hidden } = sessions
   const kept = Int32Array.from(dropUnobservedIndeterminate(sessions, some))
   const rows = kept.map((op) => sessions.row[op]!)
@@ -121,23 +116,19 @@ const buildSessions = (
 export const isIndeterminate = ({ registers, row }: RegisterSessions, op: number): boolean =>
   registers.end[row[op]!] === NEVER
 
-const dropUnobservedIndeterminate = (
-  sessions: RegisterSessions,
-  some: readonly number[],
-): readonly number[] => {
+const dropUnobservedIndeterminate = (sessions: RegisterSessions, some: readonly number[]): readonly number[] => {
   const among = new Set(some)
   const happened = new Set<number>()
   for (const op of some) {
     if (isIndeterminate(sessions, op)) continue
-    for (let at = op; among.has(at) && !happened.has(at); at = sessions.source[at]!)
-      happened.add(at)
+    for (let at = op; among.has(at) && !happened.has(at); at = sessions.source[at]!) happened.add(at)
   }
   return happened.size === some.length ? some : some.filter((op) => happened.has(op))
 }
 
 /**
- * For each operation: the operation that wrote the value that it read, or INITIAL, THIN_AIR or AMBIGUOUS. NONE if it read
- * nothing.
+ * For each operation: the operation that wrote the value that it read, or INITIAL, THIN_AIR or AMBIGUOUS. NONE if it
+ * read nothing.
  */
 const findSources = (registers: RegisterColumns): Int32Array => {
   const { observed, installed, versions, size } = registers
@@ -170,8 +161,8 @@ const findSources = (registers: RegisterColumns): Int32Array => {
 }
 
 /**
- * Finds the values that an indeterminate cas(v, v) may have written again. `RegisterColumns` omits such operations, because they
- * change nothing in a total order. Under weak consistency they count as a second write of v.
+ * Finds the values that an indeterminate cas(v, v) may have written again. `RegisterColumns` omits such operations,
+ * because they change nothing in a total order. Under weak consistency they count as a second write of v.
  */
 const findRewrittenVersions = ({ history, versions }: RegisterColumns): number[] => {
   const { columns, fs, keys, length } = history
@@ -191,8 +182,8 @@ const findRewrittenVersions = ({ history, versions }: RegisterColumns): number[]
 }
 
 /**
- * Removes reads with several possible writers from `sources`. If the check is incomplete as a result, returns the reason for
- * an unknown verdict.
+ * Removes reads with several possible writers from `sources`. If the check is incomplete as a result, returns the
+ * reason for an unknown verdict.
  */
 const dropAmbiguousReads = (
   registers: RegisterColumns,

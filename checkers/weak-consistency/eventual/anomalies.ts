@@ -1,6 +1,6 @@
 /**
- * Collects and formats violations of eventual consistency. They are recorded per cell, which is a register or one element of
- * a set. Each anomaly type is reported once, with a short proof for one example.
+ * Collects and formats violations of eventual consistency. They are recorded per cell, which is a register or one
+ * element of a set. Each anomaly type is reported once, with a short proof for one example.
  */
 import type { Anomaly } from '../../core/checker.ts'
 import { appendTo } from '../../core/maps.ts'
@@ -70,8 +70,7 @@ export class EventualAnomalies {
     const { cell, pair } = example
     const reads = pair.map(({ replica }) => replica.last.at(-1)!)
     const states = pair.map(
-      ({ replica, state }, at) =>
-        `${replica.name} ${cells.describeState(cell, state)} ${this.formatRead(reads[at]!)}`,
+      ({ replica, state }, at) => `${replica.name} ${cells.describeState(cell, state)} ${this.formatRead(reads[at]!)}`,
     )
     const summary = `the replicas differ in the end about ${this.formatCells(this.divergences)}: ${states.join(', ')}`
     return this.anomaly('divergence', summary, this.divergences, reads)

@@ -4,7 +4,8 @@
  * indeterminate ones. The `order` option restricts that order:
  * - `realtime`: updates that did not overlap keep their order.
  * - `any`: no restriction (the arbitration of Burckhardt, "Principles of Eventual Consistency", 2014, ch. 5).
- * - `session`: a register write follows the values that its process had read or written. For sets it is the same as `any`.
+ * - `session`: a register write follows the values that its process had read or written. For sets it is the same as
+ *   `any`.
  */
 import { type History, NONE } from '../../core/history/history.ts'
 import { NEVER } from '../../shared/part.ts'
@@ -12,7 +13,10 @@ import type { CompletedRead, ReplicaReads } from '../../shared/quiescence.ts'
 
 export type UpdateOrder = 'realtime' | 'session' | 'any'
 
-/** Marks a cell whose final state at a replica is unclear, because the replica's last reads were concurrent and disagree. */
+/**
+ * Marks a cell whose final state at a replica is unclear, because the replica's last reads were concurrent and
+ * disagree.
+ */
 export const UNSETTLED = -1
 
 /** Special values of `CellHistory.end`: UNWRITTEN for a state that no update produces, INITIAL for an initial state. */
@@ -34,8 +38,8 @@ export interface IllegalCellState {
 }
 
 /**
- * The updates and reads of a history, per cell (a register or set element). Each pair of a cell and a value is a numbered
- * state.
+ * The updates and reads of a history, per cell (a register or set element). Each pair of a cell and a value is a
+ * numbered state.
  */
 export abstract class CellHistory {
   /** All ok reads, in the order of their completions. */
@@ -49,8 +53,8 @@ export abstract class CellHistory {
   /** For each cell: the invocation position of its last acknowledged update, or NONE. */
   protected readonly acked: Int32Array
   /**
-   * For each state: when the last update that produces it completed (`end`), and when that update was invoked (`last`, or
-   * NONE).
+   * For each state: when the last update that produces it completed (`end`), and when that update was invoked (`last`,
+   * or NONE).
    */
   private readonly end: Int32Array
   protected readonly last: Int32Array
@@ -115,7 +119,9 @@ export abstract class CellHistory {
   abstract label(cell: number): string | number
   /** Describes a state in messages, e.g. "holds element 3" or "x = 7". */
   abstract describeState(cell: number, state: number): string
-  /** Explains why a final state is illegal. Undefined if no update produces the state, which makes it a phantom instead. */
+  /**
+   * Explains why a final state is illegal. Undefined if no update produces the state, which makes it a phantom instead.
+   */
   abstract contradiction(cell: number, state: number): IllegalCellState | undefined
 
   /**

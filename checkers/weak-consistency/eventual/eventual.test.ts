@@ -9,12 +9,14 @@ import { createEventualChecker, eventualChecker } from './index.ts'
 
 const numRuns = propertyRuns(500)
 
-/** Parses a history from lines of the form `NODE PROCESS TYPE F[@KEY] VALUE`, where VALUE is JSON. Events are 100 ms apart. */
+/**
+ * Parses a history from lines of the form `NODE PROCESS TYPE F[@KEY] VALUE`, where VALUE is JSON. Events are 100 ms
+ * apart.
+ */
 const parseHistory = (...text: readonly string[]): History =>
   History.from(
     text.map((line, position): EventInput => {
-      const [, node, process, type, f, key, value] =
-        /^(\w+) (\d+) (\w+) (\w+)(?:@(\S+))?(?: (.*))?$/.exec(line)!
+      const [, node, process, type, f, key, value] = /^(\w+) (\d+) (\w+) (\w+)(?:@(\S+))?(?: (.*))?$/.exec(line)!
       return {
         node: node!,
         process: Number(process),
@@ -34,10 +36,8 @@ const read = (node: string, process: number, value: unknown, key = ''): string[]
   `${node} ${process} invoke read${key}`,
   `${node} ${process} ok read${key} ${JSON.stringify(value)}`,
 ]
-const anomaliesIn = (verdict: Verdict): readonly Anomaly[] =>
-  verdict.valid === false ? verdict.anomalies : []
-const judge = (...text: readonly string[]): Verdict =>
-  eventualChecker(parseHistory(...text), unlimited)
+const anomaliesIn = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
+const judge = (...text: readonly string[]): Verdict => eventualChecker(parseHistory(...text), unlimited)
 
 test('statistics count each type of anomaly under its name', () => {
   const { stats } = judge(...completed('n1', 0, 'add', 1), ...read('n1', 1, [1, 1, 2]))
@@ -46,11 +46,7 @@ test('statistics count each type of anomaly under its name', () => {
 
 describe('replicas are eventually consistent when', () => {
   test('stale reads occur only before quiescence, and the final reads agree', () => {
-    const text = [
-      ...completed('n1', 0, 'add', 1),
-      ...read('n2', 1, []),
-      ...completed('n1', 0, 'add', 2),
-    ]
+    const text = [...completed('n1', 0, 'add', 1), ...read('n2', 1, []), ...completed('n1', 0, 'add', 2)]
     const final = [...read('n1', 0, [1, 2]), ...read('n2', 1, [2, 1])]
     expect(judge(...text, ...final)).toMatchObject({ valid: true, stats: { convergenceMs: 0 } })
   })
@@ -70,12 +66,7 @@ describe('replicas are eventually consistent when', () => {
   })
 
   test('they agree on either of two concurrent writes', () => {
-    const text = [
-      'n1 0 invoke write 1',
-      'n2 1 invoke write 2',
-      'n1 0 ok write 1',
-      'n2 1 ok write 2',
-    ]
+    const text = ['n1 0 invoke write 1', 'n2 1 invoke write 2', 'n1 0 ok write 1', 'n2 1 ok write 2']
     for (const value of [1, 2])
       expect(judge(...text, ...read('n1', 0, value), ...read('n2', 1, value)).valid).toBe(true)
   })
@@ -139,12 +130,7 @@ describe('replicas are not eventually consistent when', () => {
   })
 
   test('two replicas differ, even if the last reads of a third replica disagree with each other', () => {
-    const unsettled = [
-      'n3 3 invoke read',
-      'n3 4 invoke read',
-      'n3 3 ok read []',
-      'n3 4 ok read [1]',
-    ]
+    const unsettled = ['n3 3 invoke read', 'n3 4 invoke read', 'n3 3 ok read []', 'n3 4 ok read [1]']
     const text = [...completed('n1', 0, 'add', 1), ...unsettled, ...read('n1', 0, [1])]
     expect(judge(...text).valid).toBe('unknown')
     expect(anomaliesIn(judge(...text, ...read('n2', 1, [])))[0]?.type).toBe('divergence')
@@ -177,9 +163,7 @@ describe('with the order "session", a register', () => {
 
   test('has lost a write if it ends with a value that the writing process had seen before that write', () => {
     for (const before of [[...first, ...read('n1', 1, 1)], completed('n1', 1, 'write', 1)])
-      expect(anomaliesIn(inSessions(...before, ...second, ...read('n1', 2, 1)))).toMatchObject([
-        { type: 'lost' },
-      ])
+      expect(anomaliesIn(inSessions(...before, ...second, ...read('n1', 2, 1)))).toMatchObject([{ type: 'lost' }])
   })
 
   test('may end with an overwritten value if that value was written a second time', () => {
@@ -202,13 +186,7 @@ describe('the verdict is unknown when', () => {
       'not read in the end: at n2',
     ],
     'concurrent last reads of a replica differ': [
-      [
-        ...completed('n1', 0, 'add', 1),
-        'n1 0 invoke read',
-        'n1 1 invoke read',
-        'n1 0 ok read [1]',
-        'n1 1 ok read []',
-      ],
+      [...completed('n1', 0, 'add', 1), 'n1 0 invoke read', 'n1 1 invoke read', 'n1 0 ok read [1]', 'n1 1 ok read []'],
       'concurrent last reads of one replica differ: element 1',
     ],
     'an indeterminate update may have taken effect between two reads that differ': [
@@ -250,9 +228,7 @@ describe('the verdict is unknown when', () => {
 })
 
 const listAnomalyElements = (verdict: Verdict): readonly string[] =>
-  anomaliesIn(verdict).flatMap(({ type, elements }) =>
-    elements!.map((element) => `${type} ${element}`),
-  )
+  anomaliesIn(verdict).flatMap(({ type, elements }) => elements!.map((element) => `${type} ${element}`))
 
 const orders = fc.constantFrom('any' as const, 'realtime' as const)
 
@@ -278,12 +254,9 @@ describe.each(['set', 'register'] as const)('on random histories of a %s', (kind
       fc.property(replicaHistories(kind), (history) => {
         for (const { type, ops } of anomaliesIn(eventualChecker(history, unlimited))) {
           const showsAnomaly = (some: readonly number[]): boolean =>
-            findEventualAnomalies(restrictToOperations(history, some)).some((one) =>
-              one.startsWith(type),
-            )
+            findEventualAnomalies(restrictToOperations(history, some)).some((one) => one.startsWith(type))
           expect(showsAnomaly(ops)).toBe(true)
-          for (const op of ops)
-            expect(showsAnomaly(ops.filter((other) => other !== op))).toBe(false)
+          for (const op of ops) expect(showsAnomaly(ops.filter((other) => other !== op))).toBe(false)
         }
       }),
       { numRuns },
@@ -291,10 +264,5 @@ describe.each(['set', 'register'] as const)('on random histories of a %s', (kind
   })
 })
 
-const isOkRead = ({
-  invoke: { f },
-  outcome,
-}: {
-  invoke: { f: string }
-  outcome: string
-}): boolean => f === 'read' && outcome === 'ok'
+const isOkRead = ({ invoke: { f }, outcome }: { invoke: { f: string }; outcome: string }): boolean =>
+  f === 'read' && outcome === 'ok'

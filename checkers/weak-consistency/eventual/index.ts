@@ -1,8 +1,8 @@
 /**
- * Eventual consistency (Vogels, "Eventually Consistent", CACM 2009; Burckhardt, "Principles of Eventual Consistency", 2014):
- * once all faults are healed and no update is pending, all replicas agree on a state that includes every acknowledged
- * update. The checker compares the final reads of the replicas. A replica is a node, or a process if the history names no
- * nodes.
+ * Eventual consistency (Vogels, "Eventually Consistent", CACM 2009; Burckhardt, "Principles of Eventual Consistency",
+ * 2014): once all faults are healed and no update is pending, all replicas agree on a state that includes every
+ * acknowledged update. The checker compares the final reads of the replicas. A replica is a node, or a process if the
+ * history names no nodes.
  *
  * - `divergence`: two replicas show different states in the end.
  * - `lost`: they agree, and an acknowledged update is missing.
@@ -10,11 +10,11 @@
  * - `phantom`: a read returned a value that no update could have produced.
  * - `duplicated`: a read returned an element twice.
  *
- * The verdict is `unknown` if concurrent last reads of one replica differ, if an update of unknown outcome may explain a
- * difference, if a fault was not healed, or if a replica has no final read.
+ * The verdict is `unknown` if concurrent last reads of one replica differ, if an update of unknown outcome may explain
+ * a difference, if a fault was not healed, or if a replica has no final read.
  *
- * Jepsen's `set` and `set-full` check only the last of all reads, whichever node it came from. O(n log n) in operations and
- * elements of reads, and O(nodes) for each element.
+ * Jepsen's `set` and `set-full` check only the last of all reads, whichever node it came from. O(n log n) in operations
+ * and elements of reads, and O(nodes) for each element.
  */
 
 import type { Checker, CheckerPlugin, Stats } from '../../core/checker.ts'
@@ -48,17 +48,14 @@ export interface EventualOptions {
   /** How long the system may take to converge; earlier reads do not count. Defaults to 0. */
   readonly graceMs?: number | undefined
   /**
-   * Which orders of the updates are legal. `realtime` (the default): updates that did not overlap keep their order. `any`:
-   * all orders, as when replica clocks decide. `session`: a register write must follow only the values that its own process
-   * had seen.
+   * Which orders of the updates are legal. `realtime` (the default): updates that did not overlap keep their order.
+   * `any`: all orders, as when replica clocks decide. `session`: a register write must follow only the values that its
+   * own process had seen.
    */
   readonly order?: UpdateOrder | undefined
 }
 
-export const createEventualChecker = ({
-  graceMs = 0,
-  order = 'realtime',
-}: EventualOptions): Checker =>
+export const createEventualChecker = ({ graceMs = 0, order = 'realtime' }: EventualOptions): Checker =>
   withRules(
     Object.values(convergenceRules),
     defineChecker('eventual', (history, meter) => {
@@ -83,20 +80,15 @@ export const createEventualChecker = ({
         ...measureConvergence(cells, comparison.agreeing, quiescentFrom),
       }
       const vacuous = cells.reads.length === 0 ? 'nothing was ever read' : undefined
-      return makeVerdict(
-        findings.formatAnomalies(),
-        [unsettledReason, ...comparison.reasons()],
-        stats,
-        vacuous,
-      )
+      return makeVerdict(findings.formatAnomalies(), [unsettledReason, ...comparison.reasons()], stats, vacuous)
     }),
   )
 
 export const eventualChecker: Checker = createEventualChecker({})
 
 /**
- * Whether the history is about sets rather than registers. The update types decide; without updates, it is a set if reads
- * return lists.
+ * Whether the history is about sets rather than registers. The update types decide; without updates, it is a set if
+ * reads return lists.
  */
 const isSet = ({ fs, columns: { type, value, process } }: History): boolean =>
   fs.includes('add') ||
@@ -165,7 +157,9 @@ class ReplicaComparison {
     return true
   }
 
-  /** Compares the settled replicas pairwise, so that an unsettled replica cannot hide a divergence between two others. */
+  /**
+   * Compares the settled replicas pairwise, so that an unsettled replica cannot hide a divergence between two others.
+   */
   private compareInPairs(cell: number, replicas: readonly ReplicaReads[]): void {
     const { cells, findings } = this
     const settled = replicas
@@ -188,16 +182,13 @@ class ReplicaComparison {
     settled: readonly ReplicaState[],
   ): readonly [ReplicaState, ReplicaState] | undefined {
     const { cells } = this
-    const isLegalFinalState = ({ state }: ReplicaState): boolean =>
-      cells.isLegalFinalState(cell, state)
+    const isLegalFinalState = ({ state }: ReplicaState): boolean => cells.isLegalFinalState(cell, state)
     const late = ({ state }: ReplicaState): boolean => cells.late(cell, state)
     for (const [at, one] of settled.entries()) {
       const other = settled
         .slice(at + 1)
         .filter(({ state }) => state !== one.state)
-        .find(
-          (two) => !isLegalFinalState(one) || !isLegalFinalState(two) || !(late(one) || late(two)),
-        )
+        .find((two) => !isLegalFinalState(one) || !isLegalFinalState(two) || !(late(one) || late(two)))
       if (other !== undefined) return [one, other]
     }
     return undefined
@@ -236,8 +227,8 @@ export default {
 } satisfies CheckerPlugin
 
 /**
- * Measures a lower bound on the convergence time. It runs from quiescence until the last stale read began, where stale means
- * different from the final state.
+ * Measures a lower bound on the convergence time. It runs from quiescence until the last stale read began, where stale
+ * means different from the final state.
  */
 export const measureConvergence = (
   cells: CellHistory,

@@ -1,6 +1,6 @@
 /**
- * Eventual consistency for registers, with one cell per register. A value may be final only if no acknowledged write must
- * come after it.
+ * Eventual consistency for registers, with one cell per register. A value may be final only if no acknowledged write
+ * must come after it.
  */
 import { type History, NONE } from '../../core/history/history.ts'
 import { show } from '../../core/model.ts'
@@ -20,7 +20,10 @@ export class RegisterCells extends CellHistory {
   /** The version that each of `reads` returned. */
   private readonly saw: Int32Array
   private states: readonly number[] = []
-  /** Used if `order` is `session`: the versions that a process saw and then overwrote, and that therefore cannot be final. */
+  /**
+   * Used if `order` is `session`: the versions that a process saw and then overwrote, and that therefore cannot be
+   * final.
+   */
   private readonly replaced: ReadonlyMap<number, Replacement>
 
   constructor(history: History, quiescentFrom: number, order: UpdateOrder, meter: ResourceMeter) {
@@ -56,8 +59,8 @@ export class RegisterCells extends CellHistory {
   }
 
   /**
-   * Returns the write that overwrote this value, if any. A value that was written more than once is exempt, because it may
-   * have been restored.
+   * Returns the write that overwrote this value, if any. A value that was written more than once is exempt, because it
+   * may have been restored.
    */
   private findReplacement(state: number): Replacement | undefined {
     return this.updates[state] === 1 && state >= this.keys ? this.replaced.get(state) : undefined
@@ -139,10 +142,7 @@ interface Replacement {
 }
 
 /** Finds the versions that a process read or wrote and then overwrote with an acknowledged write. O(n). */
-const findReplaced = (
-  all: RegisterColumns,
-  meter: ResourceMeter,
-): ReadonlyMap<number, Replacement> => {
+const findReplaced = (all: RegisterColumns, meter: ResourceMeter): ReadonlyMap<number, Replacement> => {
   const { key, process, end, observed, installed, versions } = all
   const replaced = new Map<number, Replacement>()
   /** For each process and key: its next acknowledged write. The scan runs backwards. */

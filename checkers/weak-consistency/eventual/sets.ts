@@ -1,7 +1,7 @@
 /**
- * Eventual consistency for sets, with one cell per element. An element may end up absent if no add of it was acknowledged,
- * or if a remove could have come after every acknowledged add. It may end up present if an add could have come after every
- * acknowledged remove.
+ * Eventual consistency for sets, with one cell per element. An element may end up absent if no add of it was
+ * acknowledged, or if a remove could have come after every acknowledged add. It may end up present if an add could have
+ * come after every acknowledged remove.
  *
  * A remove must cancel every add that finished before it began. If a remove cancels only the adds that its replica had
  * observed, use `strong-eventual` with `or-set` instead.

@@ -16,8 +16,7 @@ const judge = (name: string, ...text: readonly string[]) => {
 describe('a level that is undecided because of repeated values', () => {
   const twice = ['0 invoke write 2', '0 ok write 2', '0 invoke write 2', '0 ok write 2']
   test('is valid if a stronger level is valid', () => {
-    for (const { name } of levels)
-      expect(judge(name, ...twice, '0 invoke read', '0 ok read 2').valid).toBe(true)
+    for (const { name } of levels) expect(judge(name, ...twice, '0 invoke read', '0 ok read 2').valid).toBe(true)
   })
   test('is valid if the history is linearizable, even for bounded staleness, which has no place in the hierarchy', () => {
     const checker = withLevelFallback('bounded-staleness', boundedStaleness({}))
@@ -37,10 +36,7 @@ test('with repeated values, the verdicts respect the implications between levels
   fc.assert(
     fc.property(histories, (history) => {
       const verdicts = new Map(
-        levels.map(({ name, plugin }) => [
-          name,
-          withLevelFallback(name, plugin.check)(history, unlimited).valid,
-        ]),
+        levels.map(({ name, plugin }) => [name, withLevelFallback(name, plugin.check)(history, unlimited).valid]),
       )
       for (const { name, implies } of levels)
         for (const weaker of implies) {

@@ -1,6 +1,6 @@
 /**
- * Checks one consistency level with the help of the others. If its own checker returns unknown, for example because values
- * repeat, the history is still valid if it satisfies a stronger level, and invalid if it violates a weaker one.
+ * Checks one consistency level with the help of the others. If its own checker returns unknown, for example because
+ * values repeat, the history is still valid if it satisfies a stronger level, and invalid if it violates a weaker one.
  */
 import type { Checker, Limits, Verdict } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
@@ -12,11 +12,7 @@ import { type ConsistencyLevel, levels, listStrongerLevels, listWeakerLevels } f
 /** Limits the time spent on each fallback level, counted in polls of the limits. This is about ten seconds. */
 const MAX_POLLS = 1000
 
-export const withLevelFallback = (
-  name: string,
-  check: Checker,
-  model: Model = casRegister as Model,
-): Checker =>
+export const withLevelFallback = (name: string, check: Checker, model: Model = casRegister as Model): Checker =>
   Object.assign((history: History, limits: Limits): Verdict => {
     const verdict = check(history, limits)
     if (verdict.valid !== 'unknown' || verdict.code === 'vacuous') return verdict
@@ -27,17 +23,10 @@ export const withLevelFallback = (
  * Infers a verdict from the other levels: invalid if a weaker level is violated, valid if a stronger level holds. The
  * weakest levels are tried first, because they are cheapest.
  */
-const inferFromOtherLevels = (
-  name: string,
-  model: Model,
-  history: History,
-  limits: Limits,
-): Verdict | undefined => {
+const inferFromOtherLevels = (name: string, model: Model, history: History, limits: Limits): Verdict | undefined => {
   const judge = ({ plugin }: ConsistencyLevel): Verdict | undefined => {
     const checker = plugin.against(model)
-    return typeof checker === 'string'
-      ? undefined
-      : checker(history, withStepLimit(limits, MAX_POLLS))
+    return typeof checker === 'string' ? undefined : checker(history, withStepLimit(limits, MAX_POLLS))
   }
   const level = levels.find((one) => one.name === name)
   const weakerOnes = level === undefined ? [] : listWeakerLevels(level)

@@ -1,7 +1,7 @@
 /**
- * Finds the strongest consistency levels that a register history satisfies, and the weakest that it violates, with a proof
- * of each violation. One verdict often decides other levels too. The checker therefore tries linearizability first, and then
- * works upwards from the weakest and cheapest level.
+ * Finds the strongest consistency levels that a register history satisfies, and the weakest that it violates, with a
+ * proof of each violation. One verdict often decides other levels too. The checker therefore tries linearizability
+ * first, and then works upwards from the weakest and cheapest level.
  */
 
 import type { Anomaly, Checker, CheckerPlugin, Limits, Stats, Verdict } from '../../core/checker.ts'
@@ -47,9 +47,7 @@ class SpectrumCheck {
     this.judge(strongest!)
     for (const level of others.toReversed()) this.judge(level)
     const broken = this.weakestBroken()
-    const proofs = broken
-      .flatMap((level) => this.proofs(level))
-      .toSorted((a, b) => a.ops.length - b.ops.length)
+    const proofs = broken.flatMap((level) => this.proofs(level)).toSorted((a, b) => a.ops.length - b.ops.length)
     return makeVerdict(proofs, this.reasons(), this.stats(broken), undefined)
   }
 
@@ -57,15 +55,11 @@ class SpectrumCheck {
     if (this.known.has(level.name)) return
     const checker = level.plugin.against(this.model)
     const verdict: Verdict =
-      typeof checker === 'string'
-        ? { valid: 'unknown', reason: checker }
-        : checker(this.history, this.limits)
+      typeof checker === 'string' ? { valid: 'unknown', reason: checker } : checker(this.history, this.limits)
     this.verdicts.set(level.name, verdict)
     this.known.set(level.name, verdict.valid)
-    if (verdict.valid === true)
-      for (const weaker of listWeakerLevels(level)) this.known.set(weaker.name, true)
-    if (verdict.valid === false)
-      for (const stronger of listStrongerLevels(level)) this.known.set(stronger.name, false)
+    if (verdict.valid === true) for (const weaker of listWeakerLevels(level)) this.known.set(weaker.name, true)
+    if (verdict.valid === false) for (const stronger of listStrongerLevels(level)) this.known.set(stronger.name, false)
   }
 
   private is(name: string, valid: Verdict['valid']): boolean {
@@ -74,17 +68,13 @@ class SpectrumCheck {
 
   private strongestKept(): readonly ConsistencyLevel[] {
     return levels.filter(
-      (level) =>
-        this.is(level.name, true) &&
-        !listStrongerLevels(level).some(({ name }) => this.is(name, true)),
+      (level) => this.is(level.name, true) && !listStrongerLevels(level).some(({ name }) => this.is(name, true)),
     )
   }
 
   private weakestBroken(): readonly ConsistencyLevel[] {
     return levels.filter(
-      (level) =>
-        this.is(level.name, false) &&
-        !listWeakerLevels(level).some(({ name }) => this.is(name, false)),
+      (level) => this.is(level.name, false) && !listWeakerLevels(level).some(({ name }) => this.is(name, false)),
     )
   }
 
@@ -113,8 +103,7 @@ class SpectrumCheck {
 }
 
 export default {
-  summary:
-    'the strongest consistency levels that the history satisfies, and the weakest that it violates',
+  summary: 'the strongest consistency levels that the history satisfies, and the weakest that it violates',
   check: makeSpectrumChecker(casRegister),
   against: spectrum,
 } satisfies CheckerPlugin

@@ -1,7 +1,8 @@
 /**
- * The consistency levels of registers, from strong to weak, and the implications between them. Sources: Herlihy and Wing
- * 1990 (linearizability), Lamport 1979 (sequential), Bouajjani et al. 2017 (causal), Lipton and Sandberg 1988 (PRAM), Terry
- * et al. 1994 and 2013 (session guarantees, consistent prefix). Each level's file has its exact definition.
+ * The consistency levels of registers, from strong to weak, and the implications between them. Sources: Herlihy and
+ * Wing 1990 (linearizability), Lamport 1979 (sequential), Bouajjani et al. 2017 (causal), Lipton and Sandberg 1988
+ * (PRAM), Terry et al. 1994 and 2013 (session guarantees, consistent prefix). Each level's file has its exact
+ * definition.
  */
 import type { CheckerPlugin } from '../../core/checker.ts'
 import linearizable from '../../strong-consistency/linearizable/index.ts'

@@ -17,8 +17,7 @@ const histories = fc.oneof(
   weakHistories({ operations: 9, unique: true, indeterminate: 2 }),
 )
 
-const valid = ({ plugin }: ConsistencyLevel, history: History) =>
-  plugin.check(history, unlimited).valid
+const valid = ({ plugin }: ConsistencyLevel, history: History) => plugin.check(history, unlimited).valid
 const names = (of: readonly ConsistencyLevel[]) => of.map(({ name }) => name)
 
 describe('the spectrum', () => {
@@ -28,10 +27,7 @@ describe('the spectrum', () => {
         const broken = levels.filter((level) => valid(level, history) === false)
         for (const level of levels.filter((one) => valid(one, history) === true))
           for (const weaker of listWeakerLevels(level))
-            expect([level.name, names(broken)]).not.toEqual([
-              level.name,
-              expect.arrayContaining([weaker.name]),
-            ])
+            expect([level.name, names(broken)]).not.toEqual([level.name, expect.arrayContaining([weaker.name])])
       }),
       runs,
     )
@@ -42,12 +38,8 @@ describe('the spectrum', () => {
       fc.property(histories, (history) => {
         const kept = levels.filter((level) => valid(level, history) === true)
         const broken = levels.filter((level) => valid(level, history) === false)
-        const strongest = kept.filter(
-          (level) => !kept.some((other) => listWeakerLevels(other).includes(level)),
-        )
-        const weakest = broken.filter(
-          (level) => !listWeakerLevels(level).some((other) => broken.includes(other)),
-        )
+        const strongest = kept.filter((level) => !kept.some((other) => listWeakerLevels(other).includes(level)))
+        const weakest = broken.filter((level) => !listWeakerLevels(level).some((other) => broken.includes(other)))
         fc.pre(kept.length + broken.length === levels.length)
         const verdict = spectrum.check(history, unlimited)
         expect(verdict.stats).toEqual({
@@ -127,18 +119,15 @@ describe('a simulated store of kind', () => {
     { operations: 60, processes: 3, keys: 2 },
     { operations: 400, processes: 6, keys: 5 },
   ]
-  test.each(Object.entries(promises))(
-    '%s always satisfies %s and every weaker level',
-    (kind, promised) => {
-      for (const size of sizes)
-        for (let seed = readTestSeed(); seed < readTestSeed() + (runs.numRuns >> 5); seed++) {
-          const history = generateStoreHistory(kind as StoreKind, seed, size)
-          for (const level of levels.filter(({ name }) => promised.includes(name)))
-            for (const kept of [level, ...listWeakerLevels(level)])
-              expect([seed, kept.name, valid(kept, history)]).toEqual([seed, kept.name, true])
-        }
-    },
-  )
+  test.each(Object.entries(promises))('%s always satisfies %s and every weaker level', (kind, promised) => {
+    for (const size of sizes)
+      for (let seed = readTestSeed(); seed < readTestSeed() + (runs.numRuns >> 5); seed++) {
+        const history = generateStoreHistory(kind as StoreKind, seed, size)
+        for (const level of levels.filter(({ name }) => promised.includes(name)))
+          for (const kept of [level, ...listWeakerLevels(level)])
+            expect([seed, kept.name, valid(kept, history)]).toEqual([seed, kept.name, true])
+      }
+  })
 
   test.each([
     ['sequential', 'linearizable'],
@@ -149,9 +138,7 @@ describe('a simulated store of kind', () => {
     ['pram', 'causal'],
   ] as const)('%s sometimes violates %s', (kind, name) => {
     const [level] = levels.filter((one) => one.name === name)
-    const verdicts = Array.from({ length: 40 }, (_, seed) =>
-      valid(level!, generateStoreHistory(kind, seed, sizes[1]!)),
-    )
+    const verdicts = Array.from({ length: 40 }, (_, seed) => valid(level!, generateStoreHistory(kind, seed, sizes[1]!)))
     expect(verdicts).toContain(false)
   })
 })

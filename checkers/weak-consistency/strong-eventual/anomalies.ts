@@ -1,6 +1,6 @@
 /**
- * Formats the anomalies of strong eventual consistency. Each type gets one sentence and a short proof. A proof of a wrong
- * state includes every update that the read lists, so the read with the fewest updates is chosen.
+ * Formats the anomalies of strong eventual consistency. Each type gets one sentence and a short proof. A proof of a
+ * wrong state includes every update that the read lists, so the read with the fewest updates is chosen.
  */
 import type { Anomaly } from '../../core/checker.ts'
 import { canonical, show } from '../../core/model.ts'
@@ -13,9 +13,7 @@ import type { TimestampReversal } from './timestamps.ts'
 export class AnomalyFormatter {
   constructor(private readonly replicas: ReplicaHistory) {}
 
-  formatDivergence(
-    found: readonly (readonly [ReplicaSnapshot, ReplicaSnapshot])[],
-  ): Anomaly | undefined {
+  formatDivergence(found: readonly (readonly [ReplicaSnapshot, ReplicaSnapshot])[]): Anomaly | undefined {
     const [example] = found
     if (example === undefined) return undefined
     const [one, other] = example
@@ -30,8 +28,7 @@ export class AnomalyFormatter {
     const [read] = found
     if (read === undefined) return undefined
     const id = this.replicas.phantomOf(read)!
-    const why =
-      this.replicas.startOf(id) < 0 ? 'no update with that id was ever made' : 'it began only later'
+    const why = this.replicas.startOf(id) < 0 ? 'no update with that id was ever made' : 'it began only later'
     const summary =
       `${pluralize(found.length, 'read')} with an update that was not there: ${this.formatReader(read)} named ` +
       `${show(this.replicas.name(id))}, but ${why}`

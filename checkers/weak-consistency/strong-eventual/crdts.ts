@@ -1,6 +1,7 @@
 /**
- * Replicated data types: the state that follows from a set of updates, whatever the order of their delivery (Shapiro, Preguiça,
- * Baquero, Zawirski: "A comprehensive study of Convergent and Commutative Replicated Data Types", INRIA RR-7506, 2011).
+ * Replicated data types: the state that follows from a set of updates, whatever the order of their delivery (Shapiro,
+ * Preguiça, Baquero, Zawirski: "A comprehensive study of Convergent and Commutative Replicated Data Types", INRIA
+ * RR-7506, 2011).
  */
 import { appendTo, getOwnValue } from '../../core/maps.ts'
 import { canonical, type Primitive, primitive, show } from '../../core/model.ts'
@@ -33,9 +34,7 @@ export interface CrdtDefinition {
 }
 
 const canonicalSet = (value: unknown): string =>
-  Array.isArray(value)
-    ? `{${[...new Set(value.map(canonical))].toSorted().join()}}`
-    : canonical(value)
+  Array.isArray(value) ? `{${[...new Set(value.map(canonical))].toSorted().join()}}` : canonical(value)
 
 const expectOnly = (state: unknown, asText: (state: unknown) => string): AllowedStates => {
   const text = asText(state)
@@ -47,8 +46,8 @@ const readObserved = ({ fields }: CrdtUpdate): readonly Primitive[] =>
   Array.isArray(fields.observed) ? fields.observed.map(primitive) : []
 
 /**
- * Compares two timestamps; the result is positive if `a` is later. A timestamp is a number, a string, or a list of those
- * that is compared lexicographically, such as `[12, "n1"]`.
+ * Compares two timestamps; the result is positive if `a` is later. A timestamp is a number, a string, or a list of
+ * those that is compared lexicographically, such as `[12, "n1"]`.
  */
 export const compareTimestamps = (a: unknown, b: unknown): number => {
   const [left, right] = [[a].flat(), [b].flat()]
@@ -63,10 +62,7 @@ export const compareTimestamps = (a: unknown, b: unknown): number => {
 const findLatest = (updates: readonly CrdtUpdate[]): readonly CrdtUpdate[] => {
   let latest: CrdtUpdate[] = []
   for (const update of updates) {
-    const order =
-      latest.length === 0
-        ? 1
-        : compareTimestamps(update.fields.timestamp, latest[0]!.fields.timestamp)
+    const order = latest.length === 0 ? 1 : compareTimestamps(update.fields.timestamp, latest[0]!.fields.timestamp)
     if (order > 0) latest = [update]
     else if (order === 0) latest.push(update)
   }
@@ -80,9 +76,7 @@ const counter = (name: string, ...fs: readonly string[]): CrdtDefinition => ({
   updates: Object.fromEntries(fs.map((f) => [f, ['value']])),
   canonical,
   expected(updates) {
-    const amounts = updates.map(
-      ({ f, fields }) => (f === 'decrement' ? -1 : 1) * Number(fields.value),
-    )
+    const amounts = updates.map(({ f, fields }) => (f === 'decrement' ? -1 : 1) * Number(fields.value))
     return expectOnly(
       amounts.reduce((sum, amount) => sum + amount, 0),
       canonical,
@@ -107,10 +101,7 @@ const setLikeCrdt = (
 })
 
 /** Returns a filter that drops each update that appears in the `observed` field of an update of type `kind`. */
-const notObservedBy = (
-  all: readonly CrdtUpdate[],
-  kind: string,
-): ((update: CrdtUpdate) => boolean) => {
+const notObservedBy = (all: readonly CrdtUpdate[], kind: string): ((update: CrdtUpdate) => boolean) => {
   const observed = new Set(all.filter(({ f }) => f === kind).flatMap(readObserved))
   return ({ id }) => !observed.has(id)
 }
@@ -123,9 +114,7 @@ export const crdtDefinitions: readonly CrdtDefinition[] = [
     all.filter(({ f }) => f === 'add').filter(notObservedBy(all, 'remove')),
   ),
   // A multi-value register keeps every write that no other write had observed (§3.2.2).
-  setLikeCrdt('mv-register', { write: ['value', 'observed'] }, (all) =>
-    all.filter(notObservedBy(all, 'write')),
-  ),
+  setLikeCrdt('mv-register', { write: ['value', 'observed'] }, (all) => all.filter(notObservedBy(all, 'write'))),
   // The latest write wins, by timestamp (§3.2.1). On a tie, either write may win.
   {
     name: 'lww-register',
@@ -141,7 +130,8 @@ export const crdtDefinitions: readonly CrdtDefinition[] = [
       }
     },
   },
-  // A map of last-writer-wins registers, in which a `remove` can win too. `entry` is the map key; the state is an object.
+  // A map of last-writer-wins registers, in which a `remove` can win too. `entry` is the map key; the state is an
+  // object.
   {
     name: 'lww-map',
     updates: { put: ['entry', 'value', 'timestamp'], remove: ['entry', 'timestamp'] },
@@ -178,8 +168,6 @@ const isAllowedMapState = (state: unknown, winners: Winners): boolean => {
 }
 
 const formatEntry = (entry: string, winners: readonly CrdtUpdate[]): readonly string[] => {
-  const values = winners.map(({ f, fields }) =>
-    f === 'remove' ? 'absent' : formatValue(fields.value),
-  )
+  const values = winners.map(({ f, fields }) => (f === 'remove' ? 'absent' : formatValue(fields.value)))
   return values.every((value) => value === 'absent') ? [] : [`${entry}: ${values.join(' or ')}`]
 }

@@ -1,22 +1,23 @@
 /**
  * Strong eventual consistency (Shapiro, Preguiça, Baquero, Zawirski: "Conflict-free Replicated Data Types", SSS 2011,
- * definition 2.3): replicas that have received the same updates have the same state at every moment, and every acknowledged
- * update is delivered to all of them eventually.
+ * definition 2.3): replicas that have received the same updates have the same state at every moment, and every
+ * acknowledged update is delivered to all of them eventually.
  *
- * Every operation other than `read` is an update. Its value is either its ID or an object with an `id` (`{"id": 7, "value":
- * "a"}`). The completion may add fields that the replica chose, such as a timestamp. A read returns `{"updates": …, "state":
- * …}`, where `updates` is a list of the delivered IDs or a version vector (an object).
+ * Every operation other than `read` is an update. Its value is either its ID or an object with an `id`
+ * (`{"id": 7, "value": "a"}`). The completion may add fields that the replica chose, such as a timestamp. A read
+ * returns `{"updates": …, "state": …}`, where `updates` is a list of the delivered IDs or a version vector (an object).
  *
  * - `divergence`: two reads name the same updates and show different states.
  * - `phantom`: a read names an update that was not invoked before, or failed.
  * - `undelivered`: a replica's final read, after the history became quiescent, lacks an acknowledged update.
  * - `wrong-state`, with a data type (`crdts.ts`): the state does not follow from the updates named.
- * - `reversed-timestamps`, with a last-writer-wins data type: an update's timestamp is not greater than that of an update
- *   that its replica already had, so it is lost although it came later.
- * - `wrong-observation`, with an or-set or a multi-value register: an update's `observed` field contradicts the history.
+ * - `reversed-timestamps`, with a last-writer-wins data type: an update's timestamp is not greater than that of an
+ *   update that its replica already had, so it is lost although it came later.
+ * - `wrong-observation`, with an or-set or a multi-value register: an update's `observed` field contradicts the
+ *   history.
  *
- * Version vectors are checked for divergence only. States are compared as JSON, so lists are ordered unless the data type is
- * a set. O(n log n) in the operations and the ids that reads name.
+ * Version vectors are checked for divergence only. States are compared as JSON, so lists are ordered unless the data
+ * type is a set. O(n log n) in the operations and the ids that reads name.
  */
 
 import type { Checker, CheckerPlugin, Stats } from '../../core/checker.ts'
@@ -25,11 +26,7 @@ import { type Rule, withRules } from '../../core/rule.ts'
 import { crdtRules } from '../../rules/collections.ts'
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
 import type { ResourceMeter } from '../../shared/limits.ts'
-import {
-  explainMissingQuiescence,
-  findFinalReads,
-  findQuiescence,
-} from '../../shared/quiescence.ts'
+import { explainMissingQuiescence, findFinalReads, findQuiescence } from '../../shared/quiescence.ts'
 import { AnomalyFormatter } from './anomalies.ts'
 import type { CrdtDefinition } from './crdts.ts'
 import { findWrongObservations } from './observations.ts'
@@ -55,10 +52,7 @@ const listRules = (crdt: CrdtDefinition | undefined): readonly (Rule | false)[] 
   ]
 }
 
-export const createStrongEventualChecker = ({
-  crdt,
-  timestampOrder = 'session',
-}: StrongEventualOptions): Checker =>
+export const createStrongEventualChecker = ({ crdt, timestampOrder = 'session' }: StrongEventualOptions): Checker =>
   withRules(
     listRules(crdt),
     definePerKeyChecker('strong-eventual', (history, meter) => {
@@ -68,8 +62,7 @@ export const createStrongEventualChecker = ({
       const phantom = replicas.snapshots.filter((read) => replicas.phantomOf(read) !== undefined)
       const { wrong, judged } = findWrongStates(replicas, meter, crdt)
       const reversals = findTimestampReversals(replicas, meter, crdt, timestampOrder)
-      const undelivered =
-        explainMissingQuiescence(history) === undefined ? findUndelivered(replicas, meter) : []
+      const undelivered = explainMissingQuiescence(history) === undefined ? findUndelivered(replicas, meter) : []
       const stats: Stats = {
         updates: replicas.updates,
         reads: replicas.snapshots.length,
@@ -77,9 +70,7 @@ export const createStrongEventualChecker = ({
         phantom: phantom.length,
         undelivered: undelivered.length,
         wrongState: wrong.length,
-        ...(crdt === undefined
-          ? {}
-          : { judgedStates: judged, reversedTimestamps: reversals.length }),
+        ...(crdt === undefined ? {} : { judgedStates: judged, reversedTimestamps: reversals.length }),
       }
       return makeVerdict(
         [
@@ -99,7 +90,10 @@ export const createStrongEventualChecker = ({
 
 export const strongEventualChecker: Checker = createStrongEventualChecker({})
 
-/** Finds reads whose state differs from the first read with the same updates. Returns [first read, differing read] pairs. */
+/**
+ * Finds reads whose state differs from the first read with the same updates. Returns [first read, differing read]
+ * pairs.
+ */
 const findDivergences = (
   { snapshots }: ReplicaHistory,
   meter: ResourceMeter,

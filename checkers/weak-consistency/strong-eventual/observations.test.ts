@@ -22,8 +22,7 @@ const call = (process: number, f: string, value: unknown, result: unknown, node 
     { process, node, f, type: 'invoke', value },
     { process, node, f, type: 'ok', value: result },
   ] as const
-const add = (id: number, value: string, node = 'n1') =>
-  call(node === 'n1' ? 0 : 9, 'add', { id, value }, {}, node)
+const add = (id: number, value: string, node = 'n1') => call(node === 'n1' ? 0 : 9, 'add', { id, value }, {}, node)
 const remove = (id: number, observed: readonly number[], process = 0) =>
   call(process, 'remove', { id, value: 'x' }, { observed })
 const read = (updates: readonly number[]) => call(0, 'read', null, { updates, state: [] })
@@ -47,11 +46,7 @@ test.each<[string, readonly EventInput[], readonly number[]]>([
   ['takes another element with it', [...add(1, 'y'), ...remove(2, [1])], [0, 2]],
   ['observes a later add', [...remove(2, [1]), ...add(1, 'x')], [0, 2]],
   ['observes an add that nobody made', remove(2, [1]), [0]],
-  [
-    'observes an add that its node lacks',
-    [...add(1, 'x', 'n2'), ...remove(2, [1]), ...read([2])],
-    [0, 2, 4],
-  ],
+  ['observes an add that its node lacks', [...add(1, 'x', 'n2'), ...remove(2, [1]), ...read([2])], [0, 2, 4]],
 ])('a remove that %s is reported', (_, events, proof) => {
   expect(findProof('or-set', events)).toEqual(proof)
 })
@@ -71,34 +66,29 @@ test('the adds of other clients count only if the system claims the order of eac
   expect(findProof('or-set', events, 'replica')).toEqual([0, 2])
 })
 
-test.each(['or-set', 'mv-register'])(
-  'a correct %s is accepted, and rejected if it observes nothing',
-  (name) => {
-    const replacing = name === 'or-set' ? 'remove' : 'write'
-    fc.assert(
-      fc.property(crdtHistories(name), ({ history }) => {
-        expect(findProof(name, history, 'replica')).toBeUndefined()
-        const all = [...history.operations()].filter(({ invoke }) => invoke.f !== 'read')
-        if (all.some(({ outcome }) => outcome !== 'ok')) return
-        const calls = all.map(({ invoke }) => ({ ...invoke, element: Object(invoke.value).value }))
-        const hasReplaced = calls.some((later) =>
-          calls.some(
-            ({ f, index, node, element }) =>
-              later.f === replacing &&
-              f !== 'remove' &&
-              index < later.index &&
-              node === later.node &&
-              (f === 'write' || element === later.element),
-          ),
-        )
-        const blind = [...history].map((event) =>
-          event.type === 'ok' && event.f === replacing
-            ? { ...event, value: { observed: [] } }
-            : event,
-        )
-        expect(findProof(name, blind, 'replica') !== undefined).toBe(hasReplaced)
-      }),
-      { numRuns: propertyRuns(80) },
-    )
-  },
-)
+test.each(['or-set', 'mv-register'])('a correct %s is accepted, and rejected if it observes nothing', (name) => {
+  const replacing = name === 'or-set' ? 'remove' : 'write'
+  fc.assert(
+    fc.property(crdtHistories(name), ({ history }) => {
+      expect(findProof(name, history, 'replica')).toBeUndefined()
+      const all = [...history.operations()].filter(({ invoke }) => invoke.f !== 'read')
+      if (all.some(({ outcome }) => outcome !== 'ok')) return
+      const calls = all.map(({ invoke }) => ({ ...invoke, element: Object(invoke.value).value }))
+      const hasReplaced = calls.some((later) =>
+        calls.some(
+          ({ f, index, node, element }) =>
+            later.f === replacing &&
+            f !== 'remove' &&
+            index < later.index &&
+            node === later.node &&
+            (f === 'write' || element === later.element),
+        ),
+      )
+      const blind = [...history].map((event) =>
+        event.type === 'ok' && event.f === replacing ? { ...event, value: { observed: [] } } : event,
+      )
+      expect(findProof(name, blind, 'replica') !== undefined).toBe(hasReplaced)
+    }),
+    { numRuns: propertyRuns(80) },
+  )
+})

@@ -1,13 +1,14 @@
 /**
- * Checks the `observed` field of an or-set's removes and of a multi-value register's writes. The expected state is computed
- * from this field, so without this check a system could ignore every remove, and report that it had observed nothing.
+ * Checks the `observed` field of an or-set's removes and of a multi-value register's writes. The expected state is
+ * computed from this field, so without this check a system could ignore every remove, and report that it had observed
+ * nothing.
  *
  * - An update observes only updates that it can replace: earlier adds of its element, or earlier writes.
  * - It observes each of those that its replica has acknowledged, unless another update may have replaced it already.
  * - Its replica has the updates that it observed, so later reads there list them.
  *
- * The last two rules have the scope of `timestamps.ts`: one client at one node, or all clients of a node. They end with the
- * first fault that may remove data from the node.
+ * The last two rules have the scope of `timestamps.ts`: one client at one node, or all clients of a node. They end with
+ * the first fault that may remove data from the node.
  */
 import { INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { canonical } from '../../core/model.ts'
@@ -70,8 +71,7 @@ const readUpdates = (
     const name = history.fs[f[start]!]!
     const replaces = name === replacing
     const observed = replaces ? replicas.updateOf(id)?.fields.observed : []
-    const isKnown =
-      partner[start] !== NONE && type[partner[start]!] === OK && Array.isArray(observed)
+    const isKnown = partner[start] !== NONE && type[partner[start]!] === OK && Array.isArray(observed)
     updates.set(id, {
       id,
       start,
@@ -90,8 +90,7 @@ const indexReplacements = (updates: ReadonlyMap<number, Update>) => {
   /** The first update that observed an update, or that has an unknown outcome in a slot. */
   const first = new Map<number | string, number>()
   for (const { start, end, slot, replaces, observed } of updates.values())
-    for (const key of replaces && end === NONE ? [slot] : observed)
-      if (!first.has(key)) first.set(key, start)
+    for (const key of replaces && end === NONE ? [slot] : observed) if (!first.has(key)) first.set(key, start)
   return ({ id, slot }: Update, position: number): boolean =>
     Math.min(first.get(id) ?? position, first.get(slot) ?? position) < position
 }
@@ -123,8 +122,7 @@ const compareWithReplicas = (
     const listed = read?.ids && new Set(read.ids)
     for (const { id, observed } of listed ? scope.unread.splice(0) : [])
       for (const other of observed)
-        if (listed!.has(id) && !listed!.has(other))
-          found.push({ kind: 'absent', update: id, other, read: read! })
+        if (listed!.has(id) && !listed!.has(other)) found.push({ kind: 'absent', update: id, other, read: read! })
     const update = updates.get(replicas.idAt(start) ?? NONE)
     if (update?.end !== end) continue
     if (at === end) {

@@ -1,12 +1,7 @@
 /** Extracts updates and replica snapshots from a history, and assigns each update ID a number. */
 
 import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
-import {
-  canonical,
-  type Primitive,
-  primitive,
-  UnsupportedOperationError,
-} from '../../core/model.ts'
+import { canonical, type Primitive, primitive, UnsupportedOperationError } from '../../core/model.ts'
 import type { ResourceMeter } from '../../shared/limits.ts'
 import type { CompletedRead } from '../../shared/quiescence.ts'
 import type { CrdtDefinition, CrdtUpdate } from './crdts.ts'
@@ -16,7 +11,9 @@ export interface ReplicaSnapshot extends CompletedRead {
   readonly state: unknown
   /** The numbers of the updates that the read lists, sorted and distinct; undefined for a version vector. */
   readonly ids: Int32Array | undefined
-  /** A canonical string for the set of updates. It is equal for two snapshots if and only if they list the same updates. */
+  /**
+   * A canonical string for the set of updates. It is equal for two snapshots if and only if they list the same updates.
+   */
   readonly version: string
 }
 
@@ -58,7 +55,10 @@ export class ReplicaHistory {
     return this.starts[id]!
   }
 
-  /** Finds a phantom in a read: a listed update that failed, does not exist, or was invoked only after the read completed. */
+  /**
+   * Finds a phantom in a read: a listed update that failed, does not exist, or was invoked only after the read
+   * completed.
+   */
   phantomOf({ ids, end }: ReplicaSnapshot): number | undefined {
     return ids?.find((id) => this.starts[id] === NONE || this.starts[id]! > end)
   }
@@ -107,14 +107,11 @@ export class ReplicaHistory {
     const start = this.starts[id]!
     const { value, partner, type, f } = this.history.columns
     const completion = partner[start]!
-    const given =
-      completion !== NONE && type[completion] === OK ? asObject(value.at(completion)) : {}
+    const given = completion !== NONE && type[completion] === OK ? asObject(value.at(completion)) : {}
     const fields = { ...asObject(value.at(start)), ...given }
     const name = this.history.fs[f[start]!]!
     const needed = this.crdt?.updates[name] ?? []
-    return needed.every((field) => Object.hasOwn(fields, field))
-      ? { id: this.names[id]!, f: name, fields }
-      : undefined
+    return needed.every((field) => Object.hasOwn(fields, field)) ? { id: this.names[id]!, f: name, fields } : undefined
   }
 
   /** The number of the update with this ID, whether or not it exists. */

@@ -10,14 +10,12 @@ import { type CrdtDefinition, crdtDefinitions } from './crdts.ts'
 import { createStrongEventualChecker, strongEventualChecker } from './index.ts'
 
 const numRuns = propertyRuns(80)
-const typeNamed = (wanted: string): CrdtDefinition =>
-  crdtDefinitions.find(({ name }) => name === wanted)!
+const typeNamed = (wanted: string): CrdtDefinition => crdtDefinitions.find(({ name }) => name === wanted)!
 const gCounter = typeNamed('g-counter')
 const orSet = typeNamed('or-set')
 const lwwRegister = typeNamed('lww-register')
 
-const anomaliesIn = (verdict: Verdict): readonly Anomaly[] =>
-  verdict.valid === false ? verdict.anomalies : []
+const anomaliesIn = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
 const update = (process: number, f: string, value: object, chosen: object = {}): string[] => [
   `${process} invoke ${f} ${JSON.stringify(value)}`,
   `${process} ok ${f} ${JSON.stringify(chosen)}`,
@@ -37,53 +35,44 @@ describe('without a data type', () => {
   // This is "strong convergence" in Shapiro et al., SSS 2011, definition 2.3.
   test('reads of the same updates that show different states have diverged', () => {
     const text = ['0 invoke add 1', '0 ok add 1', ...read(0, [1], 'a'), ...read(1, [1], 'b')]
-    expect(anomaliesIn(strongEventualChecker(parseHistoryLines(...text), unlimited))).toMatchObject(
-      [
-        {
-          type: 'divergence',
-          ops: [2, 4],
-          summary:
-            '1 read of the same updates as an earlier one shows another state: with {1}, process 0, reading at ' +
-            'event 3, read "a", and process 1, reading at event 5, read "b"',
-        },
-      ],
-    )
+    expect(anomaliesIn(strongEventualChecker(parseHistoryLines(...text), unlimited))).toMatchObject([
+      {
+        type: 'divergence',
+        ops: [2, 4],
+        summary:
+          '1 read of the same updates as an earlier one shows another state: with {1}, process 0, reading at ' +
+          'event 3, read "a", and process 1, reading at event 5, read "b"',
+      },
+    ])
   })
 
   test('divergence is also found when reads list their updates as version vectors', () => {
     const text = [...read(0, { n1: 2, n2: 1 }, 'a'), ...read(1, { n2: 1, n1: 2 }, 'b')]
-    expect(anomaliesIn(strongEventualChecker(parseHistoryLines(...text), unlimited))[0]?.type).toBe(
-      'divergence',
-    )
+    expect(anomaliesIn(strongEventualChecker(parseHistoryLines(...text), unlimited))[0]?.type).toBe('divergence')
   })
 
   test('a listed update that was never invoked, or that failed, is a phantom', () => {
     const failed = ['0 invoke add 1', '0 fail add 1']
     for (const text of [[], failed])
       expect(
-        anomaliesIn(
-          strongEventualChecker(parseHistoryLines(...text, ...read(1, [1], 0)), unlimited),
-        ),
+        anomaliesIn(strongEventualChecker(parseHistoryLines(...text, ...read(1, [1], 0)), unlimited)),
       ).toMatchObject([{ type: 'phantom', ops: [text.length] }])
   })
 
   test('an acknowledged update that is missing from the final read of a replica is undelivered', () => {
     const text = ['0 invoke add 1', '0 ok add 1', ...read(0, [1], 'a'), ...read(1, [], 'b')]
-    expect(anomaliesIn(strongEventualChecker(parseHistoryLines(...text), unlimited))).toMatchObject(
-      [{ type: 'undelivered', ops: [0, 4] }],
-    )
+    expect(anomaliesIn(strongEventualChecker(parseHistoryLines(...text), unlimited))).toMatchObject([
+      { type: 'undelivered', ops: [0, 4] },
+    ])
   })
 
   test('malformed reads and duplicate update IDs are rejected with a reason', () => {
-    const judged = (...text: readonly string[]) =>
-      strongEventualChecker(parseHistoryLines(...text), unlimited)
+    const judged = (...text: readonly string[]) => strongEventualChecker(parseHistoryLines(...text), unlimited)
     expect(judged('0 invoke read', '0 ok read 1')).toMatchObject({
-      reason:
-        'strong-eventual cannot read this history: the read 0 completed without {"updates", "state"}',
+      reason: 'strong-eventual cannot read this history: the read 0 completed without {"updates", "state"}',
     })
     expect(judged('0 invoke add 1', '1 invoke add 1')).toMatchObject({
-      reason:
-        'strong-eventual cannot read this history: operation 1: the id 1 is that of operation 0 as well',
+      reason: 'strong-eventual cannot read this history: operation 1: the id 1 is that of operation 0 as well',
     })
   })
 })
@@ -101,9 +90,7 @@ describe('with a data type', () => {
     ]
     const ids = ['a', 'b', 'r']
     expect(judge(orSet, ...text, ...read(0, ids, [1]), ...read(1, ids, [1])).valid).toBe(true)
-    expect(
-      anomaliesIn(judge(orSet, ...text, ...read(0, ids, []), ...read(1, ids, []))),
-    ).toMatchObject([
+    expect(anomaliesIn(judge(orSet, ...text, ...read(0, ids, []), ...read(1, ids, [])))).toMatchObject([
       {
         type: 'wrong-state',
         ops: [0, 2, 4, 6],
@@ -115,25 +102,19 @@ describe('with a data type', () => {
   })
 
   test('either write may win a timestamp tie, but all replicas must pick the same one', () => {
-    const write = (process: number, value: number) =>
-      update(process, 'write', { id: `w${value}`, value, timestamp: 5 })
+    const write = (process: number, value: number) => update(process, 'write', { id: `w${value}`, value, timestamp: 5 })
     const text = [...write(0, 1), ...write(1, 2)]
     const ids = ['w1', 'w2']
-    for (const value of [1, 2])
-      expect(judge(lwwRegister, ...text, ...read(0, ids, value)).valid).toBe(true)
-    const verdict = judge(
-      typeNamed('lww-register'),
-      ...text,
-      ...read(0, ids, 1),
-      ...read(1, ids, 2),
-    )
+    for (const value of [1, 2]) expect(judge(lwwRegister, ...text, ...read(0, ids, value)).valid).toBe(true)
+    const verdict = judge(typeNamed('lww-register'), ...text, ...read(0, ids, 1), ...read(1, ids, 2))
     expect(anomaliesIn(verdict).map(({ type }) => type)).toEqual(['divergence'])
     expect(anomaliesIn(judge(lwwRegister, ...text, ...read(0, ids, 3)))[0]?.summary).toContain(
       'the lww-register is 1 or 2',
     )
   })
 
-  // Timestamps must agree with causal order (Shapiro et al., RR-7506, §3.2.1). A clock that jumps backwards violates this.
+  // Timestamps must agree with causal order (Shapiro et al., RR-7506, §3.2.1). A clock that jumps backwards violates
+  // this.
   test('an update is reported if its client had already seen an update with a later timestamp', () => {
     const write = (process: number, id: string, timestamp: number) =>
       update(process, 'write', { id, value: id }, { timestamp })
@@ -151,12 +132,7 @@ describe('with a data type', () => {
     const other = [...write(0, 'a', 7), ...read(1, ['a'], 'a'), ...write(1, 'b', 3)]
     expect(anomaliesIn(judge(lwwRegister, ...other))).toMatchObject([{ ops: [0, 2, 4] }])
     expect(
-      judge(
-        typeNamed('lww-register'),
-        ...write(0, 'a', 7),
-        ...write(1, 'b', 3),
-        ...read(0, [], null),
-      ),
+      judge(typeNamed('lww-register'), ...write(0, 'a', 7), ...write(1, 'b', 3), ...read(0, [], null)),
     ).toMatchObject({
       stats: { reversedTimestamps: 0 },
     })
@@ -173,9 +149,7 @@ describe('with a data type', () => {
         [1, late],
       ],
     ]) {
-      const text = timestamps.flatMap((timestamp, at) =>
-        update(at, 'write', { id: at, value: at, timestamp }),
-      )
+      const text = timestamps.flatMap((timestamp, at) => update(at, 'write', { id: at, value: at, timestamp }))
       expect(judge(lwwRegister, ...text, ...read(0, [0, 1], 1)).valid).toBe(true)
       expect(judge(lwwRegister, ...text, ...read(0, [0, 1], 0)).valid).toBe(false)
     }
@@ -191,8 +165,7 @@ describe('with a data type', () => {
 
   test('an update that the data type does not support is rejected with a reason', () => {
     expect(judge(gCounter, '0 invoke remove {"id":1}')).toMatchObject({
-      reason:
-        'strong-eventual cannot read this history: operation 0: f "remove": expected read, increment',
+      reason: 'strong-eventual cannot read this history: operation 0: f "remove": expected read, increment',
     })
   })
 })
@@ -200,8 +173,7 @@ describe('with a data type', () => {
 /** Brute-force divergence check over all pairs of reads. */
 const hasDivergence = (history: History): boolean => {
   const reads = [...history.operations()].filter(({ invoke }) => invoke.f === 'read')
-  const value = ({ completion }: Operation) =>
-    completion!.value as { updates: readonly number[]; state: unknown }
+  const value = ({ completion }: Operation) => completion!.value as { updates: readonly number[]; state: unknown }
   return reads.some((a) =>
     reads.some(
       (b) =>
@@ -220,9 +192,7 @@ const hasUndeliveredUpdate = (history: History): boolean => {
     const { updates } = last.completion!.value as { updates: readonly number[] }
     return all.some(
       ({ invoke, outcome }) =>
-        invoke.f !== 'read' &&
-        outcome === 'ok' &&
-        !updates.includes((invoke.value as { id: number }).id),
+        invoke.f !== 'read' && outcome === 'ok' && !updates.includes((invoke.value as { id: number }).id),
     )
   })
 }
@@ -242,9 +212,7 @@ const hasReversedTimestamps = (history: History, { updates }: CrdtDefinition): b
     if (!isUpdate(later) || !updates[later.invoke.f]!.includes('timestamp')) return false
     const before = all.slice(0, at).filter(({ invoke }) => invoke.process === later.invoke.process)
     const seen = before.flatMap((one) =>
-      one.invoke.f === 'read'
-        ? (one.completion!.value as { updates: readonly number[] }).updates
-        : [idOf(one)],
+      one.invoke.f === 'read' ? (one.completion!.value as { updates: readonly number[] }).updates : [idOf(one)],
     )
     return all.some((earlier) => {
       if (!isUpdate(earlier) || !seen.includes(idOf(earlier))) return false
@@ -284,9 +252,7 @@ describe.each(crdtDefinitions)('on random histories of a $name', (crdt) => {
         ({ invoke, completion }) =>
           (invoke.value as { id?: number } | null)?.id === id &&
           (completion!.type === 'ok' ||
-            (crdt.updates[invoke.f] ?? []).every((field) =>
-              Object.hasOwn(invoke.value as object, field),
-            )),
+            (crdt.updates[invoke.f] ?? []).every((field) => Object.hasOwn(invoke.value as object, field))),
       ),
     )
 })

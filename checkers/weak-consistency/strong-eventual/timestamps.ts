@@ -1,14 +1,14 @@
 /**
- * Checks that last-writer-wins timestamps respect causal order: an update's timestamp must exceed those of the updates that
- * its replica already had (Shapiro et al., RR-7506, section 3.2.1). Otherwise an acknowledged update is lost although all
- * replicas agree.
+ * Checks that last-writer-wins timestamps respect causal order: an update's timestamp must exceed those of the updates
+ * that its replica already had (Shapiro et al., RR-7506, section 3.2.1). Otherwise an acknowledged update is lost
+ * although all replicas agree.
  *
  * The history does not show a replica's contents directly, so the system's claim says which updates count:
- * - `session`: the updates that the same client wrote or read at that node. For example, a client that reads a write with
- *   timestamp 7 and then writes with timestamp 5 at the same node has found a reversal.
- * - `replica`: the updates that the node acknowledged to any client before the new update began. This holds across restarts,
- *   and ends with the first fault that may remove data from the node. Reads do not count, because a read may show an update
- *   that is not on the disk yet.
+ * - `session`: the updates that the same client wrote or read at that node. For example, a client that reads a write
+ *   with timestamp 7 and then writes with timestamp 5 at the same node has found a reversal.
+ * - `replica`: the updates that the node acknowledged to any client before the new update began. This holds across
+ *   restarts, and ends with the first fault that may remove data from the node. Reads do not count, because a read may
+ *   show an update that is not on the disk yet.
  */
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { isHarmfulToData } from '../../run/tolerance.ts'
@@ -19,7 +19,10 @@ import type { ReplicaHistory, ReplicaSnapshot } from './replicas.ts'
 
 export type TimestampOrder = 'session' | 'replica'
 
-/** An update that a replica had. `read` is the read that revealed it, or undefined if the replica acknowledged the update. */
+/**
+ * An update that a replica had. `read` is the read that revealed it, or undefined if the replica acknowledged the
+ * update.
+ */
 interface KnownUpdate {
   readonly update: CrdtUpdate
   readonly start: number
@@ -27,8 +30,8 @@ interface KnownUpdate {
 }
 
 /**
- * A pair of updates with reversed timestamps: the replica had `earlier` when it made `later`, but `later` does not have a
- * greater timestamp.
+ * A pair of updates with reversed timestamps: the replica had `earlier` when it made `later`, but `later` does not have
+ * a greater timestamp.
  */
 export interface TimestampReversal {
   readonly earlier: KnownUpdate
@@ -47,10 +50,7 @@ export const findTimestampReversals = (
 }
 
 /** Compares each update with the updates that its client had made or read at the same node. */
-const findClientReversals = (
-  replicas: ReplicaHistory,
-  meter: ResourceMeter,
-): readonly TimestampReversal[] => {
+const findClientReversals = (replicas: ReplicaHistory, meter: ResourceMeter): readonly TimestampReversal[] => {
   const { history } = replicas
   const { type, process, partner } = history.columns
   const reads = new Map(replicas.snapshots.map((read) => [read.end, read]))
@@ -86,10 +86,7 @@ const findClientReversals = (
 }
 
 /** Compares each update with the updates that its node had acknowledged before it began. */
-const findNodeReversals = (
-  replicas: ReplicaHistory,
-  meter: ResourceMeter,
-): readonly TimestampReversal[] => {
+const findNodeReversals = (replicas: ReplicaHistory, meter: ResourceMeter): readonly TimestampReversal[] => {
   const { history } = replicas
   const { type, partner, time } = history.columns
   const intactUntil = findDataLossTimes(history)
@@ -118,14 +115,11 @@ const findNodeReversals = (
 export const findDataLossTimes = (history: History): ((node: string) => number) => {
   const losses = readEpisodes(history).flatMap((episode) => {
     // A change of members may bring any node back with an empty disk. A wrong clock only ends it.
-    if (episode.harm === 'may-end-any-node' && !episode.fault.startsWith('clock-'))
-      return [{ ...episode, targets: [] }]
+    if (episode.harm === 'may-end-any-node' && !episode.fault.startsWith('clock-')) return [{ ...episode, targets: [] }]
     return isHarmfulToData(episode) ? [episode] : []
   })
   // An injection that is still running or failed halfway records no targets, so it may have hit any node.
-  return (node) =>
-    losses.find(({ targets }) => targets.length === 0 || targets.includes(node))?.requestedAt ??
-    Infinity
+  return (node) => losses.find(({ targets }) => targets.length === 0 || targets.includes(node))?.requestedAt ?? Infinity
 }
 
 const hasTimestamp = (fields: readonly string[]): boolean => fields.includes('timestamp')

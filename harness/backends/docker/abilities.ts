@@ -1,7 +1,7 @@
 /**
  * Tests which abilities this machine's kernel and engine have. Each trial runs in the agent's container, in separate
- * namespaces, so it leaves nothing on the host. The trials are quick enough to precede every run; `schism doctor` also tries
- * each fault on a real node (effects.ts).
+ * namespaces, so it leaves nothing on the host. The trials are quick enough to precede every run; `schism doctor` also
+ * tries each fault on a real node (effects.ts).
  */
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
@@ -40,8 +40,7 @@ const rule = (family: string, hook: string, text: string): string =>
 
 const netem = 'tc qdisc add dev lo root netem delay 1ms reorder 50% corrupt 1%'
 const queue =
-  'iptables-nft -t security -A INPUT -j NFQUEUE --queue-num 7 --queue-bypass && ' +
-  rule('inet', 'input', 'notrack')
+  'iptables-nft -t security -A INPUT -j NFQUEUE --queue-num 7 --queue-bypass && ' + rule('inet', 'input', 'notrack')
 const rate = [
   'ip link add schism0 type ifb',
   'ip link set schism0 up',
@@ -58,10 +57,7 @@ const isRealRoot = 'grep -q 4294967295 /proc/self/uid_map'
 
 const trafficTrials = {
   partition: tryAnyScript(['nft add table inet schism'], 'nf_tables is missing'),
-  loss: tryAnyScript(
-    [rule('inet', 'input', 'numgen random mod 10000 < 1 counter drop')],
-    'nf_tables lacks numgen',
-  ),
+  loss: tryAnyScript([rule('inet', 'input', 'numgen random mod 10000 < 1 counter drop')], 'nf_tables lacks numgen'),
   duplicate: tryAnyScript(
     [rule('ip', 'prerouting', 'numgen random mod 10000 < 1 dup to 127.0.0.1')],
     'nf_tables cannot duplicate',
@@ -128,9 +124,7 @@ const tryController =
 const alwaysAvailable: Trial = async () => true
 
 const tryMembership: Trial = async ({ system }) =>
-  system === undefined || system.membership !== undefined
-    ? true
-    : 'schism cannot add or remove nodes of this system'
+  system === undefined || system.membership !== undefined ? true : 'schism cannot add or remove nodes of this system'
 
 const trials: Partial<Readonly<Record<Ability, Trial>>> = {
   ...trafficTrials,
@@ -145,9 +139,7 @@ const trials: Partial<Readonly<Record<Ability, Trial>>> = {
   volume: ({ agent }) => probePowerLossSupport(agent),
   'disk-rate': tryController('io'),
   versions: async ({ system }) =>
-    system === undefined || system.upgrades !== undefined
-      ? true
-      : 'schism cannot change the version of this system',
+    system === undefined || system.upgrades !== undefined ? true : 'schism cannot change the version of this system',
   membership: tryMembership,
   spare: tryMembership,
   fds: tryShellScript('prlimit --pid $$ --nofile=100:', 'prlimit is refused'),

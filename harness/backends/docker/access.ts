@@ -56,18 +56,14 @@ export const createContainerAccess = (parts: AccessParts): ContainerAccess => {
       inTurn(async () => {
         // Test each ability only once: some trials leave files in the agent's container, and would fail a second time.
         const untried = needs.filter((need) => !tried.has(need))
-        for (const host of hosts)
-          await requireAbilities({ [fault]: untried }, { ...host, ...(system && { system }) })
+        for (const host of hosts) await requireAbilities({ [fault]: untried }, { ...host, ...(system && { system }) })
         for (const need of untried) tried.add(need)
       }),
   }
 }
 
 /** Runs a command in a node's container and returns its output. @throws EnvironmentError if the exit code is not 0 */
-export const execInNode = async (
-  { name, engine, container }: DockerNode,
-  argv: readonly string[],
-): Promise<string> => {
+export const execInNode = async ({ name, engine, container }: DockerNode, argv: readonly string[]): Promise<string> => {
   const { exitCode, output, errors } = await runCommand(engine, container, argv)
   if (exitCode === 0) return output
   const reason = (errors || output).trim().replaceAll(/\s*\n\s*/g, '; ')

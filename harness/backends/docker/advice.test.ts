@@ -17,7 +17,5 @@ test.each([
   ['volume', { isRootless: true }, usual, 'use an engine that runs as root'],
   ['volume', { isRootless: true }, podmanMachine, 'podman machine set --rootful'],
 ] as const)('the advice for %s on %j at %s is: %s', (ability, host, address, advice) => {
-  expect(explainMissingAbility(ability, 'missing', { ...linux, ...host }, address)).toContain(
-    advice,
-  )
+  expect(explainMissingAbility(ability, 'missing', { ...linux, ...host }, address)).toContain(advice)
 })

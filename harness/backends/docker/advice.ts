@@ -42,8 +42,7 @@ export const explainMissingAbility = (
 ): string => {
   const product = findProduct(address, `${info.system} ${info.host}`)
   const advice =
-    (info.isRootless ? adviseOnRights(ability, info, product) : undefined) ??
-    adviseOnKernel(ability, info, product)
+    (info.isRootless ? adviseOnRights(ability, info, product) : undefined) ?? adviseOnKernel(ability, info, product)
   return advice === undefined ? reason : `${reason}; ${advice}`
 }
 
@@ -64,7 +63,5 @@ const adviseOnKernel = (ability: Ability, { kernel }: Host, product?: EngineProd
   if (product?.howToGetKernel !== undefined) return product.howToGetKernel
   if (needed === undefined) return `the engine's host needs a kernel with ${option}`
   const modprobe = `sudo modprobe -a ${needed}`
-  return product?.shell === undefined
-    ? `run "${modprobe}" on the engine's host`
-    : `run "${product.shell} ${modprobe}"`
+  return product?.shell === undefined ? `run "${modprobe}" on the engine's host` : `run "${product.shell} ${modprobe}"`
 }

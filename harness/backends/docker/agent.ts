@@ -1,20 +1,15 @@
 /**
- * The agent is a container, one per run, that injects faults from outside the tested containers, so these need no changes to
- * their images and no privileges. The agent itself is as powerful as root on the host (SECURITY.md): it shares the host's
- * PID namespace, enters the nodes' network namespaces and reads cgroups. It opens a node's files only in a jail
- * (disks/jail.ts), and never runs a node's programs.
+ * The agent is a container, one per run, that injects faults from outside the tested containers, so these need no
+ * changes to their images and no privileges. The agent itself is as powerful as root on the host (SECURITY.md): it
+ * shares the host's PID namespace, enters the nodes' network namespaces and reads cgroups. It opens a node's files only
+ * in a jail (disks/jail.ts), and never runs a node's programs.
  *
- * All requests share one persistent connection, because opening one takes as long as injecting a fault. If it breaks, it is
- * reopened and unanswered requests are retried once, so every request must be idempotent.
+ * All requests share one persistent connection, because opening one takes as long as injecting a fault. If it breaks,
+ * it is reopened and unanswered requests are retried once, so every request must be idempotent.
  */
 import type Docker from 'dockerode'
 import { EnvironmentError } from '../../base/errors.ts'
-import {
-  callEngine,
-  describeEngine,
-  type Engine,
-  type EngineInfo,
-} from '../shared/engine/engine.ts'
+import { callEngine, describeEngine, type Engine, type EngineInfo } from '../shared/engine/engine.ts'
 import { type Labels, labelKeys } from '../shared/engine/labels.ts'
 import { type Channel, openChannel } from './channel.ts'
 import type { ClockSample } from './clocks/skews.ts'
@@ -27,11 +22,20 @@ export interface Agent {
   readonly containerId: string
   /** Runs a command in the agent's container and returns its output. @throws EnvironmentError when it fails */
   run(argv: readonly string[], stdin?: string): Promise<string>
-  /** Whether a command exits with 0. @throws EnvironmentError if the agent does not answer, so the outcome is unknown */
+  /**
+   * Whether a command exits with 0.
+   * @throws EnvironmentError if the agent does not answer, so the outcome is unknown
+   */
   succeeds(argv: readonly string[]): Promise<boolean>
-  /** Like `run`, but errors name the task instead of the command. @throws EnvironmentError "cannot <task>: <its output>" */
+  /**
+   * Like `run`, but errors name the task instead of the command.
+   * @throws EnvironmentError "cannot <task>: <its output>"
+   */
   runTask(task: string, argv: readonly string[]): Promise<string>
-  /** Runs one of schism's Perl or shell scripts (programs.ts). @throws EnvironmentError "cannot <task>: <its output>" */
+  /**
+   * Runs one of schism's Perl or shell scripts (programs.ts).
+   * @throws EnvironmentError "cannot <task>: <its output>"
+   */
   runProgram(task: string, file: string, args: readonly (string | number)[]): Promise<string>
   /** Runs a command in the network namespace of a process (a host pid). */
   runIn(pid: number, argv: readonly string[], stdin?: string): Promise<string>
@@ -67,26 +71,19 @@ export type AgentStorage = Pick<Docker.HostConfig, 'DeviceCgroupRules' | 'Mounts
 }
 
 /**
- * SYS_ADMIN enters network namespaces, SYS_PTRACE opens another user's /proc/PID/ns, NET_ADMIN sets rules, and KILL signals
- * another user's processes. SETUID and SETGID switch to that user in order to lower its process limits. SYS_CHROOT confines
- * work on a node's files.
+ * SYS_ADMIN enters network namespaces, SYS_PTRACE opens another user's /proc/PID/ns, NET_ADMIN sets rules, and KILL
+ * signals another user's processes. SETUID and SETGID switch to that user in order to lower its process limits.
+ * SYS_CHROOT confines work on a node's files.
  */
-const capabilities = [
-  'NET_ADMIN',
-  'SYS_ADMIN',
-  'SYS_PTRACE',
-  'KILL',
-  'SETUID',
-  'SETGID',
-  'SYS_CHROOT',
-]
+const capabilities = ['NET_ADMIN', 'SYS_ADMIN', 'SYS_PTRACE', 'KILL', 'SETUID', 'SETGID', 'SYS_CHROOT']
 
 const hostConfig = (
   { CapAdd, DeviceCgroupRules, ...storage }: AgentStorage,
   { isRootless, product }: EngineInfo,
 ): Docker.HostConfig => ({
   ...storage,
-  // Omit the device rules on a rootless engine, which may reject them. The ability trials then report what is unavailable.
+  // Omit the device rules on a rootless engine, which may reject them. The ability trials then report what is
+  // unavailable.
   ...(DeviceCgroupRules && !isRootless && { DeviceCgroupRules }),
   PidMode: 'host',
   NetworkMode: 'none',

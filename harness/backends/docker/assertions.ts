@@ -1,4 +1,6 @@
-/** Reads the records of Antithesis' SDKs out of containers. The engine can copy a file even after its node was killed. */
+/**
+ * Reads the records of Antithesis' SDKs out of containers. The engine can copy a file even after its node was killed.
+ */
 import { pipeline } from 'node:stream/promises'
 import { extract } from 'tar-stream'
 import { messageOf } from '../../base/errors.ts'

@@ -21,9 +21,7 @@ const container = (name: string, HostConfig: object = {}, networks = ['bridge'])
 }
 
 const listRefused = (other: ReturnType<typeof container>, active: readonly string[] = []) =>
-  [...faults.keys()].filter((name) =>
-    whyCannotInject(planned(name), active.map(planned), [container('app'), other]),
-  )
+  [...faults.keys()].filter((name) => whyCannotInject(planned(name), active.map(planned), [container('app'), other]))
 
 const never = listRefused(container('db'))
 const links = ['bandwidth', 'corrupt', 'duplicate', 'loss', 'partition', 'reorder', 'reset', 'slow']
@@ -45,9 +43,6 @@ test.each([
   ['another network', container('db', {}, ['back']), [], links],
   ['an active partition', container('db'), ['partition'], endings],
   ['an active kill', container('db'), ['kill'], links],
-])(
-  'an attached container with %s refuses the faults that could not be injected or healed',
-  (_, db, active, more) => {
-    expect(listRefused(db, active).filter((name) => !never.includes(name))).toEqual(more)
-  },
-)
+])('an attached container with %s refuses the faults that could not be injected or healed', (_, db, active, more) => {
+  expect(listRefused(db, active).filter((name) => !never.includes(name))).toEqual(more)
+})

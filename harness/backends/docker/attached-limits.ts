@@ -32,8 +32,7 @@ export const whyCannotInject = (
   if (needsAny(fault, 'membership', 'spare', 'versions'))
     return `schism does not know which system runs in these containers; ${START_CLUSTER_ADVICE}`
   const clash = active.find((other) => losesRules(fault, other) || losesRules(other, fault))
-  if (clash !== undefined)
-    return `a container loses its network rules when it ends, so heal ${clash.name} first`
+  if (clash !== undefined) return `a container loses its network rules when it ends, so heal ${clash.name} first`
   const reasons = containers.flatMap(({ name, info }) => {
     const reason = findOwnObstacle(fault, info)
     return reason === undefined ? [] : [`${name} ${reason}`]
@@ -47,16 +46,11 @@ const needsAny = ({ needs }: PlannedFault, ...abilities: readonly Ability[]): bo
 const endsContainers = (fault: PlannedFault): boolean =>
   needsAny(fault, 'processes') && !needsAny(fault, 'freezer', 'signals', 'cpu', 'fds')
 
-const losesRules = (one: PlannedFault, other: PlannedFault): boolean =>
-  one.acts === 'links' && endsContainers(other)
+const losesRules = (one: PlannedFault, other: PlannedFault): boolean => one.acts === 'links' && endsContainers(other)
 
-const findOwnObstacle = (
-  fault: PlannedFault,
-  { HostConfig: config }: ContainerInspectInfo,
-): string | undefined => {
+const findOwnObstacle = (fault: PlannedFault, { HostConfig: config }: ContainerInspectInfo): string | undefined => {
   const { AutoRemove, PidMode, NanoCpus = 0, CpuQuota = 0, Memory = 0 } = config
-  if (AutoRemove && endsContainers(fault))
-    return 'was started with --rm, so the engine would remove it when it ends'
+  if (AutoRemove && endsContainers(fault)) return 'was started with --rm, so the engine would remove it when it ends'
   if (PidMode && (needsAny(fault, 'clock', 'fds') || needsAny(fault, 'signals', 'freezer')))
     return `shares its process IDs (${PidMode}), so the fault would reach other processes`
   if (needsAny(fault, 'cpu') && (NanoCpus > 0 || CpuQuota > 0))
@@ -67,8 +61,8 @@ const findOwnObstacle = (
 }
 
 /**
- * Network faults need all containers on the same single network. The rules match one address per container, so traffic over
- * a second network would bypass a partition.
+ * Network faults need all containers on the same single network. The rules match one address per container, so traffic
+ * over a second network would bypass a partition.
  */
 const findNetworkObstacle = (containers: readonly InspectedContainer[]): string | undefined => {
   const attachments = containers.map(({ name, info }) => ({
@@ -79,10 +73,8 @@ const findNetworkObstacle = (containers: readonly InspectedContainer[]): string 
   const first = attachments[0]
   for (const { name, info, networks } of attachments) {
     if (!info.State.Running) return `${name} does not run, so it has no network`
-    if (networks.length === 0)
-      return `${name} has no address of its own (network mode ${info.HostConfig.NetworkMode})`
-    if (networks.length > 1)
-      return `${name} is on the networks ${networks.join(', ')}; expected exactly one`
+    if (networks.length === 0) return `${name} has no address of its own (network mode ${info.HostConfig.NetworkMode})`
+    if (networks.length > 1) return `${name} is on the networks ${networks.join(', ')}; expected exactly one`
     if (networks[0] !== first!.networks[0])
       return `${name} is on the network ${networks[0]}, ${first!.name} on ${first!.networks[0]}; expected the same one`
   }
@@ -91,6 +83,4 @@ const findNetworkObstacle = (containers: readonly InspectedContainer[]): string 
 
 /** The networks in which a container has an address now. */
 export const listNetworks = ({ NetworkSettings }: ContainerInspectInfo): readonly string[] =>
-  Object.entries(NetworkSettings.Networks ?? {}).flatMap(([name, { IPAddress }]) =>
-    IPAddress ? [name] : [],
-  )
+  Object.entries(NetworkSettings.Networks ?? {}).flatMap(([name, { IPAddress }]) => (IPAddress ? [name] : []))

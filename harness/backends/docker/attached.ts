@@ -2,8 +2,8 @@
  * Attaches to containers that another program, such as Testcontainers, has started. schism creates only its agent. The
  * containers never get schism's labels, so no clean-up can remove them.
  *
- * They have no holder container (`node.ts`), so a restart gives them a new network namespace. Their owner may also remove
- * them at any time. Call `refresh` before each use.
+ * They have no holder container (`node.ts`), so a restart gives them a new network namespace. Their owner may also
+ * remove them at any time. Call `refresh` before each use.
  */
 
 import { milliseconds, monotonicMs, realClock, sleep } from '../../base/clock.ts'
@@ -11,24 +11,14 @@ import { UsageError } from '../../base/errors.ts'
 import { createSerialQueue, succeeds } from '../../base/promises.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
 import type { ClusterNode } from '../../plugin/members.ts'
-import {
-  type ClusterRequest,
-  type ContainerAddress,
-  findNode,
-  type RunningCluster,
-} from '../cluster.ts'
+import { type ClusterRequest, type ContainerAddress, findNode, type RunningCluster } from '../cluster.ts'
 import { agentPackages } from '../shared/engine/dockerfile.ts'
 import { callEngine, describeEngine, type Engine, openEngine } from '../shared/engine/engine.ts'
 import { ensureDebianImage } from '../shared/engine/images.ts'
 import { createRunLabels } from '../shared/engine/labels.ts'
 import { createContainerAccess, execInNode } from './access.ts'
 import { type Agent, startAgent } from './agent.ts'
-import {
-  type InspectedContainer,
-  listNetworks,
-  type PlannedFault,
-  whyCannotInject,
-} from './attached-limits.ts'
+import { type InspectedContainer, listNetworks, type PlannedFault, whyCannotInject } from './attached-limits.ts'
 import { createNodeClocks } from './clocks/clocks.ts'
 import { EngineConnectionMonitor } from './contact.ts'
 import { describeAgentStorage } from './disks/storage.ts'
@@ -78,7 +68,8 @@ export const attachCluster = async (request: AttachRequest): Promise<AttachedClu
     agent = await startAgent(engine, { name, image: image.name, labels, storage })
     const [first] = listNetworkMembers(containers)
     const isDirect = first === undefined || (await isRoutable(agent, first, first.host.ipv4))
-    // On the host network, the relay can reach all container networks, and has the same address as traffic to published ports.
+    // On the host network, the relay can reach all container networks, and has the same address as traffic to published
+    // ports.
     const relay = {
       name: containerName(runId, RELAY_NAME),
       image: image.name,
@@ -121,7 +112,9 @@ class Attached implements AttachedCluster {
   private readonly inTurn = createSerialQueue()
   private links: ReturnType<typeof createNetworkFaults>
   private limits: ReturnType<typeof createNodeFaults>
-  /** For each node, the exposed ports on which it has ever listened. A restarted node is ready once all are open again. */
+  /**
+   * For each node, the exposed ports on which it has ever listened. A restarted node is ready once all are open again.
+   */
   private readonly ports = new Map<string, ReadonlySet<number>>()
 
   constructor(
@@ -142,15 +135,11 @@ class Attached implements AttachedCluster {
   }
 
   listAddresses(): readonly string[] {
-    return listNetworkMembers(this.containers).flatMap(({ addresses }) =>
-      listIpAddresses(addresses),
-    )
+    return listNetworkMembers(this.containers).flatMap(({ addresses }) => listIpAddresses(addresses))
   }
 
   private describeRemoval(): string | undefined {
-    const gone = Object.keys(this.request.containers).find(
-      (name) => !this.nodes.some((node) => node.name === name),
-    )
+    const gone = Object.keys(this.request.containers).find((name) => !this.nodes.some((node) => node.name === name))
     return gone && `the container ${gone} has been removed`
   }
 
@@ -165,13 +154,10 @@ class Attached implements AttachedCluster {
       )
       const now = found.flat()
       this.containers = now
-      const kept = now.map((one) =>
-        Object.assign(findNode(nodes, one.name), toDockerNode(engine, one)),
-      )
+      const kept = now.map((one) => Object.assign(findNode(nodes, one.name), toDockerNode(engine, one)))
       nodes.splice(0, nodes.length, ...kept)
       // Rebuild the network faults when a PID changes. The old PID may now belong to an unrelated process on the host.
-      if (listPids(now) !== listPids(before))
-        this.links = createNetworkFaults(agent, this.tunnel, now)
+      if (listPids(now) !== listPids(before)) this.links = createNetworkFaults(agent, this.tunnel, now)
       if (now.length === before.length) return
       this.limits.clocks.close()
       this.limits = createNodeFaults(engine, agent, nodes, this.request)
@@ -182,11 +168,7 @@ class Attached implements AttachedCluster {
     const { engine, agent, nodes, exits, tunnel } = this
     const attached = this
     const contact = new EngineConnectionMonitor([{ engine, agent }], tunnel)
-    const processes = closeForwardsOnStop(
-      createNodeProcesses(engine, agent, nodes, exits),
-      nodes,
-      tunnel,
-    )
+    const processes = closeForwardsOnStop(createNodeProcesses(engine, agent, nodes, exits), nodes, tunnel)
     const members = nodes.map(toClusterNode)
     const access = createContainerAccess({ hosts: [{ engine, agent }], nodes, members, tunnel })
     const list = async () => {
@@ -221,8 +203,7 @@ class Attached implements AttachedCluster {
       sleep: (ms, signal) => sleep(realClock(), milliseconds(ms), signal),
       exec: async (name, argv) => execInNode(findNode(nodes, name), argv),
       primaries: async () => [],
-      awaitReady: (deadlineMs, signal) =>
-        awaitReady({ systemName: 'the cluster', nodes, deadlineMs, signal, ask }),
+      awaitReady: (deadlineMs, signal) => awaitReady({ systemName: 'the cluster', nodes, deadlineMs, signal, ask }),
       watchNodes: (observe) => exits.begin(nodes, observe),
       saveLogs: (folder) => saveLogs(nodes, folder),
       down: async () => {
@@ -239,10 +220,7 @@ class Attached implements AttachedCluster {
    * Checks that every container runs and listens on its known ports.
    * @throws Error saying why a container is not ready; UsageError if it never will be
    */
-  private async requireServing(
-    found: readonly ContainerAddress[],
-    processes: Processes,
-  ): Promise<void> {
+  private async requireServing(found: readonly ContainerAddress[], processes: Processes): Promise<void> {
     const removal = this.describeRemoval()
     if (removal !== undefined) throw new UsageError(removal)
     for (const { name, ports } of found) {
@@ -265,9 +243,7 @@ const listPids = (containers: readonly InspectedContainer[]): string =>
   containers.map(({ info }) => info.State.Pid).join()
 
 /** A container's addresses, and those of this machine in its network. */
-const findAddresses = ({
-  info,
-}: InspectedContainer): { own: Addresses; host: Addresses } | undefined => {
+const findAddresses = ({ info }: InspectedContainer): { own: Addresses; host: Addresses } | undefined => {
   const network = info.NetworkSettings.Networks[listNetworks(info)[0] ?? '']
   if (network === undefined) return undefined
   const addresses = (ipv4: string, ipv6: string) => ({ ipv4, ipv6: ipv6 || undefined })
@@ -310,7 +286,10 @@ const toClusterNode = ({ name, addresses: { ipv4: host } }: DockerNode): Cluster
   endpoint: (port) => ({ host, port }),
 })
 
-/** Lists the containers that network faults can target. A container without its own address may share the host's network. */
+/**
+ * Lists the containers that network faults can target. A container without its own address may share the host's
+ * network.
+ */
 const listNetworkMembers = (containers: readonly InspectedContainer[]) =>
   containers.flatMap((container) => {
     const { name, info } = container
@@ -332,12 +311,7 @@ const createNetworkFaults = (
   }
 }
 
-const createNodeFaults = (
-  engine: Engine,
-  agent: Agent,
-  nodes: readonly DockerNode[],
-  { progress }: AttachRequest,
-) => ({
+const createNodeFaults = (engine: Engine, agent: Agent, nodes: readonly DockerNode[], { progress }: AttachRequest) => ({
   clocks: createNodeClocks({ agent, nodes, ask: async () => undefined, warn: progress }),
   resources: createNodeResources(engine, agent, nodes),
 })

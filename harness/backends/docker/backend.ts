@@ -1,19 +1,13 @@
 /** `--backend docker`: unmodified images in containers, in real time. */
 import { backendTraits } from '../../../results/backends.ts'
 import { EnvironmentError } from '../../base/errors.ts'
-import {
-  type Ability,
-  abilities,
-  SUPERVISOR_ABILITIES,
-} from '../../plugin/capabilities/abilities.ts'
+import { type Ability, abilities, SUPERVISOR_ABILITIES } from '../../plugin/capabilities/abilities.ts'
 import { type Backend, MINUTE_MS } from '../backend.ts'
 import { realEnvironment } from '../cluster.ts'
 import { describeUnsupportedTarget, whyFaultsUnsupported } from '../needs.ts'
 
 /** Only a tracer can stop a node at a system call or at an instruction. */
-const ABILITIES = (Object.keys(abilities) as Ability[]).filter(
-  (one) => !SUPERVISOR_ABILITIES.includes(one),
-)
+const ABILITIES = (Object.keys(abilities) as Ability[]).filter((one) => !SUPERVISOR_ABILITIES.includes(one))
 
 const load = async () => (await import('./docker.ts')).dockerCluster
 

@@ -34,10 +34,7 @@ it.each([
 it.each([
   ['', []],
   ['freezer freezer.state THAWED\nblkio blkio.throttle.io_serviced Total 0', ['freezer', 'io']],
-  [
-    'unified cgroup.freeze 0\nunified memory.max max\nunified cgroup.controllers memory pids',
-    ['freezer', 'memory'],
-  ],
+  ['unified cgroup.freeze 0\nunified memory.max max\nunified cgroup.controllers memory pids', ['freezer', 'memory']],
   ['unified cpu.max max 100000\nunified cgroup.controllers cpu io', ['cpu', 'io']],
 ])('a container with the readings %j has the controllers %j', (readings, controllers) => {
   const all = ['freezer', 'cpu', 'memory', 'io'] as const

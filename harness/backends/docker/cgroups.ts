@@ -1,6 +1,6 @@
 /**
- * Finds out which cgroup controllers containers get, by looking at the agent's own cgroups. Kernel support is not enough: a
- * rootless engine may not be allowed to use a controller, and Docker then silently ignores the limits.
+ * Finds out which cgroup controllers containers get, by looking at the agent's own cgroups. Kernel support is not
+ * enough: a rootless engine may not be allowed to use a controller, and Docker then silently ignores the limits.
  */
 import type { Agent } from './agent.ts'
 
@@ -31,10 +31,7 @@ export const showsController = (readings: string, controller: CgroupController):
 
 const known = new WeakMap<Agent, string>()
 
-export const hasController = async (
-  agent: Agent,
-  controller: CgroupController,
-): Promise<boolean> => {
+export const hasController = async (agent: Agent, controller: CgroupController): Promise<boolean> => {
   if (!known.has(agent)) known.set(agent, await agent.readGroups('self', files))
   return showsController(known.get(agent)!, controller)
 }

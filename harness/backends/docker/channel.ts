@@ -42,11 +42,7 @@ interface CommandResult {
 }
 
 /** Runs a command to completion. */
-export const runCommand = (
-  engine: Engine,
-  container: string,
-  argv: readonly string[],
-): Promise<CommandResult> =>
+export const runCommand = (engine: Engine, container: string, argv: readonly string[]): Promise<CommandResult> =>
   callEngine(`run ${argv[0]} in ${container}`, async () => {
     const { exec, stream, output, errors } = await execute(engine, container, argv, false)
     const texts = Promise.all([readBeginning(output), readBeginning(errors)])
@@ -64,17 +60,11 @@ const MAX_OUTPUT_CHARACTERS = 16 * 2 ** 20
 
 const readBeginning = async (stream: PassThrough): Promise<string> => {
   let text = ''
-  for await (const chunk of stream.setEncoding('utf8'))
-    if (text.length < MAX_OUTPUT_CHARACTERS) text += chunk
+  for await (const chunk of stream.setEncoding('utf8')) if (text.length < MAX_OUTPUT_CHARACTERS) text += chunk
   return text
 }
 
-const execute = async (
-  engine: Engine,
-  container: string,
-  argv: readonly string[],
-  stdin: boolean,
-) => {
+const execute = async (engine: Engine, container: string, argv: readonly string[], stdin: boolean) => {
   const exec = await engine.getContainer(container).exec({
     Cmd: [...argv],
     AttachStdin: stdin,

@@ -1,6 +1,6 @@
 /**
- * Detects when the controller loses contact with its containers: the engine stops, a laptop sleeps, or the tunnel breaks. To
- * clients this looks like a dead system under test, so the run must be able to tell the two apart.
+ * Detects when the controller loses contact with its containers: the engine stops, a laptop sleeps, or the tunnel
+ * breaks. To clients this looks like a dead system under test, so the run must be able to tell the two apart.
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import { monotonicMs, realClock, withDeadline } from '../../base/clock.ts'
@@ -16,7 +16,10 @@ const HEARTBEAT_MS = 250
 export const SLOW_ROUND_TRIP_MS = 200
 /** A gap in contact of this length is reported as an outage, even if the cause is that this process was suspended. */
 const OUTAGE_MS = 2000
-/** Contact is lost for good after this many missed heartbeats. They are counted, not timed, so a laptop may sleep meanwhile. */
+/**
+ * Contact is lost for good after this many missed heartbeats. They are counted, not timed, so a laptop may sleep
+ * meanwhile.
+ */
 const MAX_MISSED_HEARTBEATS = 60
 /** The timeout for pinging the engine after contact was lost. */
 const ENGINE_PING_TIMEOUT_MS = 3000
@@ -30,7 +33,9 @@ export class EngineConnectionMonitor implements ConnectionMonitor {
   private readonly loss = new AbortController()
   private readonly listeners = new Set<(outage: Outage) => void>()
   private readonly heartbeat: NodeJS.Timeout | undefined
-  /** The start of the current gap in contact: the time of the last fast ping, or the end of the last reported outage. */
+  /**
+   * The start of the current gap in contact: the time of the last fast ping, or the end of the last reported outage.
+   */
   private knownUntilMs = monotonicMs()
   private missed = 0
   private engineAnswers: Promise<boolean> | undefined
@@ -58,15 +63,14 @@ export class EngineConnectionMonitor implements ConnectionMonitor {
     if (this.lost.aborted) return
     const answered = new AbortController()
     const signal = AbortSignal.any([this.lost, answered.signal])
-    await Promise.race([
-      this.ask(),
-      succeeds(wait(2 * MAX_MISSED_HEARTBEATS * HEARTBEAT_MS, 0, { signal })),
-    ])
+    await Promise.race([this.ask(), succeeds(wait(2 * MAX_MISSED_HEARTBEATS * HEARTBEAT_MS, 0, { signal }))])
     answered.abort()
     if (this.tunnel !== undefined && !this.lost.aborted) this.reportOutageUntilNow()
   }
 
-  /** Runs `work`, unless the engine is gone. The work would then fail or hang, and the loss has already been reported. */
+  /**
+   * Runs `work`, unless the engine is gone. The work would then fail or hang, and the loss has already been reported.
+   */
   async unlessEngineIsGone(work: () => Promise<unknown>): Promise<void> {
     if (this.lost.aborted) this.engineAnswers ??= this.pingEngines()
     if ((await this.engineAnswers) === false) return
@@ -86,9 +90,7 @@ export class EngineConnectionMonitor implements ConnectionMonitor {
 
   private async beat(): Promise<void> {
     if (++this.missed <= MAX_MISSED_HEARTBEATS) return this.pingTunnel()
-    this.lose(
-      `nothing came through the tunnel for ${(MAX_MISSED_HEARTBEATS * HEARTBEAT_MS) / 1000} s`,
-    )
+    this.lose(`nothing came through the tunnel for ${(MAX_MISSED_HEARTBEATS * HEARTBEAT_MS) / 1000} s`)
   }
 
   private async pingTunnel(): Promise<void> {
@@ -127,8 +129,6 @@ export class EngineConnectionMonitor implements ConnectionMonitor {
 
   private pingEngines(): Promise<boolean> {
     const ping = () => Promise.all(this.hosts.map(({ engine }) => engine.ping()))
-    return succeeds(
-      withDeadline(realClock(), ENGINE_PING_TIMEOUT_MS, ping, () => new Error('no answer')),
-    )
+    return succeeds(withDeadline(realClock(), ENGINE_PING_TIMEOUT_MS, ping, () => new Error('no answer')))
   }
 }

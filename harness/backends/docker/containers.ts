@@ -14,5 +14,4 @@ export const inspectNode = ({ name, engine, container }: DockerNode) =>
   callEngine(`inspect ${name}`, () => engine.getContainer(container).inspect())
 
 /** The host pid of a node's first process; 0 when it does not run. */
-export const readNodePid = async (node: DockerNode): Promise<number> =>
-  (await inspectNode(node)).State.Pid
+export const readNodePid = async (node: DockerNode): Promise<number> => (await inspectNode(node)).State.Pid

@@ -3,13 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { classifyError } from '../../base/classify-error.ts'
 import type { Cluster } from '../../plugin/cluster.ts'
 import { dockerCluster } from './docker.ts'
-import {
-  listLeftovers,
-  logDuration,
-  toyRequest,
-  toySystem,
-  withCluster,
-} from './testing/toy-cluster.ts'
+import { listLeftovers, logDuration, toyRequest, toySystem, withCluster } from './testing/toy-cluster.ts'
 
 const signal = new AbortController().signal
 
@@ -33,9 +27,7 @@ describe('a docker cluster', () => {
       const routes = await cluster.exec('n1', ['cat', '/proc/net/ipv6_route'])
       const defaults = routes.split('\n').filter((line) => /^0{32} 00 .* eth0$/.test(line))
       expect(defaults).toEqual([])
-      await expect(cluster.exec('n1', ['ping', '-c1', '-W1', '203.0.113.1'])).rejects.toThrow(
-        'Network is unreachable',
-      )
+      await expect(cluster.exec('n1', ['ping', '-c1', '-W1', '203.0.113.1'])).rejects.toThrow('Network is unreachable')
     })
   })
 
@@ -75,13 +67,9 @@ describe('a docker cluster', () => {
     }
     await withCluster({ nodes: 2, system: toySystem({ ready }) }, async (cluster) => {
       const waiting = cluster.awaitReady(1000, signal)
-      await expect(waiting).rejects.toThrow(
-        'toy is not ready after 1 s: n2 does not lead\n  n2: start',
-      )
+      await expect(waiting).rejects.toThrow('toy is not ready after 1 s: n2 does not lead\n  n2: start')
       reason = undefined
-      await expect(cluster.awaitReady(200, signal)).rejects.toThrow(
-        'it did not answer (last asked: n2)\n  n2: start',
-      )
+      await expect(cluster.awaitReady(200, signal)).rejects.toThrow('it did not answer (last asked: n2)\n  n2: start')
     })
   })
 
@@ -109,9 +97,7 @@ describe('a docker cluster', () => {
   it('whose image does not build says why', async () => {
     const system = toySystem({ image: { packages: ['no-such-package-at-all'] } })
     const up = dockerCluster.up(toyRequest({ system }))
-    await expect(up).rejects.toThrow(
-      /does not build:[\s\S]*Unable to locate package no-such-package/,
-    )
+    await expect(up).rejects.toThrow(/does not build:[\s\S]*Unable to locate package no-such-package/)
   })
 
   it('whose image cannot be pulled says why', async () => {
@@ -166,7 +152,9 @@ describe('cleaning up', () => {
   })
 })
 
-/** Starts a cluster in a child process, pauses a node and kills the child. Returns how many resources it had created. */
+/**
+ * Starts a cluster in a child process, pauses a node and kills the child. Returns how many resources it had created.
+ */
 const killController = async (runId: string, nodes: number): Promise<number> => {
   const script = `
     const { dockerCluster } = await import(${JSON.stringify(`${import.meta.dirname}/docker.ts`)})

@@ -1,6 +1,6 @@
 /**
- * Starts and stops a run's containers, on a private network with no route out. If the controller is killed, the next run
- * removes the containers that it left behind.
+ * Starts and stops a run's containers, on a private network with no route out. If the controller is killed, the next
+ * run removes the containers that it left behind.
  */
 
 import { monotonicMs } from '../../base/clock.ts'
@@ -30,13 +30,7 @@ import { requireFreeSubnets } from './engine-host.ts'
 import { containerName, type DockerNode } from './node.ts'
 import { startNodes } from './nodes.ts'
 import { createRunNetwork } from './planned-subnet.ts'
-import {
-  cleanLeftovers,
-  listKeptRuns,
-  removeLabelled,
-  removeOldImages,
-  removeOnAllHosts,
-} from './remove.ts'
+import { cleanLeftovers, listKeptRuns, removeLabelled, removeOldImages, removeOnAllHosts } from './remove.ts'
 import { assembleRunningCluster } from './running-cluster.ts'
 import type { Addresses, Subnet } from './subnet.ts'
 import { checkEngineSupport } from './support.ts'
@@ -71,7 +65,10 @@ export const dockerCluster = {
     const engine = openEngine()
     return { ...(await cleanLeftovers(engine, options)), images: await removeOldImages(engine) }
   },
-  /** Checks the engine. Abilities can be tried only once the images exist. @param building if given, builds them first */
+  /**
+   * Checks the engine. Abilities can be tried only once the images exist.
+   * @param building if given, builds them first
+   */
   support: (building?: ProbeRequest['building']) => checkEngineSupport(openEngine(), building),
 }
 
@@ -82,8 +79,7 @@ export const removeLeftovers = async (
 ): Promise<void> => {
   try {
     const { containers } = await cleanLeftovers(engine, { all: false })
-    if (containers.length > 0)
-      progress(`removed ${containers.length} containers that earlier runs left`)
+    if (containers.length > 0) progress(`removed ${containers.length} containers that earlier runs left`)
     for (const id of await listKeptRuns(engine))
       progress(`the cluster of run ${id} is still kept; "schism clean" removes it`)
   } catch (error) {
@@ -129,8 +125,7 @@ const startContainers = async (
   }))
   const storage = chooseStorage(request.needs ?? {})
   const engines = [engine, ...others.map((other) => other.engine)]
-  const findHostIndex = (name: string): number =>
-    members.findIndex((one) => one.name === name) % engines.length
+  const findHostIndex = (name: string): number => members.findIndex((one) => one.name === name) % engines.length
   const starting = engines.map((one, nth) => {
     const there = listMembersWithSpare(request).filter(({ name }) => findHostIndex(name) === nth)
     return { engine: one, agent: startCheckedAgent(one, images.agent.name, there, request) }
@@ -166,7 +161,10 @@ const startContainers = async (
   })
 }
 
-/** Connects clients to the nodes, directly if possible and otherwise through a tunnel. @param first the first node's host */
+/**
+ * Connects clients to the nodes, directly if possible and otherwise through a tunnel.
+ * @param first the first node's host
+ */
 const connectClients = async (
   first: { readonly engine: Engine; readonly agent: Agent },
   nodes: readonly DockerNode[],
@@ -175,8 +173,7 @@ const connectClients = async (
 ): Promise<{ readonly host: Addresses; readonly tunnel?: OpenTunnel }> => {
   signal.throwIfAborted()
   const { networkPid: pid, addresses, helperImage: image, labels } = nodes[0]!
-  if (await isRoutable(first.agent, { pid, addresses }, subnet.host.ipv4))
-    return { host: subnet.host }
+  if (await isRoutable(first.agent, { pid, addresses }, subnet.host.ipv4)) return { host: subnet.host }
   progress(`clients connect through a tunnel to the engine at ${engineAddress()}`)
   const all = nodes.flatMap((node) => listIpAddresses(node.addresses))
   const started = await startTunnel(first.engine, {
@@ -211,11 +208,7 @@ const markAsKept = (engine: Engine, runId: string) =>
   )
 
 /** Lists the run's nodes: the initial members, followed by a spare node if a fault may add one. */
-export const listMembersWithSpare = ({
-  system,
-  nodes,
-  needs = {},
-}: ClusterRequest): readonly Member[] => {
+export const listMembersWithSpare = ({ system, nodes, needs = {} }: ClusterRequest): readonly Member[] => {
   const own = system.members(nodes)
   if (!Object.values(needs).flat().includes('spare')) return own
   const more = system.members(nodes + 1)

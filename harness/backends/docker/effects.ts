@@ -1,6 +1,6 @@
 /**
- * Checks for `schism doctor`. Each injects one kind of fault into real nodes, through the same capabilities that runs use,
- * verifies its effect and heals it.
+ * Checks for `schism doctor`. Each injects one kind of fault into real nodes, through the same capabilities that runs
+ * use, verifies its effect and heals it.
  */
 
 import { once } from 'node:events'
@@ -35,7 +35,10 @@ const server = `
     }
   }`
 
-/** A tiny time server for `schism doctor` to inject faults into. It runs in the agent's image, so no other image is needed. */
+/**
+ * A tiny time server for `schism doctor` to inject faults into. It runs in the agent's image, so no other image is
+ * needed.
+ */
 export const probeSystem: System = {
   summary: 'tells the time',
   image: { packages: agentPackages },
@@ -52,11 +55,7 @@ export const probeSystem: System = {
 }
 
 /** Connects to a node as a client does. */
-const withSocket = async <T>(
-  cluster: Cluster,
-  node: string,
-  use: (socket: Socket) => Promise<T>,
-): Promise<T> => {
+const withSocket = async <T>(cluster: Cluster, node: string, use: (socket: Socket) => Promise<T>): Promise<T> => {
   const socket = connect({ ...findNode(cluster.nodes, node).endpoint(PORT), noDelay: true })
   socket.on('error', () => {})
   try {
@@ -95,11 +94,7 @@ export type ProbeCluster = Cluster & Required<Pick<Cluster, Capabilities>>
 /** Injects one kind of fault, verifies its effect and heals it. @throws an error that describes the missing effect */
 type Check = (cluster: ProbeCluster) => Promise<void>
 
-const expectSoon = async (
-  cluster: Cluster,
-  failureMessage: string,
-  holds: () => Promise<boolean>,
-): Promise<void> => {
+const expectSoon = async (cluster: Cluster, failureMessage: string, holds: () => Promise<boolean>): Promise<void> => {
   const deadline = monotonicMs() + EFFECT_TIMEOUT_MS
   while (!(await holds())) {
     if (monotonicMs() > deadline) throw new EnvironmentError(failureMessage)
@@ -125,8 +120,7 @@ const checkShaping =
 
 const isSilent = ({ replies }: Echo): boolean => replies.length === 0
 const isLate = (ms: number) => (echo: Echo) => echo.replies.some((reply) => reply.ms >= ms)
-const hasCopies = ({ replies }: Echo): boolean =>
-  new Set(replies.map(({ sequence }) => sequence)).size < replies.length
+const hasCopies = ({ replies }: Echo): boolean => new Set(replies.map(({ sequence }) => sequence)).size < replies.length
 const isOutOfOrder = ({ replies }: Echo): boolean =>
   replies.some(({ sequence }, at) => sequence < (replies[at - 1]?.sequence ?? 0))
 
@@ -164,12 +158,7 @@ const linkChecks: Partial<Record<Ability, Check>> = {
     isLate(27),
     500,
   ),
-  reorder: checkShaping(
-    { kind: 'reorder', percent: 50, gapMs: 20 },
-    'packets keep their order',
-    isOutOfOrder,
-    500,
-  ),
+  reorder: checkShaping({ kind: 'reorder', percent: 50, gapMs: 20 }, 'packets keep their order', isOutOfOrder, 500),
   rate: checkShaping({ kind: 'rate', kbitS: 1000 }, 'no packet has to wait', isLate(20), 500),
   reset: (cluster) =>
     withSocket(cluster, 'n1', async (socket) => {
@@ -180,11 +169,7 @@ const linkChecks: Partial<Record<Ability, Check>> = {
 }
 
 const awaitState = (cluster: ProbeCluster, node: string, wanted: string): Promise<void> =>
-  expectSoon(
-    cluster,
-    `the node is not ${wanted}`,
-    async () => (await cluster.processes.state(node)).state === wanted,
-  )
+  expectSoon(cluster, `the node is not ${wanted}`, async () => (await cluster.processes.state(node)).state === wanted)
 
 const processChecks: Partial<Record<Ability, Check>> = {
   freezer: async (cluster) => {
@@ -273,8 +258,4 @@ const diskChecks: Partial<Record<Ability, Check>> = {
 }
 
 /** The checks of a group run one after the other. The groups do not disturb each other. */
-export const abilityCheckGroups: readonly Partial<Record<Ability, Check>>[] = [
-  linkChecks,
-  processChecks,
-  diskChecks,
-]
+export const abilityCheckGroups: readonly Partial<Record<Ability, Check>>[] = [linkChecks, processChecks, diskChecks]

@@ -9,14 +9,7 @@ import { createRunLabels } from '../shared/engine/labels.ts'
 import { findSubnetConflict, readHostAddresses } from '../shared/host-addresses.ts'
 
 /** Prints the routes and name servers, with the file name before each line. `-s` tolerates a host without IPv6. */
-const printFiles = [
-  'grep',
-  '-sH',
-  '',
-  '/proc/net/route',
-  '/proc/net/ipv6_route',
-  '/etc/resolv.conf',
-]
+const printFiles = ['grep', '-sH', '', '/proc/net/route', '/proc/net/ipv6_route', '/etc/resolv.conf']
 
 /**
  * Checks the system's subnets against the routes of the engine's host, which a short-lived container reads.
@@ -45,9 +38,7 @@ export const requireFreeSubnets = async (
     await container.wait()
     const lines = String(joinFrames(await container.logs({ stdout: true }))).split('\n')
     const read = (path: string) =>
-      lines
-        .flatMap((line) => (line.startsWith(`${path}:`) ? [line.slice(path.length + 1)] : []))
-        .join('\n')
+      lines.flatMap((line) => (line.startsWith(`${path}:`) ? [line.slice(path.length + 1)] : [])).join('\n')
     if (read('/proc/net/route') === '') throw new Error('its container printed none')
     return readHostAddresses(read, {})
   })

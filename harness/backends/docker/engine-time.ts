@@ -1,13 +1,16 @@
 /**
- * Converts this machine's time to the engine's, which log timestamps use. An engine in a virtual machine or on another host
- * has its own clock, which can be minutes behind after a laptop has slept.
+ * Converts this machine's time to the engine's, which log timestamps use. An engine in a virtual machine or on another
+ * host has its own clock, which can be minutes behind after a laptop has slept.
  */
 import { wallTime } from '../../base/clock.ts'
 import { callEngine, type Engine } from '../shared/engine/engine.ts'
 
 const offsets = new WeakMap<Engine, number>()
 
-/** Converts a local time to the engine's clock. The result may be one round trip early but never late, so no log line is missed. */
+/**
+ * Converts a local time to the engine's clock. The result may be one round trip early but never late, so no log line is
+ * missed.
+ */
 export const toEngineTime = async (engine: Engine, time: Date): Promise<Date> => {
   // The epoch means "from the beginning" on every clock.
   if (time.getTime() === 0) return time

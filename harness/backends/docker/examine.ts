@@ -1,6 +1,6 @@
 /**
- * The full engine check behind `schism doctor`: starts a cluster as a run does, connects to it as a client does, and tries
- * each kind of fault (effects.ts).
+ * The full engine check behind `schism doctor`: starts a cluster as a run does, connects to it as a client does, and
+ * tries each kind of fault (effects.ts).
  */
 import { randomBytes } from 'node:crypto'
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
@@ -8,12 +8,7 @@ import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { ClusterRequest, RunningCluster, SupportCheck } from '../cluster.ts'
 import { testableAbilities } from './abilities.ts'
 import { dockerCluster } from './docker.ts'
-import {
-  abilityCheckGroups,
-  measureRoundTripMs,
-  type ProbeCluster,
-  probeSystem,
-} from './effects.ts'
+import { abilityCheckGroups, measureRoundTripMs, type ProbeCluster, probeSystem } from './effects.ts'
 import { describeMissingAbility } from './support.ts'
 
 const READY_MS = 30_000
@@ -30,9 +25,7 @@ export const examineEngine = async (
   const [general, ofAbilities] = [quick.filter((one) => !isTried(one)), quick.filter(isTried)]
   try {
     const { connection, failures } = await tryCluster(possible, request)
-    const corrected = ofAbilities.map(
-      (one) => failures.find(({ name }) => name === one.name) ?? one,
-    )
+    const corrected = ofAbilities.map((one) => failures.find(({ name }) => name === one.name) ?? one)
     return [...general, ...connection, ...corrected]
   } catch (error) {
     request.signal.throwIfAborted()
@@ -71,8 +64,7 @@ const describeClients = async (cluster: RunningCluster): Promise<SupportCheck> =
   const ms = await measureRoundTripMs(cluster).catch((error: unknown) => {
     throw new EnvironmentError(`a client loses its connection to a node: ${messageOf(error)}`)
   })
-  const way =
-    cluster.facts.clients === undefined ? 'directly' : 'through a tunnel in the engine’s API'
+  const way = cluster.facts.clients === undefined ? 'directly' : 'through a tunnel in the engine’s API'
   const says = `reach containers ${way}; a round trip takes ${ms.toFixed(2)} ms`
   return { name: 'clients', state: 'ok', says }
 }

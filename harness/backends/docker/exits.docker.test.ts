@@ -10,7 +10,10 @@ import { baseImage } from '../shared/engine/dockerfile.ts'
 
 const bin = join(import.meta.dirname, '../../../bin/schism.mjs')
 
-/** A server that stores a set in a file and serves it over REST. Its first argument is Perl code to run before each request. */
+/**
+ * A server that stores a set in a file and serves it over REST. Its first argument is Perl code to run before each
+ * request.
+ */
 const server = String.raw`
 use IO::Socket::INET;
 my $listener = IO::Socket::INET->new(LocalPort => 8080, Listen => 50, ReuseAddr => 1);
@@ -38,10 +41,7 @@ const runTest = async (mistake: string, episodes: readonly object[]) => {
   const cwd = mkdtempSync(join(tmpdir(), 'schism-exits-'))
   const command = ['perl', '-e', server, mistake].map((word) => word.replaceAll('$', '$$$$'))
   const service = { image: baseImage, command, expose: [8080], volumes: ['data:/data'] }
-  writeFileSync(
-    join(cwd, 'compose.yml'),
-    JSON.stringify({ services: { n1: service }, volumes: { data: {} } }),
-  )
+  writeFileSync(join(cwd, 'compose.yml'), JSON.stringify({ services: { n1: service }, volumes: { data: {} } }))
   writeFileSync(join(cwd, 'plan.json'), JSON.stringify({ episodes }))
   const words = 'test --compose compose.yml --service n1 --client http -w set --plan plan.json'
   const argv = [bin, ...words.split(' '), '--time-limit', '5', '--rate', '30', '--concurrency', '2']
@@ -63,23 +63,15 @@ test('a container that exits on its own is reported as a crash, even if a later 
   expect(await runTest(mistake, [onNode(3.5, 'kill')])).toMatchObject({
     exitCode: 1,
     errors: [],
-    anomalies: [
-      { type: 'crash', node: 'n1', summary: expect.stringMatching(/exit code 2.*panic: no log$/) },
-    ],
+    anomalies: [{ type: 'crash', node: 'n1', summary: expect.stringMatching(/exit code 2.*panic: no log$/) }],
   })
 })
 
 test('a kill, a stop and an exit on a full disk are not crashes', async () => {
-  const episodes = [
-    onNode(0.5, 'kill'),
-    onNode(2, 'stop', { graceMs: 2000 }),
-    onNode(3.5, 'disk-full'),
-  ]
+  const episodes = [onNode(0.5, 'kill'), onNode(2, 'stop', { graceMs: 2000 }), onNode(3.5, 'disk-full')]
   expect(await runTest('', episodes)).toMatchObject({
     exitCode: 0,
-    notes: expect.arrayContaining([
-      expect.stringMatching(/^n1 ended .*No space left.*disk-full #3/),
-    ]),
+    notes: expect.arrayContaining([expect.stringMatching(/^n1 ended .*No space left.*disk-full #3/)]),
   })
 })
 

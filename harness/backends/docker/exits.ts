@@ -69,8 +69,7 @@ export class ExitWatcher {
   async whileEnding<T>(node: DockerNode, request: EndRequest, work: () => Promise<T>): Promise<T> {
     const entry = { node, request }
     this.pending.add(entry)
-    for (const execution of this.executions)
-      if (execution.node === node) execution.requests.add(request)
+    for (const execution of this.executions) if (execution.node === node) execution.requests.add(request)
     try {
       return await work()
     } finally {

@@ -1,7 +1,7 @@
 /**
- * Streams the nodes' output. The engine closes a container's log stream when its process exits, so we reopen the stream for
- * as long as there is a listener. The engine then resends the lines of the last second. We skip these duplicates by counting
- * them, because Podman's timestamps have only whole seconds.
+ * Streams the nodes' output. The engine closes a container's log stream when its process exits, so we reopen the stream
+ * for as long as there is a listener. The engine then resends the lines of the last second. We skip these duplicates by
+ * counting them, because Podman's timestamps have only whole seconds.
  */
 import { PassThrough } from 'node:stream'
 import { milliseconds, realClock, sleep, wallTime } from '../../base/clock.ts'
@@ -34,7 +34,10 @@ export const createNodeLogs = (nodes: readonly DockerNode[]): Logs => ({
 class Follower {
   /** Unix time in seconds on the engine's clock, like `second`. */
   private readonly start: number
-  /** The Unix time of the latest line, in whole seconds. `deliveredInSecond` counts the lines delivered from that second. */
+  /**
+   * The Unix time of the latest line, in whole seconds. `deliveredInSecond` counts the lines delivered from that
+   * second.
+   */
   private second: number
   private deliveredInSecond = 0
   /** How many already delivered lines the reopened stream will still repeat. */

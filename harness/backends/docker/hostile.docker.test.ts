@@ -72,8 +72,7 @@ let markedHost: ReturnType<typeof readHost>
 const expectHostUnchanged = (): void => expect(readHost()).toEqual(markedHost)
 
 beforeEach(() => {
-  for (const name of ['wal', 'schism-ballast'])
-    writeFileSync(join(folder, name), 'a file of the host\n'.repeat(100))
+  for (const name of ['wal', 'schism-ballast']) writeFileSync(join(folder, name), 'a file of the host\n'.repeat(100))
   markedHost = readHost()
 })
 
@@ -89,7 +88,10 @@ const system = toySystem({
   },
 })
 
-/** Faults that need one of these abilities are skipped, because they need several nodes, a real system or the supervisor. */
+/**
+ * Faults that need one of these abilities are skipped, because they need several nodes, a real system or the
+ * supervisor.
+ */
 const skippedAbilities: readonly Ability[] = [
   'partition',
   'loss',
@@ -124,13 +126,10 @@ const episodes = [...faults]
   .flatMap(([name, fault]) =>
     (variants[name] ?? [{}]).map((variant) => {
       // Drop `killFirst`: the node must keep running, so that it can swap its symlinks while the fault damages files.
-      const { killFirst, ...generated } = fault.plan(
-        buildTopology(system, 1),
-        random(1),
-        0,
-      ) as Fields
+      const { killFirst, ...generated } = fault.plan(buildTopology(system, 1), random(1), 0) as Fields
       const plan = { ...generated, targets: ['n1'], ...variant }
-      // Set `force` if the fault has that option, because some faults refuse to hit a majority and this node is the only one.
+      // Set `force` if the fault has that option, because some faults refuse to hit a majority and this node is the
+      // only one.
       const forced = fault.schema.safeParse({ ...plan, force: true })
       const title = `${name} ${JSON.stringify(variant)}`.replace(' {}', '')
       return { name, title, fault, plan: forced.data ?? fault.schema.parse(plan) }
@@ -144,11 +143,7 @@ test('the faults of disks, clocks, processes and resources are found in the cata
 })
 
 /** Injects and heals a fault, and checks the host after each step. @returns the reason if the fault had no effect */
-const runEpisode = async (
-  cluster: RunningCluster,
-  fault: Fault,
-  plan: Json,
-): Promise<string | undefined> => {
+const runEpisode = async (cluster: RunningCluster, fault: Fault, plan: Json): Promise<string | undefined> => {
   await cluster.awaitReady(60_000, new AbortController().signal)
   const problem = await injectAndObserve(cluster, fault, plan).catch(messageOf)
   const during = readHost()
@@ -178,10 +173,7 @@ describe.each([
   let cluster: RunningCluster
 
   beforeAll(async () => {
-    const needs = chosen.flatMap(({ fault, plan }) => [
-      ...fault.needs,
-      ...(fault.needsFor?.(plan) ?? []),
-    ])
+    const needs = chosen.flatMap(({ fault, plan }) => [...fault.needs, ...(fault.needsFor?.(plan) ?? [])])
     cluster = await dockerCluster.up(toyRequest({ system, nodes: 1, needs: { all: needs } }))
     await cluster.awaitReady(60_000, new AbortController().signal)
   })
@@ -209,19 +201,16 @@ describe.each([
     'leaves the host unchanged through %s',
     async (_, { fault, plan }) => {
       const problem = await runEpisode(cluster, fault, plan)
-      // The node keeps moving its files, so a fault on them may miss. The test above gives those faults the paths that it races for.
-      if (!fault.needs.some((need) => need === 'files' || need === 'volume'))
-        expect(problem).toBeUndefined()
+      // The node keeps moving its files, so a fault on them may miss. The test above gives those faults the paths that
+      // it races for.
+      if (!fault.needs.some((need) => need === 'files' || need === 'volume')) expect(problem).toBeUndefined()
     },
   )
 })
 
 test('an image cannot use labels to choose the helper that cleans it up', async () => {
   const context = mkdtempSync(join(tmpdir(), 'schism-labelled-'))
-  writeFileSync(
-    join(context, 'Dockerfile'),
-    `FROM ${baseImage}\nLABEL schism.disks=evil schism.agent=true`,
-  )
+  writeFileSync(join(context, 'Dockerfile'), `FROM ${baseImage}\nLABEL schism.disks=evil schism.agent=true`)
   const labelled = toySystem({
     image: { build: { folder: context, dockerfile: 'Dockerfile', args: {} } },
   })

@@ -1,4 +1,7 @@
-/** End-to-end test on an engine that shares no network, files or processes with schism (`scripts/suite/isolated-engine.sh`). */
+/**
+ * End-to-end test on an engine that shares no network, files or processes with schism
+ * (`scripts/suite/isolated-engine.sh`).
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,11 +16,9 @@ import { toyRequest } from './testing/toy-cluster.ts'
 const root = join(import.meta.dirname, '../../..')
 
 const isolatedEngine = (action: string, ...images: readonly string[]) =>
-  execa(
-    'bash',
-    [join(root, 'scripts/suite/isolated-engine.sh'), action, `test-${process.pid}`, ...images],
-    { env: { OWNER_PID: String(process.pid) } },
-  )
+  execa('bash', [join(root, 'scripts/suite/isolated-engine.sh'), action, `test-${process.pid}`, ...images], {
+    env: { OWNER_PID: String(process.pid) },
+  })
 
 /** The server needs both the built-in config file and the mounted one. Without the latter, a kill would lose writes. */
 const project = (image: string) => ({
@@ -48,8 +49,7 @@ test.skipIf(process.getuid?.() !== 0)(
       (await ensureDebianImage(openEngine(), label, { packages }, toyRequest())).name
     const agent = await build('agent', agentPackages)
     const redis = await build('toy', ['redis-server'])
-    for (const [name, text] of Object.entries(project(redis)))
-      writeFileSync(join(folder, name), text)
+    for (const [name, text] of Object.entries(project(redis))) writeFileSync(join(folder, name), text)
     await isolatedEngine('up', baseImage, agent, redis)
     const env = parseEnv((await isolatedEngine('tls')).stdout)
 

@@ -1,4 +1,6 @@
-/** Combines the capabilities of several hosts into one for the whole cluster, by routing each call to the right hosts. */
+/**
+ * Combines the capabilities of several hosts into one for the whole cluster, by routing each call to the right hosts.
+ */
 
 import { settleAll } from '../../base/promises.ts'
 import type { Clocks } from '../../plugin/capabilities/clocks.ts'
@@ -27,8 +29,7 @@ const joinHosts =
   (hosts: readonly HostCapability<Capability>[]): Capability => {
     if (hosts.length === 1) return hosts[0]!.capability
     // An unknown node name goes to the first host, which then reports the error.
-    const hostOf = (name: unknown) =>
-      hosts.find(({ names }) => names.includes(`${name}`)) ?? hosts[0]!
+    const hostOf = (name: unknown) => hosts.find(({ names }) => names.includes(`${name}`)) ?? hosts[0]!
     const joined = Object.entries<Route>(routes).map(([method, route]) => {
       const call = ({ capability }: HostCapability<Capability>, ...args: unknown[]) =>
         (capability as Record<string, Method>)[method]!(...args)
@@ -101,8 +102,7 @@ export const joinProcesses = (hosts: readonly HostCapability<Processes>[]): Proc
       names,
       capability: {
         ...capability,
-        list: async (name) =>
-          (await capability.list(name)).map((one) => ({ ...one, pid: one.pid + nth * PIDS })),
+        list: async (name) => (await capability.list(name)).map((one) => ({ ...one, pid: one.pid + nth * PIDS })),
         signal: (pids, signal) =>
           capability.signal(
             pids.filter((pid) => Math.floor(pid / PIDS) === nth).map((pid) => pid % PIDS),

@@ -1,6 +1,6 @@
 /**
- * A cluster that is left running for inspection, and `schism clean`. No other test may run that command, because it would
- * remove the cluster too early.
+ * A cluster that is left running for inspection, and `schism clean`. No other test may run that command, because it
+ * would remove the cluster too early.
  */
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
@@ -22,9 +22,7 @@ test('a kept cluster survives its controller and the clean-up before a run, but 
   const { stdout } = await execa('node', ['--import', 'tsx', '--input-type=module', '-e', script])
   const container = `schism-${runId}-n1`
   try {
-    expect(JSON.parse(stdout)).toMatchObject([
-      { node: 'n1', shell: `docker exec -it ${container} sh` },
-    ])
+    expect(JSON.parse(stdout)).toMatchObject([{ node: 'n1', shell: `docker exec -it ${container} sh` }])
     await cleanLeftovers(openEngine(), { all: false })
     expect((await openEngine().getContainer(container).inspect()).State.Running).toBe(true)
   } finally {

@@ -33,9 +33,7 @@ test.runIf(process.getuid?.() === 0)(
       const other = startElsewhere(runId)
       await once(other.stdout, 'data')
       await cleanAtOnce()
-      expect([(await listLeftovers(ownRun)).length, (await listLeftovers(runId)).length]).toEqual([
-        5, 5,
-      ])
+      expect([(await listLeftovers(ownRun)).length, (await listLeftovers(runId)).length]).toEqual([5, 5])
       expect(await readCounter(cluster, 'n1')).toBeGreaterThan(0)
 
       other.kill('SIGKILL')

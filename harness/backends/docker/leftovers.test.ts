@@ -35,17 +35,9 @@ const overlay = { ...here('network', OLD_MS), isNetwork: true, isOverlay: true }
 
 test.each([
   ['no agent is connected', true, [here('agent', OLD_MS), ahead('agent', OLD_MS), overlay]],
-  [
-    'only the agent on another engine is connected',
-    false,
-    [here('agent', OLD_MS), ahead('agent-connected', OLD_MS)],
-  ],
+  ['only the agent on another engine is connected', false, [here('agent', OLD_MS), ahead('agent-connected', OLD_MS)]],
   ['another engine has just started a node', false, [here('agent', OLD_MS), ahead('n1', 1000)]],
-  [
-    'an engine whose clock is behind has just started a node',
-    false,
-    [ahead('agent', OLD_MS), here('n1', 1000)],
-  ],
+  ['an engine whose clock is behind has just started a node', false, [ahead('agent', OLD_MS), here('n1', 1000)]],
   ['only its overlay network is in sight', false, [overlay]],
   ['only its local network is left', true, [{ ...overlay, isOverlay: false }]],
   ['it has no cluster and is minutes old', false, [here('disk', OLD_MS)]],

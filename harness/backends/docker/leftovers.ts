@@ -1,10 +1,10 @@
 /**
- * Finds dead runs whose controller process we cannot see, because it is in another container or on another machine. When in
- * doubt, a run counts as alive.
+ * Finds dead runs whose controller process we cannot see, because it is in another container or on another machine.
+ * When in doubt, a run counts as alive.
  *
- * We share only the engine with such a controller. A live controller keeps a connection to its agent open, and the agent's
- * program exits when that connection closes. So a run is dead if none of its agents runs that program. A run that is just
- * starting has no connection yet, so it must also be older than `STARTUP_GRACE_MS`.
+ * We share only the engine with such a controller. A live controller keeps a connection to its agent open, and the
+ * agent's program exits when that connection closes. So a run is dead if none of its agents runs that program. A run
+ * that is just starting has no connection yet, so it must also be older than `STARTUP_GRACE_MS`.
  */
 import { findLiveness } from '../../base/controller.ts'
 import { callEngine, type Engine } from '../shared/engine/engine.ts'
@@ -39,26 +39,16 @@ export const findAbandonedRuns = async (
     const controller = readControllerLabel(runResources[0]!.labels)
     // Skip runs without a scope label. They come from older versions of schism, whose agents cannot be identified.
     const hasScope = labelKeys.scope in runResources[0]!.labels
-    if (
-      hasScope &&
-      findLiveness(controller) === 'unknown' &&
-      (await isAbandoned(runResources, startMs))
-    )
-      dead.add(key)
+    if (hasScope && findLiveness(controller) === 'unknown' && (await isAbandoned(runResources, startMs))) dead.add(key)
   }
   return dead
 }
 
 /** Identifies a run by its controller and its id, because two controllers may use the same id, such as `doctor`. */
-export const toRunKey = (labels: Labels): string =>
-  `${readControllerLabel(labels)} ${labels[labelKeys.run]}`
+export const toRunKey = (labels: Labels): string => `${readControllerLabel(labels)} ${labels[labelKeys.run]}`
 
-const isAbandoned = async (
-  runResources: readonly RunResource[],
-  startMs: number,
-): Promise<boolean> => {
-  if (runResources.some(({ labels, isRunning }) => labels[labelKeys.attached] && isRunning))
-    return false
+const isAbandoned = async (runResources: readonly RunResource[], startMs: number): Promise<boolean> => {
+  if (runResources.some(({ labels, isRunning }) => labels[labelKeys.attached] && isRunning)) return false
   const agents = runResources.filter(({ labels }) => labels[labelKeys.agent])
   const isCluster = agents.length > 0 || runResources.some(({ isNetwork }) => isNetwork)
   // Assume that the run is alive: every Swarm manager lists an overlay network, even if the agents are on other hosts.
@@ -85,9 +75,7 @@ const isConnected = async ({ engine, id: agent }: RunResource): Promise<boolean>
   const inspect = () => engine.getContainer(agent).inspect()
   const { ExecIDs } = (await callEngine('inspect an agent', inspect, [404])) ?? {}
   const programs = await Promise.all(
-    (ExecIDs ?? []).map((id) =>
-      callEngine('inspect an agent', () => engine.getExec(id).inspect(), [404]),
-    ),
+    (ExecIDs ?? []).map((id) => callEngine('inspect an agent', () => engine.getExec(id).inspect(), [404])),
   )
   return programs.some((program) => program?.Running)
 }

@@ -27,9 +27,7 @@ export const restoreLimits = async (node: DockerNode): Promise<void> => {
 
 const applyOnPodman = async (node: DockerNode, limits: Limits): Promise<void> => {
   try {
-    await callEngine(`limit ${node.name}`, () =>
-      updateOnPodman(node.engine, node.container, limits),
-    )
+    await callEngine(`limit ${node.name}`, () => updateOnPodman(node.engine, node.container, limits))
   } catch (error) {
     // Ignore the error if the node is down: `restoreLimits` applies the limits at its next start.
     if ((await inspectNode(node)).State.Running) throw error

@@ -11,10 +11,7 @@ export interface Listener {
 const NAME_SERVER = '127.0.0.11'
 
 /** Lists a node's listening sockets, by their ports. */
-export const listListeners = async (
-  agent: Agent,
-  networkPid: number,
-): Promise<readonly Listener[]> => {
+export const listListeners = async (agent: Agent, networkPid: number): Promise<readonly Listener[]> => {
   const sockets = await agent.runIn(networkPid, ['ss', '-Hltn'])
   return [...sockets.matchAll(/^LISTEN\s+\d+\s+\d+\s+(\S+):(\d+)\s/gm)]
     .filter(([, address]) => address !== NAME_SERVER)
@@ -25,16 +22,14 @@ export const listListeners = async (
     .toSorted((a, b) => a.port - b.port)
 }
 
-/** Returns why nobody accepts connections on this port, or undefined if the node listens nowhere yet, or does listen there. */
-export const explainRefusedConnection = (
-  listeners: readonly Listener[],
-  port: number,
-): string | undefined => {
+/**
+ * Returns why nobody accepts connections on this port, or undefined if the node listens nowhere yet, or does listen
+ * there.
+ */
+export const explainRefusedConnection = (listeners: readonly Listener[], port: number): string | undefined => {
   const there = listeners.filter((one) => one.port === port)
   if (there.length > 0)
-    return there.every(({ isLocal }) => isLocal)
-      ? `it listens only on 127.0.0.1:${port}`
-      : undefined
+    return there.every(({ isLocal }) => isLocal) ? `it listens only on 127.0.0.1:${port}` : undefined
   const others = [...new Set(listeners.map((one) => one.port))]
   if (others.length === 0) return undefined
   return `it listens on port${others.length > 1 ? 's' : ''} ${others.join(', ')}, not on ${port}`

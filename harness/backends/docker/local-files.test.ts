@@ -19,13 +19,10 @@ describe.skipIf(process.platform === 'win32')('local files', () => {
     ['linux', { mode: 0o600, uid, gid }],
     ['darwin', { mode: 0o644 }],
     ['win32', { mode: 0o755 }],
-  ] as const)(
-    'on %s, a private file is copied with the permissions %o',
-    async (platform, rights) => {
-      const { entries } = await listLocalFiles(folder, { ...usual, platform })
-      expect(entries[1]?.header).toMatchObject({ name: './key', ...rights })
-    },
-  )
+  ] as const)('on %s, a private file is copied with the permissions %o', async (platform, rights) => {
+    const { entries } = await listLocalFiles(folder, { ...usual, platform })
+    expect(entries[1]?.header).toMatchObject({ name: './key', ...rights })
+  })
 
   test('a pipe is skipped inside a folder, and rejected on its own', async () => {
     execFileSync('mkfifo', [join(folder, 'pipe')])

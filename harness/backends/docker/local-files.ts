@@ -1,6 +1,6 @@
 /**
- * Lists the local files to copy into a container, with the modes and owners that a bind mount would show on this platform.
- * Sockets, pipes and devices are skipped, so a container cannot reach a local program through a mount.
+ * Lists the local files to copy into a container, with the modes and owners that a bind mount would show on this
+ * platform. Sockets, pipes and devices are skipped, so a container cannot reach a local program through a mount.
  */
 import { access, constants, lstat, readdir, realpath } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -28,7 +28,10 @@ export interface ListOptions {
 const MAX_BYTES = 2 * 2 ** 30
 const MAX_ENTRIES = 200_000
 
-/** Lists a local file or folder as archive entries. @throws UsageError if a file cannot be read, or a limit is exceeded */
+/**
+ * Lists a local file or folder as archive entries.
+ * @throws UsageError if a file cannot be read, or a limit is exceeded
+ */
 export const listLocalFiles = async (from: string, options: ListOptions): Promise<LocalFiles> => {
   const entries: ArchiveEntry[] = []
   const leftOut: string[] = []
@@ -51,13 +54,11 @@ export const listLocalFiles = async (from: string, options: ListOptions): Promis
     // Skip schism's own results, which grow with each run and change while they are read.
     const holdsResults = `${name}/`.includes('/results/')
     for (const inner of (await readdir(path)).toSorted())
-      if (!(holdsResults && isSchismOutput(join(path, inner))))
-        await visit(join(path, inner), `${name}/${inner}`)
+      if (!(holdsResults && isSchismOutput(join(path, inner)))) await visit(join(path, inner), `${name}/${inner}`)
   }
   try {
     await visit(await realpath(from), '.')
-    if (entries.length === 0)
-      throw new Error('found a socket, pipe or device, expected a file or a folder')
+    if (entries.length === 0) throw new Error('found a socket, pipe or device, expected a file or a folder')
   } catch (error) {
     throw new UsageError(`cannot copy ${from} into a container: ${messageOf(error)}`)
   }
@@ -73,7 +74,8 @@ const mapPermissions = (
   { isWritable, isRootless, platform = process.platform }: ListOptions,
 ) => {
   if (platform !== 'linux') {
-    // On macOS and Windows, all container users can read mounted files. Avoid world-writable files, which MySQL ignores.
+    // On macOS and Windows, all container users can read mounted files. Avoid world-writable files, which MySQL
+    // ignores.
     if (type === 'directory') return { mode: isWritable ? 0o777 : 0o755 }
     return { mode: (mode & 0o100 ? 0o755 : 0o644) | (isWritable ? 0o020 : 0) }
   }

@@ -15,11 +15,7 @@ import type { DockerNode } from './node.ts'
 import { isPodman } from './podman.ts'
 
 /** Writes `<node>.log` for each node. @param since if given, lines from before this time are omitted */
-export const saveLogs = async (
-  nodes: readonly DockerNode[],
-  folder: string,
-  since?: Date,
-): Promise<void> => {
+export const saveLogs = async (nodes: readonly DockerNode[], folder: string, since?: Date): Promise<void> => {
   await mkdir(folder, { recursive: true })
   await settleAll(
     nodes.map((node) =>
@@ -50,13 +46,12 @@ async function* streamLog(node: DockerNode, since: Date | undefined): AsyncGener
 }
 
 /** A terminal puts a carriage return before each line feed. */
-const withoutReturns = (output: Buffer): Buffer =>
-  Buffer.from(output.filter((byte) => byte !== 0x0d))
+const withoutReturns = (output: Buffer): Buffer => Buffer.from(output.filter((byte) => byte !== 0x0d))
 
-/** Returns a function that turns the chunks of a log with timestamps into its lines. It must see all chunks, in order. */
-export const createLogDecoder = ({
-  hasTerminal,
-}: Pick<DockerNode, 'hasTerminal'>): ((chunk: Buffer) => Buffer) => {
+/**
+ * Returns a function that turns the chunks of a log with timestamps into its lines. It must see all chunks, in order.
+ */
+export const createLogDecoder = ({ hasTerminal }: Pick<DockerNode, 'hasTerminal'>): ((chunk: Buffer) => Buffer) => {
   if (hasTerminal) return withoutReturns
   const withoutInnerTime = createTimestampStripper()
   let rest = Buffer.alloc(0)
@@ -69,8 +64,9 @@ export const createLogDecoder = ({
 }
 
 /**
- * Each log frame starts with a timestamp. Podman sends one frame per write, so a line that was written in pieces, such as a
- * Go panic, would have timestamps in the middle. The returned function strips those. It must see all frames, in order.
+ * Each log frame starts with a timestamp. Podman sends one frame per write, so a line that was written in pieces, such
+ * as a Go panic, would have timestamps in the middle. The returned function strips those. It must see all frames, in
+ * order.
  */
 const createTimestampStripper = (): ((payload: Buffer) => Buffer) => {
   let isInLine = false
@@ -90,10 +86,7 @@ const findLastFrameEnd = (framed: Buffer): number => {
 }
 
 /** The last lines that a node printed, without timestamps. */
-export const readLastLines = async (
-  node: DockerNode,
-  lines: number,
-): Promise<readonly string[]> => {
+export const readLastLines = async (node: DockerNode, lines: number): Promise<readonly string[]> => {
   const log = await readLog(node.engine, node, { tail: lines, timestamps: false })
   return log.toString('utf8').split('\n').filter(Boolean)
 }
@@ -110,10 +103,7 @@ const toSeconds = async ({ engine }: DockerNode, time: Date): Promise<number> =>
 const readLog = async (
   engine: Engine,
   { name, container, hasTerminal }: DockerNode,
-  {
-    tail,
-    ...options
-  }: { readonly tail: number; readonly timestamps: boolean; readonly since?: number },
+  { tail, ...options }: { readonly tail: number; readonly timestamps: boolean; readonly since?: number },
 ): Promise<Buffer> => {
   const all = { stdout: true, stderr: true, ...options }
   // On Podman, fetch the whole log: with `tail`, it returns the pieces of a line in reverse order.

@@ -1,6 +1,6 @@
 /**
- * Runs the agent's program outside its container, against this test's own processes. Checks when it patches a vDSO, when it
- * refuses to, and that it leaves no tracer attached.
+ * Runs the agent's program outside its container, against this test's own processes. Checks when it patches a vDSO,
+ * when it refuses to, and that it leaves no tracer attached.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,6 +1,6 @@
 /**
- * Agent requests that read and patch the vDSO of other processes (`clocks/vdso.pl`). Offsets are relative to the vDSO's base
- * address, which differs between processes and changes on exec.
+ * Agent requests that read and patch the vDSO of other processes (`clocks/vdso.pl`). Offsets are relative to the vDSO's
+ * base address, which differs between processes and changes on exec.
  */
 
 /** Some bytes of a vDSO. */
@@ -87,9 +87,7 @@ export const createVdsoAccess = (request: (text: string) => Promise<string>): Vd
   },
   poke: async (changes, processes) => {
     const texts = changes.map(({ offset, text }) => `${offset}:${text.toString('hex')}`)
-    return outcomes(
-      await request(['poke', texts.join(), ...processes.map(formatProcess)].join(' ')),
-    )
+    return outcomes(await request(['poke', texts.join(), ...processes.map(formatProcess)].join(' ')))
   },
   patch: async (changes, windows, processes) => {
     const texts = changes.map(
@@ -103,8 +101,7 @@ export const createVdsoAccess = (request: (text: string) => Promise<string>): Vd
 
 const formatProcess = ({ pid, base }: MappedProcess): string => `${pid}:${base}`
 
-const linesOf = (printed: string): readonly string[] =>
-  printed.split('\n').filter((line) => line !== '')
+const linesOf = (printed: string): readonly string[] => printed.split('\n').filter((line) => line !== '')
 
 const outcomes = (printed: string): WriteOutcomes =>
   new Map(

@@ -1,6 +1,7 @@
 /**
- * Implements partitions as nftables rules in the nodes' network namespaces. The receiver drops packets by source address, so
- * the sender gets no error. Packets to clients are dropped by the sender instead, because we install no rules on the host.
+ * Implements partitions as nftables rules in the nodes' network namespaces. The receiver drops packets by source
+ * address, so the sender gets no error. Packets to clients are dropped by the sender instead, because we install no
+ * rules on the host.
  */
 import { createSocket } from 'node:dgram'
 import { milliseconds, realClock, sleep } from '../../base/clock.ts'
@@ -34,12 +35,10 @@ export const createNodeNetwork = (agentOf: AgentLookup, endpoints: Topology): Ne
   ])
   const addressesOf = (name: string): Addresses => {
     const addresses = known.get(name)
-    if (addresses === undefined)
-      throw new EnvironmentError(`the partition names ${name}: no such node`)
+    if (addresses === undefined) throw new EnvironmentError(`the partition names ${name}: no such node`)
     return addresses
   }
-  const onEach = <T>(work: (member: NetworkMember) => Promise<T>): Promise<T[]> =>
-    Promise.all(members.map(work))
+  const onEach = <T>(work: (member: NetworkMember) => Promise<T>): Promise<T[]> => Promise.all(members.map(work))
   const nft = (member: NetworkMember, script: string): Promise<string> =>
     agentOf(member).runIn(member.pid, ['nft', '-f', '-'], script)
 
@@ -62,10 +61,7 @@ export const createNodeNetwork = (agentOf: AgentLookup, endpoints: Topology): Ne
       const peersOf = (member: NetworkMember) => members.filter((peer) => peer !== member)
       const clients = { [CLIENTS]: host }
       await onEach((member) =>
-        nft(
-          member,
-          renderProbeScript({ ...addressesByName(peersOf(member)), ...clients }, clients),
-        ),
+        nft(member, renderProbeScript({ ...addressesByName(peersOf(member)), ...clients }, clients)),
       )
       try {
         const counts = await exchangeProbes(agentOf, endpoints)
@@ -84,10 +80,7 @@ const buildGrudgeScript = (
 ): string => {
   const senders = (grudge[name] ?? []).filter((sender) => sender !== name)
   const isCutFromClients = grudge[CLIENTS]?.includes(name) ?? false
-  return renderGrudgeScript(
-    senders.map(addressesOf),
-    isCutFromClients ? [addressesOf(CLIENTS)] : [],
-  )
+  return renderGrudgeScript(senders.map(addressesOf), isCutFromClients ? [addressesOf(CLIENTS)] : [])
 }
 
 const addressesByName = (members: readonly NetworkMember[]): Readonly<Record<string, Addresses>> =>
@@ -110,9 +103,7 @@ const exchangeProbes = async (agentOf: AgentLookup, endpoints: Topology): Promis
     // A short wait is enough: a packet takes microseconds, plus a neighbour look-up the first time.
     await sleep(realClock(), milliseconds(waitMs))
     counts = new Map(
-      await Promise.all(
-        members.map(async (member) => [member.name, await readCounts(agentOf, member)] as const),
-      ),
+      await Promise.all(members.map(async (member) => [member.name, await readCounts(agentOf, member)] as const)),
     )
     if ([...counts.values()].flat().every(({ arrived }) => arrived > 0)) break
   }
@@ -120,17 +111,12 @@ const exchangeProbes = async (agentOf: AgentLookup, endpoints: Topology): Promis
 }
 
 const readCounts = async (agentOf: AgentLookup, member: NetworkMember) =>
-  parseProbeCounts(
-    await agentOf(member).runIn(member.pid, ['nft', '-j', 'list', 'table', 'inet', probeTable]),
-  )
+  parseProbeCounts(await agentOf(member).runIn(member.pid, ['nft', '-j', 'list', 'table', 'inet', probeTable]))
 
 const send = (agentOf: AgentLookup, from: NetworkMember, endpoints: readonly Addresses[]) =>
   agentOf(from).runIn(
     from.pid,
-    buildProgramCommand('traffic/send-probes.pl', [
-      probePort,
-      ...endpoints.flatMap(listIpAddresses),
-    ]),
+    buildProgramCommand('traffic/send-probes.pl', [probePort, ...endpoints.flatMap(listIpAddresses)]),
   )
 
 /** Sends probes along the clients' route: directly, or through the tunnel. */
@@ -155,13 +141,11 @@ const sendAsClient = async ({ members, tunnel }: Topology): Promise<void> => {
 }
 
 /**
- * Turns the probe counts into a result for each link: `delivered` if a probe got past the drop rules, or else `dropped`.
+ * Turns the probe counts into a result for each link: `delivered` if a probe got past the drop rules, or else
+ * `dropped`.
  * @throws EnvironmentError if IPv4 and IPv6 probes both reached the rules but had different outcomes
  */
-const classifyLinks = (
-  members: readonly NetworkMember[],
-  counts: CountsByNode,
-): readonly LinkProbe[] => {
+const classifyLinks = (members: readonly NetworkMember[], counts: CountsByNode): readonly LinkProbe[] => {
   const probeOf = (from: string, to: string): LinkProbe => {
     const [at, peer, direction] = to === CLIENTS ? [from, to, 'out'] : [to, from, 'in']
     const seen = (counts.get(at) ?? []).filter(

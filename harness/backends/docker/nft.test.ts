@@ -35,8 +35,7 @@ ip6 saddr { fd53::b, fd53::c } counter drop comment "cut"
     expect(renderGrudgeScript([{ ipv4: '198.18.0.11', ipv6: undefined }])).not.toContain('ip6')
   })
   it('never puts two closing braces on one line, which nft would reject', () => {
-    for (const script of [renderGrudgeScript([n1]), renderProbeScript({ n1 })])
-      expect(script).not.toMatch(/\} *\}/)
+    for (const script of [renderGrudgeScript([n1]), renderProbeScript({ n1 })]) expect(script).not.toMatch(/\} *\}/)
   })
 })
 

@@ -1,6 +1,6 @@
 /**
- * Generates scripts for `nft -f -`. Each is one transaction that replaces one of our tables in a node's network namespace.
- * Other tables are left alone, because Docker's DNS depends on one of them.
+ * Generates scripts for `nft -f -`. Each is one transaction that replaces one of our tables in a node's network
+ * namespace. Other tables are left alone, because Docker's DNS depends on one of them.
  */
 import type { PortRedirect } from '../../plugin/container.ts'
 import type { Addresses } from './subnet.ts'
@@ -13,17 +13,13 @@ export const probeTable = 'schism_probe'
 export const probePort = 9
 
 /** Lets neighbour discovery (IPv6's ARP) through. Otherwise a one-way partition would block both directions. */
-export const neighbourDiscoveryRule =
-  'icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept'
+export const neighbourDiscoveryRule = 'icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept'
 
 /**
- * Generates a script that drops all packets from `senders` and all packets to `receivers`. Callers use `receivers` only for
- * the clients, because the clients' host cannot have rules of its own.
+ * Generates a script that drops all packets from `senders` and all packets to `receivers`. Callers use `receivers` only
+ * for the clients, because the clients' host cannot have rules of its own.
  */
-export const renderGrudgeScript = (
-  senders: readonly Addresses[],
-  receivers: readonly Addresses[] = [],
-): string =>
+export const renderGrudgeScript = (senders: readonly Addresses[], receivers: readonly Addresses[] = []): string =>
   replaceTable(grudgeTable, [
     ...dropChain('incoming', 'input', 'saddr', senders),
     ...(receivers.length === 0 ? [] : dropChain('outgoing', 'output', 'daddr', receivers)),
@@ -84,30 +80,23 @@ const countChains = (
     '}',
   ])
 
-/** Generates a script that redirects a node's ports, for its peers and for the node's own connections to its address. */
-export const renderRedirectScript = (
-  redirects: readonly PortRedirect[],
-  { ipv4 }: Addresses,
-): string =>
+/**
+ * Generates a script that redirects a node's ports, for its peers and for the node's own connections to its address.
+ */
+export const renderRedirectScript = (redirects: readonly PortRedirect[], { ipv4 }: Addresses): string =>
   replaceTable(
     'schism_ports',
     ['prerouting', 'output'].flatMap((hook) => [
       `chain ${hook} {`,
       `type nat hook ${hook} priority -100`,
-      ...redirects.map(
-        ({ protocol, from, to }) =>
-          `ip daddr ${ipv4} ${protocol} dport ${from} dnat to ${ipv4}:${to}`,
-      ),
+      ...redirects.map(({ protocol, from, to }) => `ip daddr ${ipv4} ${protocol} dport ${from} dnat to ${ipv4}:${to}`),
       '}',
     ]),
     'ip',
   )
 
 /** Generates a script that deletes tables. It creates each table first, so a missing table is not an error. */
-export const deleteTables = (
-  tables: readonly string[],
-  family: 'inet' | IpFamily = 'inet',
-): string =>
+export const deleteTables = (tables: readonly string[], family: 'inet' | IpFamily = 'inet'): string =>
   tables.map((table) => `table ${family} ${table} {}\ndelete table ${family} ${table}\n`).join('')
 
 /** For one peer and IP family, how many probes reached the drop rules and how many passed them. */
@@ -164,11 +153,7 @@ const groupByFamily = (
 }
 
 /** Generates a script that replaces a table's content. Each statement gets its own line, because nft rejects `} }`. */
-export const replaceTable = (
-  table: string,
-  lines: readonly string[],
-  family: 'inet' | IpFamily = 'inet',
-): string =>
+export const replaceTable = (table: string, lines: readonly string[], family: 'inet' | IpFamily = 'inet'): string =>
   [
     `table ${family} ${table} {}`,
     `flush table ${family} ${table}`,

@@ -22,7 +22,10 @@ import type { Uploads } from './uploads.ts'
 /** The engine keeps the last 32 to 64 MB of a log, so that a node cannot fill the disk or our memory with it. */
 const logRotation = { 'max-size': '32m', 'max-file': '2' }
 
-/** Translates a node's settings for the engine. Network settings are left out, because they belong to its holder container. */
+/**
+ * Translates a node's settings for the engine. Network settings are left out, because they belong to its holder
+ * container.
+ */
 const hostSettings = (settings: ContainerSettings): HostConfig => {
   const { limits = [], sharedMemoryBytes, memoryFolders = {} } = settings
   const { capabilities = [], withoutCapabilities = [], groups = [] } = settings
@@ -87,7 +90,9 @@ export interface DockerNode {
   readonly hasTerminal?: boolean | undefined
   readonly restartPolicy?: RestartPolicy | undefined
   readonly lifetime?: Lifetime | undefined
-  /** When schism last restarted it during the first start. Errors that it logged earlier do not explain a later exit. */
+  /**
+   * When schism last restarted it during the first start. Errors that it logged earlier do not explain a later exit.
+   */
   restartedAt?: Date
   /** The loop device of the data folder, if that is a file system of its own. */
   readonly device: string | undefined
@@ -115,11 +120,7 @@ export const createNode = async (engine: Engine, request: NodeRequest): Promise<
   await removeDefaultRoutes(agent, networkPid)
   const { portRedirects = [] } = request.spec.settings ?? {}
   if (portRedirects.length > 0)
-    await agent.runIn(
-      networkPid,
-      ['nft', '-f', '-'],
-      renderRedirectScript(portRedirects, addresses),
-    )
+    await agent.runIn(networkPid, ['nft', '-f', '-'], renderRedirectScript(portRedirects, addresses))
   return {
     name: peer.name,
     engine,
@@ -151,8 +152,8 @@ const startHolder = (holder: Container, node: string): Promise<number> =>
   })
 
 /**
- * Lists /etc/hosts entries for Podman. Its DNS server is optional, and shares the clients' address, which faults can cut
- * off. Podman also copies the host's /etc/hosts, where `n1` may be another machine; our entries take precedence.
+ * Lists /etc/hosts entries for Podman. Its DNS server is optional, and shares the clients' address, which faults can
+ * cut off. Podman also copies the host's /etc/hosts, where `n1` may be another machine; our entries take precedence.
  */
 const listHosts = ({ peer, peers, spec }: NodeRequest): string[] => {
   const { hostname = peer.name } = spec.settings ?? {}
@@ -213,15 +214,10 @@ export type ContainerRequest = Pick<
 >
 
 /** Replaces the container of a stopped node, keeping its data and addresses. */
-export const replaceContainer = async (
-  node: DockerNode,
-  request: ContainerRequest,
-): Promise<void> => {
+export const replaceContainer = async (node: DockerNode, request: ContainerRequest): Promise<void> => {
   const { name, engine, container, earlier, device } = node
   const old = `${container}-before-${earlier.length + 1}`
-  await callEngine(`rename the container of ${name}`, () =>
-    engine.getContainer(container).rename({ name: old }),
-  )
+  await callEngine(`rename the container of ${name}`, () => engine.getContainer(container).rename({ name: old }))
   earlier.push(old)
   // The engine reuses the existing volume and ignores these options.
   const volume = device === undefined ? undefined : { type: 'ext4', device, o: mountOptions }
@@ -257,7 +253,8 @@ const createContainer = (
       HostConfig: {
         ...hostSettings(settings),
         NetworkMode: `container:${holder}`,
-        // On Podman, share the holder's host name explicitly. Docker shares it along with the network, and rejects this setting.
+        // On Podman, share the holder's host name explicitly. Docker shares it along with the network, and rejects this
+        // setting.
         ...((await isPodman(engine)) && { UTSMode: `container:${holder}` }),
         Mounts: [
           ...(dataFolder === undefined
@@ -282,10 +279,7 @@ const createContainer = (
   })
 
 /** Overrides the image's entry point, which would otherwise wrap `argv`, unless the settings say to keep it. */
-const chooseCommand = ({
-  argv,
-  settings,
-}: NodeSpec): Pick<ContainerCreateOptions, 'Entrypoint' | 'Cmd'> => {
+const chooseCommand = ({ argv, settings }: NodeSpec): Pick<ContainerCreateOptions, 'Entrypoint' | 'Cmd'> => {
   if (settings?.entryPoint !== 'image') return { Entrypoint: [argv[0] ?? ''], Cmd: argv.slice(1) }
   return argv.length === 0 ? {} : { Cmd: [...argv] }
 }
@@ -293,11 +287,7 @@ const chooseCommand = ({
 const describeMount = (
   source: string,
   folder: string,
-  {
-    labels,
-    isEmpty,
-    volume,
-  }: { labels: Labels; isEmpty: boolean; volume?: VolumeOptions | undefined },
+  { labels, isEmpty, volume }: { labels: Labels; isEmpty: boolean; volume?: VolumeOptions | undefined },
 ): MountConfig[number] => ({
   Type: 'volume',
   Source: source,
@@ -313,8 +303,7 @@ const describeMount = (
 export const writeFiles = (
   { name, engine, container }: DockerNode,
   files: NonNullable<NodeSpec['files']>,
-): Promise<void> =>
-  callEngine(`write into ${name}`, () => putFiles(engine.getContainer(container), files, undefined))
+): Promise<void> => callEngine(`write into ${name}`, () => putFiles(engine.getContainer(container), files, undefined))
 
 const putFiles = async (
   container: Container,
@@ -331,14 +320,13 @@ const putFiles = async (
   await copyTextFiles(container, await Promise.all(texts))
 }
 
-/** Copies text files into a container. The archive has no folder entries, which would overwrite the modes of existing folders. */
-export const copyTextFiles = async (
-  container: Container,
-  texts: readonly OwnedText[],
-): Promise<void> => {
+/**
+ * Copies text files into a container. The archive has no folder entries, which would overwrite the modes of existing
+ * folders.
+ */
+export const copyTextFiles = async (container: Container, texts: readonly OwnedText[]): Promise<void> => {
   const archive = pack()
-  for (const { to, text, ...owned } of texts)
-    archive.entry({ name: to.replace(/^\/+/, ''), ...owned }, text)
+  for (const { to, text, ...owned } of texts) archive.entry({ name: to.replace(/^\/+/, ''), ...owned }, text)
   archive.finalize()
   await container.putArchive(archive as unknown as NodeJS.ReadableStream, { path: '/' })
 }

@@ -1,6 +1,6 @@
 /**
- * Creates a run's nodes and helpers concurrently, and starts each one as soon as its dependencies are started, healthy or
- * completed. Spare nodes, which a fault may add later, are created but not started.
+ * Creates a run's nodes and helpers concurrently, and starts each one as soon as its dependencies are started, healthy
+ * or completed. Spare nodes, which a fault may add later, are created but not started.
  */
 
 import { milliseconds, monotonicMs, realClock, sleep } from '../../base/clock.ts'
@@ -47,10 +47,7 @@ interface StartedNodes {
   readonly restarts: Restarts
 }
 
-export const startNodes = (
-  request: ClusterRequest,
-  parts: NodesRequest,
-): readonly Promise<DockerNode>[] => {
+export const startNodes = (request: ClusterRequest, parts: NodesRequest): readonly Promise<DockerNode>[] => {
   const { system } = request
   const own = parts.peers.slice(0, system.members(request.nodes).length)
   const helpers = new Set(system.helpers?.map(({ name }) => name))
@@ -71,7 +68,8 @@ export const startNodes = (
           throw new UsageError(`SCHISM_ENGINES: nodes on two hosts cannot share the volume ${name}`)
         volumes.set(name, engine)
       }
-      // An init container or a sidecar joins the network and the volumes of another container, which may come later in this loop.
+      // An init container or a sidecar joins the network and the volumes of another container, which may come later in
+      // this loop.
       if (joins !== undefined) await Promise.resolve().then(() => created.get(joins))
       // Disk faults do not affect helpers, so the agent needs no access to their data.
       const storage = isHelper ? 'plain' : parts.storage
@@ -104,7 +102,10 @@ export const startNodes = (
   return [...started.values()].map(async (one) => (await one).node)
 }
 
-/** Returns a function that gives each engine one `Uploads`, so that a file is uploaded once for all nodes on that engine. */
+/**
+ * Returns a function that gives each engine one `Uploads`, so that a file is uploaded once for all nodes on that
+ * engine.
+ */
 const shareUploads = ({ runId, progress }: ClusterRequest, { images, labels }: NodesRequest) => {
   const request = {
     name: containerName(runId, 'mounted.files'),
@@ -122,13 +123,11 @@ const shareUploads = ({ runId, progress }: ClusterRequest, { images, labels }: N
 const create = async (
   engine: Engine,
   { runId, needs = {} }: ClusterRequest,
-  parts: NodesRequest &
-    Pick<NodeRequest, 'agent' | 'uploads' | 'peer' | 'spec'> & { readonly nth: number },
+  parts: NodesRequest & Pick<NodeRequest, 'agent' | 'uploads' | 'peer' | 'spec'> & { readonly nth: number },
 ): Promise<DockerNode> => {
   const { peer, spec, nth, images, subnet, storage } = parts
   const image = images.of(peer)
-  const dataFolder =
-    spec.dataFolder ?? chooseDataFolder(spec, await readImageVolumes(engine, image.id))
+  const dataFolder = spec.dataFolder ?? chooseDataFolder(spec, await readImageVolumes(engine, image.id))
   if (dataFolder === undefined && storage !== 'plain') refuseDiskFaults(peer.name, needs)
   return createNode(engine, {
     ...parts,
@@ -169,18 +168,13 @@ const awaitNode = async (
     signal.throwIfAborted()
     await restarts.restartExited(nodes)
     // Decide before the inspection, because another waiting node may use up the last restart in the meantime.
-    const [afterSuccess, afterFailure] = [0, 1].map((code) =>
-      restarts.willRestart(toStartingNode(node), code),
-    )
+    const [afterSuccess, afterFailure] = [0, 1].map((code) => restarts.willRestart(toStartingNode(node), code))
     const { State } = await inspectNode(node)
-    const hasEnded =
-      State.Status === 'exited' && !(State.ExitCode === 0 ? afterSuccess : afterFailure)
+    const hasEnded = State.Status === 'exited' && !(State.ExitCode === 0 ? afterSuccess : afterFailure)
     if (until === 'completed' && State.Status === 'exited' && State.ExitCode === 0) return
     const isLate = monotonicMs() - begun > timeoutMs
     if (hasEnded || isLate) {
-      const what = isLate
-        ? `is not ${until} after ${timeoutMs / 1000} s`
-        : `ended with ${State.ExitCode}`
+      const what = isLate ? `is not ${until} after ${timeoutMs / 1000} s` : `ended with ${State.ExitCode}`
       const reason = `${name} ${what}`
       throw new NotReady(reason, reason, await quoteLogs([toStartingNode(node)]))
     }
@@ -197,11 +191,7 @@ const awaitNode = async (
 }
 
 /** Runs the compose file's health check; without one, the engine runs the image's and reports `status`. */
-const isHealthy = async (
-  node: DockerNode,
-  { settings }: NodeSpec,
-  status: string | undefined,
-): Promise<boolean> => {
+const isHealthy = async (node: DockerNode, { settings }: NodeSpec, status: string | undefined): Promise<boolean> => {
   const { engine, container, name } = node
   if (settings?.health !== undefined)
     return runCommand(engine, container, settings.health).then(
@@ -210,9 +200,6 @@ const isHealthy = async (
       (error: unknown) => (node.restartPolicy === undefined ? Promise.reject(error) : false),
     )
   // Podman reports an empty status where Docker reports none.
-  if (!status)
-    throw new EnvironmentError(
-      `a service waits until ${name} is healthy, but ${name} has no healthcheck`,
-    )
+  if (!status) throw new EnvironmentError(`a service waits until ${name} is healthy, but ${name} has no healthcheck`)
   return status === 'healthy'
 }

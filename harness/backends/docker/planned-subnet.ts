@@ -1,15 +1,9 @@
 /**
  * Creates the network that a system specifies, for example in a compose file, with its subnet and fixed addresses. If
- * another run is using the subnet, we wait for that run to end. If anything else is using it, such as a copy of the system
- * started by hand, we pick another subnet, or fail if the system needs fixed addresses.
+ * another run is using the subnet, we wait for that run to end. If anything else is using it, such as a copy of the
+ * system started by hand, we pick another subnet, or fail if the system needs fixed addresses.
  */
-import {
-  type AddressRange,
-  formatIpv4,
-  parseCidr,
-  parseIpv4,
-  rangesOverlap,
-} from '../../base/addresses.ts'
+import { type AddressRange, formatIpv4, parseCidr, parseIpv4, rangesOverlap } from '../../base/addresses.ts'
 import { milliseconds, realClock, sleep } from '../../base/clock.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import type { NetworkPlan } from '../../plugin/container.ts'
@@ -89,11 +83,7 @@ const findOverlappingNetwork = async (
 }
 
 /** Assigns each member its fixed address, or a free one if it has none. */
-export const describePlannedSubnet = (
-  name: string,
-  plan: NetworkPlan,
-  members: readonly Member[],
-): Subnet => {
+export const describePlannedSubnet = (name: string, plan: NetworkPlan, members: readonly Member[]): Subnet => {
   const { ipv4Subnet = '', ipv4Gateway, ipv6Subnet, fixed } = plan
   const range = parseCidr(ipv4Subnet)!
   const gateway = ipv4Gateway ?? formatIpv4(range.first + 1)
@@ -105,10 +95,7 @@ export const describePlannedSubnet = (
   const prefix = !plan.ipv6 ? undefined : asked?.endsWith('::') ? asked : own
   const addresses = members.map((member, n) => ({
     ipv4: fixed[member.name]?.ipv4 ?? free[others.indexOf(member)]!,
-    ipv6:
-      prefix === undefined
-        ? undefined
-        : (fixed[member.name]?.ipv6 ?? `${prefix}${(firstHost + n).toString(16)}`),
+    ipv6: prefix === undefined ? undefined : (fixed[member.name]?.ipv6 ?? `${prefix}${(firstHost + n).toString(16)}`),
   }))
   return {
     name,
@@ -136,7 +123,5 @@ const pickFreeAddresses = (
     if (!numbers.has(value)) free.push(formatIpv4(value))
   }
   if (free.length === count) return free
-  throw new EnvironmentError(
-    `${count} nodes do not fit into ${formatIpv4(first)}–${formatIpv4(last)}`,
-  )
+  throw new EnvironmentError(`${count} nodes do not fit into ${formatIpv4(first)}–${formatIpv4(last)}`)
 }

@@ -1,22 +1,18 @@
 /**
- * Workarounds for Podman, which serves Docker's API but silently ignores some settings. These functions have the same effect
- * on both engines. Tested against Podman 4.3.
+ * Workarounds for Podman, which serves Docker's API but silently ignores some settings. These functions have the same
+ * effect on both engines. Tested against Podman 4.3.
  */
 import { promisify } from 'node:util'
 import type { Container, ContainerCreateOptions, MountSettings } from 'dockerode'
 import { describeEngine, type Engine } from '../shared/engine/engine.ts'
 
-export const isPodman = async (engine: Engine): Promise<boolean> =>
-  (await describeEngine(engine)).product === 'Podman'
+export const isPodman = async (engine: Engine): Promise<boolean> => (await describeEngine(engine)).product === 'Podman'
 
 /**
- * Creates a container with its volumes. Podman ignores `VolumeOptions`, so we create its volumes explicitly. Otherwise they
- * would have no labels for clean-up to find, and no device of their own for disk faults to hit.
+ * Creates a container with its volumes. Podman ignores `VolumeOptions`, so we create its volumes explicitly. Otherwise
+ * they would have no labels for clean-up to find, and no device of their own for disk faults to hit.
  */
-export const createWithVolumes = async (
-  engine: Engine,
-  options: ContainerCreateOptions,
-): Promise<Container> => {
+export const createWithVolumes = async (engine: Engine, options: ContainerCreateOptions): Promise<Container> => {
   if (!(await isPodman(engine))) return engine.createContainer(options)
   const { Mounts = [], Binds = [] } = options.HostConfig ?? {}
   const volumes = Mounts.filter(({ Type }) => Type === 'volume')

@@ -26,8 +26,7 @@ import { SignalFreezer } from './signal-freezer.ts'
  */
 const findInData = async (engine: Engine, node: DockerNode, action: string): Promise<string> => {
   const { name, dataFolder, helperImage, labels } = node
-  if (dataFolder === undefined)
-    throw new EnvironmentError(`${name} has no data folder: no volume is its own`)
+  if (dataFolder === undefined) throw new EnvironmentError(`${name} has no data folder: no volume is its own`)
   const task = `run find on the data of ${name}`
   const container = await callEngine(task, () =>
     engine.createContainer({
@@ -59,12 +58,17 @@ const findInData = async (engine: Engine, node: DockerNode, action: string): Pro
   }
 }
 
-/** HTTP statuses that mean the container is already in the wanted state: 304 for a start, 409 for a kill, pause or resume. */
+/**
+ * HTTP statuses that mean the container is already in the wanted state: 304 for a start, 409 for a kill, pause or
+ * resume.
+ */
 const alreadyInState = [304, 409]
 
 const FREEZE_TRIES = 5
 
-/** Pauses a container, with retries. On a busy machine, runc may fail to freeze a cgroup whose processes keep changing. */
+/**
+ * Pauses a container, with retries. On a busy machine, runc may fail to freeze a cgroup whose processes keep changing.
+ */
 const freeze = async (container: Container): Promise<void> => {
   for (let nth = 1; ; nth++)
     try {
@@ -99,16 +103,12 @@ export const createNodeProcesses = (
     exits.whileEnding(node, 'stop', () => terminate(engine, node, graceMs, resume))
 
   return {
-    kill: (names) =>
-      onEach(names, (node) => exits.whileEnding(node, 'kill', () => kill(engine, node))),
-    terminate: (names, graceMs) =>
-      Promise.all(names.map((name) => stop(findNode(nodes, name), graceMs))),
+    kill: (names) => onEach(names, (node) => exits.whileEnding(node, 'kill', () => kill(engine, node))),
+    terminate: (names, graceMs) => Promise.all(names.map((name) => stop(findNode(nodes, name), graceMs))),
     start: (names) => onEach(names, (node) => start(engine, node, exits)),
     pause: async (names) => {
       if (await hasController(agent, 'freezer'))
-        await onEach(names, (node) =>
-          callEngine(`pause ${node.name}`, () => freeze(container(node)), alreadyInState),
-        )
+        await onEach(names, (node) => callEngine(`pause ${node.name}`, () => freeze(container(node)), alreadyInState))
       else await signals.pause(names)
     },
     resume: (names) => onEach(names, resume),
@@ -164,9 +164,7 @@ const terminate = async (
   await resume(node)
   const graceTimer = new AbortController()
   const first = await Promise.race([
-    callEngine(task, () => container.wait({ condition: 'not-running' })).then(
-      () => 'itself' as const,
-    ),
+    callEngine(task, () => container.wait({ condition: 'not-running' })).then(() => 'itself' as const),
     sleep(realClock(), milliseconds(graceMs), graceTimer.signal).then(() => 'killed' as const),
   ]).finally(() => graceTimer.abort())
   if (first === 'killed') await kill(engine, node)
@@ -198,13 +196,11 @@ export const listProcessesInNamespace = async (
 
 const listProcesses = async (agent: Agent, first: number): Promise<readonly NodeProcess[]> => {
   const processes = await Promise.all(
-    (await listProcessesInNamespace(agent, first)).map(
-      async (found): Promise<readonly NodeProcess[]> => {
-        const state = (await agent.observe(found.pid))?.state
-        const isAlive = state !== undefined && !'ZX'.includes(state)
-        return isAlive ? [{ ...found, isStopped: state === 'T' }] : []
-      },
-    ),
+    (await listProcessesInNamespace(agent, first)).map(async (found): Promise<readonly NodeProcess[]> => {
+      const state = (await agent.observe(found.pid))?.state
+      const isAlive = state !== undefined && !'ZX'.includes(state)
+      return isAlive ? [{ ...found, isStopped: state === 'T' }] : []
+    }),
   )
   return processes.flat()
 }

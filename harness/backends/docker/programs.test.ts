@@ -28,9 +28,7 @@ it("the clock fault finds only a container's own processes, even if some cgroup 
       sub groups { +{ cpu => '${root}/cpu/${agent}', map { $_ => '${root}/misc' } 1 .. 1000 } }
       sub slurp { open my $file, '<', $_[0]; scalar <$file> }
       print join ' ', pids('${node}');`
-    expect(
-      execFileSync('perl', ['-e', readProgram('clocks/vdso.pl') + around], { encoding: 'utf8' }),
-    ).toBe('7')
+    expect(execFileSync('perl', ['-e', readProgram('clocks/vdso.pl') + around], { encoding: 'utf8' })).toBe('7')
   }))
 
 it('more than ten programs are found as .pl or .sh files', () => {

@@ -6,21 +6,14 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 /** Reads the source of a script. @param file its path relative to this folder */
-export const readProgram = (file: string): string =>
-  readFileSync(join(import.meta.dirname, file), 'utf8')
+export const readProgram = (file: string): string => readFileSync(join(import.meta.dirname, file), 'utf8')
 
 /** Concatenates Perl programs, and appends their shared functions. */
-export const readPerl = (...files: readonly string[]): string =>
-  [...files, 'system-calls.pl'].map(readProgram).join('')
+export const readPerl = (...files: readonly string[]): string => [...files, 'system-calls.pl'].map(readProgram).join('')
 
 /** The argv that runs a program, with its source passed inline. */
-export const buildProgramCommand = (
-  file: string,
-  args: readonly (string | number)[] = [],
-): readonly string[] => {
+export const buildProgramCommand = (file: string, args: readonly (string | number)[] = []): readonly string[] => {
   // `sh -c` uses the argument after the script as `$0`.
-  const command = file.endsWith('.pl')
-    ? ['perl', '-e', readPerl(file)]
-    : ['sh', '-c', readProgram(file), file]
+  const command = file.endsWith('.pl') ? ['perl', '-e', readPerl(file)] : ['sh', '-c', readProgram(file), file]
   return [...command, ...args.map(String)]
 }

@@ -1,6 +1,6 @@
 /**
- * Removes the containers, networks and volumes of runs. It finds them by label alone, so it also works when their controller
- * is dead. A resource that is already gone, or that another process is removing, counts as removed.
+ * Removes the containers, networks and volumes of runs. It finds them by label alone, so it also works when their
+ * controller is dead. A resource that is already gone, or that another process is removing, counts as removed.
  */
 
 import { existsSync } from 'node:fs'
@@ -36,7 +36,8 @@ export const cleanLeftovers = async (
   { all, kept = false, startMs }: LeftoverOptions,
 ): Promise<Omit<CleanReport, 'images' | 'cacheEntries'>> => {
   const engines = [engine, ...openOtherEngines().map((other) => other.engine)]
-  // If an engine is unreachable, treat no run as abandoned: its live agent may be there. The removal below reports the error.
+  // If an engine is unreachable, treat no run as abandoned: its live agent may be there. The removal below reports the
+  // error.
   const dead = await Promise.all(engines.map(listOwned))
     .then((lists) => findAbandonedRuns(lists.flat(), startMs))
     .catch(() => new Set<string>())
@@ -48,31 +49,21 @@ export const cleanLeftovers = async (
     const liveness = findLiveness(controller)
     return liveness === 'unknown' ? dead.has(toRunKey(labels)) : all || liveness === 'dead'
   }
-  const [folders, removed] = await Promise.all([
-    cleanTempFolders(all),
-    removeOnAllHosts(engine, isLeftover),
-  ])
+  const [folders, removed] = await Promise.all([cleanTempFolders(all), removeOnAllHosts(engine, isLeftover)])
   return { ...removed, folders }
 }
 
 /** The IDs of the runs whose clusters were left running on purpose. */
 export const listKeptRuns = async (engine: Engine): Promise<readonly string[]> =>
-  (await listVolumes(engine)).flatMap(({ labels }) =>
-    labels[labelKeys.kept] ? [labels[labelKeys.run]!] : [],
-  )
+  (await listVolumes(engine)).flatMap(({ labels }) => (labels[labelKeys.kept] ? [labels[labelKeys.run]!] : []))
 
 const listOwned = async (engine: Engine): Promise<readonly RunResource[]> => {
-  const lists = await Promise.all(
-    [listContainers, listNetworks, listVolumes].map((list) => list(engine)),
-  )
+  const lists = await Promise.all([listContainers, listNetworks, listVolumes].map((list) => list(engine)))
   return lists.flat().map((resource) => ({ ...resource, engine }))
 }
 
 /** Cleans the other hosts first, because only this host can remove an overlay network, and only once it is empty. */
-export const removeOnAllHosts = async (
-  own: Engine,
-  select: (labels: Labels) => boolean,
-): Promise<RemovedResources> => {
+export const removeOnAllHosts = async (own: Engine, select: (labels: Labels) => boolean): Promise<RemovedResources> => {
   const others = await Promise.allSettled(
     openOtherEngines().map(({ address, engine }) =>
       removeUntilNone(engine, select, 'not networks').catch((error: unknown) => {
@@ -93,7 +84,10 @@ export const removeOnAllHosts = async (
 const MAX_PASSES = 5
 const betweenPassesMs = 200
 
-/** Repeats until nothing is left, because the engine may still be creating containers for a controller that was just killed. */
+/**
+ * Repeats until nothing is left, because the engine may still be creating containers for a controller that was just
+ * killed.
+ */
 const removeUntilNone = async (
   engine: Engine,
   select: (labels: Labels) => boolean,
@@ -106,8 +100,7 @@ const removeUntilNone = async (
       if (pass === MAX_PASSES) throw error
       return undefined
     })
-    for (const kind of ['containers', 'networks', 'volumes'] as const)
-      total[kind].push(...(removed?.[kind] ?? []))
+    for (const kind of ['containers', 'networks', 'volumes'] as const) total[kind].push(...(removed?.[kind] ?? []))
     const isDone = removed !== undefined && Object.values(removed).flat().length === 0
     if (isDone || pass === MAX_PASSES) return total
     await sleep(realClock(), milliseconds(betweenPassesMs))
@@ -149,11 +142,8 @@ export const removeLabelled = async (
     await succeeds(withDeadline(realClock(), THAW_TIMEOUT_MS, prepare, () => new Error('too slow')))
     const first = await Promise.all(chosen.map((resource) => succeeds(resource.remove())))
     // Retry once: Podman cannot remove a holder until the container that shares its network is gone.
-    const results = await Promise.allSettled(
-      chosen.map((resource, n) => first[n] || resource.remove()),
-    )
-    for (const result of results)
-      if (result.status === 'rejected') problems.push(messageOf(result.reason))
+    const results = await Promise.allSettled(chosen.map((resource, n) => first[n] || resource.remove()))
+    for (const result of results) if (result.status === 'rejected') problems.push(messageOf(result.reason))
     return chosen.filter((_, n) => results[n]!.status === 'fulfilled').map(({ name }) => name)
   }
   const containers = await removeAll(await listContainers(engine))
@@ -170,9 +160,7 @@ export const removeLabelled = async (
  * replaced, or their folder is gone. Images in use stay.
  */
 export const removeOldImages = async (engine: Engine): Promise<readonly string[]> => {
-  const baseIds = await Promise.all(
-    debianReleases.map((release) => findImageId(engine, baseImageName(release))),
-  )
+  const baseIds = await Promise.all(debianReleases.map((release) => findImageId(engine, baseImageName(release))))
   const found = await callEngine('list images', () =>
     engine.listImages({ filters: JSON.stringify({ label: [labelKeys.image] }) }),
   )
@@ -190,11 +178,7 @@ export const removeOldImages = async (engine: Engine): Promise<readonly string[]
   const removed = await Promise.all(
     found.filter(isOld).map(async ({ Id, RepoTags, Labels }) => {
       const name = RepoTags?.[0]?.replace('<none>:<none>', '') || Labels[labelKeys.image]!
-      const gone = await callEngine(
-        `remove image ${name}`,
-        () => engine.getImage(Id).remove(),
-        goneAlready,
-      )
+      const gone = await callEngine(`remove image ${name}`, () => engine.getImage(Id).remove(), goneAlready)
       return gone === undefined ? [] : [name]
     }),
   )
@@ -204,16 +188,13 @@ export const removeOldImages = async (engine: Engine): Promise<readonly string[]
 const filters = JSON.stringify({ label: [labelKeys.run] })
 
 const listContainers = async (engine: Engine): Promise<readonly RemovableResource[]> => {
-  const found = await callEngine('list containers', () =>
-    engine.listContainers({ all: true, filters }),
-  )
+  const found = await callEngine('list containers', () => engine.listContainers({ all: true, filters }))
   return found.map(({ Id, Names, Labels, State, Created }) => {
     const name = (Names[0] ?? Id).replace(/^\//, '')
     const container = engine.getContainer(Id)
     const remove = async (): Promise<void> => {
       // Unpause the container first, because a frozen process cannot be killed.
-      if (State === 'paused')
-        await callEngine(`resume ${name}`, () => container.unpause(), goneAlready)
+      if (State === 'paused') await callEngine(`resume ${name}`, () => container.unpause(), goneAlready)
       const what = `remove container ${name}`
       // On Podman, stop the container without a grace period. Its forced removal would otherwise wait ten seconds.
       if (await isPodman(engine)) await succeeds(container.stop({ t: 0 }))
@@ -239,12 +220,7 @@ const listContainers = async (engine: Engine): Promise<readonly RemovableResourc
 }
 
 /** Thaws the file system of a node whose agent is gone, from a helper container that mounts it too. */
-const thawFromHelper = async (
-  engine: Engine,
-  id: string,
-  image: string,
-  labels: Labels,
-): Promise<void> => {
+const thawFromHelper = async (engine: Engine, id: string, image: string, labels: Labels): Promise<void> => {
   const { Mounts } = await engine.getContainer(id).inspect()
   // Do not mount at the node's own paths, where its files could shadow the helper's programs.
   const binds = Mounts.filter(({ Type }) => Type === 'volume').map(

@@ -29,11 +29,7 @@ const MIN_MEMORY_BYTES = 6 * 2 ** 20
 
 const BALLAST = '/dev/shm/schism-ballast'
 
-export const createNodeResources = (
-  engine: Engine,
-  agent: Agent,
-  nodes: readonly DockerNode[],
-): Resources => {
+export const createNodeResources = (engine: Engine, agent: Agent, nodes: readonly DockerNode[]): Resources => {
   const find = (name: string) => findNode(nodes, name)
   const onEach = createNodeRunner(nodes)
   const all = nodes.map(({ name }) => name)
@@ -59,8 +55,7 @@ export const createNodeResources = (
     },
     liftCpu: () =>
       onEach(all, async (node) => {
-        if (((await readLimits(node)).CpuQuota ?? 0) > 0)
-          await setLimits(node, { CpuPeriod: PERIOD_US, CpuQuota: -1 })
+        if (((await readLimits(node)).CpuQuota ?? 0) > 0) await setLimits(node, { CpuPeriod: PERIOD_US, CpuQuota: -1 })
       }),
 
     limitMemory: async (limits) => {
@@ -78,9 +73,7 @@ export const createNodeResources = (
     wasOutOfMemory: async (name) => {
       const read = await readings(name, ['memory/memory.oom_control', 'unified/memory.events'])
       if (read === undefined) return oomKills.hasEnded(find(name))
-      return ['memory.oom_control oom_kill', 'memory.events oom_kill'].some(
-        (key) => (read.get(key) ?? 0) > 0,
-      )
+      return ['memory.oom_control oom_kill', 'memory.events oom_kill'].some((key) => (read.get(key) ?? 0) > 0)
     },
     liftMemory: () =>
       onEach(all, async (node) => {
@@ -104,8 +97,7 @@ const KILLED_EXIT_CODE = 137
 const watchOomKills = (engine: Engine, agent: Agent) => {
   let limited: readonly string[] = []
   let before = 0
-  const count = async () =>
-    Number(await agent.run(['sed', '-n', 's/^oom_kill //p', '/proc/vmstat']))
+  const count = async () => Number(await agent.run(['sed', '-n', 's/^oom_kill //p', '/proc/vmstat']))
   return {
     watch: async (names: readonly string[]): Promise<void> => {
       if (!(await isPodman(engine))) return
@@ -124,7 +116,9 @@ const watchOomKills = (engine: Engine, agent: Agent) => {
 /** Values from cgroup files, with keys such as `cpu.stat nr_throttled` or `memory.max`. A value of `max` is omitted. */
 type Readings = ReadonlyMap<string, number>
 
-/** Parses lines `CONTROLLER FILE LINE`. For example, `cpu cpu.stat nr_throttled 3` gives `cpu.stat nr_throttled` → 3. */
+/**
+ * Parses lines `CONTROLLER FILE LINE`. For example, `cpu cpu.stat nr_throttled 3` gives `cpu.stat nr_throttled` → 3.
+ */
 export const parseCgroupStats = (text: string): Readings =>
   new Map(
     text.split('\n').flatMap((line) => {
@@ -141,7 +135,10 @@ const cpuFiles = [
   'unified/cpu.stat',
 ]
 
-/** Extracts the CPU limit and the throttle count. cgroup v1 has two files for quota and period; v2 has both in `cpu.max`. */
+/**
+ * Extracts the CPU limit and the throttle count. cgroup v1 has two files for quota and period; v2 has both in
+ * `cpu.max`.
+ */
 export const parseCpuUse = (read: Readings): CpuUse => {
   const throttled = read.get('cpu.stat nr_throttled') ?? 0
   const line = [...read.keys()].find((key) => /^cpu\.max \d+$/.test(key))
@@ -156,8 +153,7 @@ const memoryFiles = [
 ]
 
 const memoryUse = (read: Readings): MemoryUse => {
-  const first = (...keys: readonly string[]) =>
-    keys.map((key) => read.get(key)).find((value) => value !== undefined)
+  const first = (...keys: readonly string[]) => keys.map((key) => read.get(key)).find((value) => value !== undefined)
   const used = first('memory.usage_in_bytes', 'memory.current') ?? 0
   const cached = ['inactive_file', 'active_file'].map(
     (kind) => first(`memory.stat total_${kind}`, `memory.stat ${kind}`) ?? 0,
@@ -172,8 +168,8 @@ const memoryUse = (read: Readings): MemoryUse => {
 }
 
 /**
- * Deletes the file that fills a node's memory. The agent does this, because a paused node cannot run commands. The chroot
- * keeps symlinks from leading to the host.
+ * Deletes the file that fills a node's memory. The agent does this, because a paused node cannot run commands. The
+ * chroot keeps symlinks from leading to the host.
  */
 const removeBallast = (agent: Agent, pid: number): Promise<string> =>
   agent.run(['perl', '-e', 'chroot shift and unlink shift', `/proc/${pid}/root`, BALLAST])
@@ -204,7 +200,10 @@ const openFiles = (
   agent: Agent,
   nodes: readonly DockerNode[],
 ): Pick<Resources, 'limitFds' | 'fds' | 'liftFds'> => {
-  /** Each process's limit before the fault, by pid. A process that started later is reset to the holder container's limit. */
+  /**
+   * Each process's limit before the fault, by pid. A process that started later is reset to the holder container's
+   * limit.
+   */
   const before = new Map<number, number>()
   const pidsOf = async (node: DockerNode): Promise<readonly number[]> =>
     (await listProcessesInNamespace(agent, await readNodePid(node))).map(({ pid }) => pid)
@@ -221,15 +220,12 @@ const openFiles = (
   const lift = async (pid: number, defaultLimit: number) => {
     const now = await readFileLimits(agent, pid)
     const wanted = Math.min(before.get(pid) ?? defaultLimit, now?.hard ?? 0)
-    if (now !== undefined && now.soft < wanted)
-      await runUnlessExited(pid, setLimit(pid, `${wanted}`))
+    if (now !== undefined && now.soft < wanted) await runUnlessExited(pid, setLimit(pid, `${wanted}`))
   }
 
   return {
     limitFds: (names, spare) =>
-      createNodeRunner(nodes)(names, async (node) =>
-        Promise.all((await pidsOf(node)).map((pid) => limit(pid, spare))),
-      ),
+      createNodeRunner(nodes)(names, async (node) => Promise.all((await pidsOf(node)).map((pid) => limit(pid, spare)))),
     fds: async (name): Promise<FileUse | undefined> => {
       const pid = await readNodePid(findNode(nodes, name))
       const now = pid > 0 ? await readFileLimits(agent, pid) : undefined

@@ -87,9 +87,7 @@ const describeStart = ({ request: { systemName, progress }, nodes, hosts }: Clus
 
 const createAssertions = ({ request: { system, hasAssertions }, nodes, helpers }: ClusterParts) => {
   const all = system.runsTestTemplate ? [...nodes, ...helpers] : nodes
-  return hasAssertions || system.runsTestTemplate
-    ? new ContainerAssertions(all, findSdkFile(system))
-    : undefined
+  return hasAssertions || system.runsTestTemplate ? new ContainerAssertions(all, findSdkFile(system)) : undefined
 }
 
 export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
@@ -126,9 +124,7 @@ export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
     traffic: createNodeTraffic(agentOf, { members, host, tunnel }),
     processes,
     clocks: joinClocks(clocks),
-    disks: joinDisks(
-      onHosts(hosts, nodes, (_, agent, hostNodes) => createNodeDisks(agent, hostNodes)),
-    ),
+    disks: joinDisks(onHosts(hosts, nodes, (_, agent, hostNodes) => createNodeDisks(agent, hostNodes))),
     resources: joinResources(onHosts(hosts, nodes, createNodeResources)),
     logs: createNodeLogs(nodes),
     messages: createTcpMessages(peers),
@@ -169,11 +165,7 @@ export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
   return assertions?.attach(running) ?? running
 }
 
-const createClocks = (
-  { hosts, request }: ClusterParts,
-  nodes: readonly DockerNode[],
-  cluster: () => Cluster,
-) => {
+const createClocks = ({ hosts, request }: ClusterParts, nodes: readonly DockerNode[], cluster: () => Cluster) => {
   const ask = async (node: string, signal: AbortSignal) =>
     request.system.wallTime?.(findNode(cluster().nodes, node), cluster(), signal)
   return onHosts(hosts, nodes, (_, agent, hostNodes) =>
@@ -187,10 +179,7 @@ const canReset = ({ system, needs = {} }: ClusterRequest): boolean =>
     .flat()
     .some((need) => need === 'membership' || need === 'versions')
 
-const createAccess = (
-  { hosts, helpers, peers, request, tunnel }: ClusterParts,
-  nodes: readonly DockerNode[],
-) =>
+const createAccess = ({ hosts, helpers, peers, request, tunnel }: ClusterParts, nodes: readonly DockerNode[]) =>
   createContainerAccess({
     hosts,
     nodes: [...nodes, ...helpers],
@@ -237,9 +226,7 @@ const createProcesses = (
 ): Processes => {
   const processes = closeForwardsOnStop(
     joinProcesses(
-      onHosts(hosts, nodes, (engine, agent, hostNodes) =>
-        createNodeProcesses(engine, agent, hostNodes, exits),
-      ),
+      onHosts(hosts, nodes, (engine, agent, hostNodes) => createNodeProcesses(engine, agent, hostNodes, exits)),
     ),
     nodes,
     tunnel,
@@ -251,9 +238,7 @@ const supervise = ({ nodes, helpers }: ClusterParts, processes: Processes, exits
   const containers = [...nodes, ...helpers].map((node) => {
     const isHelper = helpers.includes(node)
     const start = () =>
-      isHelper
-        ? exits.whileStarting(node, () => restartContainer(node))
-        : processes.start([node.name])
+      isHelper ? exits.whileStarting(node, () => restartContainer(node)) : processes.start([node.name])
     return { ...node.lifetime, name: node.name, isHelper, start }
   })
   const supervision = new Supervision(realClock('without polling'), containers)
@@ -268,9 +253,7 @@ const createOutputReaders = (
 ): Pick<RunningCluster, 'watchNodes' | 'readOutput'> => ({
   watchNodes: (observe) => {
     const running = helpers.filter(({ lifetime }) => lifetime?.restart && !lifetime.schedule)
-    const watch = exits.begin([...nodes, ...running], (exit) =>
-      supervision.handleExit(exit, observe),
-    )
+    const watch = exits.begin([...nodes, ...running], (exit) => supervision.handleExit(exit, observe))
     supervision.startSchedules(wallTime().getTime(), observe)
     const stop = (): void => {
       watch.stop()

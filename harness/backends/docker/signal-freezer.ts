@@ -1,6 +1,6 @@
 /**
- * Pauses nodes with SIGSTOP on engines without a cgroup freezer. Another fault may also stop single processes with SIGSTOP.
- * The two are tracked separately, so that healing one does not undo the other, just as with the real freezer.
+ * Pauses nodes with SIGSTOP on engines without a cgroup freezer. Another fault may also stop single processes with
+ * SIGSTOP. The two are tracked separately, so that healing one does not undo the other, just as with the real freezer.
  */
 import { milliseconds, realClock, sleep } from '../../base/clock.ts'
 import { EnvironmentError } from '../../base/errors.ts'
@@ -32,7 +32,9 @@ export class SignalFreezer {
     return this.inTurn(() => Promise.all(nodes.map((node) => this.continueAll(node))))
   }
 
-  /** Whether `pause` has stopped this process. It is false for the new processes of a node that was restarted meanwhile. */
+  /**
+   * Whether `pause` has stopped this process. It is false for the new processes of a node that was restarted meanwhile.
+   */
   holds(node: string, pid: number): boolean {
     return this.frozen.get(node)?.has(pid) ?? false
   }

@@ -51,9 +51,7 @@ export const createSubnet = async (
   for (;;) {
     const number = chooseSubnet(taken, randomInt)
     if (number === undefined)
-      throw new EnvironmentError(
-        `all ${subnetCount} subnets of 198.18.0.0/15 are taken: run schism clean`,
-      )
+      throw new EnvironmentError(`all ${subnetCount} subnets of 198.18.0.0/15 are taken: run schism clean`)
     const subnet = { ...describeSubnet(options.name, number, withIpv6), isOverlay }
     try {
       await createNetwork(engine, subnet, options.labels)
@@ -68,8 +66,7 @@ export const createSubnet = async (
 }
 
 /** Whether an engine refused a network because its subnet is taken. */
-export const isOverlapError = (reason: string): boolean =>
-  /overlap|conflict|already used/i.test(reason)
+export const isOverlapError = (reason: string): boolean => /overlap|conflict|already used/i.test(reason)
 
 /** Returns the indexes of the candidate /24 subnets that overlap any of the given ranges (`a.b.c.d/len`). */
 export const findTakenSubnets = (cidrs: readonly string[]): Set<number> => {
@@ -86,10 +83,7 @@ export const findTakenSubnets = (cidrs: readonly string[]): Set<number> => {
 }
 
 /** Picks a random free subnet; undefined if all are taken. `pick(n)` returns an integer below n. */
-export const chooseSubnet = (
-  taken: ReadonlySet<number>,
-  pick: (below: number) => number,
-): number | undefined => {
+export const chooseSubnet = (taken: ReadonlySet<number>, pick: (below: number) => number): number | undefined => {
   const free = Array.from({ length: subnetCount }, (_, n) => n).filter((n) => !taken.has(n))
   return free.length === 0 ? undefined : free[pick(free.length)]
 }

@@ -1,6 +1,7 @@
 /**
  * A quick check of what this machine's engine and kernel can do, for `schism list`, hunts and the start of each run.
- * Abilities are tested in a container, if the agent's image is built. `schism doctor` checks more thoroughly (examine.ts).
+ * Abilities are tested in a container, if the agent's image is built. `schism doctor` checks more thoroughly
+ * (examine.ts).
  */
 import { randomUUID } from 'node:crypto'
 import { EnvironmentError } from '../../base/errors.ts'
@@ -8,13 +9,7 @@ import { type Ability, abilities } from '../../plugin/capabilities/abilities.ts'
 import type { ClusterRequest, SupportCheck } from '../cluster.ts'
 import { findImageId } from '../shared/engine/base-image.ts'
 import { agentPackages, baseImage } from '../shared/engine/dockerfile.ts'
-import {
-  callEngine,
-  describeEngine,
-  type Engine,
-  type EngineInfo,
-  engineAddress,
-} from '../shared/engine/engine.ts'
+import { callEngine, describeEngine, type Engine, type EngineInfo, engineAddress } from '../shared/engine/engine.ts'
 import { ensureDebianImage, findAgentImage } from '../shared/engine/images.ts'
 import { createRunLabels } from '../shared/engine/labels.ts'
 import { essentialAbilities, probeAbility, testableAbilities } from './abilities.ts'
@@ -24,10 +19,7 @@ import { describeAgentStorage, type Storage } from './disks/storage.ts'
 
 type Building = Pick<ClusterRequest, 'progress' | 'signal'>
 
-export const checkEngineSupport = async (
-  engine: Engine,
-  building?: Building,
-): Promise<readonly SupportCheck[]> => {
+export const checkEngineSupport = async (engine: Engine, building?: Building): Promise<readonly SupportCheck[]> => {
   let info: EngineInfo
   try {
     info = await describeEngine(engine)
@@ -51,10 +43,7 @@ export const checkEngineSupport = async (
     return [found, images('missing', error.message)]
   }
   if (image === undefined)
-    return [
-      found,
-      images('ok', 'not built yet; the first run builds them, which takes about a minute'),
-    ]
+    return [found, images('ok', 'not built yet; the first run builds them, which takes about a minute')]
   return [
     found,
     images('ok', 'the base image and the agent image are built'),
@@ -62,10 +51,7 @@ export const checkEngineSupport = async (
   ]
 }
 
-const provideAgentImage = async (
-  engine: Engine,
-  building: Building | undefined,
-): Promise<string | undefined> => {
+const provideAgentImage = async (engine: Engine, building: Building | undefined): Promise<string | undefined> => {
   if (building !== undefined)
     return (await ensureDebianImage(engine, 'agent', { packages: agentPackages }, building)).id
   const baseId = await findImageId(engine, baseImage)
@@ -73,11 +59,7 @@ const provideAgentImage = async (
 }
 
 /** Starts an agent as a run would, and tries every ability. */
-const tryAbilities = async (
-  engine: Engine,
-  image: string,
-  info: EngineInfo,
-): Promise<readonly SupportCheck[]> => {
+const tryAbilities = async (engine: Engine, image: string, info: EngineInfo): Promise<readonly SupportCheck[]> => {
   // Use a UUID, because schism processes in different containers can have the same PID.
   const name = `schism-doctor-${randomUUID()}-agent`
   const labels = createRunLabels('doctor')
@@ -89,11 +71,7 @@ const tryAbilities = async (
       storage: describeAgentStorage(kind, new Map(), labels),
     })
   const remove = () =>
-    callEngine(
-      `remove ${name}`,
-      () => engine.getContainer(name).remove({ force: true, v: true }),
-      [404],
-    )
+    callEngine(`remove ${name}`, () => engine.getContainer(name).remove({ force: true, v: true }), [404])
   let agent: Agent | undefined
   try {
     // The engine may reject just the privileges for disk faults, so retry without them.

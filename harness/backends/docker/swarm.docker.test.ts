@@ -38,9 +38,7 @@ describe.skipIf(process.getuid?.() !== 0)('a cluster on two hosts', () => {
   test('can be partitioned between the hosts, and from the clients', async () => {
     const network = cluster.network!
     const findDropped = async () =>
-      (await network.probe()).flatMap(({ from, to, outcome }) =>
-        outcome === 'dropped' ? `${from}>${to}` : [],
-      )
+      (await network.probe()).flatMap(({ from, to, outcome }) => (outcome === 'dropped' ? `${from}>${to}` : []))
     expect(await canPing(cluster, 'n1', 'n2', 'ipv4')).toBe(true)
     expect(await findDropped()).toEqual([])
     await network.setGrudge({ n2: ['n1', 'clients'] })

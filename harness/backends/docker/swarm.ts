@@ -1,8 +1,8 @@
 /**
- * Runs one cluster across several hosts. `SCHISM_ENGINES` names the Docker engines of the other hosts, which must be in a
- * Swarm that this machine's engine manages. The nodes are spread over all engines and joined by an overlay network. Each
- * host has its own agent, which injects faults into its nodes. No host has an address in the overlay network, so clients use
- * the tunnel.
+ * Runs one cluster across several hosts. `SCHISM_ENGINES` names the Docker engines of the other hosts, which must be in
+ * a Swarm that this machine's engine manages. The nodes are spread over all engines and joined by an overlay network.
+ * Each host has its own agent, which injects faults into its nodes. No host has an address in the overlay network, so
+ * clients use the tunnel.
  */
 
 import { EnvironmentError, messageOf, UsageError } from '../../base/errors.ts'
@@ -17,7 +17,10 @@ export interface OtherEngine {
   readonly engine: Engine
 }
 
-/** Clients of the engines in `SCHISM_ENGINES`. They connect at the first call. @throws UsageError for a wrong address */
+/**
+ * Clients of the engines in `SCHISM_ENGINES`. They connect at the first call.
+ * @throws UsageError for a wrong address
+ */
 export const openOtherEngines = (): readonly OtherEngine[] =>
   (process.env.SCHISM_ENGINES ?? '')
     .split(',')
@@ -47,15 +50,9 @@ export const requireSwarm = async (own: Engine, others: readonly OtherEngine[]):
   const members = await callEngine('list the nodes of the Swarm', () => own.listNodes())
   const seen = new Set([Swarm.NodeID])
   for (const { address, engine } of others) {
-    const info = await callEngine(
-      `ask ${address} for its Swarm`,
-      () => engine.info() as Promise<SwarmInfo>,
-    )
+    const info = await callEngine(`ask ${address} for its Swarm`, () => engine.info() as Promise<SwarmInfo>)
     const id = info.Swarm.NodeID
-    if (seen.has(id))
-      throw new UsageError(
-        `SCHISM_ENGINES: ${address} is named twice, or is this machine's own engine`,
-      )
+    if (seen.has(id)) throw new UsageError(`SCHISM_ENGINES: ${address} is named twice, or is this machine's own engine`)
     seen.add(id)
     if (members.every(({ ID }) => ID !== id))
       throw new EnvironmentError(

@@ -37,32 +37,22 @@ test('a client that never finishes closing prevents neither the verdict nor the 
   })
 })
 
-test.runIf(process.getuid?.() === 0)(
-  'a full store prevents neither verdict nor clean-up',
-  async () => {
-    const store = join(cwd, 'full')
-    mkdirSync(store)
-    await execa('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'tmpfs', store])
-    try {
-      const ended = await runForgetful(
-        'full',
-        'Promise.resolve()',
-        '--time-limit',
-        '60',
-        '--rate',
-        '500',
-      )
-      // The history that was written before the disk filled up already shows the violation.
-      expect(ended).toMatchObject({
-        exitCode: 1,
-        all: expect.stringMatching(/full|space/),
-        left: [],
-      })
-    } finally {
-      await execa('umount', [store])
-    }
-  },
-)
+test.runIf(process.getuid?.() === 0)('a full store prevents neither verdict nor clean-up', async () => {
+  const store = join(cwd, 'full')
+  mkdirSync(store)
+  await execa('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'tmpfs', store])
+  try {
+    const ended = await runForgetful('full', 'Promise.resolve()', '--time-limit', '60', '--rate', '500')
+    // The history that was written before the disk filled up already shows the violation.
+    expect(ended).toMatchObject({
+      exitCode: 1,
+      all: expect.stringMatching(/full|space/),
+      left: [],
+    })
+  } finally {
+    await execa('umount', [store])
+  }
+})
 
 test('only the end of the log is saved if a node floods it', async () => {
   const flood = `print 'x' x 9999, "\\n" for 1 .. 10_000; print "the end\\n"; close STDOUT; mkdir '/done'; sleep 600`

@@ -1,7 +1,8 @@
 /**
- * Sends local files to a run's containers through the engine's API. We never pass a local path, because the engine may be on
- * another machine, where that path is missing or has other content. Mounted files are uploaded once, into a volume of the
- * run, and containers mount them from there. This supports single files, read-only mounts and read-only root file systems.
+ * Sends local files to a run's containers through the engine's API. We never pass a local path, because the engine may
+ * be on another machine, where that path is missing or has other content. Mounted files are uploaded once, into a
+ * volume of the run, and containers mount them from there. This supports single files, read-only mounts and read-only
+ * root file systems.
  */
 import { posix } from 'node:path'
 import bytes from 'bytes'
@@ -61,16 +62,14 @@ export class Uploads {
         isWritable: true,
       })),
     ])
-    // In a read-only container, the engine can write only to volumes. So single files are mounted; folders go into a volume.
+    // In a read-only container, the engine can write only to volumes. So single files are mounted; folders go into a
+    // volume.
     const mounted = own.filter(({ entries }) => readOnly && !isFolder(entries))
     const mounts = await settleAll([
       ...binds.map((bind) => this.share(bind)),
       ...mounted.map(({ entries, to, isWritable }) => this.mount(entries, to, isWritable)),
     ])
-    const volumeFolders = [
-      ...volumes.map(({ to }) => to),
-      ...(dataFolder === undefined ? [] : [dataFolder]),
-    ]
+    const volumeFolders = [...volumes.map(({ to }) => to), ...(dataFolder === undefined ? [] : [dataFolder])]
     const mountPoints = [...mounts.map(({ Target }) => Target), ...volumeFolders]
     const copyInto = async (container: Container) => {
       if (settings.emptyVolumes !== undefined)
@@ -84,8 +83,7 @@ export class Uploads {
   private async share({ from, to, isShared, isWritable }: BindMount): Promise<MountSettings> {
     const key = JSON.stringify([from, isShared])
     const mount =
-      this.shared.get(key) ??
-      this.list(from, isShared === true).then(({ entries }) => this.mount(entries, to, false))
+      this.shared.get(key) ?? this.list(from, isShared === true).then(({ entries }) => this.mount(entries, to, false))
     this.shared.set(key, mount)
     return { ...(await mount), Target: to, ReadOnly: !isWritable }
   }
@@ -96,11 +94,8 @@ export class Uploads {
       const { isRootless } = await describeEngine(this.engine)
       const files = await listLocalFiles(from, { isWritable, isRootless })
       for (const path of files.leftOut)
-        progress(
-          `warning: containers do not get ${path}: a socket, pipe or device cannot be copied`,
-        )
-      if (files.size > LARGE_BYTES)
-        progress(`copying ${bytes(files.size)} of ${from} to the engine`)
+        progress(`warning: containers do not get ${path}: a socket, pipe or device cannot be copied`)
+      if (files.size > LARGE_BYTES) progress(`copying ${bytes(files.size)} of ${from} to the engine`)
       return files
     }
     const key = JSON.stringify([from, isWritable])
@@ -108,17 +103,11 @@ export class Uploads {
     return this.listed.get(key)!
   }
 
-  private async mount(
-    entries: readonly ArchiveEntry[],
-    to: string,
-    isWritable: boolean,
-  ): Promise<MountSettings> {
+  private async mount(entries: readonly ArchiveEntry[], to: string, isWritable: boolean): Promise<MountSettings> {
     const name = String(this.count++)
     this.store ??= createStore(this.engine, this.request)
     const { container, mountOf } = await this.store
-    await callEngine(`upload the files for ${to}`, () =>
-      put(container, STORE_FOLDER, name, entries),
-    )
+    await callEngine(`upload the files for ${to}`, () => put(container, STORE_FOLDER, name, entries))
     return { ...mountOf(name), Target: to, ReadOnly: !isWritable }
   }
 }
@@ -131,11 +120,7 @@ const toEntry = ({ to: _, text, ...rights }: OwnedText): ArchiveEntry => ({
 const isFolder = ([first]: readonly ArchiveEntry[]): boolean => first?.header.type === 'directory'
 
 /** Drops the entries that a mount would hide, such as those of `/app/node_modules` when copying `/app`. */
-const dropHiddenByMounts = (
-  entries: readonly ArchiveEntry[],
-  to: string,
-  mountPoints: readonly string[],
-) => {
+const dropHiddenByMounts = (entries: readonly ArchiveEntry[], to: string, mountPoints: readonly string[]) => {
   const inside = mountPoints.map((point) => `./${posix.relative(to, point)}/`)
   return entries.filter(({ header }) => !inside.some((name) => `${header.name}/`.startsWith(name)))
 }
@@ -174,16 +159,10 @@ const createStore = (engine: Engine, { name, image, labels }: UploadsRequest): P
     return { container, mountOf }
   })
 
-const subpathOptions = (Subpath: string) =>
-  ({ NoCopy: true, Subpath }) as NonNullable<MountSettings['VolumeOptions']>
+const subpathOptions = (Subpath: string) => ({ NoCopy: true, Subpath }) as NonNullable<MountSettings['VolumeOptions']>
 
 /** Unpacks a file or a folder as `name` in a folder that exists. */
-const put = (
-  container: Container,
-  folder: string,
-  name: string,
-  entries: readonly ArchiveEntry[],
-) => {
+const put = (container: Container, folder: string, name: string, entries: readonly ArchiveEntry[]) => {
   const renamed = entries.map(({ header, ...content }) => ({
     header: { ...header, name: `${name}${header.name.slice(1)}` },
     ...content,
@@ -192,21 +171,24 @@ const put = (
   return container.putArchive(packEntries(renamed), { path: folder, copyUIDGID: false })
 }
 
-/** Lets all users write to the root of a volume. With a group, the set-group-ID bit passes that group on to new files. */
+/**
+ * Lets all users write to the root of a volume. With a group, the set-group-ID bit passes that group on to new files.
+ */
 const openFolder = (container: Container, to: string, { gid }: { readonly gid?: number }) => {
   const rights = gid === undefined ? { mode: 0o777 } : { mode: 0o2777, gid }
   return copy(container, [{ header: { name: '.', type: 'directory', ...rights } }], to, {})
 }
 
-/** Unpacks in the deepest existing folder, because Podman writes to a volume only if the request names a path inside it. */
+/**
+ * Unpacks in the deepest existing folder, because Podman writes to a volume only if the request names a path inside it.
+ */
 const copy = async (
   container: Container,
   entries: readonly ArchiveEntry[],
   to: string,
   { readOnly }: ContainerSettings,
 ): Promise<void> => {
-  if (!posix.isAbsolute(to))
-    throw new UsageError(`cannot copy files to ${to}: expected an absolute path`)
+  if (!posix.isAbsolute(to)) throw new UsageError(`cannot copy files to ${to}: expected an absolute path`)
   const putBelow = async (folder: string, some: readonly ArchiveEntry[]): Promise<void> => {
     const name = posix.relative(folder, to) || '.'
     const isPut = await callEngine(
@@ -216,7 +198,8 @@ const copy = async (
     )
     if (!isPut) await putBelow(posix.dirname(folder), some)
   }
-  // Create the folder from its parent first, because Docker ignores the mode and owner of the folder that it unpacks into.
+  // Create the folder from its parent first, because Docker ignores the mode and owner of the folder that it unpacks
+  // into.
   if (isFolder(entries) && !readOnly) await putBelow(posix.dirname(to), entries.slice(0, 1))
   await putBelow(isFolder(entries) ? to : posix.dirname(to), entries)
 }

@@ -1,4 +1,6 @@
-/** `--hosts`: servers that already run. schism only connects clients to them, and runs the user's commands as faults. */
+/**
+ * `--hosts`: servers that already run. schism only connects clients to them, and runs the user's commands as faults.
+ */
 import { backendTraits } from '../../../results/backends.ts'
 import { cleanTempFolders } from '../../base/temp-folder.ts'
 import { type Backend, MINUTE_MS } from '../backend.ts'
@@ -16,11 +18,8 @@ export const hostsBackend: Backend = {
   seeds: { finding: 1, shrink: 5 },
   listAbilities: () => [],
   refuse: (demand) =>
-    demand.target.hosts
-      ? whyFaultsUnsupported(demand, [], 'nothing')
-      : describeUnsupportedTarget(demand.target),
+    demand.target.hosts ? whyFaultsUnsupported(demand, [], 'nothing') : describeUnsupportedTarget(demand.target),
   probe: async () => [],
-  open: async (_run, { hosts }) =>
-    realEnvironment({ up: async (request) => connectToHosts(request, hosts!) }),
+  open: async (_run, { hosts }) => realEnvironment({ up: async (request) => connectToHosts(request, hosts!) }),
   clean: async ({ all }) => ({ folders: await cleanTempFolders(all) }),
 }

@@ -1,13 +1,7 @@
 /** A cluster of servers that already run. Each run uses its own namespace, because the servers hold other data too. */
 import { createHash } from 'node:crypto'
 import { milliseconds, realClock, sleep } from '../../base/clock.ts'
-import {
-  BrokenClient,
-  EnvironmentError,
-  messageOf,
-  NotReady,
-  UsageError,
-} from '../../base/errors.ts'
+import { BrokenClient, EnvironmentError, messageOf, NotReady, UsageError } from '../../base/errors.ts'
 import type { RunningHosts } from '../backend.ts'
 import type { ClusterRequest, RunningCluster } from '../cluster.ts'
 

@@ -28,7 +28,6 @@ export const programsBackend: Backend = {
     )
   },
   probe: async () => [],
-  open: async (run, { program }) =>
-    (await import('./real-time.ts')).realTimeProgramEnvironment(program!(run)),
+  open: async (run, { program }) => (await import('./real-time.ts')).realTimeProgramEnvironment(program!(run)),
   clean: async ({ all }) => ({ folders: await cleanTempFolders(all) }),
 }

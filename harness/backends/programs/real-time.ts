@@ -30,11 +30,7 @@ export const realTimeProgramEnvironment = (program: ProgramRun): Environment => 
     origin: wallTime(),
     drive: (work) => work,
     up: async (request) =>
-      createProgramCluster(
-        program,
-        request,
-        new RealTimeHost(program.argv, clock, request.hasAssertions === true),
-      ),
+      createProgramCluster(program, request, new RealTimeHost(program.argv, clock, request.hasAssertions === true)),
   }
 }
 

@@ -1,7 +1,7 @@
 /**
  * Runs a reference system as a Maelstrom node. Each node hosts one of the system's servers, and its share of the other
- * members, such as a master. It serves a request by passing it to the system's own client. Messages of members and of these
- * clients travel between nodes with their real sender and receiver in the fields `_from` and `_to`.
+ * members, such as a master. It serves a request by passing it to the system's own client. Messages of members and of
+ * these clients travel between nodes with their real sender and receiver in the fields `_from` and `_to`.
  */
 import { randomInt, randomUUID } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
@@ -90,10 +90,7 @@ export class ReferenceNode {
       return { ...member, address, endpoint: (port) => ({ host: address, port }) }
     })
     for (const member of this.members.filter(({ address }) => address === self))
-      this.programs.set(
-        member.name,
-        system.program!(member, this.members, options)(this.createWorld(member.name)),
-      )
+      this.programs.set(member.name, system.program!(member, this.members, options)(this.createWorld(member.name)))
   }
 
   private createWorld(self: string): World {
@@ -117,8 +114,7 @@ export class ReferenceNode {
     const { src, dest, body } = message
     const node = dest.split('@')[1] ?? this.members.find(({ name }) => name === dest)!.address
     if (node === this.self) setImmediate(() => this.deliver(message))
-    else
-      this.settings.print({ src: this.self, dest: node, body: { _from: src, _to: dest, ...body } })
+    else this.settings.print({ src: this.self, dest: node, body: { _from: src, _to: dest, ...body } })
   }
 
   private deliver(message: Message): void {

@@ -3,8 +3,8 @@ import { posix } from 'node:path'
 import type { NodeSpec } from '../../plugin/container.ts'
 
 /**
- * Returns the node's own data folder, or else the first volume that its image declares. If another mount covers that volume, the
- * node has none: a fault would act on a folder that no process sees.
+ * Returns the node's own data folder, or else the first volume that its image declares. If another mount covers that
+ * volume, the node has none: a fault would act on a folder that no process sees.
  */
 export const chooseDataFolder = (
   { dataFolder, settings = {} }: NodeSpec,

@@ -1,6 +1,6 @@
 /**
- * Checks whether a subnet would shadow addresses that the host uses. The engine routes a network's subnet to its bridge, so
- * the containers would receive the host's traffic to these addresses.
+ * Checks whether a subnet would shadow addresses that the host uses. The engine routes a network's subnet to its
+ * bridge, so the containers would receive the host's traffic to these addresses.
  */
 import { getServers } from 'node:dns'
 import { readFileSync } from 'node:fs'
@@ -45,13 +45,19 @@ const contains = (outerText: string, innerText: string): boolean => {
 /** Matches the engine's own bridges, whose routes are ignored. The engine detects overlaps with those by itself. */
 const ENGINE_BRIDGE = /^(docker0|docker_gwbridge|br-[0-9a-f]{12}|(cni-)?podman\d+)$/
 
-/** Reads this machine's routes and name servers. Without /proc (macOS, Windows), only its interfaces' networks are found. */
+/**
+ * Reads this machine's routes and name servers. Without /proc (macOS, Windows), only its interfaces' networks are
+ * found.
+ */
 export const readOwnAddresses = (): HostAddresses => {
   const { nameServers, routes } = readHostAddresses(readIfPresent, networkInterfaces())
   return { nameServers: [...nameServers, ...getServers()], routes }
 }
 
-/** Collects a host's routes and name servers. @param read returns the text of a file on that host, or '' if it is missing */
+/**
+ * Collects a host's routes and name servers.
+ * @param read returns the text of a file on that host, or '' if it is missing
+ */
 export const readHostAddresses = (
   read: (path: string) => string,
   interfaces: ReturnType<typeof networkInterfaces>,

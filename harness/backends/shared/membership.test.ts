@@ -123,9 +123,7 @@ describe('removing a member', () => {
   it('fails with the last error if it never takes effect', async () => {
     const toy = new Toy()
     toy.fates = Array.from({ length: 100 }, () => 'lost' as const)
-    await expect(toy.membership.remove('n1')).rejects.toThrow(
-      'the removal of n1 is undecided: no answer in time',
-    )
+    await expect(toy.membership.remove('n1')).rejects.toThrow('the removal of n1 is undecided: no answer in time')
     expect(toy.down).not.toContain('n1')
   })
 })
@@ -174,7 +172,8 @@ describe('restoring the original members', () => {
     expect(toy.outside).toEqual(new Set(['n4']))
   })
 
-  // Found by a hunt: a slow disk delayed the change on one of two nodes, and its stale list was mistaken for the current one.
+  // Found by a hunt: a slow disk delayed the change on one of two nodes, and its stale list was mistaken for the
+  // current one.
   it('waits until a majority agrees on the member list', async () => {
     const toy = new Toy()
     toy.lagging = { node: 'n2', until: performance.now() + 300, list: toy.list() }

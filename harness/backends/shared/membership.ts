@@ -1,8 +1,8 @@
 /**
  * Adds and removes members of a system, even if requests or responses are lost. A request that times out may still take
- * effect, so responses are ignored: we poll the member list until it shows the change, and retry the request only while it
- * does not. A node joins with an empty data folder and is wiped on removal, because a former member must not come back with
- * stale data.
+ * effect, so responses are ignored: we poll the member list until it shows the change, and retry the request only while
+ * it does not. A node joins with an empty data folder and is wiped on removal, because a former member must not come
+ * back with stale data.
  */
 
 import { type Clock, milliseconds, sleep } from '../../base/clock.ts'
@@ -36,8 +36,8 @@ const REQUEST_TIMEOUT_MS = 1_000
 const POLL_MS = 100
 
 /**
- * Prevents faults from starting nodes that are not members. If the system supports membership changes, a wiped node also
- * stops counting as a member: it might vote twice if it restarted empty under its old name.
+ * Prevents faults from starting nodes that are not members. If the system supports membership changes, a wiped node
+ * also stops counting as a member: it might vote twice if it restarted empty under its old name.
  */
 export const restrictToMembers = <P extends Pick<Processes, 'start' | 'wipe'>>(
   processes: P,
@@ -103,9 +103,9 @@ class Changes {
         const list = await this.ask((signal) =>
           this.parts.protocol.view(node, this.nodes, signal, this.parts.messages),
         ).catch(() => undefined)
-        // Use a node's list only if the node itself is in it. Otherwise the node has been removed, and its list may be stale.
-        if (list !== undefined && [...list.members, ...list.pending].includes(node.name))
-          views[node.name] = list
+        // Use a node's list only if the node itself is in it. Otherwise the node has been removed, and its list may be
+        // stale.
+        if (list !== undefined && [...list.members, ...list.pending].includes(node.name)) views[node.name] = list
       }),
     )
     const lists = Object.values(views)
@@ -128,8 +128,7 @@ class Changes {
   async add(name: string): Promise<void> {
     const { protocol, processes, write, messages, outside } = this.parts
     const node = findNode(this.nodes, name)
-    const isKnown = ({ members, pending }: Members) =>
-      members.includes(name) || pending.includes(name)
+    const isKnown = ({ members, pending }: Members) => members.includes(name) || pending.includes(name)
     const stop = async (): Promise<void> => {
       await processes.kill([name])
       await processes.wipe([name])
@@ -155,8 +154,7 @@ class Changes {
   async remove(name: string): Promise<void> {
     const { protocol, processes, messages } = this.parts
     const node = findNode(this.nodes, name)
-    const isGone = ({ members, pending }: Members) =>
-      !members.includes(name) && !pending.includes(name)
+    const isGone = ({ members, pending }: Members) => !members.includes(name) && !pending.includes(name)
     await this.pollUntil('the removal of', name, isGone, (via) =>
       this.ask((signal) => protocol.remove(via, node, signal, messages)),
     )
@@ -171,7 +169,9 @@ class Changes {
     return this.ask((signal) => protocol[change](asked, node, signal, messages))
   }
 
-  /** Polls until a majority agrees on a list that satisfies `holds`. Meanwhile, sends `request` to each node in turn. */
+  /**
+   * Polls until a majority agrees on a list that satisfies `holds`. Meanwhile, sends `request` to each node in turn.
+   */
   private async pollUntil(
     what: string,
     name: string,
@@ -190,13 +190,14 @@ class Changes {
       } catch (error) {
         reason = messageOf(error)
       }
-      if (clock.now() > deadline)
-        throw new EnvironmentError(`${what} ${name} is undecided: ${reason}`)
+      if (clock.now() > deadline) throw new EnvironmentError(`${what} ${name} is undecided: ${reason}`)
       await sleep(clock, milliseconds(POLL_MS))
     }
   }
 
-  /** The nodes that can take a request about `name`: the other responding nodes, or the node itself if there are none. */
+  /**
+   * The nodes that can take a request about `name`: the other responding nodes, or the node itself if there are none.
+   */
   private listRequestTargets({ views }: Members, name: string): readonly ClusterNode[] {
     const answering = this.nodes.filter((node) => node.name in views)
     const listRequestTargets = answering.filter((node) => node.name !== name)

@@ -1,4 +1,6 @@
-/** Records the messages between nodes and the events within them. The format is in `results/report/message-lines.ts`. */
+/**
+ * Records the messages between nodes and the events within them. The format is in `results/report/message-lines.ts`.
+ */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { MESSAGE_LOG } from '../../../results/report/message-lines.ts'

@@ -3,8 +3,8 @@ import type { MessageEvent, MessageEvents } from '../../plugin/capabilities/mess
 import type { Message } from '../../plugin/program.ts'
 
 /**
- * A type is rare after this much silence, ns. Heartbeats and replication come more often. So the rare messages are those of
- * elections, changes of role, recovery and snapshots, in any protocol.
+ * A type is rare after this much silence, ns. Heartbeats and replication come more often. So the rare messages are
+ * those of elections, changes of role, recovery and snapshots, in any protocol.
  */
 const SILENCE_NS = 0.5e9
 
@@ -39,7 +39,6 @@ export class MessageEventSource implements MessageEvents {
     const silenceNs = now - (seen.get(key) ?? Number.NEGATIVE_INFINITY)
     const isRare = silenceNs >= SILENCE_NS && this.nodes.includes(peer)
     this.lastSeen.set(node, seen.set(key, now))
-    if (this.listen({ on, node, peer, type, isRare, unsynced }))
-      this.scheduler.notifyPromiseSettled()
+    if (this.listen({ on, node, peer, type, isRare, unsynced })) this.scheduler.notifyPromiseSettled()
   }
 }

@@ -30,7 +30,10 @@ interface Script extends Pick<StartingNode, 'restartPolicy' | 'maxRestarts' | 'i
   readonly isStart?: false
 }
 
-/** Waits for a system whose own check always passes. Returns the times of the node's restarts, and the error if there is one. */
+/**
+ * Waits for a system whose own check always passes. Returns the times of the node's restarts, and the error if there is
+ * one.
+ */
 const startScripted = async ({ exitCodeAt, isHelper, isStart, ...traits }: Script) => {
   const clock = new Scheduler()
   const restartsS: number[] = []

@@ -33,8 +33,9 @@ export interface ReadyRequest {
   readonly isStart?: boolean
   readonly askedNodes?: ContactedNodeTracker
   /**
-   * Whether to check less often as time passes. In real time, checks take the processor from the servers that are starting: a
-   * check that fails at one node leaves its requests to the others running, and on a busy machine these pile up.
+   * Whether to check less often as time passes. In real time, checks take the processor from the servers that are
+   * starting: a check that fails at one node leaves its requests to the others running, and on a busy machine these
+   * pile up.
    */
   readonly backsOff?: boolean
   /** Says why a node refuses connections on a port, if its sockets show that. */
@@ -48,8 +49,8 @@ export interface ReadyRequest {
 }
 
 /**
- * Records which nodes' endpoints the readiness check looks up. A check that hangs, or fails with "fetch failed", names no
- * node, so the nodes that it contacted last are the best guess.
+ * Records which nodes' endpoints the readiness check looks up. A check that hangs, or fails with "fetch failed", names
+ * no node, so the nodes that it contacted last are the best guess.
  */
 export class ContactedNodeTracker {
   /** The nodes in the latest synchronous batch of look-ups. */
@@ -99,7 +100,10 @@ export const awaitReady = async (request: ReadyRequest): Promise<void> => {
   if (isStart) await throwIfNodeExited({ ...request, nodes, helpers: [] })
 }
 
-/** Extends the readiness check of the first start: one-shot helpers have completed, and no node is waiting for its restart. */
+/**
+ * Extends the readiness check of the first start: one-shot helpers have completed, and no node is waiting for its
+ * restart.
+ */
 const withStartCheck = (request: ReadyRequest): ReadyRequest => {
   const oneShots = (request.helpers ?? []).filter(({ isOneShot }) => isOneShot)
   const supervised = request.nodes.filter(({ restartPolicy }) => restartPolicy !== undefined)
@@ -115,10 +119,7 @@ const withStartCheck = (request: ReadyRequest): ReadyRequest => {
 }
 
 /** Repeats the readiness check. Returns undefined once it passes, or the last failure when the signal aborts. */
-const pollReadiness = async (
-  request: ReadyRequest,
-  signal: AbortSignal,
-): Promise<Failure | undefined> => {
+const pollReadiness = async (request: ReadyRequest, signal: AbortSignal): Promise<Failure | undefined> => {
   const { ask, askedNodes, clock, backsOff } = request
   const begun = clock.now()
   const slowStart = request.isStart ? new SlowStart(request) : undefined
@@ -249,10 +250,7 @@ const NO_ANSWER = 'it did not answer'
  * Runs the check once. Returns undefined if the system is ready, and otherwise the reason. Returns early on abort.
  * @throws UsageError or BrokenClient if the system will never be ready
  */
-const checkReadiness = (
-  ask: ReadyRequest['ask'],
-  signal: AbortSignal,
-): Promise<string | undefined> =>
+const checkReadiness = (ask: ReadyRequest['ask'], signal: AbortSignal): Promise<string | undefined> =>
   new Promise((resolve, reject) => {
     const interrupt = () => resolve(NO_ANSWER)
     signal.addEventListener('abort', interrupt)
@@ -260,9 +258,7 @@ const checkReadiness = (
       .then(
         () => resolve(undefined),
         (error: unknown) =>
-          error instanceof UsageError || error instanceof BrokenClient
-            ? reject(error)
-            : resolve(describeError(error)),
+          error instanceof UsageError || error instanceof BrokenClient ? reject(error) : resolve(describeError(error)),
       )
       .finally(() => signal.removeEventListener('abort', interrupt))
   })

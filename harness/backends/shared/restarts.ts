@@ -1,11 +1,15 @@
 /**
- * Restarts supervised nodes that exit during the first start, as Kubernetes and Docker's restart policies do. Many applications
- * rely on this: they crash if their database is not up yet. `supervision.ts` takes over once the system is ready.
+ * Restarts supervised nodes that exit during the first start, as Kubernetes and Docker's restart policies do. Many
+ * applications rely on this: they crash if their database is not up yet. `supervision.ts` takes over once the system is
+ * ready.
  */
 import { type Clock, seconds } from '../../base/clock.ts'
 import type { NodeSpec, StartsAfter } from '../../plugin/container.ts'
 
-/** The pause before each restart. The sum gives a database half a minute to start. They repeat if a node declares more restarts. */
+/**
+ * The pause before each restart. The sum gives a database half a minute to start. They repeat if a node declares more
+ * restarts.
+ */
 const PAUSES_S = [1, 2, 4, 8, 16]
 /** Several callers may wait at once, but the nodes are inspected only this often. */
 const INSPECTION_S = 0.5
@@ -13,12 +17,8 @@ const INSPECTION_S = 0.5
 /** After which exits a node is restarted. */
 export type RestartPolicy = 'always' | 'on-failure'
 
-export const chooseRestartPolicy = ({
-  isSupervised,
-  settings = {},
-}: NodeSpec): RestartPolicy | undefined => {
-  if (settings.restart !== undefined)
-    return settings.restart === 'no' ? undefined : settings.restart
+export const chooseRestartPolicy = ({ isSupervised, settings = {} }: NodeSpec): RestartPolicy | undefined => {
+  if (settings.restart !== undefined) return settings.restart === 'no' ? undefined : settings.restart
   return isSupervised && (settings.isOneShot ? 'on-failure' : 'always')
 }
 
@@ -45,8 +45,7 @@ export class Restarts {
   /** Whether a node that has exited with this code will be restarted. */
   willRestart(node: RestartableNode, exitCode: number): boolean {
     const { name, restartPolicy, maxRestarts = PAUSES_S.length } = node
-    if (restartPolicy === undefined || (restartPolicy === 'on-failure' && exitCode === 0))
-      return false
+    if (restartPolicy === undefined || (restartPolicy === 'on-failure' && exitCode === 0)) return false
     return this.count(name) < maxRestarts
   }
 
@@ -71,8 +70,7 @@ export class Restarts {
     const exitCode = await node.readExitCode()
     if (exitCode === undefined || !this.willRestart(node, exitCode)) return
     const now = this.clock.now()
-    if (!this.due.has(name))
-      this.due.set(name, now + seconds(PAUSES_S[this.count(name) % PAUSES_S.length]!))
+    if (!this.due.has(name)) this.due.set(name, now + seconds(PAUSES_S[this.count(name) % PAUSES_S.length]!))
     if (now < this.due.get(name)!) return
     await node.start()
     this.due.delete(name)
@@ -84,8 +82,5 @@ export class Restarts {
 const DEPENDENCY_MS = { usual: 60_000, job: 600_000 }
 
 /** How long a container waits until a dependency is healthy or has completed, ms. */
-export const chooseDependencyTimeoutMs = (
-  until: StartsAfter['until'],
-  { settings }: NodeSpec,
-): number =>
+export const chooseDependencyTimeoutMs = (until: StartsAfter['until'], { settings }: NodeSpec): number =>
   until === 'completed' ? DEPENDENCY_MS.job : (settings?.healthyWithinMs ?? DEPENDENCY_MS.usual)

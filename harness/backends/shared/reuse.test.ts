@@ -45,9 +45,7 @@ test('the next run reuses the containers if it has the same size and needs no ne
 })
 
 test('containers that cannot be reset are replaced', async () => {
-  const { events, play } = createFakeClusters(() =>
-    Promise.reject(new Error('a node does not end')),
-  )
+  const { events, play } = createFakeClusters(() => Promise.reject(new Error('a node does not end')))
   await play(3)
   await play(3)
   expect(events).toEqual(['cluster 1 up', 'cluster 1 reset', 'cluster 1 down', 'cluster 2 up'])

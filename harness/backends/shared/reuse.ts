@@ -20,9 +20,7 @@ export class ReusedClusters implements ClusterStarter {
     const { systemName, nodes, options, version, image, hasAssertions } = request
     const key = JSON.stringify([systemName, nodes, options, version, image, hasAssertions])
     const needs = new Set(Object.values(request.needs ?? {}).flat())
-    const kept = this.free.find(
-      (one) => one.key === key && [...needs].every((n) => one.needs.has(n)),
-    )
+    const kept = this.free.find((one) => one.key === key && [...needs].every((n) => one.needs.has(n)))
     if (kept !== undefined) {
       this.free = this.free.filter((one) => one !== kept)
       if (await succeeds(kept.cluster.reset!())) return this.lend(kept)

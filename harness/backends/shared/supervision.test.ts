@@ -20,9 +20,7 @@ const supervise = (traits: Partial<SupervisedContainer>) => {
     state: async () => ({ state: 'gone' }),
   } as unknown as Processes)
   const exit = (exitCode: number, upMs = 0) =>
-    supervision.handleExit({ kind: 'exit', node: 'api', exitCode, upMs }, (one) =>
-      reported.push(one),
-    )
+    supervision.handleExit({ kind: 'exit', node: 'api', exitCode, upMs }, (one) => reported.push(one))
   const wait = (forS = 1) => clock.run(sleep(clock, seconds(forS)))
   return { supervision, starts, reported, processes, exit, wait }
 }

@@ -1,4 +1,7 @@
-/** Applies the restart policies of a user's deployment once it is ready, lets its jobs end, and starts those that have a schedule. */
+/**
+ * Applies the restart policies of a user's deployment once it is ready, lets its jobs end, and starts those that have a
+ * schedule.
+ */
 import type { Exit, Observation } from '../../../checkers/shared/fault-events.ts'
 import { type Clock, milliseconds } from '../../base/clock.ts'
 import { findNextStart } from '../../base/cron.ts'

@@ -1,13 +1,7 @@
 import { expect, test } from 'vitest'
 import { UsageError } from '../../base/errors.ts'
 import type { System } from '../../plugin/system.ts'
-import {
-  chooseImage,
-  formatVersions,
-  listSystemVersions,
-  parsePerNode,
-  readVersions,
-} from './versions.ts'
+import { chooseImage, formatVersions, listSystemVersions, parsePerNode, readVersions } from './versions.ts'
 
 const members = ['n1', 'n2', 'n3'].map((name) => ({ name, role: 'server', serves: true }))
 const system = {
@@ -22,8 +16,7 @@ const system = {
   members: () => members,
 } as unknown as System
 
-const read = (asked?: string): string =>
-  formatVersions(members, readVersions(system, members, asked))
+const read = (asked?: string): string => formatVersions(members, readVersions(system, members, asked))
 
 test('versions are sorted numerically', () => {
   expect(listSystemVersions(system)).toEqual(['3.4.23', '3.5.4', '3.5.16', '3.10.1'])

@@ -1,4 +1,6 @@
-/** Resolves the version and image of each node. Users write `3.5.16` for all nodes, or `n1=3.4.23,n2=3.5.30` per node. */
+/**
+ * Resolves the version and image of each node. Users write `3.5.16` for all nodes, or `n1=3.4.23,n2=3.5.30` per node.
+ */
 
 import { UsageError } from '../../base/errors.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'
@@ -7,10 +9,7 @@ import type { Member } from '../../plugin/members.ts'
 import type { System } from '../../plugin/system.ts'
 
 /** Parses `VALUE`, `NODE=VALUE`, or a comma-separated mix of both. @throws UsageError for an unknown node */
-export const parsePerNode = (
-  text: string,
-  members: readonly Member[],
-): ((name: string) => string | undefined) => {
+export const parsePerNode = (text: string, members: readonly Member[]): ((name: string) => string | undefined) => {
   const parts = text.split(',').map((part) => {
     const [, name, value] = /^([^=]+)=(.*)$/.exec(part) ?? [undefined, undefined, part]
     return { name, value: value! }
@@ -68,26 +67,16 @@ export const readVersions = (
 }
 
 /** Formats versions in the syntax of `--version`: a single one if all nodes agree, otherwise one per node. */
-export const formatVersions = (
-  members: readonly Member[],
-  versionOf: (name: string) => string,
-): string => {
+export const formatVersions = (members: readonly Member[], versionOf: (name: string) => string): string => {
   const all = new Set(members.map(({ name }) => versionOf(name)))
-  return all.size === 1
-    ? [...all][0]!
-    : members.map(({ name }) => `${name}=${versionOf(name)}`).join(',')
+  return all.size === 1 ? [...all][0]! : members.map(({ name }) => `${name}=${versionOf(name)}`).join(',')
 }
 
 /**
  * Chooses a member's image. In order of priority: the system's `imageOf`, the user's image, the version's image.
  * @param reference the user's image
  */
-export const chooseImage = (
-  system: System,
-  member: Member,
-  version: string,
-  reference: string | undefined,
-): Image => {
+export const chooseImage = (system: System, member: Member, version: string, reference: string | undefined): Image => {
   const own = system.imageOf?.(member)
   if (own !== undefined) return own
   if (reference !== undefined) return { reference }

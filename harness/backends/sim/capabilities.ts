@@ -1,6 +1,6 @@
 /**
- * The fault capabilities of a simulated cluster. They have the same interfaces as those of containers, so the same faults
- * work on both. Everything takes effect at once, and evidence is read from the simulation's state.
+ * The fault capabilities of a simulated cluster. They have the same interfaces as those of containers, so the same
+ * faults work on both. Everything takes effect at once, and evidence is read from the simulation's state.
  */
 
 import { EnvironmentError } from '../../base/errors.ts'
@@ -22,9 +22,7 @@ export const createSimProcesses = (nodes: Nodes, scheduler: Scheduler): Processe
   const state = async (name: string): Promise<ProcessState> => {
     const [node] = pick(nodes, [name])
     const { state, run, work } = node!
-    return state === 'gone'
-      ? { state, pid: undefined, cpuNs: undefined }
-      : { state, pid: run, cpuNs: work }
+    return state === 'gone' ? { state, pid: undefined, cpuNs: undefined } : { state, pid: run, cpuNs: work }
   }
   return {
     kill: async (names) => onEach(names, (node) => node.kill()),

@@ -1,4 +1,7 @@
-/** Faults of simulated disks. A simulated disk stores values and logs instead of files, so file corruption is not supported. */
+/**
+ * Faults of simulated disks. A simulated disk stores values and logs instead of files, so file corruption is not
+ * supported.
+ */
 
 import { EnvironmentError } from '../../base/errors.ts'
 import type { Disks } from '../../plugin/capabilities/disks.ts'
@@ -56,8 +59,7 @@ export const createSimDisks = (nodes: ReadonlyMap<string, SimNode>, random: Rand
       for (const node of all) if (node.diskError === 'ENOSPC') node.diskError = undefined
     },
     throttle: async (names, bytesPerSecond) => {
-      for (const name of names)
-        find(name).slowness = Math.max(1, DEFAULT_BYTES_PER_S / bytesPerSecond)
+      for (const name of names) find(name).slowness = Math.max(1, DEFAULT_BYTES_PER_S / bytesPerSecond)
     },
     unthrottle: async () => {
       for (const node of all) node.slowness = 1

@@ -6,10 +6,7 @@ import { Scheduler } from '../shared/simulated/scheduler.ts'
 import { SimNode } from './node.ts'
 
 /** Runs a program on one node for 100 simulated ms. `events` schedules the faults and messages. */
-const simulateNode = async (
-  start: StartProgram,
-  events: (node: SimNode, scheduler: Scheduler) => void,
-) => {
+const simulateNode = async (start: StartProgram, events: (node: SimNode, scheduler: Scheduler) => void) => {
   const scheduler = new Scheduler()
   const node = new SimNode('n1', start, {
     scheduler,
@@ -23,9 +20,7 @@ const simulateNode = async (
   })
   node.begin()
   events(node, scheduler)
-  await scheduler.run(
-    new Promise<void>((resolve) => void scheduler.after(milliseconds(100), resolve)),
-  )
+  await scheduler.run(new Promise<void>((resolve) => void scheduler.after(milliseconds(100), resolve)))
 }
 
 test('messages and timers wait while a node is paused, and a waiting timer can still be cancelled', async () => {

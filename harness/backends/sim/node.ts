@@ -1,6 +1,6 @@
 /**
- * One simulated node: a program that can be started, killed, paused and restarted. Timers and received messages belong to
- * one run of the program. A pause defers them until the node resumes, and a kill discards them.
+ * One simulated node: a program that can be started, killed, paused and restarted. Timers and received messages belong
+ * to one run of the program. A pause defers them until the node resumes, and a kill discards them.
  */
 import { UsageError } from '../../base/errors.ts'
 import type { Skew } from '../../plugin/capabilities/clocks.ts'
@@ -204,7 +204,9 @@ export class SimNode {
     }
   }
 
-  /** Runs a callback, or defers it while the node is paused. Drops it if the process that scheduled it has been killed. */
+  /**
+   * Runs a callback, or defers it while the node is paused. Drops it if the process that scheduled it has been killed.
+   */
   private runCallback(run: number, work: () => void): void {
     if (run !== this.run || this.state === 'gone') return
     if (this.state === 'paused') {
@@ -231,7 +233,10 @@ export class SimNode {
   }
 }
 
-/** Rejects an async `receive`, because the simulation can neither schedule a promise's continuations nor catch their errors. */
+/**
+ * Rejects an async `receive`, because the simulation can neither schedule a promise's continuations nor catch their
+ * errors.
+ */
 const refusePromise = (node: string, promise: Promise<unknown>): never => {
   promise.catch(() => {})
   throw new UsageError(`${node}: receive returned a promise; expected a synchronous function`)

@@ -1,7 +1,7 @@
 /**
- * Random numbers that depend on the time of the draw, not on earlier draws. With an ordinary stream, one message fewer gives
- * every later message another latency, so removing any operation loses a violation that needs lucky timing. Here a removal
- * changes only the events that it causes or delays. Both kinds have the same distribution.
+ * Random numbers that depend on the time of the draw, not on earlier draws. With an ordinary stream, one message fewer
+ * gives every later message another latency, so removing any operation loses a violation that needs lucky timing. Here
+ * a removal changes only the events that it causes or delays. Both kinds have the same distribution.
  */
 
 import { random } from '../../base/random.ts'
@@ -14,7 +14,10 @@ const mix = (hash: number, word: number): number => {
   return (second ^ (second >>> 16)) >>> 0
 }
 
-/** Each number is a hash of the seed, the time (ns) and the number of earlier draws at that time. Forks work the same way. */
+/**
+ * Each number is a hash of the seed, the time (ns) and the number of earlier draws at that time. Forks work the same
+ * way.
+ */
 export const randomByTime = (seed: number, clock: { now(): number }): Random => {
   const [highKey, lowKey] = [mix(seed, 1), mix(mix(seed, 2), 3)]
   let [time, draws] = [-1, 0]

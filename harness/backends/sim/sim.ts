@@ -59,15 +59,20 @@ interface SimulatedEnvironment extends Environment {
   readonly assertions: AssertionLog | undefined
 }
 
-/** The time that a run may take beyond its time limit. The cluster must become ready twice: at the start and after healing. */
+/**
+ * The time that a run may take beyond its time limit. The cluster must become ready twice: at the start and after
+ * healing.
+ */
 const OVERTIME_S = 1800
 
-/** The event storm threshold per simulated second: the larger of `events` and `perOperation` times the operation rate. */
+/**
+ * The event storm threshold per simulated second: the larger of `events` and `perOperation` times the operation rate.
+ */
 const STORM = { events: 500_000, perOperation: 2000 }
 
 /**
- * Creates the environment for a simulated run. Messages are logged only if the schedule lists its calls, as in a minimized
- * finding, because such runs are small.
+ * Creates the environment for a simulated run. Messages are logged only if the schedule lists its calls, as in a
+ * minimized finding, because such runs are small.
  * @param onDelivery receives the delivered messages, and turns the log off
  */
 export const simulatedEnvironment = (
@@ -145,7 +150,10 @@ const simCluster = (request: SimRequest): RunningCluster => {
   return request.assertions?.attach(running) ?? running
 }
 
-/** Creates the `membership` capability, if the system has one. There are no spare nodes, so only removed nodes can be added. */
+/**
+ * Creates the `membership` capability, if the system has one. There are no spare nodes, so only removed nodes can be
+ * added.
+ */
 const createMembership = (
   { system, scheduler }: SimRequest,
   own: readonly ClusterNode[],
@@ -210,17 +218,10 @@ class Simulation {
       printed: (node: string, text: string) => this.printed(node, text),
       failed: (node: string, error: unknown) => this.failed(node, error),
     }
-    this.nodes = new Map(
-      peers.map((peer) => [peer.name, new SimNode(peer.name, programOf(peer), context)]),
-    )
+    this.nodes = new Map(peers.map((peer) => [peer.name, new SimNode(peer.name, programOf(peer), context)]))
   }
 
-  async awaitReady(
-    cluster: Cluster,
-    { system }: SimRequest,
-    deadlineMs: number,
-    signal: AbortSignal,
-  ): Promise<void> {
+  async awaitReady(cluster: Cluster, { system }: SimRequest, deadlineMs: number, signal: AbortSignal): Promise<void> {
     const deadline = this.scheduler.now() + milliseconds(deadlineMs)
     for (;;) {
       if (this.bug !== undefined) throw new NotReady(`a program failed: ${this.bug}`)

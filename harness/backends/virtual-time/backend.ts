@@ -6,14 +6,11 @@ import { type Backend, MINUTE_MS, type ProbeRequest } from '../backend.ts'
 import type { Environment } from '../cluster.ts'
 import { listSupervisedAbilities, whyUnsupported } from './support.ts'
 
-const findPlacement = async (request: ProbeRequest) =>
-  (await import('./placement.ts')).findPlacement(request)
+const findPlacement = async (request: ProbeRequest) => (await import('./placement.ts')).findPlacement(request)
 
 const probe: Backend['probe'] = async (request) => {
   const { obstacle } = await findPlacement(request)
-  return obstacle === undefined
-    ? []
-    : [{ name: 'virtual-time', state: 'missing', says: `virtual time ${obstacle}` }]
+  return obstacle === undefined ? [] : [{ name: 'virtual-time', state: 'missing', says: `virtual time ${obstacle}` }]
 }
 
 /** Names another backend if a cluster turns out to need something that the supervisor lacks. */
@@ -51,10 +48,7 @@ export const virtualTimeBackend: Backend = {
     if (program !== undefined)
       return (await import('./programs.ts')).supervisedProgramEnvironment(program(run), settings)
     const { serverEnvironment } = await import('./servers/environment.ts')
-    return withAdvice(
-      await serverEnvironment(source!, run.userSystem !== undefined, settings),
-      advise,
-    )
+    return withAdvice(await serverEnvironment(source!, run.userSystem !== undefined, settings), advise)
   },
   openShell: async (stopped, { folder, command, signal }) => {
     const { createStopFolder, runShell } = await import('./stop-folder.ts')

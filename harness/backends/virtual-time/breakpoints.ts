@@ -1,4 +1,7 @@
-/** Crashes a node, holds one of its threads or fails a call, at a chosen system call (`supervisor/faults/breakpoints.c`). */
+/**
+ * Crashes a node, holds one of its threads or fails a call, at a chosen system call
+ * (`supervisor/faults/breakpoints.c`).
+ */
 import type {
   Breakpoint,
   BreakpointAction,
@@ -39,12 +42,7 @@ export const createSupervisedBreakpoints = (
   return {
     set: async (names, breakpoint) => {
       const { action, call, nth, caller, keeps } = breakpoint
-      if (
-        action === 'power-failure' ||
-        action === 'fail' ||
-        call === 'write' ||
-        call === 'sync-end'
-      )
+      if (action === 'power-failure' || action === 'fail' || call === 'write' || call === 'sync-end')
         disks.requireDisks(names)
       for (const name of names) {
         supervisor.send('set_breakpoint', {
@@ -61,9 +59,7 @@ export const createSupervisedBreakpoints = (
       }
     },
     clear: async (actions) => {
-      const names = [...active].flatMap(([name, { action }]) =>
-        actions.includes(action) ? name : [],
-      )
+      const names = [...active].flatMap(([name, { action }]) => (actions.includes(action) ? name : []))
       for (const name of names) {
         supervisor.send('clear_breakpoint', { node: findNodeIndex(nodes, name) })
         active.delete(name)

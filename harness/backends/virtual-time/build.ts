@@ -24,9 +24,7 @@ export const ensureSupervisor = (flags: readonly string[] = []): Promise<string>
   if (built && flags.length === 0) return Promise.resolve(join(built, 'supervisor'))
   const key = flags.join(' ')
   // A long-lived process, such as a worker, must survive the removal of the cache.
-  const found =
-    builds.get(key)?.then((path) => (existsSync(path) ? path : findOrBuild(flags))) ??
-    findOrBuild(flags)
+  const found = builds.get(key)?.then((path) => (existsSync(path) ? path : findOrBuild(flags))) ?? findOrBuild(flags)
   builds.set(key, found)
   return found
 }

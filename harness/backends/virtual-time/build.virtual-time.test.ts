@@ -36,23 +36,12 @@ test('the supervisor is built again if its cache has been removed', async () => 
 
 test('the supervisor is hardened', async () => {
   vi.unstubAllEnvs()
-  const { stdout } = await execa('readelf', [
-    '--wide',
-    '--dynamic',
-    '--dyn-syms',
-    await ensureSupervisor(),
-  ])
-  for (const sign of ['__stack_chk_fail', '__snprintf_chk', 'BIND_NOW', 'PIE'])
-    expect(stdout).toContain(sign)
+  const { stdout } = await execa('readelf', ['--wide', '--dynamic', '--dyn-syms', await ensureSupervisor()])
+  for (const sign of ['__stack_chk_fail', '__snprintf_chk', 'BIND_NOW', 'PIE']) expect(stdout).toContain(sign)
 })
 
 test.each([
-  [
-    'a failed assertion is a bug in schism',
-    'advance 2\nadvance 1\n',
-    'bug',
-    /scheduler\.c:\d+: the assertion/,
-  ],
+  ['a failed assertion is a bug in schism', 'advance 2\nadvance 1\n', 'bug', /scheduler\.c:\d+: the assertion/],
   ['another failure is not', 'bind 8 2\n/missing/a', 'infrastructure', /cannot find \/missing/],
 ])('%s', async (_, commands, code, message) => {
   vi.unstubAllEnvs()

@@ -6,9 +6,7 @@ import { describe, expect, test } from 'vitest'
 import { caseSources, ensureCases, runCases } from './testing/cases.ts'
 import { runSupervised } from './testing/supervised.ts'
 
-const subjects = [...caseSources]
-  .filter(([, text]) => /^(VIRTUAL_)?CASE\(/m.test(text))
-  .map(([name]) => name)
+const subjects = [...caseSources].filter(([, text]) => /^(VIRTUAL_)?CASE\(/m.test(text)).map(([name]) => name)
 
 test('each call in the table of the supervisor has a case', () => {
   const table = readFileSync(join(import.meta.dirname, 'supervisor/calls/calls.c'), 'utf8')
@@ -96,15 +94,12 @@ describe('a thread that loops without a system call goes on, and does so exactly
   })
 
   test('with the input, the files and the output from before the dead end', async () => {
-    const script =
-      'read word; cat /tmp/note; /cases solo spin_and_count >/dev/null; echo $word; cat /tmp/note'
+    const script = 'read word; cat /tmp/note; /cases solo spin_and_count >/dev/null; echo $word; cat /tmp/note'
     const { output } = await runSupervised(['sh', '-c', script], {
       spinLimitMs: 500,
       mounts: [[await ensureCases(), '/cases']],
       onStart: (tree, supervisor) => {
-        supervisor.changeFiles('note', () =>
-          writeFileSync(supervisor.toHostPath('/tmp/note'), 'file\n'),
-        )
+        supervisor.changeFiles('note', () => writeFileSync(supervisor.toHostPath('/tmp/note'), 'file\n'))
         tree.write(Buffer.from('input\n'))
       },
     })

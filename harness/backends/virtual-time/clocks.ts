@@ -1,4 +1,7 @@
-/** Clock faults under the supervisor. Each node has its own wall clock (`supervisor/clocks/skew.c`), which all its processes read. */
+/**
+ * Clock faults under the supervisor. Each node has its own wall clock (`supervisor/clocks/skew.c`), which all its
+ * processes read.
+ */
 
 import { milliseconds } from '../../base/clock.ts'
 import { EnvironmentError } from '../../base/errors.ts'
@@ -14,23 +17,18 @@ const NO_SKEW = {
 } as const
 
 /** @param ask asks the tested system for its time; omit it if the system cannot report it */
-export const createSupervisedClocks = (
-  nodes: SupervisedNodes,
-  ask: Clocks['ask'] = async () => undefined,
-): Clocks => {
+export const createSupervisedClocks = (nodes: SupervisedNodes, ask: Clocks['ask'] = async () => undefined): Clocks => {
   const { supervisor, clock, processes } = nodes
   const active = nodes.names.map(() => new Map<Skew['kind'], ActiveSkew>())
   const toNs = (ms: number): number => Math.round(milliseconds(ms))
 
   const install = (node: number, skew: Skew): void => {
     if (skew.kind === 'jump') supervisor.setClockOffset(node, toNs(skew.ms))
-    else if (skew.kind === 'drift')
-      supervisor.send('set_drift', { node, rate: Math.round((skew.ppm / 1e6) * 2 ** 32) })
+    else if (skew.kind === 'drift') supervisor.send('set_drift', { node, rate: Math.round((skew.ppm / 1e6) * 2 ** 32) })
     else supervisor.send('set_strobe', { node, offset: toNs(skew.ms), period: toNs(skew.periodMs) })
   }
   const clear = (kind: Skew['kind']): void => {
-    for (const [index, skews] of active.entries())
-      if (skews.delete(kind)) install(index, NO_SKEW[kind])
+    for (const [index, skews] of active.entries()) if (skews.delete(kind)) install(index, NO_SKEW[kind])
   }
   const read = async (name: string): Promise<readonly ClockReading[]> => {
     const index = findNodeIndex(nodes, name)
@@ -55,8 +53,7 @@ export const createSupervisedClocks = (
       }
     },
     clear: async (kind) => clear(kind),
-    read: async (names) =>
-      Object.fromEntries(await Promise.all(names.map(async (name) => [name, await read(name)]))),
+    read: async (names) => Object.fromEntries(await Promise.all(names.map(async (name) => [name, await read(name)]))),
     ask,
   }
 }

@@ -36,10 +36,6 @@ test('a strobing clock is wrong in every other period', () =>
 
 test('a skew of the monotonic clock is refused', () =>
   withTwoNodes(async (nodes) => {
-    const set = createSupervisedClocks(nodes).set(
-      ['a'],
-      { kind: 'jump', ms: 1 },
-      { monotonic: true },
-    )
+    const set = createSupervisedClocks(nodes).set(['a'], { kind: 'jump', ms: 1 }, { monotonic: true })
     await expect(set).rejects.toThrow('only the wall clock')
   }))

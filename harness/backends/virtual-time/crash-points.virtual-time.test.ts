@@ -83,14 +83,11 @@ const tryAll = async (mode: string, before: PlannedEpisode[] = []) => {
 const listFailures = (results: Awaited<ReturnType<typeof tryAll>>) =>
   results.filter(({ outcome }) => outcome !== 'valid')
 
-test.each(['correct', 'sqlite'])(
-  'a store that syncs enough survives these states: %s',
-  async (mode) => {
-    const results = await tryAll(mode)
-    expect(results.length).toBeGreaterThan(3)
-    expect(listFailures(results)).toEqual([])
-  },
-)
+test.each(['correct', 'sqlite'])('a store that syncs enough survives these states: %s', async (mode) => {
+  const results = await tryAll(mode)
+  expect(results.length).toBeGreaterThan(3)
+  expect(listFailures(results)).toEqual([])
+})
 
 test('one state exposes a header that overtakes its page, and replays without a recording', async () => {
   const [failure, ...others] = listFailures(await tryAll('one-sync'))
@@ -99,9 +96,7 @@ test('one state exposes a header that overtakes its page, and replays without a 
   expect(failure!.history).toContain(
     'the power failed during sync 1 of n0 (store); n0 lost page 2 of store (#1), and kept page 0 of store (#2)',
   )
-  expect((await run('one-sync', failure!.episodes, { isRecorded: false })).history).toBe(
-    failure!.history,
-  )
+  expect((await run('one-sync', failure!.episodes, { isRecorded: false })).history).toBe(failure!.history)
 })
 
 test('a write that no sync follows is lost after its answer', async () => {
@@ -134,10 +129,7 @@ test.each([
       ...(await run(mode, [{ at, for: length, fault: 'syscall:error', plan }])),
     })
   expect(results.map(({ plan, outcome }) => [plan.call, outcome])).toEqual(
-    ['write', 'fsync'].map((call) => [
-      call,
-      (harmful as string[]).includes(call) ? 'violation' : 'valid',
-    ]),
+    ['write', 'fsync'].map((call) => [call, (harmful as string[]).includes(call) ? 'violation' : 'valid']),
   )
 })
 

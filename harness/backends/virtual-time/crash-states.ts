@@ -1,4 +1,7 @@
-/** Reads what the supervisor says about the unsynced changes of a disk (`supervisor/faults/crash-states.c`, `disk-events.c`). */
+/**
+ * Reads what the supervisor says about the unsynced changes of a disk (`supervisor/faults/crash-states.c`,
+ * `disk-events.c`).
+ */
 import type { CrashState, DiskChange, SettledChange } from '../../plugin/capabilities/disks.ts'
 import type { UnsyncedChange } from '../../plugin/recording.ts'
 import type { SupervisedNodes } from './nodes.ts'
@@ -35,10 +38,7 @@ export const forwardDiskEvents = (
   record: NonNullable<SupervisedNodes['record']>,
 ): void => {
   supervisor.listen('sync', ({ node, call, file, changes }, time) =>
-    record(
-      { type: 'sync', node: names[node]!, call, file, changes: readUnsyncedChanges(changes) },
-      time,
-    ),
+    record({ type: 'sync', node: names[node]!, call, file, changes: readUnsyncedChanges(changes) }, time),
   )
   supervisor.listen('unsynced', ({ node, changes }, time) =>
     record({ type: 'unsynced', node: names[node]!, changes: readUnsyncedChanges(changes) }, time),

@@ -42,8 +42,7 @@ const mapStates = (before: string, after: string, rules?: DiskRules, more: strin
     return outcomes
   }, rules)
 
-const put = (page: number, text: string) =>
-  `printf ${text} | dd of=f bs=4096 seek=${page} conv=notrunc status=none`
+const put = (page: number, text: string) => `printf ${text} | dd of=f bs=4096 seek=${page} conv=notrunc status=none`
 const SHOW = "tr -d '\\0' <f"
 
 test('any set of pages can survive, but a page keeps its changes in order', async () => {
@@ -68,8 +67,7 @@ test('an append overtakes an earlier one only by the rules of POSIX', async () =
 
 test('a rename overtakes the content of its file only by the rules of POSIX', async () => {
   const replace = 'echo old >f; sync; echo new >g; mv g f'
-  const list = async (rules: DiskRules) =>
-    new Set(Object.values(await mapStates(replace, 'cat f', rules, ['3'])))
+  const list = async (rules: DiskRules) => new Set(Object.values(await mapStates(replace, 'cat f', rules, ['3'])))
   expect(await list('ext4')).toEqual(new Set(['old', 'new']))
   expect(await list('posix')).toEqual(new Set(['old', 'new', '']))
 })
@@ -141,8 +139,7 @@ describe('the listed states of a counter', () => {
   const losesValue = (argv: string, rules: DiskRules) =>
     withRecordedDisks(async ({ run, supervisor, disks, breakpoints, events }) => {
       supervisor.bind(folder, '/test')
-      const count = async () =>
-        (await run('a', `exec /test/counter ${argv}`)).match(/\d+/g)!.map(Number)
+      const count = async () => (await run('a', `exec /test/counter ${argv}`)).match(/\d+/g)!.map(Number)
       await count()
       const syncs = events.filter((event) => event.type === 'sync')
       const atRest = events.findLast((event) => event.type === 'unsynced')!

@@ -1,4 +1,7 @@
-/** Keeps the blame off a program that has met a difference between the supervisor and Linux (`supervisor/tracee/differences.def`). */
+/**
+ * Keeps the blame off a program that has met a difference between the supervisor and Linux
+ * (`supervisor/tracee/differences.def`).
+ */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Observation } from '../../../checkers/shared/fault-events.ts'
@@ -9,8 +12,7 @@ import type { KernelDifference } from './supervisor.ts'
 /** The file among a run's logs that lists all differences. */
 export const DIFFERENCES_LOG = 'differences.txt'
 
-const describe = ({ node, cause, text }: KernelDifference): string =>
-  `${node} met ${cause}: ${text}`
+const describe = ({ node, cause, text }: KernelDifference): string => `${node} met ${cause}: ${text}`
 
 export class KernelDifferenceLog {
   private readonly all: KernelDifference[] = []
@@ -30,8 +32,7 @@ export class KernelDifferenceLog {
   /** A restarted node meets the same differences again, and they count once. */
   add(difference: KernelDifference): void {
     const { node, kind, cause } = difference
-    if (this.all.some((one) => one.node === node && one.kind === kind && one.cause === cause))
-      return
+    if (this.all.some((one) => one.node === node && one.kind === kind && one.cause === cause)) return
     this.all.push(difference)
     this.report(difference)
   }
@@ -42,9 +43,7 @@ export class KernelDifferenceLog {
       ...cluster,
       awaitReady: async (deadlineMs, signal) => {
         await cluster.awaitReady(deadlineMs, signal).catch((error: unknown) => {
-          throw this.countAtStart !== undefined || signal.aborted
-            ? error
-            : this.explainFailedStart(error)
+          throw this.countAtStart !== undefined || signal.aborted ? error : this.explainFailedStart(error)
         })
         this.countAtStart ??= this.all.length
       },
@@ -73,15 +72,17 @@ export class KernelDifferenceLog {
   private report(difference: KernelDifference): void {
     if (!this.mayHarm(difference)) return
     const { node, text } = difference
-    // Node and MariaDB ask for io_uring at each start, and do without. Otherwise no crash of theirs could be a violation.
-    const isSurvived = this.all
-      .slice(0, this.countAtStart)
-      .some((early) => early.node === node && early.text === text)
+    // Node and MariaDB ask for io_uring at each start, and do without. Otherwise no crash of theirs could be a
+    // violation.
+    const isSurvived = this.all.slice(0, this.countAtStart).some((early) => early.node === node && early.text === text)
     const message = `${describe(difference)}${this.advise()}`
     this.observe?.({ kind: 'difference', node, message, ...(isSurvived && { isSurvived }) })
   }
 
-  /** A start that fails after a refused call has no verdict. Any other is the user's to repair, perhaps on another backend. */
+  /**
+   * A start that fails after a refused call has no verdict. Any other is the user's to repair, perhaps on another
+   * backend.
+   */
   private explainFailedStart(error: unknown): unknown {
     if (!(error instanceof EnvironmentError) || error.kind !== 'not-ready') return error
     const harmful = this.all.findLast((one) => this.mayHarm(one))

@@ -1,4 +1,7 @@
-/** Disk faults under the supervisor, which sees each write, sync and rename in a node's data folder (`supervisor/faults/disk.c`). */
+/**
+ * Disk faults under the supervisor, which sees each write, sync and rename in a node's data folder
+ * (`supervisor/faults/disk.c`).
+ */
 import { getSystemErrorName } from 'node:util'
 import { EnvironmentError } from '../../base/errors.ts'
 import type { CrashState, DiskAnswer, Disks, PowerLoss } from '../../plugin/capabilities/disks.ts'
@@ -12,9 +15,7 @@ const UNLIMITED_BYTES_PER_S = 1e9
 const MUST_WAIT = -1
 
 const refuseFiles = async (): Promise<never> => {
-  throw new EnvironmentError(
-    '--backend virtual-time cannot change the files of a node from outside',
-  )
+  throw new EnvironmentError('--backend virtual-time cannot change the files of a node from outside')
 }
 
 type Condition = 'stall_disk' | 'fill_disk' | 'fail_disk'
@@ -132,8 +133,7 @@ export class SupervisedDisks implements Disks {
 
   async throttle(names: readonly string[], bytesPerSecond: number): Promise<void> {
     this.requireDisks(names)
-    for (const name of names)
-      this.nodes.supervisor.send('throttle_disk', { node: this.find(name), bytesPerSecond })
+    for (const name of names) this.nodes.supervisor.send('throttle_disk', { node: this.find(name), bytesPerSecond })
   }
 
   unthrottle(): Promise<void> {
@@ -171,8 +171,7 @@ export class SupervisedDisks implements Disks {
       supervisor.ask('test_power', { node: this.find(node) }),
     ])
     // Another fault has started the node again. Undoing writes under a running process would corrupt its files.
-    if (loss.files < 0)
-      return { node, lostUnsynced: false, keptSynced: true, filesBack: 0, bytesBack: 0 }
+    if (loss.files < 0) return { node, lostUnsynced: false, keptSynced: true, filesBack: 0, bytesBack: 0 }
     return {
       node,
       lostUnsynced: trial.hasLostUnsynced,

@@ -70,14 +70,11 @@ describe('a power failure', () => {
 
   const styles = 'append dsync overwrite rename mmap unlink header folder fallocate aio'.split(' ')
 
-  test.each(styles)(
-    'loses an acknowledged value only if the program leaves out a sync: %s',
-    async (style) => {
-      expect(await countLosses(`${style} correct`, 'posix')).toBe(0)
-      expect(await countLosses(`${style} correct`, 'ext4')).toBe(0)
-      expect(await countLosses(`${style} broken`, 'ext4', 10)).toBeGreaterThan(0)
-    },
-  )
+  test.each(styles)('loses an acknowledged value only if the program leaves out a sync: %s', async (style) => {
+    expect(await countLosses(`${style} correct`, 'posix')).toBe(0)
+    expect(await countLosses(`${style} correct`, 'ext4')).toBe(0)
+    expect(await countLosses(`${style} broken`, 'ext4', 10)).toBeGreaterThan(0)
+  })
 
   test('loses a file whose folder was never synced only by the rules of POSIX', async () => {
     expect(await countLosses('name correct', 'posix')).toBe(0)
@@ -96,8 +93,7 @@ describe('a power failure', () => {
     }))
 
   test('keeps any combination of the pages of a file', async () => {
-    const put = (page: number) =>
-      `printf ${page} | dd of=f bs=4096 seek=${page} conv=notrunc status=none`
+    const put = (page: number) => `printf ${page} | dd of=f bs=4096 seek=${page} conv=notrunc status=none`
     const write = `truncate -s 12288 f; sync f; ${[0, 1, 2].map(put).join('; ')}`
     const outcomes = await listOutcomes(write, "tr -d '\\0' <f", 150)
     expect(outcomes).toEqual(['', '0', '01', '012', '02', '1', '12', '2'])
@@ -117,12 +113,7 @@ describe('a power failure', () => {
     async (rules) => {
       const before =
         'mkdir -p a/b; echo x >a/b/f; ln -s a l; sync; mkdir c; mv a/b c; rmdir a; rm l; ln c/b/f g; mv c d'
-      const outcomes = await listOutcomes(
-        before,
-        'echo $(find . | sort) $(cat */b/f | sort -u)',
-        30,
-        rules,
-      )
+      const outcomes = await listOutcomes(before, 'echo $(find . | sort) $(cat */b/f | sort -u)', 30, rules)
       expect(outcomes).toContain('. ./a ./a/b ./a/b/f ./l x')
       expect(outcomes.length).toBeGreaterThan(3)
       expect(outcomes.filter((one) => !one.endsWith(' x') || one.includes('schism'))).toEqual([])
@@ -145,8 +136,7 @@ describe('a power failure', () => {
   })
 
   test('can undo each call that changes a file or its name', async () => {
-    const change =
-      'for n in 1 2 3 4 5 6; do echo old$n >$n; done; sync; /cases solo change_files_by_each_call'
+    const change = 'for n in 1 2 3 4 5 6; do echo old$n >$n; done; sync; /cases solo change_files_by_each_call'
     const outcomes = await listOutcomes(change, "grep -a '' * | tr '\\n\\0' ' _'", 20)
     expect(outcomes).toContain('1:old1 2:old2 3:old3 4:old4 5:old5 6:old6')
     expect(outcomes.length).toBeGreaterThan(1)

@@ -1,4 +1,7 @@
-/** `--backend virtual-time`: the clock of a run whose nodes run under the supervisor, and the check whether this host can do that. */
+/**
+ * `--backend virtual-time`: the clock of a run whose nodes run under the supervisor, and the check whether this host
+ * can do that.
+ */
 import { dirname } from 'node:path'
 import { seconds } from '../../base/clock.ts'
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
@@ -46,13 +49,15 @@ export interface World {
   readonly code: ExecutedCodeTracker
   /** Ends the run without a verdict. @param reason a sentence about what the supervisor cannot run */
   giveUp(reason: string): void
-  /** The listener gets a new seed when the run branches. The cluster should draw its delays from that seed from then on. */
+  /**
+   * The listener gets a new seed when the run branches. The cluster should draw its delays from that seed from then on.
+   */
   onBranch(listener: (seed: number) => void): void
 }
 
 /**
- * Builds and starts a supervisor, and returns the environment that runs on its clock. The cluster's `down` must close the
- * supervisor.
+ * Builds and starts a supervisor, and returns the environment that runs on its clock. The cluster's `down` must close
+ * the supervisor.
  * @param hasRights whether a node could elsewhere make the calls that an ordinary container refuses
  * @throws EnvironmentError if this host cannot run the supervisor
  */
@@ -102,8 +107,7 @@ export const supervisedEnvironment = async (
       const world = { clock, supervisor, diskRules, contact, ...watchers, giveUp, onBranch }
       const watched = code.attach(differences.attach(createCluster(world, request)))
       const cluster = markWhenReady(watched, supervisor)
-      if (stop)
-        stopAt(stop.atNs, { stop, world, cluster, signal, onError: (why) => loss.abort(why) })
+      if (stop) stopAt(stop.atNs, { stop, world, cluster, signal, onError: (why) => loss.abort(why) })
       return cluster
     },
   }
@@ -146,23 +150,25 @@ const stopAt = (ns: number, stopping: Stopping): void => {
 
 let obstacle: Promise<string | undefined> | undefined
 
-/** Runs a trial process tree, once per process. Returns why that fails, as a sentence without its subject, or else undefined. */
+/**
+ * Runs a trial process tree, once per process. Returns why that fails, as a sentence without its subject, or else
+ * undefined.
+ */
 export const whyNoVirtualTime = (): Promise<string | undefined> => {
   obstacle ??= Promise.resolve(whyNotSupportedLinux()).then(
-    (why) =>
-      why ?? runTrial('sandbox').catch((error) => `does not work here (${messageOf(error)})`),
+    (why) => why ?? runTrial('sandbox').catch((error) => `does not work here (${messageOf(error)})`),
   )
   return obstacle
 }
 
 let serverObstacle: Promise<string | undefined> | undefined
 
-/** The same for real systems. Their trial process tree runs in a jail, which needs an overlay mount and more namespaces. */
+/**
+ * The same for real systems. Their trial process tree runs in a jail, which needs an overlay mount and more namespaces.
+ */
 export const whyNoSupervisedServers = (): Promise<string | undefined> => {
   serverObstacle ??= whyNoVirtualTime().then(
-    (why) =>
-      why ??
-      runTrial('jail').catch((error) => `cannot run real systems here (${messageOf(error)})`),
+    (why) => why ?? runTrial('jail').catch((error) => `cannot run real systems here (${messageOf(error)})`),
   )
   return serverObstacle
 }

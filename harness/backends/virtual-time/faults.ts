@@ -14,7 +14,10 @@ import { DISK_ABILITIES } from './support.ts'
 
 export interface SupervisedFaultOptions extends Pick<ClusterRequest, 'needs'> {
   readonly seed: number
-  /** Returns a node's data folder as its processes see it, without symbolic links. @throws EnvironmentError if it has none */
+  /**
+   * Returns a node's data folder as its processes see it, without symbolic links.
+   * @throws EnvironmentError if it has none
+   */
   locateData(node: string): string
   /** Asks the tested system for its time; omit it if the system cannot report it. */
   readonly askTime?: Clocks['ask']
@@ -28,9 +31,9 @@ export interface SupervisedFaults {
 }
 
 /**
- * Call it before any process tree has run. The cluster must call `disks.writeBack` when it wipes a node, and must not report the exit
- * that follows `TreeListener.onCrash`. Disks and breakpoints are absent unless a fault needs them or the run is recorded or
- * captured, because they slow writes down.
+ * Call it before any process tree has run. The cluster must call `disks.writeBack` when it wipes a node, and must not
+ * report the exit that follows `TreeListener.onCrash`. Disks and breakpoints are absent unless a fault needs them or
+ * the run is recorded or captured, because they slow writes down.
  */
 export const createSupervisedFaults = (
   nodes: SupervisedNodes,

@@ -24,10 +24,7 @@ test('a program that syncs before it answers survives every fault, even if it ex
     ...['lose-unsynced', 'disk-full', 'disk-slow', 'disk-stall', 'disk-error'],
     ...['syscall:crash', 'syscall:hold', 'clock-jump', 'clock-drift', 'clock-strobe'],
   ]
-  const output = await run(
-    'correct',
-    `--time-limit 25 --fault-interval 1 --faults ${faults.join(',')}`,
-  )
+  const output = await run('correct', `--time-limit 25 --fault-interval 1 --faults ${faults.join(',')}`)
   expect(output).toMatch(/^0 VALID .* (\d+) of \1 faults installed/)
   for (const fault of faults) expect(/installed \((.*?)\)/.exec(output)![1]).toContain(fault)
   expect(output).toContain('This is no crash')
@@ -44,9 +41,7 @@ test('a run in which a crash at a system call never fired is unknown', async () 
   const plan = { targets: 'all', call: 'fsync', nth: 1000 }
   const episodes = [{ at: 1, for: 0.6, fault: 'syscall:crash', plan }]
   writeFileSync(join(cwd, 'plan.json'), JSON.stringify({ episodes }))
-  expect(await run('correct', '--time-limit 7 --plan plan.json --json')).toMatch(
-    /^2 .*"fault-without-effect"/,
-  )
+  expect(await run('correct', '--time-limit 7 --plan plan.json --json')).toMatch(/^2 .*"fault-without-effect"/)
 })
 
 const aimPowerFailures = (aim: object): void => {
@@ -58,9 +53,7 @@ const aimPowerFailures = (aim: object): void => {
 test('a fault that is aimed at the message of a program follows it within a millisecond', async () => {
   aimPowerFailures({ on: 'send', type: 'write_ok' })
   expect(await run('correct', '--time-limit 7 --plan plan.json')).toMatch(/^0 VALID/)
-  const lines = readFileSync(join(cwd, 'results/runs/latest/history.jsonl'), 'utf8')
-    .trimEnd()
-    .split('\n')
+  const lines = readFileSync(join(cwd, 'results/runs/latest/history.jsonl'), 'utf8').trimEnd().split('\n')
   const events = lines.map((line) => JSON.parse(line))
   // Calls come in bursts, so a write may wait for others. Its answer leaves the node at the moment that counts.
   const written = events.filter(({ f, type }) => f === 'write' && type !== 'invoke')
@@ -72,9 +65,7 @@ test('a fault that is aimed at the message of a program follows it within a mill
 
 test('a trigger on unsynced writes is refused for a program', async () => {
   aimPowerFailures({ on: 'send', unsynced: true })
-  expect(await run('correct', '--time-limit 7 --plan plan.json')).toContain(
-    'cannot trigger a fault on unsynced writes',
-  )
+  expect(await run('correct', '--time-limit 7 --plan plan.json')).toContain('cannot trigger a fault on unsynced writes')
 })
 
 test.each(['disk-full', 'clock-jump', 'syscall:hold'])(

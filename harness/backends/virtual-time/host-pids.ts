@@ -2,7 +2,10 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { collectErrorMessages } from '../../base/errors.ts'
 
-/** Maps the ID that the supervisor knows each process by to its ID on this host. @param supervisor the ID on this host */
+/**
+ * Maps the ID that the supervisor knows each process by to its ID on this host.
+ * @param supervisor the ID on this host
+ */
 export const mapHostPids = (supervisor: number): ReadonlyMap<number, number> => {
   const processes = new Map<number, { parent: number; ids: readonly number[] }>()
   // Errors are ignored: the process has ended.
@@ -18,7 +21,5 @@ export const mapHostPids = (supervisor: number): ReadonlyMap<number, number> => 
   }
   // A process has one ID for each level of namespaces, and a jail is one level further down.
   const level = processes.get(supervisor)!.ids.length
-  return new Map(
-    [...processes].flatMap(([pid, { ids }]) => (isBelow(pid) ? [[ids[level]!, pid]] : [])),
-  )
+  return new Map([...processes].flatMap(([pid, { ids }]) => (isBelow(pid) ? [[ids[level]!, pid]] : [])))
 }

@@ -21,21 +21,10 @@ const buildImage = async (): Promise<string> => {
   const { stdout: known } = await execa('cc', ['-dM', '-E', '-include', 'sys/syscall.h', '-'], {
     input: '',
   })
-  const calls = names
-    .map((name) => `SYS_${name}`)
-    .filter((name) => known.includes(`#define ${name} `))
+  const calls = names.map((name) => `SYS_${name}`).filter((name) => known.includes(`#define ${name} `))
   expect(calls.length).toBeGreaterThan(130)
   const source = join(import.meta.dirname, 'testing/hostile-calls.c')
-  await execa('cc', [
-    '-w',
-    '-static',
-    '-pthread',
-    `-DCALLS=${calls}`,
-    '-o',
-    join(image, ARGV[0]!),
-    source,
-    '-lrt',
-  ])
+  await execa('cc', ['-w', '-static', '-pthread', `-DCALLS=${calls}`, '-o', join(image, ARGV[0]!), source, '-lrt'])
   return image
 }
 
@@ -66,11 +55,10 @@ test('system calls with hostile arguments give no report of a sanitizer, no hang
         supervisor.startTree({ node: 1, env: {}, folder: '/', argv: ARGV }, handlers)
       },
     })
-    // The supervisor may give a program up for what it does, such as a signal that it has forged. It must never let it sleep in the kernel.
+    // The supervisor may give a program up for what it does, such as a signal that it has forged. It must never let it
+    // sleep in the kernel.
     for (const reason of stuck ? [stuck, ...reasons] : reasons)
-      expect(reason, `seed ${seed}`).toMatch(
-        /job control|memory that holds the virtual clock|from outside the run/,
-      )
+      expect(reason, `seed ${seed}`).toMatch(/job control|memory that holds the virtual clock|from outside the run/)
     if (stuck === undefined) expect(calls).toBeGreaterThan(before)
   }
 })

@@ -1,13 +1,5 @@
 import { once } from 'node:events'
-import {
-  chmodSync,
-  cpSync,
-  existsSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { chmodSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { dirname, join } from 'node:path'
 import { execa } from 'execa'
@@ -19,8 +11,7 @@ import type { Supervisor } from './supervisor.ts'
 import { ensureCases, runCases } from './testing/cases.ts'
 import { runSupervised, SANITIZERS } from './testing/supervised.ts'
 
-const findOuterPid = (supervisor: Supervisor): number =>
-  Number(supervisor.toHostPath('/').split('/')[2])
+const findOuterPid = (supervisor: Supervisor): number => Number(supervisor.toHostPath('/').split('/')[2])
 
 const readStatus = (pid: number): string => {
   try {
@@ -48,8 +39,7 @@ const startSecondTree = (supervisor: Supervisor, argv: readonly string[]) => {
 describe('a seed', () => {
   test('repeats a race of threads, and other seeds give other orders', async () => {
     const runs = []
-    for (const seed of [1, 1, 1, 2, 3])
-      runs.push(await runCases(['solo', 'race'], { seed, flags: [] }))
+    for (const seed of [1, 1, 1, 2, 3]) runs.push(await runCases(['solo', 'race'], { seed, flags: [] }))
     expect(runs.slice(1, 3)).toEqual([runs[0], runs[0]])
     expect(new Set(runs.map(({ output }) => output)).size).toBe(3)
     expect(new Set(runs.map(({ digest }) => digest)).size).toBe(3)
@@ -58,11 +48,7 @@ describe('a seed', () => {
   const args = ['solo', 'print_sources_of_chance']
 
   test('fixes random numbers, addresses, file times and /proc', async () => {
-    const [first, again, other] = [
-      await runCases(args),
-      await runCases(args),
-      await runCases(args, { seed: 2 }),
-    ]
+    const [first, again, other] = [await runCases(args), await runCases(args), await runCases(args, { seed: 2 })]
     expect(first).toMatchObject({ exit: 0, errors: '' })
     expect(again).toEqual(first)
     const randomLines = ({ output }: typeof first) => output.split('\n').slice(0, 5)
@@ -75,11 +61,10 @@ describe('a seed', () => {
     onTestFinished(() => rmSync(folder, { recursive: true }))
     cpSync(dirname(await ensureSupervisor()), folder, { recursive: true })
     cpSync(await ensureCases(), join(folder, 'cases'))
-    // Only root can become another user. Anybody else becomes root in a user namespace, which is the other way to start.
+    // Only root can become another user. Anybody else becomes root in a user namespace, which is the other way to
+    // start.
     const become =
-      process.getuid!() === 0
-        ? 'setpriv --reuid 65534 --regid 65534 --clear-groups'
-        : 'unshare --map-root-user'
+      process.getuid!() === 0 ? 'setpriv --reuid 65534 --regid 65534 --clear-groups' : 'unshare --map-root-user'
     const executable = join(folder, 'start')
     writeFileSync(executable, `#!/bin/sh\nexec ${become} ${folder}/supervisor "$@"\n`)
     for (const path of [folder, executable]) chmodSync(path, 0o755)
@@ -123,10 +108,7 @@ describe('a process tree', () => {
     await runSupervised(['sh', '-c', 'sleep 2 | cat'], {
       mounts: [[await ensureCases(), '/cases']],
       onStart: (_, supervisor, clock) =>
-        clock.after(
-          1e9,
-          () => (other = startSecondTree(supervisor, ['/cases', 'solo', 'list_descriptors'])),
-        ),
+        clock.after(1e9, () => (other = startSecondTree(supervisor, ['/cases', 'solo', 'list_descriptors']))),
     })
     expect(other!.output).toBe('0 1 2 ')
   })
@@ -147,8 +129,7 @@ describe('a process tree', () => {
   test('whose child is killed from outside is given up, and does not look like a crash', async () => {
     const { stuck } = await runSupervised(['sh', '-c', 'sleep 100 & sleep 1; echo $!; wait'], {
       flags: SANITIZERS,
-      onOutput: (pid, supervisor) =>
-        process.kill(mapHostPids(findOuterPid(supervisor)).get(Number(pid))!, 'SIGKILL'),
+      onOutput: (pid, supervisor) => process.kill(mapHostPids(findOuterPid(supervisor)).get(Number(pid))!, 'SIGKILL'),
     })
     expect(stuck).toMatch(/^was killed from outside the run/)
   })
@@ -157,8 +138,7 @@ describe('a process tree', () => {
     'that gets SIGTERM from outside is given up (%s)',
     async (tree) => {
       const { stuck } = await runCases(['solo', tree], {
-        onOutput: (pid, supervisor) =>
-          process.kill(mapHostPids(findOuterPid(supervisor)).get(Number(pid))!, 'SIGTERM'),
+        onOutput: (pid, supervisor) => process.kill(mapHostPids(findOuterPid(supervisor)).get(Number(pid))!, 'SIGTERM'),
       })
       expect(stuck).toBe('got signal 15 from outside the run')
     },
@@ -166,12 +146,11 @@ describe('a process tree', () => {
 })
 
 describe('no process survives SIGKILL', () => {
-  /** Plays schism: starts a process tree whose child has left its session and which then spins, so the supervisor reads no input. */
-  const argv = [
-    '/bin/sh',
-    '-c',
-    'setsid sleep 999 & sleep 1; echo ready; sleep 1; while :; do :; done',
-  ]
+  /**
+   * Plays schism: starts a process tree whose child has left its session and which then spins, so the supervisor reads
+   * no input.
+   */
+  const argv = ['/bin/sh', '-c', 'setsid sleep 999 & sleep 1; echo ready; sleep 1; while :; do :; done']
   const commands = [
     ...['/bin', '/lib', '/lib64', '/usr']
       .filter(existsSync)
@@ -194,8 +173,7 @@ describe('no process survives SIGKILL', () => {
     // On a busy host, the last short sleep may still be there.
     expect(all.filter(isAlive).length).toBeGreaterThanOrEqual(4)
 
-    const pid =
-      victim === 'schism' ? schism.pid! : victim.includes('outer') ? outer : inside.get(1)!
+    const pid = victim === 'schism' ? schism.pid! : victim.includes('outer') ? outer : inside.get(1)!
     process.kill(pid, 'SIGKILL')
     await expect.poll(() => all.filter(isAlive)).toEqual([])
   })

@@ -1,12 +1,12 @@
 /**
  * Remembers what runs have asked of their supervisors, and what they got, so that runs can share their beginning.
  *
- * schism's own side of a run cannot be saved, but it is deterministic and cheap. So each run executes from its start, and gets
- * remembered replies for as long as it repeats an earlier run. Only at its first new request does it need a supervisor, which
- * restores the nearest snapshot and catches up (`timeline.ts`).
+ * schism's own side of a run cannot be saved, but it is deterministic and cheap. So each run executes from its start,
+ * and gets remembered replies for as long as it repeats an earlier run. Only at its first new request does it need a
+ * supervisor, which restores the nearest snapshot and catches up (`timeline.ts`).
  *
- * Example: two runs lose different requests, 0.6 s and 0.7 s into the test. The second one gets the cluster's start and the
- * first 0.6 s from the tree, and executes only the rest.
+ * Example: two runs lose different requests, 0.6 s and 0.7 s into the test. The second one gets the cluster's start and
+ * the first 0.6 s from the tree, and executes only the rest.
  */
 import type { BackendCacheEntry } from '../memory.ts'
 import { findSnapshotBudget, type SnapshottingSupervisor } from './saving-supervisor.ts'
@@ -67,9 +67,7 @@ export class Journal implements BackendCacheEntry {
   }
 
   /** Takes the supervisor with the highest rank, unless all ranks are negative. */
-  takeSupervisor(
-    rank: (supervisor: SnapshottingSupervisor) => number,
-  ): SnapshottingSupervisor | undefined {
+  takeSupervisor(rank: (supervisor: SnapshottingSupervisor) => number): SnapshottingSupervisor | undefined {
     const ranks = this.idle.map(rank)
     const best = Math.max(0, ...ranks)
     return ranks.includes(best) ? this.idle.splice(ranks.indexOf(best), 1)[0] : undefined
@@ -81,8 +79,7 @@ export class Journal implements BackendCacheEntry {
     else await supervisor?.close()
     const { idle } = this
     const isTooMuch = () =>
-      idle.length > MAX_SUPERVISORS ||
-      idle.reduce((sum, { bytes }) => sum + bytes, 0) > findSnapshotBudget()
+      idle.length > MAX_SUPERVISORS || idle.reduce((sum, { bytes }) => sum + bytes, 0) > findSnapshotBudget()
     while (idle.length > 1 && isTooMuch()) await idle.shift()!.close()
     if (this.bytes <= MAX_REMEMBERED_BYTES) return
     for (let kept = this.runs; this.bytes > MAX_REMEMBERED_BYTES / 2; ) {

@@ -1,4 +1,7 @@
-/** The layers of the supervisor, as `supervisor/README.md` lists them. The compiler refuses a call that no included header declares. */
+/**
+ * The layers of the supervisor, as `supervisor/README.md` lists them. The compiler refuses a call that no included
+ * header declares.
+ */
 import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -6,8 +9,7 @@ import { withForwardSlashes } from '../../../results/platform.ts'
 
 const folder = join(import.meta.dirname, 'supervisor')
 const read = (path: string): string => readFileSync(join(folder, path), 'utf8')
-const findAll = (text: string, pattern: RegExp): string[] =>
-  Array.from(text.matchAll(pattern), ([, found]) => found!)
+const findAll = (text: string, pattern: RegExp): string[] => Array.from(text.matchAll(pattern), ([, found]) => found!)
 
 /** The lowest first. The files in no folder are the top. */
 const layers = ['guest', ...findAll(read('README.md'), /^\| \[`(\w+)\/`\]/gm).reverse(), '.']
@@ -35,11 +37,7 @@ test('a file includes only headers of its own layer and of lower ones', () => {
   const upward = files.flatMap(({ path, part, code }) =>
     findAll(code, /^#include "([\w/.]*)\/[^/"]+"/gm)
       // The code that runs inside programs needs the constants of the processor, and nothing else.
-      .filter(
-        (other) =>
-          layers.indexOf(other) > layers.indexOf(part) ||
-          (other.startsWith('.') && part !== 'guest'),
-      )
+      .filter((other) => layers.indexOf(other) > layers.indexOf(part) || (other.startsWith('.') && part !== 'guest'))
       .map((other) => `${path} includes ${other}`),
   )
   expect(upward).toEqual([])
@@ -90,7 +88,5 @@ test.each([
 })
 
 test('only one file changes the state of a thread', () => {
-  expect(findWriters('(thread|parent|other|reporter)->(state|deadline)')).toEqual([
-    'tracee/holds.c',
-  ])
+  expect(findWriters('(thread|parent|other|reporter)->(state|deadline)')).toEqual(['tracee/holds.c'])
 })

@@ -34,8 +34,7 @@ export const findPlacement = async (request: ProbeRequest): Promise<Placement> =
   if (whyNotHere === undefined) return {}
   if (choice === 'host') return { obstacle: whyNotHere }
   const { whyNoEngine } = await import('../shared/engine/engine.ts')
-  if ((await whyNoEngine()) !== undefined)
-    return { obstacle: `${whyNotHere}, and no container engine answers` }
+  if ((await whyNoEngine()) !== undefined) return { obstacle: `${whyNotHere}, and no container engine answers` }
   const { tryEngine, whyNotInEngine } = await import('./in-engine/host.ts')
   const refusal = target && (await whyNotInEngine(target))
   if (refusal !== undefined) return { obstacle: refusal }
@@ -53,9 +52,7 @@ const describePlace = ({ remote, capabilities = [], whyNotHere }: Placement): st
 }
 
 /** The line of `schism doctor`. */
-export const checkVirtualTime = async (
-  building: ProbeRequest['building'],
-): Promise<SupportCheck> => {
+export const checkVirtualTime = async (building: ProbeRequest['building']): Promise<SupportCheck> => {
   const find = (hasServers: boolean) => findPlacement({ hasServers, building })
   const check = (state: SupportCheck['state'], says: string) => ({
     name: 'virtual-time',
@@ -63,8 +60,7 @@ export const checkVirtualTime = async (
     says,
   })
   const programs = await find(false)
-  if (programs.obstacle !== undefined)
-    return check('limited', `${programs.obstacle}; programs run in real time`)
+  if (programs.obstacle !== undefined) return check('limited', `${programs.obstacle}; programs run in real time`)
   const servers = await find(true)
   if (servers.obstacle !== undefined)
     return check(

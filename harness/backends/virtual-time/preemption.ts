@@ -8,8 +8,7 @@ import { findNodeIndex, type SupervisedNodes } from './nodes.ts'
 /** The number of integers in a row of the supervisor's log. */
 const LOG_FIELDS = 6
 
-const encodeIntegers = (integers: readonly number[]): Buffer =>
-  Buffer.from(BigInt64Array.from(integers, BigInt).buffer)
+const encodeIntegers = (integers: readonly number[]): Buffer => Buffer.from(BigInt64Array.from(integers, BigInt).buffer)
 
 const decodeIntegers = (bytes: Buffer): readonly number[] =>
   Array.from({ length: bytes.length / 8 }, (_, nth) => Number(bytes.readBigInt64LE(8 * nth)))
@@ -54,8 +53,7 @@ export const createSupervisedPreemption = (nodes: SupervisedNodes, random: Rando
       }
     },
     stop: async () => {
-      for (const name of active)
-        supervisor.send('stop_pauses', { node: findNodeIndex(nodes, name) })
+      for (const name of active) supervisor.send('stop_pauses', { node: findNodeIndex(nodes, name) })
       active.clear()
     },
     read: async (name) => {

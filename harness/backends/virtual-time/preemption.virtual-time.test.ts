@@ -12,8 +12,7 @@ const cwd = mkdtempSync(join(tmpdir(), 'schism-races-'))
 afterAll(() => rmSync(cwd, { recursive: true }))
 
 beforeAll(async () => {
-  const compile = (...flags: string[]) =>
-    execa('cc', ['-O2', '-pthread', ...flags, join(SOURCES, 'ids.c')], { cwd })
+  const compile = (...flags: string[]) => execa('cc', ['-O2', '-pthread', ...flags, join(SOURCES, 'ids.c')], { cwd })
   await compile('-g', '-o', 'ids-c')
   await compile('-static', '-s', '-o', 'ids-stripped')
 })
@@ -45,8 +44,7 @@ const hunt = (program: string, runs: number) => {
   return schism('hunt', program, `--nodes 2 --time-limit 3 --jobs 1 ${limits}`)
 }
 
-const readEpisode = (folder: string) =>
-  JSON.parse(readFileSync(join(folder, 'executed.json'), 'utf8')).executed[0]
+const readEpisode = (folder: string) => JSON.parse(readFileSync(join(folder, 'executed.json'), 'utf8')).executed[0]
 
 const runPlan = async (program: string, plan: object) => {
   const episodes = [{ at: 0, for: 3, fault: 'preempt', plan: { targets: 'all', ms: 20, ...plan } }]
@@ -82,18 +80,15 @@ test.for([
   },
 )
 
-test.for([
-  './ids-c correct',
-  './ids-c spin-lock',
-  './ids-c fork',
-  './ids-stripped correct',
-  './ids-go correct',
-])('%s survives many pauses', async (program, context) => {
-  await prepare(program, context)
-  const { exitCode, healEvidence } = await runPlan(program, {})
-  expect(exitCode).toBe(0)
-  expect(healEvidence.details.pauses.length).toBeGreaterThan(20)
-})
+test.for(['./ids-c correct', './ids-c spin-lock', './ids-c fork', './ids-stripped correct', './ids-go correct'])(
+  '%s survives many pauses',
+  async (program, context) => {
+    await prepare(program, context)
+    const { exitCode, healEvidence } = await runPlan(program, {})
+    expect(exitCode).toBe(0)
+    expect(healEvidence.details.pauses.length).toBeGreaterThan(20)
+  },
+)
 
 test('a place that has moved in a new build stands for its function', async () => {
   const { exitCode, healEvidence } = await runPlan('./ids-c lost-update', {
@@ -115,11 +110,7 @@ test('a hunt lists the functions of Go that no run has reached, but not one that
   await prepare('./ids-go', context)
   const { exitCode, coverage } = await hunt('./ids-go correct', 2)
   expect([exitCode, coverage.faults.preempt]).toEqual([0, 1])
-  expect(coverage.functions.unreached.map((name: string) => name.split('.').at(-1))).toEqual([
-    'read',
-    'write',
-    'Reset',
-  ])
+  expect(coverage.functions.unreached.map((name: string) => name.split('.').at(-1))).toEqual(['read', 'write', 'Reset'])
 })
 
 test('a hunt lists the functions of Node that it has not reached, and never pauses Node', async () => {

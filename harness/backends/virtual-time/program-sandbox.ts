@@ -1,7 +1,8 @@
 /**
- * Decides what a Maelstrom program sees on virtual time. Paths and variables are inputs like any other: they move the stack and
- * change what a runtime allocates. So the project and the home folder are always at the same paths, and the program gets only the
- * variables that it may need. The same seed then gives the same bytes in another folder, for another user and in another shell.
+ * Decides what a Maelstrom program sees on virtual time. Paths and variables are inputs like any other: they move the
+ * stack and change what a runtime allocates. So the project and the home folder are always at the same paths, and the
+ * program gets only the variables that it may need. The same seed then gives the same bytes in another folder, for
+ * another user and in another shell.
  */
 import { existsSync, readdirSync, realpathSync } from 'node:fs'
 import { basename, delimiter, dirname, isAbsolute, join, relative, resolve } from 'node:path'
@@ -16,9 +17,7 @@ export const DATA_FOLDER = '/schism/data'
 const PRIVATE_FOLDERS = ['dev', 'proc', 'sys', 'tmp', 'run', 'schism']
 const SYSTEM_PATH = ['/usr/local/bin', '/usr/bin', '/bin']
 /** Commands that a wrapper script or a shebang is likely to look up in the PATH. */
-const RUNTIMES = 'node bun deno python python3 ruby java bb dotnet erl elixir perl php lua'.split(
-  ' ',
-)
+const RUNTIMES = 'node bun deno python python3 ruby java bb dotnet erl elixir perl php lua'.split(' ')
 
 export const FIXED_VARIABLES = {
   LANG: 'C.UTF-8',
@@ -47,9 +46,7 @@ export interface ProgramSandbox {
 const isInside = (path: string, folder: string): boolean => !relative(folder, path).startsWith('..')
 
 const isLinkOutOf = (folder: string, path: string): boolean =>
-  isInside(path, folder) &&
-  isFile(path) &&
-  !isInside(realpathSync.native(path), realpathSync.native(folder))
+  isInside(path, folder) && isFile(path) && !isInside(realpathSync.native(path), realpathSync.native(folder))
 
 export const planProgramSandbox = (
   argv: readonly string[],
@@ -107,7 +104,9 @@ const findProgram = (argv: readonly string[], cwd: string): string | undefined =
   return files.findLast((file) => isInside(file, cwd)) ?? files.at(-1)
 }
 
-/** The project comes first, because it is often inside the home folder. Runtimes find the user's packages through HOME. */
+/**
+ * The project comes first, because it is often inside the home folder. Runtimes find the user's packages through HOME.
+ */
 const listMovedFolders = (project: string, home = ''): ProgramSandbox['mounts'] => {
   const hasHome = isAbsolute(home) && home !== '/' && existsSync(home)
   return [[project, PROJECT_FOLDER], ...(hasHome ? [[home, HOME_FOLDER] as const] : [])]
@@ -124,17 +123,13 @@ const findProject = (program: string | undefined, cwd: string): string => {
 /** Lists the host's top-level folders. Of /tmp, it lists only the entries that the command or its variables mention. */
 export const listHostFolders = (mentioned: readonly string[]): readonly string[] => {
   const topLevel = readdirSync('/').filter((name) => !PRIVATE_FOLDERS.includes(name))
-  const temporary = mentioned.flatMap(
-    (word) => /(?:^|=)(\/(?:tmp|run)\/[^/]+)/.exec(word)?.[1] ?? [],
-  )
+  const temporary = mentioned.flatMap((word) => /(?:^|=)(\/(?:tmp|run)\/[^/]+)/.exec(word)?.[1] ?? [])
   return [...new Set([...topLevel.map((name) => `/${name}`), ...temporary])].filter(existsSync)
 }
 
 /** Keeps the folders of a PATH that provide a runtime or a word of the command, and adds the system's. */
 const reducePath = (path: string, argv: readonly string[]): readonly string[] => {
   const folders = path.split(delimiter).filter(isAbsolute)
-  const providers = [...RUNTIMES, ...argv].map((name) =>
-    folders.find((folder) => isFile(join(folder, name))),
-  )
+  const providers = [...RUNTIMES, ...argv].map((name) => folders.find((folder) => isFile(join(folder, name))))
   return [...new Set([...folders.filter((folder) => providers.includes(folder)), ...SYSTEM_PATH])]
 }

@@ -16,16 +16,13 @@ import { isInJobContainer } from './in-engine/controller.ts'
 import { DATA_FOLDER, type ProgramSandbox, planProgramSandbox } from './program-sandbox.ts'
 
 /**
- * A message reaches a node this long after its delivery, as through a real pipe. Without a delay, two nodes that answer each
- * other for ever would exchange a hundred thousand messages per virtual second.
+ * A message reaches a node this long after its delivery, as through a real pipe. Without a delay, two nodes that answer
+ * each other for ever would exchange a hundred thousand messages per virtual second.
  */
 const INPUT_DELAY_NS = 100_000
 
 /** @throws EnvironmentError if this host cannot run the supervisor */
-export const supervisedProgramEnvironment = (
-  program: ProgramRun,
-  run: SupervisedRun,
-): Promise<Environment> =>
+export const supervisedProgramEnvironment = (program: ProgramRun, run: SupervisedRun): Promise<Environment> =>
   supervisedEnvironment(run, (world, request) => createCluster(program, world, request))
 
 const locateInSandbox = (node: string): string => `${DATA_FOLDER}/${node}`
@@ -36,8 +33,7 @@ const locateSdkFile = (node: string): string => `/tmp/${node}.assertions.jsonl`
 const announceVariables = ({ variables }: ProgramSandbox, { progress }: ClusterRequest): void => {
   const { passed, withheld } = variables
   if (withheld.length === 0) return
-  const gets =
-    passed.length === 0 ? 'none of your variables' : `only ${passed.join(', ')} of your variables`
+  const gets = passed.length === 0 ? 'none of your variables' : `only ${passed.join(', ')} of your variables`
   progress(`the program gets ${gets}; to pass another, start its command with "env NAME=VALUE"`)
 }
 
@@ -48,11 +44,7 @@ const addCoverageScript = ({ supervisor }: World, sandbox: ProgramSandbox): Prog
   return { ...sandbox, env: withCoverageScript(sandbox.env) }
 }
 
-const createCluster = (
-  program: ProgramRun,
-  world: World,
-  request: ClusterRequest,
-): RunningCluster => {
+const createCluster = (program: ProgramRun, world: World, request: ClusterRequest): RunningCluster => {
   const names = request.system.members(request.nodes).map(({ name }) => name)
   const state: Processes['state'] = (name) => processes.state(name)
   const faults = createSupervisedFaults(
@@ -64,14 +56,7 @@ const createCluster = (
   const planned = planProgramSandbox(program.argv)
   const sandbox = world.code.coversNode ? addCoverageScript(world, planned) : planned
   announceVariables(sandbox, request)
-  const host = new SupervisedHost(
-    world,
-    sandbox,
-    program.argv[0]!,
-    names,
-    faults.disks,
-    request.hasAssertions === true,
-  )
+  const host = new SupervisedHost(world, sandbox, program.argv[0]!, names, faults.disks, request.hasAssertions === true)
   const cluster = createProgramCluster(program, request, host)
   const processes = cluster.processes!
   const wipe: Processes['wipe'] = (wiped) => {
@@ -161,8 +146,7 @@ class SupervisedHost implements ProgramHost {
         owner,
       },
       {
-        onOutput: (fd, bytes) =>
-          (fd === 1 ? listener.onOutput : onErrorOutput)(decoders[fd].write(bytes)),
+        onOutput: (fd, bytes) => (fd === 1 ? listener.onOutput : onErrorOutput)(decoders[fd].write(bytes)),
         onStuck: (reason) => this.world.giveUp(`${node} ${reason}`),
         onCrash: () => {
           isPlanned = true

@@ -1,15 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import {
-  COMMANDS,
-  EVENTS,
-  encodeMessage,
-  type Fields,
-  type Message,
-  MessageReader,
-  QUERIES,
-} from './protocol.ts'
+import { COMMANDS, EVENTS, encodeMessage, type Fields, type Message, MessageReader, QUERIES } from './protocol.ts'
 
 const formatFields = (fields: Fields): string =>
   Object.entries(fields)
@@ -17,23 +9,14 @@ const formatFields = (fields: Fields): string =>
     .join(' ')
 
 const formatRows = (macro: string, table: Record<string, Fields | readonly Fields[]>) =>
-  Object.entries(table).map(
-    ([name, fields]) => `${macro}(${name}, ${[fields].flat().map(formatFields).join(', ')})`,
-  )
+  Object.entries(table).map(([name, fields]) => `${macro}(${name}, ${[fields].flat().map(formatFields).join(', ')})`)
 
 test('schism and the supervisor list the same messages, with the same fields in the same order', () => {
-  const rowsInC = readFileSync(
-    join(import.meta.dirname, 'supervisor/protocol/protocol.def'),
-    'utf8',
-  )
+  const rowsInC = readFileSync(join(import.meta.dirname, 'supervisor/protocol/protocol.def'), 'utf8')
     .replace(/\/\*.*?\*\//gs, '')
     .split(/\r?\n/)
     .filter((line) => line !== '')
-  const rows = [
-    ...formatRows('COMMAND', COMMANDS),
-    ...formatRows('QUESTION', QUERIES),
-    ...formatRows('EVENT', EVENTS),
-  ]
+  const rows = [...formatRows('COMMAND', COMMANDS), ...formatRows('QUESTION', QUERIES), ...formatRows('EVENT', EVENTS)]
   expect(rows.toSorted()).toEqual(rowsInC.toSorted())
 })
 

@@ -1,6 +1,7 @@
 /**
- * The messages between schism and the supervisor. `supervisor/protocol/protocol.def` has the same table and explains each row, and
- * `supervisor/protocol/protocol.h` describes the encoding. Fields travel in the order in which they are listed. All times are in ns.
+ * The messages between schism and the supervisor. `supervisor/protocol/protocol.def` has the same table and explains
+ * each row, and `supervisor/protocol/protocol.h` describes the encoding. Fields travel in the order in which they are
+ * listed. All times are in ns.
  */
 
 interface FieldTypes {
@@ -181,9 +182,7 @@ export interface Message {
 const listFields = (simple: Record<string, Fields>, side: 0 | 1) =>
   new Map([
     ...Object.entries(simple).map(([name, fields]) => [name, Object.entries(fields)] as const),
-    ...Object.entries(QUERIES).map(
-      ([name, sides]) => [name, Object.entries<Fields[string]>(sides[side])] as const,
-    ),
+    ...Object.entries(QUERIES).map(([name, sides]) => [name, Object.entries<Fields[string]>(sides[side])] as const),
   ])
 const SENT_FIELDS = listFields(COMMANDS, 0)
 const RECEIVED_FIELDS = listFields(EVENTS, 1)
@@ -197,10 +196,7 @@ const toBytes = (value: string | readonly string[] | Buffer): Buffer => {
   return Buffer.from(typeof value === 'string' ? value : value.map((text) => `${text}\0`).join(''))
 }
 
-export const encodeMessage = (
-  name: Command | SupervisorQuery,
-  values: Values<Fields>,
-): Buffer[] => {
+export const encodeMessage = (name: Command | SupervisorQuery, values: Values<Fields>): Buffer[] => {
   const contents: Buffer[] = []
   let line: string = name
   for (const [field] of SENT_FIELDS.get(name)!) {

@@ -8,8 +8,7 @@ const MAX_SNAPSHOTS = 12
 const MAX_BYTES = 2 ** 31
 
 /** The memory that the snapshots of one journal may take. Each processor may have a journal. */
-export const findSnapshotBudget = (): number =>
-  Math.min(MAX_BYTES, totalmem() / availableParallelism() / 4)
+export const findSnapshotBudget = (): number => Math.min(MAX_BYTES, totalmem() / availableParallelism() / 4)
 
 export class SnapshottingSupervisor extends SupervisorProcess {
   /** The memory that its snapshots take. */
@@ -48,12 +47,10 @@ export class SnapshottingSupervisor extends SupervisorProcess {
 
   /**
    * Saves the present state, which is that of `step`. Returns why it cannot be saved, or undefined.
-   * @param limit the most bytes that the state may take. It may exceed the budget, which applies only to further snapshots.
+   * @param limit the most bytes that the state may take. It may exceed the budget, which applies only to further
+   * snapshots.
    */
-  async save(
-    step: Step,
-    limit = Math.min(MAX_BYTES, Math.floor(totalmem() / 8)),
-  ): Promise<string | undefined> {
+  async save(step: Step, limit = Math.min(MAX_BYTES, Math.floor(totalmem() / 8))): Promise<string | undefined> {
     const problem = await this.command(encodeMessage('snapshot', { id: ++this.lastId, limit }))
     if (problem !== undefined) return problem
     this.ids.set(step, this.lastId)

@@ -1,9 +1,9 @@
 /**
  * Chooses where a supervisor takes snapshots while it repeats a run. A start that is never repeated costs none.
  *
- * The first one is where the cluster is ready, because every run passes there. Further ones follow the rule for renting skis:
- * a snapshot is taken once the repetitions that it would have saved have cost as much as it does. Costs are counted in system
- * calls, and not in time, so that the same jobs always use the same snapshots.
+ * The first one is where the cluster is ready, because every run passes there. Further ones follow the rule for renting
+ * skis: a snapshot is taken once the repetitions that it would have saved have cost as much as it does. Costs are
+ * counted in system calls, and not in time, so that the same jobs always use the same snapshots.
  */
 import type { Step } from './steps.ts'
 

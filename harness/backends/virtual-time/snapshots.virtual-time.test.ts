@@ -1,12 +1,4 @@
-import {
-  chmodSync,
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { chmodSync, cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { milliseconds } from '../../base/clock.ts'
@@ -14,13 +6,7 @@ import { ensureSupervisor } from './build.ts'
 import { SnapshottingSupervisor } from './saving-supervisor.ts'
 import { Step } from './steps.ts'
 import type { Supervisor } from './supervisor.ts'
-import {
-  type BranchOptions,
-  openJournal,
-  runBranch,
-  runBranches,
-  SHARED,
-} from './testing/branches.ts'
+import { type BranchOptions, openJournal, runBranch, runBranches, SHARED } from './testing/branches.ts'
 import { caseSources, ensureCases } from './testing/cases.ts'
 import { mountHostPrograms, runSupervised } from './testing/supervised.ts'
 
@@ -75,9 +61,7 @@ test('a restore keeps the terminal of a node, with its settings', async () => {
   mkdirSync(join(image, 'tmp'))
   const script = 'stty -echo; timeout --foreground 1 cat; stty > /dev/tty && stty echo && test -t 1'
   const jail = { image, hasTerminal: true }
-  expect(await runBranches(['sh', '-c', script], { jail, onJail: mountHostPrograms })).toEqual(
-    SHARED,
-  )
+  expect(await runBranches(['sh', '-c', script], { jail, onJail: mountHostPrograms })).toEqual(SHARED)
 })
 
 test.each([

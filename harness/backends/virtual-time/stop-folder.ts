@@ -10,10 +10,7 @@ import type { StoppedRun } from '../controls.ts'
 import { connectToController, isInJobContainer } from './in-engine/controller.ts'
 
 /** Creates the folder with the logs, a list of the processes, and each node's files and gdb script. */
-export const createStopFolder = async (
-  folder: string,
-  { nodes, saveLogs }: StoppedRun,
-): Promise<void> => {
+export const createStopFolder = async (folder: string, { nodes, saveLogs }: StoppedRun): Promise<void> => {
   mkdirSync(join(folder, files.logs), { recursive: true })
   await saveLogs(join(folder, files.logs))
   for (const { name, folder: own, pids } of nodes) {
@@ -25,20 +22,13 @@ export const createStopFolder = async (
     const script = [`set sysroot /proc/${pid}/root`, `file /proc/${pid}/exe`, `attach ${pid}`]
     writeFileSync(join(folder, name, 'gdb'), `${script.join('\n')}\n`)
   }
-  const readArgv = (pid: number): string =>
-    readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ').trim()
-  const rows = nodes.flatMap(({ name, pids }) =>
-    pids.map((pid) => `${name} ${pid} ${readArgv(pid)}\n`),
-  )
+  const readArgv = (pid: number): string => readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ').trim()
+  const rows = nodes.flatMap(({ name, pids }) => pids.map((pid) => `${name} ${pid} ${readArgv(pid)}\n`))
   writeFileSync(join(folder, 'processes'), maskSecrets(rows.join('')))
 }
 
 /** Runs the command, or else an interactive shell, and returns its exit code. An abort hangs the shell up. */
-export const runShell = async (
-  command: string | undefined,
-  cwd: string,
-  signal: AbortSignal,
-): Promise<number> => {
+export const runShell = async (command: string | undefined, cwd: string, signal: AbortSignal): Promise<number> => {
   if (isInJobContainer()) return connectToController().call('runShell', { command, cwd }, signal)
   const options = { cwd, env: { ...process.env, SCHISM_CWD: process.cwd() } }
   const shell =

@@ -82,7 +82,9 @@ export class SupervisorProcess {
     return this.closed
   }
 
-  /** Answers the supervisor's request for code locations to probe. No caller needs that request, so the reply omits it. */
+  /**
+   * Answers the supervisor's request for code locations to probe. No caller needs that request, so the reply omits it.
+   */
   private sendPlaces({ values }: Message): void {
     try {
       sendPlaces(`/proc/${this.pid}/root/proc`, values as EventFields<'find_places'>)

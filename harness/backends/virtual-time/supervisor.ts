@@ -1,6 +1,7 @@
 /**
  * Starts the supervisor and speaks its protocol (`protocol.ts`). schism and the supervisor take turns on one virtual
- * clock: schism runs its events for an instant, and then lets the process trees run until its next event or their next output.
+ * clock: schism runs its events for an instant, and then lets the process trees run until its next event or their next
+ * output.
  */
 import { constants, totalmem } from 'node:os'
 import { EnvironmentError } from '../../base/errors.ts'
@@ -30,7 +31,9 @@ export interface SupervisorOptions {
   readonly startDate?: Date | undefined
   /** How much processor time a thread may use without a system call. */
   readonly spinLimitMs?: number
-  /** The file that gets one line for each step: the time, the process tree, the thread, the call, and the digest so far. */
+  /**
+   * The file that gets one line for each step: the time, the process tree, the thread, the call, and the digest so far.
+   */
   readonly traceFile?: string | undefined
   /** Lets the run share its beginning with the journal's earlier runs. A traced run shares nothing. */
   readonly journal?: Journal | undefined
@@ -72,7 +75,10 @@ export interface TreeSpec {
   readonly env: Readonly<Record<string, string>>
   /** The working folder, as a path in the sandbox. */
   readonly folder: string
-  /** The node that `replay --stop-at` lists the process tree under, and the folder in the sandbox with that node's files. */
+  /**
+   * The node that `replay --stop-at` lists the process tree under, and the folder in the sandbox with that node's
+   * files.
+   */
   readonly owner?: { readonly name: string; readonly folder: string }
 }
 
@@ -104,7 +110,10 @@ type Handlers = { [E in Event]?: (fields: EventFields<E>, time: number) => void 
 export const FIXED_START_DATE = new Date('2030-01-01T00:00:00Z')
 
 const SPIN_LIMIT_MS = 10_000
-/** The memory that a node sees. Programs size their heaps by it, so hosts of about the same size must give the same number. */
+/**
+ * The memory that a node sees. Programs size their heaps by it, so hosts of about the same size must give the same
+ * number.
+ */
 export const NODE_MEMORY_GB = Math.min(8, Math.max(1, Math.round(totalmem() / 2 / 2 ** 30)))
 /** Where the supervisor mounts the root folder of the process trees. */
 export const SANDBOX = '/sys'
@@ -123,9 +132,7 @@ export const findSignalNumber = (name: string): number => {
 }
 
 const nameSignal = (number: number): NodeJS.Signals | null =>
-  (Object.entries(constants.signals).find(
-    ([, value]) => value === number,
-  )?.[0] as NodeJS.Signals) ?? null
+  (Object.entries(constants.signals).find(([, value]) => value === number)?.[0] as NodeJS.Signals) ?? null
 
 export class Supervisor implements ClockedProcess {
   /** Two runs with the same digest took the same steps at the same times, and printed the same bytes. */
@@ -156,8 +163,7 @@ export class Supervisor implements ClockedProcess {
     const argv = [`${seed}`, `${spinLimitMs}`, ...(traceFile === undefined ? [] : [traceFile])]
     this.timeline = new Timeline(executable, argv, traceFile === undefined ? journal : undefined)
     this.startDate = options.startDate ?? FIXED_START_DATE
-    if (options.startDate)
-      this.send('set_start_date', { seconds: options.startDate.getTime() / 1000 })
+    if (options.startDate) this.send('set_start_date', { seconds: options.startDate.getTime() / 1000 })
   }
 
   /**
@@ -175,8 +181,8 @@ export class Supervisor implements ClockedProcess {
   }
 
   /**
-   * Converts a path in the sandbox to a path under which this process can reach the file. It changes at a dead end. In a run
-   * with a journal, only the functions of `changeFiles` and `readFiles` may call it.
+   * Converts a path in the sandbox to a path under which this process can reach the file. It changes at a dead end. In
+   * a run with a journal, only the functions of `changeFiles` and `readFiles` may call it.
    */
   toHostPath(path: string): string {
     return `/proc/${this.timeline.pid}/root${SANDBOX}${path}`
@@ -192,8 +198,8 @@ export class Supervisor implements ClockedProcess {
   }
 
   /**
-   * Reads the sandbox's files, or takes what an earlier run has read here. `use` gets the result at the present virtual time,
-   * and usually at once. `name` and `read` are as for `changeFiles`.
+   * Reads the sandbox's files, or takes what an earlier run has read here. `use` gets the result at the present virtual
+   * time, and usually at once. `name` and `read` are as for `changeFiles`.
    */
   async readFiles<T>(name: string, read: () => T, use: (value: T) => void): Promise<void> {
     const later = this.timeline.readFiles(name, read, use)
@@ -205,7 +211,7 @@ export class Supervisor implements ClockedProcess {
     this.timeline.markReady()
   }
 
-  /** Takes a snapshot for later runs with the same journal. Returns why the present state cannot be saved, or undefined. */
+  /** Takes a snapshot for later runs with the same journal. Returns why it cannot, or undefined. */
   save(): Promise<string | undefined> {
     return this.timeline.save()
   }
@@ -276,8 +282,8 @@ export class Supervisor implements ClockedProcess {
   }
 
   /**
-   * Stops all process trees, so that a debugger can attach to them. If the run goes on, it does so with other processes.
-   * Returns the nodes that have had a process tree.
+   * Stops all process trees, so that a debugger can attach to them. If the run goes on, it does so with other
+   * processes. Returns the nodes that have had a process tree.
    */
   async release(): Promise<readonly StoppedNode[]> {
     if (this.options.journal !== undefined) await this.save()
@@ -297,7 +303,7 @@ export class Supervisor implements ClockedProcess {
     }))
   }
 
-  /** From now on, a turn that takes long fails with `reason`. Otherwise an interrupt would wait for a thread that spins. */
+  /** From now on, a long turn fails with `reason`. Otherwise an interrupt would wait for a thread that spins. */
   limitTurns(reason: Error): void {
     let last = this.turn
     const timer = setInterval(() => {
@@ -311,8 +317,8 @@ export class Supervisor implements ClockedProcess {
   }
 
   /**
-   * Kills all process trees and removes the sandbox, unless the journal keeps them. Returns what the supervisor has printed,
-   * which is nothing if all is well.
+   * Kills all process trees and removes the sandbox, unless the journal keeps them. Returns what the supervisor has
+   * printed, which is nothing if all is well.
    */
   close(): Promise<string> {
     this.scheduler.companion = undefined
@@ -371,15 +377,11 @@ export class Supervisor implements ClockedProcess {
     backlog: ({ tree, size }) => {
       this.trees.get(tree)!.backlogBytes = size
     },
-    output: ({ tree, fd, bytes }, time) =>
-      this.notify(tree, time, (listener) => listener.onOutput(fd as 1 | 2, bytes)),
-    stuck: ({ tree, reason }, time) =>
-      this.notify(tree, time, (listener) => listener.onStuck(reason)),
+    output: ({ tree, fd, bytes }, time) => this.notify(tree, time, (listener) => listener.onOutput(fd as 1 | 2, bytes)),
+    stuck: ({ tree, reason }, time) => this.notify(tree, time, (listener) => listener.onStuck(reason)),
     crash: ({ tree }, time) => this.notify(tree, time, (listener) => listener.onCrash?.()),
     exit: ({ tree, code }, time) => {
-      this.notify(tree, time, (listener) =>
-        listener.onExit(code < 0 ? null : code, nameSignal(-code)),
-      )
+      this.notify(tree, time, (listener) => listener.onExit(code < 0 ? null : code, nameSignal(-code)))
       this.trees.delete(tree)
     },
   }

@@ -1,4 +1,6 @@
-/** The systems and the faults that `--backend virtual-time` supports. Everything else is refused before a run starts. */
+/**
+ * The systems and the faults that `--backend virtual-time` supports. Everything else is refused before a run starts.
+ */
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { ClockScope } from '../../plugin/capabilities/clocks.ts'
 import type { ContainerSettings } from '../../plugin/container.ts'
@@ -8,8 +10,8 @@ import { processAbilities } from '../shared/maelstrom/abilities.ts'
 import { listPlaceholderSpecs } from '../shared/placeholder-specs.ts'
 
 /**
- * A system can repeat exactly and still behave wrongly under the supervisor. So a built-in system is listed only if its runs
- * agree with those in containers, which `agreement.virtual-time.docker.test.ts` tests.
+ * A system can repeat exactly and still behave wrongly under the supervisor. So a built-in system is listed only if its
+ * runs agree with those in containers, which `agreement.virtual-time.docker.test.ts` tests.
  */
 export const SUPERVISED_SYSTEMS: readonly string[] = [
   'bullmq',
@@ -63,9 +65,7 @@ const serverAbilities: readonly Ability[] = [
   'freezer',
 ]
 
-export const listSupervisedAbilities = ({
-  program,
-}: Pick<Target, 'program'>): readonly Ability[] => [
+export const listSupervisedAbilities = ({ program }: Pick<Target, 'program'>): readonly Ability[] => [
   ...(program ? processAbilities : serverAbilities),
   'clock',
   'preemption',

@@ -27,8 +27,7 @@ const readDone = (reply: Reply): RunStepResult => {
   return { time, ...(values as EventFields<'done'>) }
 }
 
-const measure = (value: unknown): number =>
-  typeof value === 'string' || Buffer.isBuffer(value) ? value.length : 0
+const measure = (value: unknown): number => (typeof value === 'string' || Buffer.isBuffer(value) ? value.length : 0)
 
 const measureReply = (reply: Reply): number =>
   reply
@@ -145,9 +144,7 @@ export class Timeline {
   async close(): Promise<string> {
     const { supervisor } = this
     this.isLive = false
-    this.closing ??= this.isShared
-      ? this.journal.endRun(supervisor)
-      : Promise.resolve(supervisor?.close())
+    this.closing ??= this.isShared ? this.journal.endRun(supervisor) : Promise.resolve(supervisor?.close())
     await this.closing
     return supervisor?.errors ?? ''
   }
@@ -237,9 +234,7 @@ export class Timeline {
   /** Returns the index of the step whose state the supervisor has then. */
   private async prepareSupervisor(): Promise<number> {
     const findBase = (one: SnapshottingSupervisor): number =>
-      one.deadEnds === this.deadEnds && !this.avoidsSnapshots
-        ? this.path.findLastIndex((step) => one.has(step))
-        : -1
+      one.deadEnds === this.deadEnds && !this.avoidsSnapshots ? this.path.findLastIndex((step) => one.has(step)) : -1
     this.requireOpen()
     this.supervisor ??= this.journal.takeSupervisor(findBase)
     const base = this.supervisor === undefined ? -1 : findBase(this.supervisor)

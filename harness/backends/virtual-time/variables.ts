@@ -1,7 +1,7 @@
 /**
- * Chooses the user's environment variables that reach a program on virtual time, or a job container. Each variable moves the stack, so
- * passing all would give other bytes in another shell, and would send secrets to the engine. But dropping `BUG=1` from
- * `BUG=1 schism test --program …` would test something else than the user thinks.
+ * Chooses the user's environment variables that reach a program on virtual time, or a job container. Each variable
+ * moves the stack, so passing all would give other bytes in another shell, and would send secrets to the engine. But
+ * dropping `BUG=1` from `BUG=1 schism test --program …` would test something else than the user thinks.
  */
 import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, extname, join } from 'node:path'
@@ -15,7 +15,9 @@ const RUNTIME_SETTINGS =
 const RUNTIME_PLACES =
   /^(LD_LIBRARY_PATH|VIRTUAL_ENV|NODE_(PATH|OPTIONS)|JAVA_HOME|PYTHONHOME|(GEM|BUNDLE|PYENV|RBENV|ASDF|DOTNET)_\w+)$/
 
-/** For each place that gets variables: those that it never gets, and those that it gets even if no file mentions them. */
+/**
+ * For each place that gets variables: those that it never gets, and those that it gets even if no file mentions them.
+ */
 const RULES = {
   program: {
     // Runtimes mention the variables of the user's session without needing them.
@@ -36,7 +38,10 @@ const MAX_LISTED_FOLDERS = 300
 const MAX_SEARCHED_FILES = 300
 
 export interface ProgramVariables {
-  /** The names of the user's variables that the program gets, and of those that it does not. The session's are in neither. */
+  /**
+   * The names of the user's variables that the program gets, and of those that it does not. The session's are in
+   * neither.
+   */
   readonly passed: readonly string[]
   readonly withheld: readonly string[]
 }
@@ -91,7 +96,10 @@ const listSources = (roots: readonly string[], limit: number): readonly string[]
 
 const splitWords = (text: string): readonly string[] => text.match(/[\p{L}\d]+/gu) ?? []
 
-/** A file, with the words that a text needs to import it, in any language: those of its name, and from elsewhere also of its folder. */
+/**
+ * A file, with the words that a text needs to import it, in any language: those of its name, and from elsewhere also of
+ * its folder.
+ */
 const describeImport = (path: string) => {
   const name = basename(path, extname(path))
   const folder = dirname(path)

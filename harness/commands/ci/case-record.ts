@@ -4,12 +4,7 @@ import { backendTraits } from '../../../results/backends.ts'
 import { type CaseRecord, toCaseResult } from '../../../results/ci/record.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { describeOtherMachine } from '../../../results/machine.ts'
-import {
-  type Conclusion,
-  deriveConclusion,
-  exitCodeOf,
-  type Reason,
-} from '../../../results/outcome.ts'
+import { type Conclusion, deriveConclusion, exitCodeOf, type Reason } from '../../../results/outcome.ts'
 import { relativePath } from '../../../results/platform.ts'
 import { describeResult, type RunResult } from '../../executor/executor.ts'
 import { type CombinedConclusion, concludeRuns } from '../../judge/conclusions.ts'
@@ -24,8 +19,8 @@ export const deriveOutcomeFields = ({ outcome, reasons }: Conclusion) => ({
 })
 
 /**
- * Computes the outcome of a case from its run. If the case replays a finding of a real bug, a valid run passes: the bug is
- * fixed.
+ * Computes the outcome of a case from its run. If the case replays a finding of a real bug, a valid run passes: the bug
+ * is fixed.
  */
 export const concludeCase = (one: Case, result: RunResult): CombinedConclusion => {
   const { run, finding } = one
@@ -33,9 +28,7 @@ export const concludeCase = (one: Case, result: RunResult): CombinedConclusion =
   const isGone = finding !== undefined && run.expect === undefined && summary.outcome === 'valid'
   if (!isGone) return summary
   const difference = compareWithFinding(one, result)
-  const expected = difference
-    ? `not found with other seeds either; ${difference}`
-    : 'no longer reproduces'
+  const expected = difference ? `not found with other seeds either; ${difference}` : 'no longer reproduces'
   return { ...summary, expected }
 }
 
@@ -53,8 +46,7 @@ export const recordCase = (
   summary = concludeCase(one, result),
 ): CaseRecord => {
   const { run = one.run, report } = result
-  const detail =
-    summary.outcome === 'valid' ? undefined : report && stripVTControlCharacters(report.text)
+  const detail = summary.outcome === 'valid' ? undefined : report && stripVTControlCharacters(report.text)
   return {
     ...describeCase({ ...one, run }),
     ...deriveOutcomeFields(summary),
@@ -64,9 +56,7 @@ export const recordCase = (
       rules: result.verdict.rules,
       expected: summary.expected,
       detail,
-      run:
-        result.folder &&
-        (folder === undefined ? result.folder : relativePath(folder, result.folder)),
+      run: result.folder && (folder === undefined ? result.folder : relativePath(folder, result.folder)),
     }),
     tookMs: Math.round(result.tookMs),
     retried: [],
@@ -75,11 +65,7 @@ export const recordCase = (
 }
 
 /** The record of a case that never started, or that was stopped without a result. */
-export const recordCaseNotRun = (
-  one: Case,
-  says: string,
-  more: readonly Reason[] = [],
-): CaseRecord => ({
+export const recordCaseNotRun = (one: Case, says: string, more: readonly Reason[] = []): CaseRecord => ({
   ...describeCase(one),
   ...deriveOutcomeFields(deriveConclusion([...more, { code: 'not-run', message: says }])),
   says,

@@ -18,13 +18,7 @@ import { looksLikeFile } from '../../judge/user-file.ts'
 import { listFilesToLoad, mapFiles } from '../../run/own-files.ts'
 import { planRun } from '../../run/plan.ts'
 import { findingToRequest, listChangesSinceFinding, readFinding } from '../../run/request.ts'
-import {
-  formatCode,
-  isSubsetOfCode,
-  listExternalCode,
-  listTextOptions,
-  privilegeWarning,
-} from '../../run/trust.ts'
+import { formatCode, isSubsetOfCode, listExternalCode, listTextOptions, privilegeWarning } from '../../run/trust.ts'
 import { hasSeededBug } from '../../search/minimize/finding.ts'
 import { type ResolvedSystem, resolveSystem } from '../../targets/resolve.ts'
 import { type Case, type CaseContext, findBackendPreferences, withErrorPrefix } from './case.ts'
@@ -98,12 +92,7 @@ const moveFiles = (entry: MatrixEntry, resolvePath: CaseContext['resolvePath']):
   }
 }
 
-const listFiles = ({
-  workload,
-  faults = [],
-  template = [],
-  plugIns = [],
-}: MatrixEntry): UserPlugInFiles => {
+const listFiles = ({ workload, faults = [], template = [], plugIns = [] }: MatrixEntry): UserPlugInFiles => {
   const naming = [{ faults: faults.flat() }, ...template.map((one) => ({ template: one }))]
   const named = naming.flatMap((parameters) => listFilesToLoad(parameters).plugIns ?? [])
   return {
@@ -113,8 +102,8 @@ const listFiles = ({
 }
 
 /**
- * Finds the configured system on which to replay a finding. If several entries test that system, prefers an entry with all
- * the plug-ins that the finding uses.
+ * Finds the configured system on which to replay a finding. If several entries test that system, prefers an entry with
+ * all the plug-ins that the finding uses.
  */
 const findEntrySystem = (
   { system, workload, checkers = [], schedule }: FindingPlan,
@@ -129,18 +118,14 @@ const findEntrySystem = (
 }
 
 /** The backend that a finding needs in order to reproduce. Returns undefined if the configuration may choose. */
-const findOwnBackend = async (
-  plan: FindingPlan,
-  entries: readonly Case[],
-): Promise<BackendName | undefined> => {
+const findOwnBackend = async (plan: FindingPlan, entries: readonly Case[]): Promise<BackendName | undefined> => {
   const { backend } = plan
   if (backend === undefined) return undefined
   // Whoever wrote a finding must not move the images of the user's system out of their containers.
   const configured = entries.filter(
     ({ run }) => run.system === plan.system && run.userSystem !== undefined && !testsProgram(run),
   )
-  if (configured.length > 0 && configured.every(({ run }) => run.backend !== backend))
-    return configured[0]!.run.backend
+  if (configured.length > 0 && configured.every(({ run }) => run.backend !== backend)) return configured[0]!.run.backend
   const own = backends[backend]
   // A backend that the configuration chooses may be unable to run a program, or to repeat the finding exactly.
   const isNeeded = own.dependsOnMachine || own.kinds.includes('program')
@@ -158,11 +143,9 @@ const makeFindingCase = async (
   const plan = readFinding(planFile, { followsLinks: false })
   if (plan === undefined) throw new UsageError('not a finding')
   const system =
-    findEntrySystem(plan, own) ??
-    (await resolveSystem(requireName(plan), { catalog: context.catalog, folder }))
+    findEntrySystem(plan, own) ?? (await resolveSystem(requireName(plan), { catalog: context.catalog, folder }))
   const { catalog, spec } = system
-  for (const difference of listChangesSinceFinding(plan, catalog))
-    context.warn(`${folder}: ${difference}`)
+  for (const difference of listChangesSinceFinding(plan, catalog)) context.warn(`${folder}: ${difference}`)
   const { anomaly, others = [] } = plan.violates
   const isSimulated = backends[plan.backend ?? 'sim'].isInMemory === true
   const request = {
@@ -171,15 +154,11 @@ const makeFindingCase = async (
     planFile,
     ...(hasSeededBug(plan) && { expect: [anomaly, ...others].join(',') }),
   }
-  const preferences = findBackendPreferences(
-    system,
-    await findOwnBackend(plan, entries),
-    isSimulated,
-    context,
-  )
+  const preferences = findBackendPreferences(system, await findOwnBackend(plan, entries), isSimulated, context)
   const wanted = await chooseBackend({ target: system }, preferences)
   let run = planRun({ ...request, backend: wanted }, catalog)
-  // A finding may need more than the configured backend offers, such as a trigger on messages. It must still be replayed.
+  // A finding may need more than the configured backend offers, such as a trigger on messages. It must still be
+  // replayed.
   const demand = toRunRequirements(run, system)
   const refusal = backends[wanted].refuse(demand)
   if (refusal !== undefined) {
@@ -206,20 +185,18 @@ const makeFindingCase = async (
  */
 const requireName = ({ system, userSystem }: SystemSpec): string => {
   if (userSystem === undefined && !looksLikeFile(system)) return system
-  throw new UsageError(
-    `this is a finding of your own system ${system}: add an entry with that name to "runs"`,
-  )
+  throw new UsageError(`this is a finding of your own system ${system}: add an entry with that name to "runs"`)
 }
 
-/** Rejects a finding that would run code that the configuration does not name: an image, node commands, or an option. */
+/**
+ * Rejects a finding that would run code that the configuration does not name: an image, node commands, or an option.
+ */
 const requireConfigured = (run: RunRecord, entries: readonly Case[], catalog: Catalog): void => {
   const list = (spec: RunRecord) => [...listExternalCode(spec), ...listTextOptions(spec, catalog)]
   const named = entries.flatMap((one) => (one.run.system === run.system ? list(one.run) : []))
   const missing = list(run).filter((code) => !named.some((one) => isSubsetOfCode(code, one)))
   if (missing.length === 0) return
-  const what = missing.some(({ kind, statements }) => kind === 'workload' && statements)
-    ? 'its plan'
-    : 'it'
+  const what = missing.some(({ kind, statements }) => kind === 'workload' && statements) ? 'its plan' : 'it'
   throw new UsageError(
     `this finding runs code that the configuration does not name (${missing.map(formatCode).join(' ')}): ` +
       `if you trust it, add an entry of ${run.system} with ${what} to "runs"${privilegeWarning(missing)}`,

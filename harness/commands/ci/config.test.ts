@@ -45,9 +45,7 @@ describe('a configuration', () => {
       runs: [{ system: 'etcd', nodes: 5, plan: ['kill.json', 'crash.json'] }],
     })
     expect(cases.map(({ run }) => run.backend)).toEqual(['docker', 'virtual-time'])
-    expect(remarks.splice(0)).toContainEqual(
-      expect.stringMatching(/^etcd: using --backend virtual-time/),
-    )
+    expect(remarks.splice(0)).toContainEqual(expect.stringMatching(/^etcd: using --backend virtual-time/))
   })
 
   test('replays a finding on its own backend if the configured one refuses it', async () => {
@@ -123,9 +121,7 @@ describe('a configuration', () => {
     const [last] = cases.slice(-1)
     expect(last).toMatchObject({ run: { backend: 'docker' }, place: 'runs.0' })
     const known = cases.slice(0, -1)
-    expect(known.every(({ finding, run }) => finding !== undefined && run.backend === 'sim')).toBe(
-      true,
-    )
+    expect(known.every(({ finding, run }) => finding !== undefined && run.backend === 'sim')).toBe(true)
     const expected = (name: string) => known.find((one) => one.name === name)?.run.expect
     expect(expected('finding raft RA3')).toBe('stale-read')
     expect(expected('finding primary-backup set-lost-1121')).toBeUndefined()
@@ -183,27 +179,15 @@ describe('an invalid configuration', () => {
     [{ runs: [run], backend: 'cloud' }, /^backend: /],
     [[], /expected object/],
     [{ runs: [{ system: 'rafd' }] }, 'runs.0: unknown system "rafd"; did you mean "raft"?'],
-    [
-      { runs: [run, { ...run, workload: 'sets' }] },
-      'runs.1: unknown workload "sets"; did you mean "set"?',
-    ],
-    [
-      { runs: [{ ...run, faults: 'partitoin' }] },
-      /runs\.0: unknown fault "partitoin"; did you mean/,
-    ],
+    [{ runs: [run, { ...run, workload: 'sets' }] }, 'runs.1: unknown workload "sets"; did you mean "set"?'],
+    [{ runs: [{ ...run, faults: 'partitoin' }] }, /runs\.0: unknown fault "partitoin"; did you mean/],
     [
       { runs: [{ ...run, workload: 'lock' }] },
       /runs\.0: workload lock needs a client for the data type lock, which raft does not have/,
     ],
     [{ runs: [{ ...run, nodes: 99 }] }, /runs\.0: --nodes 99: raft runs with/],
-    [
-      { runs: [{ ...run, options: { bug: 'RA99' } }] },
-      /runs\.0: --option bug=RA99: expected none or/,
-    ],
-    [
-      { runs: [{ ...run, expect: 'nothing' }] },
-      /runs\.0\.expect: expected violation or violation:ANOMALY/,
-    ],
+    [{ runs: [{ ...run, options: { bug: 'RA99' } }] }, /runs\.0: --option bug=RA99: expected none or/],
+    [{ runs: [{ ...run, expect: 'nothing' }] }, /runs\.0\.expect: expected violation or violation:ANOMALY/],
     [
       { runs: [{ ...run, faults: 'kill', plan: relative(folder, ofRaft) }] },
       'runs.0: plan and faults cannot be combined: choose one',
@@ -240,10 +224,7 @@ describe('a configuration file', () => {
   test('may be written in JSON, JavaScript or TypeScript', async () => {
     const json = await loadConfig(file('a.json', JSON.stringify(config)))
     const ts = await loadConfig(
-      file(
-        'a.ts',
-        `const system: string = 'raft'\nexport default { runs: [{ system }] } satisfies object`,
-      ),
+      file('a.ts', `const system: string = 'raft'\nexport default { runs: [{ system }] } satisfies object`),
     )
     const js = await loadConfig(file('a.mjs', `export default ${JSON.stringify(config)}`))
     expect(ts.config).toEqual(json.config)

@@ -24,19 +24,14 @@ import { formatDidYouMean } from '../../base/suggestion.ts'
 import type { WorkloadName } from '../../plugin/names.ts'
 import { formatFirstIssue } from '../../run/schedule/check.ts'
 
-type OneOrMore<T extends z.ZodType> = z.ZodType<
-  readonly z.output<T>[],
-  z.input<T> | readonly z.input<T>[]
->
+type OneOrMore<T extends z.ZodType> = z.ZodType<readonly z.output<T>[], z.input<T> | readonly z.input<T>[]>
 
 /** Accepts a value or a list; returns a list. */
 const oneOrMore = <T extends z.ZodType>(one: T): OneOrMore<T> =>
   z.union([one.transform((value) => [value]), z.array(one).min(1)]) as unknown as OneOrMore<T>
 
 /** Builds a schema from the parser of a command-line option. The value may be a string, a number or a boolean. */
-export const schemaFromParser = <Value>(
-  parse: (text: string) => { value: unknown } | { problem: string },
-) =>
+export const schemaFromParser = <Value>(parse: (text: string) => { value: unknown } | { problem: string }) =>
   z.unknown().transform((given, context) => {
     const isPlain = ['string', 'number', 'boolean'].includes(typeof given)
     const parsed = parse(isPlain ? String(given) : '')
@@ -70,8 +65,7 @@ const ciSettings = {
   },
 } as const satisfies Readonly<Record<string, OptionDeclaration>>
 
-const whole = ({ min, max }: { readonly min: number; readonly max: number }) =>
-  z.number().int().min(min).max(max)
+const whole = ({ min, max }: { readonly min: number; readonly max: number }) => z.number().int().min(min).max(max)
 
 const seed = whole({ min: 0, max: MAX_SEED })
 
@@ -88,7 +82,8 @@ const systemKinds = [
 ] as const
 
 /**
- * The `system` field of an entry. A user's system may include a `promise`, which is split off because it is a run parameter.
+ * The `system` field of an entry. A user's system may include a `promise`, which is split off because it is a run
+ * parameter.
  */
 export const entrySystem = z.union([z.string(), ...systemKinds]).transform((system) => {
   if (typeof system === 'string') return { given: system, promise: undefined }
@@ -99,10 +94,7 @@ export const entrySystem = z.union([z.string(), ...systemKinds]).transform((syst
 export type WrittenSystem = z.input<typeof entrySystem>
 
 /** The type that a configuration file may use for a parameter. */
-export type Written<
-  Name extends ParameterName,
-  D = (typeof runParameters)[Name],
-> = Name extends 'workload'
+export type Written<Name extends ParameterName, D = (typeof runParameters)[Name]> = Name extends 'workload'
   ? WorkloadName | `${string}/${string}`
   : D extends { readonly choices: readonly (infer Choice)[] }
     ? Choice
@@ -135,7 +127,9 @@ export const plugInOptions = z.record(
 )
 
 const entryFields = {
-  /** A system from `schism list`, the path of a file that exports one, services of a compose file, a program, or hosts. */
+  /**
+   * A system from `schism list`, the path of a file that exports one, services of a compose file, a program, or hosts.
+   */
   system: oneOrMore(entrySystem),
   ...parameterFields,
   /** Files that export your own faults, checkers, workloads or templates, as for `--plug-in`. */
@@ -155,9 +149,7 @@ const configFields = {
   /** Folders of findings to replay first. */
   findings: oneOrMore(z.string()).optional(),
   /** Time limit for all cases; default: none. */
-  budget: (
-    schemaFromParser((text) => parseOption(budget, text)) as z.ZodType<number, string | number>
-  ).optional(),
+  budget: (schemaFromParser((text) => parseOption(budget, text)) as z.ZodType<number, string | number>).optional(),
   /** The result of cases that did not fit into the budget. */
   unfinished: z.enum(ciSettings.unfinished.choices).default('unknown'),
   /** Number of parallel cases. Default: one per core in simulations, one with containers. */
@@ -176,10 +168,7 @@ const configFields = {
 
 const config = z
   .strictObject(configFields)
-  .refine(
-    ({ runs, findings }) => runs.length > 0 || findings !== undefined,
-    'expected runs or findings',
-  )
+  .refine(({ runs, findings }) => runs.length > 0 || findings !== undefined, 'expected runs or findings')
 export type CiConfig = z.infer<typeof config>
 /** A configuration file's content, in which fields with defaults are optional. */
 export type CiOptions = z.input<typeof config>
@@ -190,9 +179,7 @@ export type CiOptions = z.input<typeof config>
  * @throws UsageError for the first problem
  */
 export const readConfig = (source: string, found: unknown): CiConfig =>
-  parseSettings(source, config, renameInEntries(found), (place) =>
-    place[0] === 'runs' ? entryFields : configFields,
-  )
+  parseSettings(source, config, renameInEntries(found), (place) => (place[0] === 'runs' ? entryFields : configFields))
 
 /** Lets entries keep the former name of `backend`. */
 const renameInEntries = (found: unknown): unknown => {
@@ -233,10 +220,7 @@ interface UnknownKey {
 }
 
 /** Finds the first unknown key, also within unions. */
-const unknownKey = (
-  issues: readonly z.core.$ZodIssue[],
-  around: readonly PropertyKey[],
-): UnknownKey | undefined => {
+const unknownKey = (issues: readonly z.core.$ZodIssue[], around: readonly PropertyKey[]): UnknownKey | undefined => {
   for (const issue of issues) {
     const place = [...around, ...issue.path]
     if (issue.code === 'unrecognized_keys') return { place, key: issue.keys[0]! }

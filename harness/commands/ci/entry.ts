@@ -2,16 +2,8 @@
 
 import { pluralize } from '../../../results/report/text.ts'
 import type { RunRecord } from '../../../results/run.ts'
-import {
-  parameterNames,
-  type RunParameters,
-  toConfigName,
-} from '../../../results/run-parameters.ts'
-import {
-  planOnBackend,
-  requireCompatibleBackend,
-  toRunRequirements,
-} from '../../backends/choose.ts'
+import { parameterNames, type RunParameters, toConfigName } from '../../../results/run-parameters.ts'
+import { planOnBackend, requireCompatibleBackend, toRunRequirements } from '../../backends/choose.ts'
 import { hasReference } from '../../base/secret-references.ts'
 import { planRun } from '../../run/plan.ts'
 import { deriveRunRequirements, makeRequest, type RunRequest } from '../../run/request.ts'
@@ -75,9 +67,7 @@ const nameCase = (request: RunRequest, entry: MatrixEntry, run: RunRecord): stri
   const named = ['workload', 'template', 'faults', 'backend', 'nodes', 'expect', 'seed']
   const listed = parameterNames.flatMap((name) => {
     const values = name === 'seed' ? [] : (entry[toConfigName(name)] ?? [])
-    return named.includes(name) || values.length < 2
-      ? []
-      : [`${toConfigName(name)} ${request[name]}`]
+    return named.includes(name) || values.length < 2 ? [] : [`${toConfigName(name)} ${request[name]}`]
   })
   const parts = [
     system,
@@ -87,8 +77,7 @@ const nameCase = (request: RunRequest, entry: MatrixEntry, run: RunRecord): stri
     ...listed,
     // For a secret, show the run's `{env:NAME}` reference and not the value.
     ...Object.entries(entry.options ?? {}).map(
-      ([name, value]) =>
-        `${name}=${hasReference(run.options[name] ?? '') ? run.options[name] : value}`,
+      ([name, value]) => `${name}=${hasReference(run.options[name] ?? '') ? run.options[name] : value}`,
     ),
     entry.backend === undefined ? '' : request.backend,
     `seed ${seed}`,

@@ -80,9 +80,7 @@ export class CiEventLog {
 const describeEvent = (event: CiEvent): string | undefined => {
   switch (event.event) {
     case 'begin':
-      return event.cases === event.matrix
-        ? `${event.cases} cases`
-        : `${event.cases} of ${event.matrix} cases`
+      return event.cases === event.matrix ? `${event.cases} cases` : `${event.cases} of ${event.matrix} cases`
     case 'case-begin':
       // Do not announce simulated runs: they end before a user could read the line.
       return backendTraits[event.backend].isInMemory ? undefined : `starts     ${event.name}`

@@ -13,15 +13,11 @@ const names = ['ts', 'mts', 'js', 'mjs', 'json'].map((ending) => `schism.config.
 export const loadConfig = async (asked: string | undefined) => {
   const path = asked ?? names.find((name) => existsSync(name))
   if (path === undefined)
-    throw new UsageError(
-      `no configuration file found. Expected ${names.join(', ')}, or a file name as argument`,
-    )
+    throw new UsageError(`no configuration file found. Expected ${names.join(', ')}, or a file name as argument`)
   if (!existsSync(path)) throw new UsageError(`${path}: no such file`)
   const found = extname(path) === '.json' ? readJson(path) : await loadDefaultExport(path)
   if (found === undefined)
-    throw new UsageError(
-      `${path}: expected a configuration as its default export (export default {…})`,
-    )
+    throw new UsageError(`${path}: expected a configuration as its default export (export default {…})`)
   const folder = dirname(resolve(path))
   return {
     path,

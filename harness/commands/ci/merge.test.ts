@@ -21,10 +21,7 @@ const stored = (name: string, record: CiRecord) => ({ folder: join(folder, name)
 
 describe('merged shards', () => {
   test('contain all cases, with correct paths to their runs', () => {
-    const record = mergeRecords(
-      [stored('a', shard(1, 2)), stored('b', shard(2, 2))],
-      join(folder, 'all'),
-    )
+    const record = mergeRecords([stored('a', shard(1, 2)), stored('b', shard(2, 2))], join(folder, 'all'))
     expect(record).toMatchObject({ code: 0, problems: [], matrix: 2 })
     expect(record.shard).toBeUndefined()
     expect(record.cases.map(({ run }) => run)).toEqual(['../a/runs/1', '../b/runs/2'])
@@ -35,16 +32,11 @@ describe('merged shards', () => {
     const codeOf = (...endings: Partial<CaseRecord>[]): number =>
       mergeRecords(
         endings.map((ending, at) =>
-          stored(
-            `${at}`,
-            shard(at + 1, endings.length, { cases: [makeCase({ ...ending, name: `case ${at}` })] }),
-          ),
+          stored(`${at}`, shard(at + 1, endings.length, { cases: [makeCase({ ...ending, name: `case ${at}` })] })),
         ),
         folder,
       ).code
-    expect(codeOf(sampleOutcomes.unknown, sampleOutcomes.error, sampleOutcomes.violation, {})).toBe(
-      1,
-    )
+    expect(codeOf(sampleOutcomes.unknown, sampleOutcomes.error, sampleOutcomes.violation, {})).toBe(1)
     expect(codeOf({}, sampleOutcomes.unknown, sampleOutcomes.error)).toBe(253)
     expect(codeOf({}, sampleOutcomes.unknown)).toBe(2)
     expect(codeOf({}, interrupted, sampleOutcomes.unknown)).toBe(130)
@@ -54,9 +46,7 @@ describe('merged shards', () => {
     const record = mergeRecords([stored('a', shard(1, 3)), stored('c', shard(3, 3))], folder)
     expect(record).toMatchObject({
       code: 253,
-      problems: [
-        { message: 'schism.config.ts: shard 2 of 3 is missing, so its results are unknown' },
-      ],
+      problems: [{ message: 'schism.config.ts: shard 2 of 3 is missing, so its results are unknown' }],
     })
   })
 
@@ -84,9 +74,7 @@ describe('shard folders', () => {
     write('down/1', JSON.stringify(shard(1, 2)))
     write('down/2', JSON.stringify(shard(2, 2)))
     const names = (...paths: string[]) =>
-      readRecords(paths.map((path) => join(folder, path))).map(
-        ({ record }) => record.cases[0]?.name,
-      )
+      readRecords(paths.map((path) => join(folder, path))).map(({ record }) => record.cases[0]?.name)
     expect(names('down')).toEqual(['case 1', 'case 2'])
     expect(names('down/2', 'down/1')).toEqual(['case 2', 'case 1'])
   })

@@ -4,13 +4,7 @@
  */
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import {
-  type CaseRecord,
-  type CiRecord,
-  ciFiles,
-  listConclusions,
-  readCiRecord,
-} from '../../../results/ci/record.ts'
+import { type CaseRecord, type CiRecord, ciFiles, listConclusions, readCiRecord } from '../../../results/ci/record.ts'
 import { listSubfolders } from '../../../results/finding.ts'
 import { exitCodeOf, type Reason } from '../../../results/outcome.ts'
 import { relativePath } from '../../../results/platform.ts'
@@ -29,8 +23,7 @@ export const readRecords = (folders: readonly string[]): readonly StoredCiRecord
     const found = ['', ...listSubfolders(folder)]
       .map((name) => join(folder, name))
       .filter((one) => existsSync(join(one, ciFiles.record)))
-    if (found.length === 0)
-      throw new UsageError(`${folder}: found no ${ciFiles.record} in it or its subfolders`)
+    if (found.length === 0) throw new UsageError(`${folder}: found no ${ciFiles.record} in it or its subfolders`)
     return found.map((one) => ({ folder: one, record: readCiRecord(join(one, ciFiles.record)) }))
   })
 
@@ -43,13 +36,8 @@ export const mergeRecords = (all: readonly StoredCiRecord[], folder: string): Ci
   const configs = [...new Set(records.map(({ config }) => config))]
   const byConfig = configs.map((config) => records.filter((record) => record.config === config))
   const problems = [...records.flatMap((record) => record.problems), ...byConfig.flatMap(findGaps)]
-  const matrix = byConfig.reduce(
-    (sum, parts) => sum + Math.max(...parts.map((one) => one.matrix)),
-    0,
-  )
-  const unfinished: CiRecord['unfinished'] = records.every((one) => one.unfinished === 'pass')
-    ? 'pass'
-    : 'unknown'
+  const matrix = byConfig.reduce((sum, parts) => sum + Math.max(...parts.map((one) => one.matrix)), 0)
+  const unfinished: CiRecord['unfinished'] = records.every((one) => one.unfinished === 'pass') ? 'pass' : 'unknown'
   const results = { matrix, unfinished, problems, cases: [...cases] }
   const needed = records.flatMap(({ neededMs }) => neededMs ?? [])
   return {
@@ -66,11 +54,10 @@ export const mergeRecords = (all: readonly StoredCiRecord[], folder: string): Ci
   }
 }
 
-/** Returns the cases with run paths relative to another folder. Results and exit codes are recomputed from the outcomes. */
-const collectCases = (
-  { folder: from, record }: StoredCiRecord,
-  folder: string,
-): readonly CaseRecord[] =>
+/**
+ * Returns the cases with run paths relative to another folder. Results and exit codes are recomputed from the outcomes.
+ */
+const collectCases = ({ folder: from, record }: StoredCiRecord, folder: string): readonly CaseRecord[] =>
   record.cases.map((one) => ({
     ...one,
     ...deriveOutcomeFields(one),
@@ -97,8 +84,7 @@ const findGaps = (parts: readonly CiRecord[]): readonly Reason[] => {
   const of = parts[0]!.shard?.of ?? 1
   const there = new Set(parts.map(({ shard }) => shard?.index ?? 1))
   const gone = Array.from({ length: of }, (_, nth) => nth + 1).filter((nth) => !there.has(nth))
-  if (gone.length > 0)
-    return gone.map((nth) => gap(`shard ${nth} of ${of} is missing, so its results are unknown`))
+  if (gone.length > 0) return gone.map((nth) => gap(`shard ${nth} of ${of} is missing, so its results are unknown`))
   const { size } = new Set(parts.flatMap(({ cases }) => cases.map(({ name }) => name)))
   return size < matrix ? [gap(`the shards have only ${size} of ${matrix} tests`)] : []
 }

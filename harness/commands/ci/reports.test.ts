@@ -33,14 +33,7 @@ test('an unwritable report is an error for a valid matrix, but a violation outra
   ])
   for (const name of ['ci.json', 'summary.md']) expect(existsSync(join(folder, name))).toBe(true)
   expect(
-    exitCodeOf(
-      publishReports(
-        makeRecord([makeCase(sampleOutcomes.violation)], { code: 1 }),
-        folder,
-        false,
-        {},
-      ),
-    ),
+    exitCodeOf(publishReports(makeRecord([makeCase(sampleOutcomes.violation)], { code: 1 }), folder, false, {})),
   ).toBe(1)
 })
 
@@ -64,9 +57,7 @@ test('if the event file cannot be written, nothing throws', () => {
   events.emit({ event: 'begin', cases: 1, matrix: 1 })
   rmSync(own, { recursive: true })
   events.emit({ event: 'retry', name: 'a', nth: 1, reason: 'b' })
-  expect(events.failure?.message).toMatch(
-    /events\.ndjson cannot be written: no such file or folder/,
-  )
+  expect(events.failure?.message).toMatch(/events\.ndjson cannot be written: no such file or folder/)
   expect(existsSync(own)).toBe(false)
   expect(readFileSync(join(folder, 'ci.json'), 'utf8')).toContain('"version": 1')
 })

@@ -27,8 +27,7 @@ export const publishReports = (
   isJson: boolean,
   env: Readonly<Record<string, string | undefined>>,
 ): readonly Conclusion[] => {
-  const write = (name: string, textOf: () => string) => () =>
-    writeAtomically(folder, name, textOf())
+  const write = (name: string, textOf: () => string) => () => writeAtomically(folder, name, textOf())
   const failures = [
     write(ciFiles.record, () => `${JSON.stringify(record, null, 2)}\n`),
     write(ciFiles.junit, () => junit(record)),

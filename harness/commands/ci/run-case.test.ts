@@ -7,13 +7,10 @@ import { runCase } from './run-case.ts'
 const finding = { run: { backend: 'sim', seed: 1 }, finding: { options: {} } } as Case
 
 /** Runs the case of a finding whose own seed is unknown, as is every seed that is not listed. */
-const conclude = async (
-  outcomes: Readonly<Record<number, Outcome | 'abandoned'>>,
-): Promise<Outcome> => {
+const conclude = async (outcomes: Readonly<Record<number, Outcome | 'abandoned'>>): Promise<Outcome> => {
   const run = async ({ spec }: { readonly spec: { readonly seed: number } }) => {
     const outcome = outcomes[spec.seed] ?? 'unknown'
-    const conclusion =
-      outcome === 'abandoned' ? conclusionFromReason(outcome, '') : { outcome, reasons: [] }
+    const conclusion = outcome === 'abandoned' ? conclusionFromReason(outcome, '') : { outcome, reasons: [] }
     return { verdict: { ...conclusion, anomalies: [] } } as unknown as RunResult
   }
   const { signal } = new AbortController()

@@ -7,11 +7,7 @@ import { INTERRUPTION } from '../../../results/outcome.ts'
 import { backends } from '../../backends/index.ts'
 import { type Executor, failedResult, type Job, type RunResult } from '../../executor/executor.ts'
 import { hasSeededBug } from '../../search/minimize/finding.ts'
-import {
-  findNearbySeed,
-  needsNearbySearch,
-  SEEDS_ON_OTHER_MACHINE,
-} from '../../search/replay/nearby.ts'
+import { findNearbySeed, needsNearbySearch, SEEDS_ON_OTHER_MACHINE } from '../../search/replay/nearby.ts'
 import type { Case } from './case.ts'
 import { compareWithFinding, concludeCase } from './case-record.ts'
 
@@ -26,8 +22,7 @@ export const runCase = async (
   if (finding === undefined) return own
   // A seeded bug must show its anomalies and no others. In a correct build, any violation counts.
   const isShown = (result: RunResult): boolean =>
-    result.verdict.outcome === 'violation' &&
-    (!hasSeededBug(finding) || concludeCase(one, result).outcome === 'valid')
+    result.verdict.outcome === 'violation' && (!hasSeededBug(finding) || concludeCase(one, result).outcome === 'valid')
   if (!needsNearbySearch({ own, isShown })) return own
   const seeds = countSeeds(one, own)
   const seed = await findNearbySeed({ run, own, seeds, isShown, executor, signal })

@@ -23,8 +23,7 @@ const run = async (
       backlog: (backend) => (backend === 'sim' ? 2 : 1),
       run: async (job) => {
         jobs.push(job)
-        const result =
-          typeof results === 'function' ? await results(job) : results[jobs.length - 1]!
+        const result = typeof results === 'function' ? await results(job) : results[jobs.length - 1]!
         return { ...result, run: { ...result.run!, ...job.spec } }
       },
     },
@@ -42,14 +41,9 @@ const once = { config: { retries: 2, again: 0 } }
 
 describe('an infrastructure failure', () => {
   test('is retried, and reported even if the next run succeeds', async () => {
-    const { records, jobs, events } = await run(
-      [makeCase('a')],
-      [makeResult('not-ready'), makeResult('valid')],
-    )
+    const { records, jobs, events } = await run([makeCase('a')], [makeResult('not-ready'), makeResult('valid')])
     expect(jobs).toHaveLength(2)
-    expect(records).toMatchObject([
-      { result: 'passed', code: 0, retried: ['it is not-ready'], run: 'runs/1' },
-    ])
+    expect(records).toMatchObject([{ result: 'passed', code: 0, retried: ['it is not-ready'], run: 'runs/1' }])
     expect(events.map(({ event }) => event)).toEqual(['case-begin', 'retry', 'case-end'])
   })
 
@@ -67,11 +61,7 @@ test.each([
   [['usage'], { result: 'error', code: 254 }],
   [['bug'], { result: 'error', code: 255 }],
 ] as const)('a run that ends with %j is not retried', async (words, record) => {
-  const { records, jobs } = await run(
-    [makeCase('a')],
-    [makeResult(...words), makeResult('valid')],
-    once,
-  )
+  const { records, jobs } = await run([makeCase('a')], [makeResult(...words), makeResult('valid')], once)
   expect([jobs.length, records]).toMatchObject([1, [record]])
 })
 
@@ -79,16 +69,9 @@ describe('a violation', () => {
   test('is still reported if its repetitions are valid, and the repetitions are counted', async () => {
     const { records, jobs } = await run(
       [makeCase('a')],
-      [
-        makeResult('violation'),
-        makeResult('valid'),
-        makeResult('violation'),
-        makeResult('vacuous'),
-      ],
+      [makeResult('violation'), makeResult('valid'), makeResult('violation'), makeResult('vacuous')],
     )
-    expect(records).toMatchObject([
-      { result: 'violation', code: 1, again: { violations: 1, runs: 2 } },
-    ])
+    expect(records).toMatchObject([{ result: 'violation', code: 1, again: { violations: 1, runs: 2 } }])
     expect(jobs.map(({ spec }) => spec.seed)).toEqual([7, 7, 7, 7])
   })
 
@@ -155,9 +138,7 @@ describe('the time budget', () => {
     expect(await stopped(makeResult('interrupted'))).toMatchObject([
       { result: 'not-run', says: 'stopped: the budget of 0.5 s was over' },
     ])
-    expect(await stopped(makeResult('violation', 'interrupted'))).toMatchObject([
-      { result: 'violation', code: 1 },
-    ])
+    expect(await stopped(makeResult('violation', 'interrupted'))).toMatchObject([{ result: 'violation', code: 1 }])
     // If the user has also interrupted, the interrupt takes precedence over the budget.
     const controller = new AbortController()
     const interrupted = stopped(makeResult('interrupted'), controller.signal)

@@ -93,8 +93,7 @@ class Attempts {
       executor,
       jobs: repeatJob({ spec: last.run, keep: 'never' }, config.again),
       isEnough: () => !timeBudget.fits(one),
-      onResult: ({ verdict: { outcome } }) =>
-        emit({ event: 'again', name: one.name, nth: ++nth, outcome }),
+      onResult: ({ verdict: { outcome } }) => emit({ event: 'again', name: one.name, nth: ++nth, outcome }),
       signal: this.ending,
     })
     if (share.runs > 0) this.record = { ...record, again: withConfidenceInterval(share) }
@@ -128,8 +127,7 @@ class Attempts {
       emit({ event: 'retry', name: one.name, nth: retried.length, reason: retried.at(-1)! })
     }
     const { verdict } = result
-    if (hasReason(verdict, 'not-run'))
-      return this.recordIfRefused() ?? this.leftOut('not run:', 'was over')
+    if (hasReason(verdict, 'not-run')) return this.recordIfRefused() ?? this.leftOut('not run:', 'was over')
     const durations = { tookMs: Math.round(tookMs), retried }
     if (verdict.outcome === 'interrupted' && !signal.aborted)
       return { ...this.leftOut('stopped:', 'was over'), ...durations }
@@ -138,7 +136,10 @@ class Attempts {
     return { ...recordCase(one, result, folder), ...durations }
   }
 
-  /** Only infrastructure failures are retried. Misbehaviour of the tested system is a violation or unknown, and is final. */
+  /**
+   * Only infrastructure failures are retried. Misbehaviour of the tested system is a violation or unknown, and is
+   * final.
+   */
   private mayRetry({ verdict }: RunResult, retries: number): boolean {
     const { config, timeBudget } = this.running
     if (verdict.outcome !== 'error' || !isInfrastructureFailure(verdict.reasons[0]!)) return false

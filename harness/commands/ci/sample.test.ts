@@ -8,9 +8,7 @@ const FAULTS = ['none', 'kill', 'pause', 'partition']
 /** 2 workloads × 4 faults × 10 seeds. */
 const matrix: readonly Case[] = ['register', 'set'].flatMap((workload) =>
   FAULTS.flatMap((faults) =>
-    Array.from({ length: 10 }, (_, seed) =>
-      makeCase(`${workload} ${faults} ${seed}`, { workload, seed }, { faults }),
-    ),
+    Array.from({ length: 10 }, (_, seed) => makeCase(`${workload} ${faults} ${seed}`, { workload, seed }, { faults })),
   ),
 )
 const budget = {
@@ -24,9 +22,7 @@ const valuesOf = (cases: readonly Case[], name: 'workload' | 'faults') =>
 test('the first cases cover every workload and fault, then every combination, then other seeds', () => {
   const order = sampleCases(matrix, budget)
   expect(new Set(order)).toEqual(new Set(matrix))
-  expect([valuesOf(order.slice(0, 2), 'workload'), valuesOf(order.slice(0, 4), 'faults')]).toEqual([
-    2, 4,
-  ])
+  expect([valuesOf(order.slice(0, 2), 'workload'), valuesOf(order.slice(0, 4), 'faults')]).toEqual([2, 4])
   const combinations = order.slice(0, 8).map(({ run, faults }) => `${run.workload} ${faults}`)
   expect(new Set(combinations).size).toBe(8)
 })
@@ -47,9 +43,7 @@ test('findings come first, then simulations, then containers that fit into the b
   )
   const [first, ...rest] = sampleCases([...simulated, finding], budget)
   expect(first).toBe(finding)
-  const changes = rest.filter(
-    ({ run }, nth) => nth > 0 && run.backend !== rest[nth - 1]!.run.backend,
-  )
+  const changes = rest.filter(({ run }, nth) => nth > 0 && run.backend !== rest[nth - 1]!.run.backend)
   expect(changes.length).toBe(3)
   expect(rest.findIndex(({ run }) => run.backend === 'docker')).toBeLessThan(10)
 })

@@ -15,8 +15,8 @@ export interface SampleOptions {
 }
 
 /**
- * Orders cases for a time budget: findings first, then a varied sample of the matrix. Among the cases that probably fit,
- * simulations run before containers. The two never run in parallel, so frequent switches would leave cores idle.
+ * Orders cases for a time budget: findings first, then a varied sample of the matrix. Among the cases that probably
+ * fit, simulations run before containers. The two never run in parallel, so frequent switches would leave cores idle.
  */
 export const sampleCases = (
   cases: readonly Case[],
@@ -35,11 +35,7 @@ export const sampleCases = (
     return leftMs < 0
   })
   const fitting = end < 0 ? others.length : end
-  return [
-    ...findings,
-    ...simulationsFirst(others.slice(0, fitting)),
-    ...simulationsFirst(others.slice(fitting)),
-  ]
+  return [...findings, ...simulationsFirst(others.slice(0, fitting)), ...simulationsFirst(others.slice(fitting))]
 }
 
 const simulationsFirst = (cases: readonly Case[]): readonly Case[] => [
@@ -53,8 +49,8 @@ const simulationsFirst = (cases: readonly Case[]): readonly Case[] => [
  * Cases with equal traits, such as the seeds of one test, form a combination. Each round takes one case from every
  * combination. Within a round the choice is greedy: the next case is the one whose traits have been chosen least often.
  *
- * Example: with the workloads register and set and the faults kill and pause, register/kill is followed by set/pause, so two
- * cases cover all four values. The other two combinations follow, and only then a second seed.
+ * Example: with the workloads register and set and the faults kill and pause, register/kill is followed by set/pause,
+ * so two cases cover all four values. The other two combinations follow, and only then a second seed.
  *
  * The greedy choice costs O(cases × combinations).
  */
@@ -65,8 +61,7 @@ const spreadTraits = (cases: readonly Case[]): readonly Case[] => {
     combinations.set(name, [...(combinations.get(name) ?? []), one])
   }
   const taken = new Map<string, number>()
-  const timesOf = (traits: readonly string[]): number =>
-    traits.reduce((sum, trait) => sum + (taken.get(trait) ?? 0), 0)
+  const timesOf = (traits: readonly string[]): number => traits.reduce((sum, trait) => sum + (taken.get(trait) ?? 0), 0)
   const order: Case[] = []
   for (let round = 0; order.length < cases.length; round++) {
     const left = [...combinations.values()].flatMap((some) => some[round] ?? [])

@@ -18,9 +18,7 @@ const anyCases = fc
       maxLength: 60,
     },
   )
-  .map((some) =>
-    some.map(({ timeLimitS, backend }, nth) => makeCase(`${nth}`, { backend, timeLimitS })),
-  )
+  .map((some) => some.map(({ timeLimitS, backend }, nth) => makeCase(`${nth}`, { backend, timeLimitS })))
 
 const estimateMs = ({ run }: Case): number => estimateRunMs(run)
 
@@ -36,9 +34,7 @@ describe('shards', () => {
   test('together contain every case exactly once, in the order of the matrix', () => {
     fc.assert(
       fc.property(anyCases, fc.integer({ min: 1, max: 8 }), (cases, of) => {
-        const parts = Array.from({ length: of }, (_, nth) =>
-          selectShard(cases, { index: nth + 1, of }),
-        )
+        const parts = Array.from({ length: of }, (_, nth) => selectShard(cases, { index: nth + 1, of }))
         const places = parts.map((part) => part.map((one) => cases.indexOf(one)))
         for (const part of places) expect(part).toEqual(part.toSorted((a, b) => a - b))
         expect(places.flat().toSorted((a, b) => a - b)).toEqual([...cases.keys()])
@@ -54,9 +50,7 @@ describe('shards', () => {
         const loads = Array.from({ length: of }, (_, nth) =>
           sumOf(selectShard(cases, { index: nth + 1, of }).map(estimateMs)),
         )
-        expect(Math.max(...loads)).toBeLessThanOrEqual(
-          (4 / 3) * best(cases.map(estimateMs), of) + 1e-6,
-        )
+        expect(Math.max(...loads)).toBeLessThanOrEqual((4 / 3) * best(cases.map(estimateMs), of) + 1e-6)
       }),
       { examples: [[[100, 100, 220], 2]] },
     )

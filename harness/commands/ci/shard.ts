@@ -1,13 +1,14 @@
 /**
  * Splits a matrix into shards of similar duration for several machines. Every machine computes the same split.
  *
- * This is longest-processing-time-first scheduling: sort the cases by estimated duration, longest first, and give each to
- * the shard with the least work so far.
+ * This is longest-processing-time-first scheduling: sort the cases by estimated duration, longest first, and give each
+ * to the shard with the least work so far.
  *
- * Example: cases of 5, 4, 3, 3 and 3 minutes on two shards give 5 + 3 and 4 + 3 + 3. That takes 10 minutes; the optimum is
- * 9.
+ * Example: cases of 5, 4, 3, 3 and 3 minutes on two shards give 5 + 3 and 4 + 3 + 3. That takes 10 minutes; the optimum
+ * is 9.
  *
- * Costs O(n log n + n × shards) for n cases. By the estimates, no shard takes longer than 4/3 of the optimum (Graham 1969).
+ * Costs O(n log n + n × shards) for n cases. By the estimates, no shard takes longer than 4/3 of the optimum (Graham
+ * 1969).
  */
 import type { CiRecord } from '../../../results/ci/record.ts'
 import { estimateMs } from '../../backends/index.ts'

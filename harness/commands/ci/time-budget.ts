@@ -40,10 +40,7 @@ export class TimeBudget {
   /** The estimated budget that would also cover the cases that were left out. */
   neededMs(left: readonly Case[], concurrency: (backend: BackendName) => number): number {
     const played = this.requiredCasesMs ?? this.tookMs()
-    return left.reduce(
-      (sum, one) => sum + this.expectedMs(one) / concurrency(one.run.backend),
-      played,
-    )
+    return left.reduce((sum, one) => sum + this.expectedMs(one) / concurrency(one.run.backend), played)
   }
 
   /**

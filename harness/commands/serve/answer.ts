@@ -27,8 +27,7 @@ export const jsonResponse = (body: object, status = 200): HttpResponse => ({
   body: `${JSON.stringify({ version: 1, ...body })}\n`,
 })
 
-export const errorResponse = (status: number, error: string): HttpResponse =>
-  jsonResponse({ error }, status)
+export const errorResponse = (status: number, error: string): HttpResponse => jsonResponse({ error }, status)
 
 /** Sends a response, omitting the body for HEAD. */
 export const respond = (

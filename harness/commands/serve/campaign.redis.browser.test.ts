@@ -8,18 +8,7 @@ import { collectBrowserErrors, launchChromium } from '../../../results/report/te
 import { type SchismProcess, startQueue, startSchism, type TestQueue } from '../../testing/queue.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'schism-campaign-page-'))
-const options = [
-  '-o',
-  'bug=RA4',
-  '-w',
-  'register',
-  '--time-limit',
-  '2',
-  '--shrink',
-  '3s',
-  '--budget',
-  '5m',
-]
+const options = ['-o', 'bug=RA4', '-w', 'register', '--time-limit', '2', '--shrink', '3s', '--budget', '5m']
 let queue: TestQueue
 let browser: Browser
 let campaign: SchismProcess
@@ -55,8 +44,6 @@ test('shows workers, findings and coverage live', async () => {
   await page.click('.finding summary')
   expect(await page.innerText('.finding')).toMatch(/^open F1 [\s\S]* UTC found: /)
   expect(await page.innerText('.curves')).toMatch(/\d+ situations; the last new one after/)
-  const report = await page.request.get(
-    url.origin + (await page.getAttribute('.finding a', 'href')),
-  )
+  const report = await page.request.get(url.origin + (await page.getAttribute('.finding a', 'href')))
   expect([report.status(), complaints]).toEqual([200, []])
 })

@@ -1,9 +1,5 @@
 /** Prepares the records of campaigns for the page. */
-import {
-  type CampaignRecord,
-  listCampaignFolders,
-  readCampaign,
-} from '../../../results/campaign.ts'
+import { type CampaignRecord, listCampaignFolders, readCampaign } from '../../../results/campaign.ts'
 import { collectErrorMessages } from '../../base/errors.ts'
 import { countRuns, isCampaignRunning } from '../../search/campaign/record.ts'
 
@@ -47,7 +43,6 @@ export const listCampaignOverviews = (store: string): CampaignsResponse => {
     }),
   )
   // Give all running campaigns the same sort key, so that their order does not change whenever one of them saves.
-  const timeOf = ({ isRunning, updatedAt }: CampaignOverview): string =>
-    isRunning ? 'now' : updatedAt
+  const timeOf = ({ isRunning, updatedAt }: CampaignOverview): string => (isRunning ? 'now' : updatedAt)
   return { campaigns: campaigns.sort((a, b) => timeOf(b).localeCompare(timeOf(a))), problems }
 }

@@ -27,11 +27,13 @@ const isPlainOrAbsent = (path: string): boolean => {
   return stats === undefined || stats.isFile() || stats.isDirectory()
 }
 
-/** Resolves a file in a folder from `resolveRunInStore`. Returns undefined unless it is a regular file reached without symlinks. */
+/**
+ * Resolves a file in a folder from `resolveRunInStore`. Returns undefined unless it is a regular file reached without
+ * symlinks.
+ */
 export const resolveFileInRun = (folder: string, path: string): string | undefined => {
   const parts = path.split('/')
-  const isOdd = (part: string): boolean =>
-    part === '' || part === '.' || part === '..' || /[\\\0]/.test(part)
+  const isOdd = (part: string): boolean => part === '' || part === '.' || part === '..' || /[\\\0]/.test(part)
   if (parts.some(isOdd)) return undefined
   try {
     const full = join(folder, ...parts)

@@ -10,8 +10,7 @@ const own: RequestFields = {
   origin: undefined,
   cookie: undefined,
 }
-const asked = (change: Partial<RequestFields>, at = gate) =>
-  authorizeRequest({ ...own, ...change }, at)
+const asked = (change: Partial<RequestFields>, at = gate) => authorizeRequest({ ...own, ...change }, at)
 const status = (change: Partial<RequestFields>, at = gate) => {
   const admission = asked(change, at)
   return admission.kind === 'refused' ? admission.status : admission.kind
@@ -84,8 +83,7 @@ describe('the Host header', () => {
 
 describe('HTTP methods', () => {
   test('other than GET, HEAD and POST are refused', () => {
-    for (const method of ['PUT', 'DELETE', 'OPTIONS', 'TRACE', 'get'])
-      expect(status({ ...inside, method })).toBe(405)
+    for (const method of ['PUT', 'DELETE', 'OPTIONS', 'TRACE', 'get']) expect(status({ ...inside, method })).toBe(405)
     expect(status({ ...inside, method: 'HEAD' })).toBe('admitted')
   })
 

@@ -1,8 +1,8 @@
 /**
- * Decides which requests `schism serve` accepts. Other sites open in the same browser can send requests to this server, and
- * can point their own host name at this machine (DNS rebinding). So the Host header must name the server's address, and
- * every request needs the token: first in the URL, then in an HttpOnly, SameSite cookie. A POST must also have the server's
- * own Origin.
+ * Decides which requests `schism serve` accepts. Other sites open in the same browser can send requests to this server,
+ * and can point their own host name at this machine (DNS rebinding). So the Host header must name the server's address,
+ * and every request needs the token: first in the URL, then in an HttpOnly, SameSite cookie. A POST must also have the
+ * server's own Origin.
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { isIP } from 'node:net'
@@ -35,11 +35,9 @@ export const authorizeRequest = (asking: RequestFields, gate: ServerIdentity): A
   const { method, url, host } = asking
   if (host === undefined || !isOwnHost(host, gate))
     return refused(403, 'unrecognized Host header: open the address that "schism serve" printed')
-  if (!methods.includes(method))
-    return refused(405, `method not allowed: expected ${methods.join(', ')}`)
+  if (!methods.includes(method)) return refused(405, `method not allowed: expected ${methods.join(', ')}`)
   const address = parsed(url)
-  if (address === undefined || !url.startsWith('/'))
-    return refused(400, 'invalid address: expected a path')
+  if (address === undefined || !url.startsWith('/')) return refused(400, 'invalid address: expected a path')
   const { pathname, searchParams } = address
   const given = searchParams.get('token')
   if (given !== null) {
@@ -83,8 +81,7 @@ const cookieOf = (header: string | undefined, gate: ServerIdentity): string => {
 }
 
 /** Compares in constant time, so that timing reveals nothing about the token. */
-const isToken = (given: string, { token }: ServerIdentity): boolean =>
-  timingSafeEqual(digest(given), digest(token))
+const isToken = (given: string, { token }: ServerIdentity): boolean => timingSafeEqual(digest(given), digest(token))
 
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
 

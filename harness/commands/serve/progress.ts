@@ -49,10 +49,7 @@ export class ProgressCounter {
       warnings,
       kinds: [...this.kinds.values()],
       /** ok operations per second over the last minute, ending with the current second. */
-      okPerSecond: Array.from(
-        { length: second - first + 1 },
-        (_, at) => this.okInSecond.get(first + at) ?? 0,
-      ),
+      okPerSecond: Array.from({ length: second - first + 1 }, (_, at) => this.okInSecond.get(first + at) ?? 0),
       faults: [...this.active.values()],
     }
   }
@@ -95,11 +92,8 @@ export class ProgressCounter {
     if (value.kind === 'phase') this.phase = printableLine(String(value.phase), 60)
     if (value.kind === 'primaries') this.leaders = names(value.primaries)
     if (value.kind === 'warning')
-      this.warnings = [...this.warnings, printableLine(String(value.message), 300)].slice(
-        -MAX_WARNINGS,
-      )
+      this.warnings = [...this.warnings, printableLine(String(value.message), 300)].slice(-MAX_WARNINGS)
   }
 }
 
-const names = (nodes: unknown): readonly string[] =>
-  [nodes ?? []].flat().map((node) => printableLine(String(node), 60))
+const names = (nodes: unknown): readonly string[] => [nodes ?? []].flat().map((node) => printableLine(String(node), 60))

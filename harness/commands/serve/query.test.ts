@@ -14,8 +14,7 @@ const rowOf = (id: string, p99Ms: number | undefined): RunRow =>
 
 test('rows without a value come last in both sort directions', () => {
   const rows = [rowOf('a', undefined), rowOf('b', 2), rowOf('c', undefined), rowOf('d', 1)]
-  const sorted = (sort: string) =>
-    selectTablePage(rows, new URLSearchParams({ sort })).runs.map(({ id }) => id)
+  const sorted = (sort: string) => selectTablePage(rows, new URLSearchParams({ sort })).runs.map(({ id }) => id)
   expect(sorted('p99')).toEqual(['d', 'b', 'a', 'c'])
   expect(sorted('-p99')).toEqual(['b', 'd', 'a', 'c'])
 })

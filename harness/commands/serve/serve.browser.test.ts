@@ -5,27 +5,14 @@ import { join } from 'node:path'
 import type { Browser, BrowserContext, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { sampleRun } from '../../../results/report/sample.test-helper.ts'
-import {
-  collectBrowserErrors,
-  launchChromium,
-  pollOptions,
-} from '../../../results/report/testing/chromium.ts'
-import {
-  createRunFolder,
-  files,
-  HistoryLog,
-  writeRun,
-  writeVerdict,
-} from '../../../results/store.ts'
+import { collectBrowserErrors, launchChromium, pollOptions } from '../../../results/report/testing/chromium.ts'
+import { createRunFolder, files, HistoryLog, writeRun, writeVerdict } from '../../../results/store.ts'
 import type { RunningServer } from './server.ts'
 
 // Load the compiled code, because worker threads need it.
-const load = async (file: string): Promise<unknown> =>
-  import(join(import.meta.dirname, '../../../dist', file))
+const load = async (file: string): Promise<unknown> => import(join(import.meta.dirname, '../../../dist', file))
 const { serve } = (await load('harness/commands/serve/server.js')) as typeof import('./server.ts')
-const { RunIndex } = (await load(
-  'results/archive/index.js',
-)) as typeof import('../../../results/archive/index.ts')
+const { RunIndex } = (await load('results/archive/index.js')) as typeof import('../../../results/archive/index.ts')
 
 const nasty = '<img src=x onerror=document.title="owned">\u202e'
 
@@ -143,10 +130,7 @@ test('a run page escapes HTML and links to a sandboxed report that cannot reach 
     .toContain('<img src=x onerror=document.title="owned">\\u202e')
   expect(await page.locator('main img').count()).toBe(0)
   expect(await page.innerText('#files')).toMatch(/history\.jsonl/)
-  const [report] = await Promise.all([
-    context.waitForEvent('page'),
-    page.click('a:text("Open the report")'),
-  ])
+  const [report] = await Promise.all([context.waitForEvent('page'), page.click('a:text("Open the report")')])
   await expect.poll(() => report.title(), pollOptions).toMatch(/^VIOLATION/)
   // The report has an opaque origin, so it can neither use the cookie nor call the API.
   expect(await report.evaluate('self.origin')).toBe('null')
@@ -192,26 +176,19 @@ test('a live run updates until it has a verdict, and can then be checked again',
   writeRun(folder, { ...run, id: 'c-live', faults: [], schedule: { episodes: [] } })
   const log = new HistoryLog(join(folder, files.history))
   const events = [...history]
-  const during = events.findIndex(
-    ({ process, type, f }) => process === 'nemesis' && f === 'partition' && type === 'ok',
-  )
+  const during = events.findIndex(({ process, type, f }) => process === 'nemesis' && f === 'partition' && type === 'ok')
   for (const event of events.slice(0, during + 200)) log.append(event)
   log.flush()
   const page = await opened('/run/c-live')
   const reads = () => cells(page, '#live-kinds', 2)
-  await expect
-    .poll(() => page.innerText('#live-faults'), pollOptions)
-    .toMatch(/^partition on n1 since/)
+  await expect.poll(() => page.innerText('#live-faults'), pollOptions).toMatch(/^partition on n1 since/)
   expect(await page.locator('.rate rect').count()).toBeGreaterThan(5)
   const before = await reads()
   for (const event of events.slice(during + 200)) log.append(event)
   log.close()
   await expect.poll(reads, pollOptions).not.toEqual(before)
   await expect.poll(() => page.innerText('#live-faults'), pollOptions).toBe('none')
-  const [report] = await Promise.all([
-    context.waitForEvent('page'),
-    page.click('a:text("Open the report")'),
-  ])
+  const [report] = await Promise.all([context.waitForEvent('page'), page.click('a:text("Open the report")')])
   await expect.poll(() => report.title(), pollOptions).toMatch(/^UNKNOWN/)
   await report.close()
   writeVerdict(folder, { ...verdict, input: folder, outcome: 'unknown', valid: 'unknown' })

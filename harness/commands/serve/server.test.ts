@@ -16,23 +16,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { sampleRun } from '../../../results/report/sample.test-helper.ts'
-import {
-  createRunFolder,
-  files,
-  HistoryLog,
-  writeAtomically,
-  writeRun,
-  writeVerdict,
-} from '../../../results/store.ts'
+import { createRunFolder, files, HistoryLog, writeAtomically, writeRun, writeVerdict } from '../../../results/store.ts'
 import type { RunningServer, ServeOptions } from './server.ts'
 
 // Load the compiled code, because worker threads need it.
-const load = async (file: string): Promise<unknown> =>
-  import(join(import.meta.dirname, '../../../dist', file))
+const load = async (file: string): Promise<unknown> => import(join(import.meta.dirname, '../../../dist', file))
 const { serve } = (await load('harness/commands/serve/server.js')) as typeof import('./server.ts')
-const { RunIndex } = (await load(
-  'results/archive/index.js',
-)) as typeof import('../../../results/archive/index.ts')
+const { RunIndex } = (await load('results/archive/index.js')) as typeof import('../../../results/archive/index.ts')
 
 const root = mkdtempSync(join(tmpdir(), 'schism-serve-'))
 const store = join(root, 'runs')
@@ -122,9 +112,7 @@ describe('authentication', () => {
       expect((await send(path, none)).status, path).toBe(401)
     const first = await send(reader.url.slice(reader.url.indexOf('/?')), none)
     expect(first).toMatchObject({ status: 303, headers: { location: '/' } })
-    expect(first.headers['set-cookie']).toEqual([
-      expect.stringMatching(/; HttpOnly; SameSite=Strict$/),
-    ])
+    expect(first.headers['set-cookie']).toEqual([expect.stringMatching(/; HttpOnly; SameSite=Strict$/)])
     const cookie = first.headers['set-cookie']![0]!.split(';')[0]!
     expect((await send('/', { headers: { cookie } })).status).toBe(200)
   })
@@ -195,20 +183,13 @@ describe('a request cannot escape from the store', () => {
 
 describe('stored runs', () => {
   test('are searched, filtered and sorted', async () => {
-    const ids = async (query: string) =>
-      (await json(`/api/runs?${query}`)).runs.map(({ id }: { id: string }) => id)
+    const ids = async (query: string) => (await json(`/api/runs?${query}`)).runs.map(({ id }: { id: string }) => id)
     expect(await ids('outcome=violation')).toEqual(expect.arrayContaining(['a-set']))
     expect(await ids('system=etcd&outcome=valid')).toEqual(['b-register'])
     expect(await ids('search=ETCD%20unfin')).toEqual(['c-unfinished'])
     expect(await ids('search=nothing-like-it')).toEqual([])
-    expect(await ids('seed=45100&workload=register&sort=outcome')).toEqual([
-      'b-register',
-      'c-unfinished',
-    ])
-    expect(await ids('workload=register&sort=-outcome&from=7')).toEqual([
-      'c-unfinished',
-      'b-register',
-    ])
+    expect(await ids('seed=45100&workload=register&sort=outcome')).toEqual(['b-register', 'c-unfinished'])
+    expect(await ids('workload=register&sort=-outcome&from=7')).toEqual(['c-unfinished', 'b-register'])
     expect(await ids('workload=register&since=9999-01-01')).toEqual([])
   })
 
@@ -269,9 +250,7 @@ describe('stored runs', () => {
     execFileSync('python3', ['-m', 'zipfile', '-e', path, out])
     const all = readdirSync(join(out, 'a-set'), { recursive: true, encoding: 'utf8' })
     for (const name of all.filter((name) => statSync(join(out, 'a-set', name)).isFile()))
-      expect(readFileSync(join(out, 'a-set', name)), name).toEqual(
-        readFileSync(join(store, 'a-set', name)),
-      )
+      expect(readFileSync(join(out, 'a-set', name)), name).toEqual(readFileSync(join(store, 'a-set', name)))
     expect(all).toEqual(expect.arrayContaining(['history.jsonl', 'run.json', 'verdict.json']))
   })
 })
@@ -307,8 +286,7 @@ describe('writes to the store', () => {
   test('are limited to checking an existing run', async () => {
     const writer = await start({ changes: 'allowed' })
     const headers = { origin: `http://127.0.0.1:${writer.port}` }
-    const post = async (path: string) =>
-      (await send(path, { method: 'POST', headers }, writer)).status
+    const post = async (path: string) => (await send(path, { method: 'POST', headers }, writer)).status
     expect(await post('/api/runs/..%2f..%2fx/check')).not.toBe(200)
     expect(await post('/api/runs/no-such-run/check')).toBe(404)
     expect(await post('/api/runs/a-set/remove')).toBe(405)
@@ -343,8 +321,7 @@ describe('a live run', () => {
           text += String(chunk)
           const whole = text.split('\n\n')
           text = whole.pop()!
-          for (const one of whole)
-            if (one.startsWith('data: ')) pictures.push(JSON.parse(one.slice(6)))
+          for (const one of whole) if (one.startsWith('data: ')) pictures.push(JSON.parse(one.slice(6)))
           if (pictures.some(({ ended }) => ended !== undefined)) {
             response.destroy()
             resolve()
@@ -360,11 +337,9 @@ describe('a live run', () => {
     })
     await done
     const last = pictures.at(-1) as { kinds: { f: string; ok: number }[]; ended: object }
-    const oks = (of: string, among = events) =>
-      among.filter(({ f, type }) => f === of && type === 'ok').length
+    const oks = (of: string, among = events) => among.filter(({ f, type }) => f === of && type === 'ok').length
     const [first] = pictures as [{ kinds: { f: string; ok: number }[]; phase: string }]
-    const added = (picture: typeof first | typeof last) =>
-      picture.kinds.find(({ f }) => f === 'add')?.ok
+    const added = (picture: typeof first | typeof last) => picture.kinds.find(({ f }) => f === 'add')?.ok
     expect(added(first)).toBe(oks('add', events.slice(0, half)))
     expect(added(last)).toBe(oks('add'))
     expect(last.ended).toMatchObject({ id, outcome: 'violation' })

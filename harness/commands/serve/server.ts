@@ -53,8 +53,7 @@ const listening = (server: Server, { host, port }: ServeOptions): Promise<number
   new Promise((resolve, reject) => {
     server.once('error', (error: NodeJS.ErrnoException) => {
       const reasons: Readonly<Record<string, string>> = {
-        EADDRINUSE:
-          'the port is in use; choose another with --port, or any free port with --port 0',
+        EADDRINUSE: 'the port is in use; choose another with --port, or any free port with --port 0',
         EACCES: 'this user may not use the port; choose another with --port',
         EADDRNOTAVAIL: 'this machine does not have that address; choose another with --host',
         ENOTFOUND: 'unknown host name; choose an address of this machine with --host',
@@ -81,8 +80,7 @@ const handle = async (
   const { host, origin, cookie } = headers
   const admission = authorizeRequest({ method, url, host, origin, cookie }, gate)
   try {
-    if (admission.kind === 'refused')
-      respond(response, method, errorResponse(admission.status, admission.says))
+    if (admission.kind === 'refused') respond(response, method, errorResponse(admission.status, admission.says))
     else if (admission.kind === 'welcome') {
       response.setHeader('Set-Cookie', admission.cookie)
       response.setHeader('Location', admission.location)

@@ -51,10 +51,7 @@ export class Site {
   private readonly followers = new HistoryFollowers()
   private readonly pool: JudgePool
   /** Runs the functions of `thread.ts`, one at a time. */
-  private readonly background = workerPool<unknown, unknown>(
-    new URL('./thread.js', import.meta.url),
-    { threads: 1 },
-  )
+  private readonly background = workerPool<unknown, unknown>(new URL('./thread.js', import.meta.url), { threads: 1 })
   private rows: readonly RunRow[] = []
   private readMs = Number.NEGATIVE_INFINITY
 
@@ -64,8 +61,7 @@ export class Site {
 
   async answer({ method, path, query }: Request): Promise<HttpResponse> {
     const parts = path.split('/').slice(1).map(decodePart)
-    if (parts.includes(undefined))
-      return errorResponse(400, 'invalid address: wrong percent-encoding')
+    if (parts.includes(undefined)) return errorResponse(400, 'invalid address: wrong percent-encoding')
     const [first, second, id = '', ...rest] = parts as string[]
     if (method === 'POST') return this.checkAgain(path, id)
     if (path === '/') return indexPage()
@@ -110,10 +106,7 @@ export class Site {
     return jsonResponse({ row, run, verdict, missing, files: listRunFiles(folder), changes })
   }
 
-  private runFile(
-    id: string,
-    [what = '', ...rest]: readonly string[],
-  ): HttpResponse | Promise<HttpResponse> {
+  private runFile(id: string, [what = '', ...rest]: readonly string[]): HttpResponse | Promise<HttpResponse> {
     const folder = resolveRunInStore(this.options.store, id)
     if (folder === undefined || !existsSync(join(folder, files.run))) return noRun
     if (what === 'report' && rest.length === 0) return this.report(folder)
@@ -123,7 +116,9 @@ export class Site {
     return path === undefined ? errorResponse(404, 'no such file in this run') : fileResponse(path)
   }
 
-  /** Summarizes the runs with the same configuration as run `id`: the violation count and the latest runs, oldest first. */
+  /**
+   * Summarizes the runs with the same configuration as run `id`: the violation count and the latest runs, oldest first.
+   */
   private configurationHistory(id: string): HttpResponse {
     const row = this.rowOf(id)
     if (row === undefined) return noRun
@@ -156,42 +151,34 @@ export class Site {
   }
 
   private async compare(query: URLSearchParams): Promise<HttpResponse> {
-    const folders = ['a', 'b'].map((name) =>
-      resolveRunInStore(this.options.store, query.get(name) ?? ''),
-    )
+    const folders = ['a', 'b'].map((name) => resolveRunInStore(this.options.store, query.get(name) ?? ''))
     const [one, other] = folders
     if (one === undefined || other === undefined) return noRun
-    return this.inBackground('compareRuns', [one, other], (found) =>
-      jsonResponse(found as RunDifference),
-    )
+    return this.inBackground('compareRuns', [one, other], (found) => jsonResponse(found as RunDifference))
   }
 
-  /** Serves the stored report or renders a new one. Saves the new one if changes are allowed and the run has a verdict. */
+  /**
+   * Serves the stored report or renders a new one. Saves the new one if changes are allowed and the run has a verdict.
+   */
   private async report(folder: string): Promise<HttpResponse> {
     const path = join(folder, files.report)
     const page = await pageFiles()
     const stored = existsSync(path) ? readRegularFile(path) : undefined
     // The content security policy would block the script in a report from another schism version.
-    if (stored?.includes(page.script) && stored.includes(page.style))
-      return reportPage(stored, page)
+    if (stored?.includes(page.script) && stored.includes(page.style)) return reportPage(stored, page)
     return this.inBackground('makeReport', folder, (result) => {
       const html = result as string
       const hasVerdict = existsSync(join(folder, files.verdict))
-      if (hasVerdict && this.options.changes === 'allowed')
-        writeAtomically(folder, files.report, html)
+      if (hasVerdict && this.options.changes === 'allowed') writeAtomically(folder, files.report, html)
       return reportPage(html, page)
     })
   }
 
   /** Reruns the checkers on a run. This is the only POST route. */
   private async checkAgain(path: string, id: string): Promise<HttpResponse> {
-    if (path !== `/api/runs/${id}/check`)
-      return errorResponse(405, 'method not allowed: expected GET')
+    if (path !== `/api/runs/${id}/check`) return errorResponse(405, 'method not allowed: expected GET')
     if (this.options.changes === 'refused')
-      return errorResponse(
-        403,
-        'read-only: start "schism serve --allow-changes" to check runs again',
-      )
+      return errorResponse(403, 'read-only: start "schism serve --allow-changes" to check runs again')
     const folder = resolveRunInStore(this.options.store, id)
     if (folder === undefined) return noRun
     const { verdict } = await this.pool.judge({ path: folder })
@@ -205,9 +192,7 @@ export class Site {
     task: unknown,
     answer: (result: unknown) => HttpResponse,
   ): Promise<HttpResponse> {
-    return this.background
-      .run(task, { name })
-      .then(answer, (error: unknown) => errorResponse(500, messageOf(error)))
+    return this.background.run(task, { name }).then(answer, (error: unknown) => errorResponse(500, messageOf(error)))
   }
 }
 
@@ -236,8 +221,8 @@ const indexPage = async (): Promise<HttpResponse> => {
 }
 
 /**
- * Serves a report with a strict content security policy, because a stored report is untrusted. Only schism's own script may
- * run, in a sandboxed origin that cannot send requests to this server.
+ * Serves a report with a strict content security policy, because a stored report is untrusted. Only schism's own script
+ * may run, in a sandboxed origin that cannot send requests to this server.
  */
 const reportPage = (body: string | Buffer, page: PageFiles): HttpResponse =>
   htmlAnswer(body, `sandbox allow-scripts; frame-ancestors 'none'; ${reportPolicy(page)}`)

@@ -84,9 +84,7 @@ const openSession = async (id: string, more: Partial<Session> = {}) => {
   const timer = setInterval(() => void announce().catch(() => {}), 300)
   const jobs = openQueue(redis, id, 'sim')
   onTestFinished(() => clearInterval(timer))
-  await expect
-    .poll(async () => (await openWorkerRegistry(channel).list())[0]?.sessions[id])
-    .toBe(JOINED)
+  await expect.poll(async () => (await openWorkerRegistry(channel).list())[0]?.sessions[id]).toBe(JOINED)
   const add = (jobId: string, data: unknown) => jobs.add('x', data, { jobId })
   const sign = (jobId: string, job: Job, by = signer) => signJob(by, jobs.name, jobId, job)
   const run = async (jobId: string, job: Job): Promise<JobResultPayload> => {
@@ -105,13 +103,9 @@ test('a worker ignores jobs and sessions that are unsigned, tampered with, copie
     await redis.sadd('schism:sessions', id)
   }
   await put('unsigned', JSON.stringify(await describeSession('unsigned')))
-  await openSessionRegistry({ ...channel, signer: stranger }).publish(
-    await describeSession('foreign'),
-  )
+  await openSessionRegistry({ ...channel, signer: stranger }).publish(await describeSession('foreign'))
   await put('moved', signer.seal('schism:sessions:x', JSON.stringify(await describeSession('x'))))
-  await openSessionRegistry(channel).publish(
-    await describeSession('old', { workerClocks: { earlier: 1 } }),
-  )
+  await openSessionRegistry(channel).publish(await describeSession('old', { workerClocks: { earlier: 1 } }))
 
   const { add, sign, run } = await openSession('s', { sentJobs: 1 })
   await add('run-1', sign('run-1', markingJob('finished')))
@@ -152,9 +146,7 @@ test('without --allow-code, a worker runs no program, file or image, even if the
     expect((await run(`run-${nth + 1}`, job)).result.verdict.reasons).toEqual([
       { code: 'usage', message: NO_PERMISSION_MESSAGE },
     ])
-  const calls = [
-    { at: 0, thread: 0, f: 'write', key: 0, value: "1'; COPY t TO PROGRAM 'touch ran-sql" },
-  ]
+  const calls = [{ at: 0, thread: 0, f: 'write', key: 0, value: "1'; COPY t TO PROGRAM 'touch ran-sql" }]
   const text = makeJob({
     system: 'raft',
     workload: 'register',
@@ -202,9 +194,7 @@ test('malformed entries and forged results neither stop a hunt nor change what i
 
   const { exitCode, stdout, stderr } = await hunting
   expect(exitCode, stderr).toBe(0)
-  expect(JSON.parse(stdout).trials).toMatchObject(
-    [1, 2, 3, 4, 5, 6].map((seed) => ({ seed, outcome: 'valid' })),
-  )
+  expect(JSON.parse(stdout).trials).toMatchObject([1, 2, 3, 4, 5, 6].map((seed) => ({ seed, outcome: 'valid' })))
   expect(readdirSync(join(cwd, 'results/runs'))).not.toContain('forged')
   for (const kind of ['worker', 'job', 'result']) expect(stderr).toContain(`ignored a ${kind} `)
   expect(stderr + worker.printed()).not.toMatch(/does not answer|refuses commands/)
@@ -217,9 +207,7 @@ test('a missing or short secret, or programs without --allow-code, cause a one-l
     return `${exitCode} ${stderr}`
   }
   for (const args of [['worker'], ['hunt', 'outbox', '--quiet']])
-    expect(await ask('', ...args)).toMatch(
-      /^254 schism: SCHISM_QUEUE_SECRET: not set, expected .*$/,
-    )
+    expect(await ask('', ...args)).toMatch(/^254 schism: SCHISM_QUEUE_SECRET: not set, expected .*$/)
   expect(await ask('abc', 'worker')).toMatch(/^254 schism: SCHISM_QUEUE_SECRET: too short, .*$/)
   expect(await ask('', 'worker', '--backend=programs')).toBe(
     '254 schism: --backend programs: expected --allow-code, too',

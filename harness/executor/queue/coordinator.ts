@@ -1,6 +1,6 @@
 /**
- * The executor behind `--queue`: sends runs to workers and collects exactly one result for each. The coordinator, not Redis,
- * tracks the open jobs. It re-adds a job that Redis has lost, and ignores duplicate results.
+ * The executor behind `--queue`: sends runs to workers and collects exactly one result for each. The coordinator, not
+ * Redis, tracks the open jobs. It re-adds a job that Redis has lost, and ignores duplicate results.
  */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -15,13 +15,7 @@ import { classifyError } from '../../base/classify-error.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { succeeds } from '../../base/promises.ts'
 import { withReasons } from '../../judge/record.ts'
-import {
-  type Executor,
-  type ExecutorOptions,
-  failedResult,
-  type Job,
-  type RunResult,
-} from '../executor.ts'
+import { type Executor, type ExecutorOptions, failedResult, type Job, type RunResult } from '../executor.ts'
 import { writeFiles } from '../run-files.ts'
 import { unpackJobResult } from './delivery.ts'
 import { BadEntry, reportOnce } from './entries.ts'
@@ -140,9 +134,7 @@ export class Coordinator implements Executor {
 
   /** The workers that take runs of this kind. */
   workersFor(backend: BackendName): readonly Heartbeat[] {
-    return this.workers.filter(
-      ({ sessions, capacity }) => sessions[this.id] === JOINED && backend in capacity,
-    )
+    return this.workers.filter(({ sessions, capacity }) => sessions[this.id] === JOINED && backend in capacity)
   }
 
   /** How many runs the workers can execute concurrently; 1 if there are no workers. */
@@ -163,7 +155,10 @@ export class Coordinator implements Executor {
     }
   }
 
-  /** Waits for a worker of a backend. @returns the abilities that all such workers share; empty if none joined in time */
+  /**
+   * Waits for a worker of a backend.
+   * @returns the abilities that all such workers share; empty if none joined in time
+   */
   async awaitAbilities(backend: BackendName, signal: AbortSignal): Promise<readonly string[]> {
     await this.awaitWorker(backend, signal)
     const all = this.workersFor(backend).map(({ abilities }) => abilities)
@@ -201,8 +196,7 @@ export class Coordinator implements Executor {
       return { ...rest, verdict: withReasons(verdict, [classifyError(error)]) }
     }
     const name = this.workers.find(({ id }) => id === worker)?.name
-    if (name === undefined || result.report !== undefined || verdict.outcome !== 'error')
-      return result
+    if (name === undefined || result.report !== undefined || verdict.outcome !== 'error') return result
     // Name the worker in each reason, because this run has no report that says where it failed.
     const reasons = verdict.reasons.map((one) => ({
       ...one,

@@ -9,17 +9,15 @@ import type { Signer } from './signer.ts'
 const SMALL_BYTES = 2 ** 16
 
 /** Serializes, compresses and signs a result. @param key its Redis key, which the signature covers */
-export const packJobResult = async (
-  signer: Signer,
-  key: string,
-  delivery: JobResultPayload,
-): Promise<Buffer> => {
+export const packJobResult = async (signer: Signer, key: string, delivery: JobResultPayload): Promise<Buffer> => {
   const text = JSON.stringify(delivery)
   const packed = text.length < SMALL_BYTES ? text : await promisify(gzip)(text, { level: 1 })
   return signer.seal(key, packed)
 }
 
-/** Verifies, decompresses and parses a result. The signature is checked first, so untrusted data is never decompressed. */
+/**
+ * Verifies, decompresses and parses a result. The signature is checked first, so untrusted data is never decompressed.
+ */
 export const unpackJobResult = async (
   signer: Signer,
   key: string,

@@ -29,11 +29,7 @@ export const reportOnce = (print: (line: string) => void): ReportBadEntry => {
 }
 
 /** Parses an entry whose signature is already verified. Keeps fields that are not in the schema. */
-export const parseEntry = <Entry>(
-  kind: EntryKind,
-  shape: z.ZodType,
-  text: string,
-): Entry | BadEntry => {
+export const parseEntry = <Entry>(kind: EntryKind, shape: z.ZodType, text: string): Entry | BadEntry => {
   try {
     const entry = JSON.parse(text)
     shape.parse(entry)

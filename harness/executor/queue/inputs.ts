@@ -14,7 +14,10 @@ export interface RunInputs {
   readonly schism: string
   /** Path → digest, for the files that runs read. */
   readonly files: Readonly<Record<string, string>>
-  /** The git commit of the working directory. Set only if runs read user files, since those may import or build other files. */
+  /**
+   * The git commit of the working directory. Set only if runs read user files, since those may import or build other
+   * files.
+   */
   readonly commit?: string | undefined
   /** The environment variables that the runs need. Each worker must set them itself, because jobs carry no secrets. */
   readonly variables?: readonly string[] | undefined
@@ -51,11 +54,7 @@ export const identifyBuild = (): string => {
 }
 
 /** The user files that a run reads. Includes every argument of a program's command, even those that are not files. */
-export const listUserFiles = ({
-  userSystem,
-  workloadFile,
-  plugIns = [],
-}: SystemSpec): readonly string[] => [
+export const listUserFiles = ({ userSystem, workloadFile, plugIns = [] }: SystemSpec): readonly string[] => [
   ...listSystemFiles(userSystem),
   ...(workloadFile === undefined ? [] : [workloadFile]),
   ...plugIns,
@@ -64,21 +63,15 @@ export const listUserFiles = ({
 const listSystemFiles = (system: SystemSpec['userSystem']): readonly string[] => {
   if (typeof system !== 'object') return system === undefined ? [] : [system]
   if ('compose' in system)
-    return [
-      ...system.compose,
-      ...(system.envFiles ?? []),
-      join(dirname(system.compose[0]!), '.env'),
-    ]
+    return [...system.compose, ...(system.envFiles ?? []), join(dirname(system.compose[0]!), '.env')]
   return 'program' in system ? system.program.split(' ') : []
 }
 
 /**
- * The environment variables that a worker must have for these runs. Omits variables that are unset in this process too: they
- * may be typos, and the command would wait forever for a worker that has them.
+ * The environment variables that a worker must have for these runs. Omits variables that are unset in this process too:
+ * they may be typos, and the command would wait forever for a worker that has them.
  */
-export const listNeededVariables = (
-  runs: readonly (SystemSpec & Partial<Pick<RunSpec, 'options'>>)[],
-): string[] => {
+export const listNeededVariables = (runs: readonly (SystemSpec & Partial<Pick<RunSpec, 'options'>>)[]): string[] => {
   const names = runs.flatMap(({ userSystem, options, variables = {} }) => [
     ...listReferences(JSON.stringify([userSystem, options])),
     ...Object.keys(variables).filter((name) => variables[name] === null),

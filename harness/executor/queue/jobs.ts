@@ -7,8 +7,7 @@ import { jobKey, jobSchema } from './protocol.ts'
 import type { SignedConnection } from './redis.ts'
 import type { Signer } from './signer.ts'
 
-export const describeJob = ({ spec }: Job): string =>
-  `${spec.system}, seed ${spec.seed}: ${describeRun(spec)}`
+export const describeJob = ({ spec }: Job): string => `${spec.system}, seed ${spec.seed}: ${describeRun(spec)}`
 
 /** The data of a job in BullMQ. */
 const signedJob = z.object({ job: z.looseObject({}), signature: z.string() })
@@ -18,17 +17,11 @@ export const signJob = (signer: Signer, queue: string, id: string, job: Job) => 
   signature: signer.sign(jobKey(queue, id), JSON.stringify(job)),
 })
 
-export const readJob = (
-  signer: Signer,
-  queue: string,
-  id: string,
-  data: unknown,
-): Job | BadEntry => {
+export const readJob = (signer: Signer, queue: string, id: string, data: unknown): Job | BadEntry => {
   try {
     const { job, signature } = signedJob.parse(data)
     const text = JSON.stringify(job)
-    if (signer.verify(jobKey(queue, id), text, Buffer.from(signature)))
-      return parseEntry<Job>('job', jobSchema, text)
+    if (signer.verify(jobKey(queue, id), text, Buffer.from(signature))) return parseEntry<Job>('job', jobSchema, text)
   } catch {
     // The data has no signature, or is nested too deeply to be written as text.
   }
@@ -36,11 +29,7 @@ export const readJob = (
 }
 
 /** Fetches and verifies one of the coordinator's own jobs. @returns undefined if Redis does not have it */
-export const findStoredJob = async (
-  { signer }: SignedConnection,
-  queue: Queue<unknown>,
-  id: string,
-) => {
+export const findStoredJob = async ({ signer }: SignedConnection, queue: Queue<unknown>, id: string) => {
   try {
     const stored = await queue.getJob(id)
     const job = stored && readJob(signer, queue.name, id, stored.data)
@@ -58,7 +47,5 @@ export const REDIS_FULL_MESSAGE = 'Redis has no room for the result of the run: 
 /** Explains why BullMQ failed a job. The stored reason is unsigned, so it only selects one of our own messages. */
 export const explainFailure = (reason = ''): string => {
   if (reason.includes('stalled')) return 'every worker that took the run died'
-  return reason === REDIS_FULL_MESSAGE
-    ? REDIS_FULL_MESSAGE
-    : 'the queue has marked the run as failed'
+  return reason === REDIS_FULL_MESSAGE ? REDIS_FULL_MESSAGE : 'the queue has marked the run as failed'
 }

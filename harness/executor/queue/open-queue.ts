@@ -1,4 +1,7 @@
-/** Opens the queue of `--queue` for one command. Without an address, it also starts a Redis and a worker on this machine. */
+/**
+ * Opens the queue of `--queue` for one command. Without an address, it also starts a Redis and a worker on this
+ * machine.
+ */
 import { randomBytes } from 'node:crypto'
 import type { BackendName } from '../../../results/backends.ts'
 import { testsProgram } from '../../../results/backends.ts'
@@ -42,10 +45,7 @@ export const inspectHost = async (wanted: readonly BackendName[], jobs: number |
 }
 
 export interface QueueRequest
-  extends Omit<
-    CoordinatorOptions,
-    'redis' | 'signer' | 'inputs' | 'needsPermission' | 'hasServers'
-  > {
+  extends Omit<CoordinatorOptions, 'redis' | 'signer' | 'inputs' | 'needsPermission' | 'hasServers'> {
   /** The systems of the runs. Workers must have the same files. */
   readonly runs: readonly SystemSpec[]
   /** The number of concurrent runs for the local worker, which is started if there is no queue address. */
@@ -61,9 +61,7 @@ export const withQueue = async <T>(
   use: (coordinator: Coordinator) => Promise<T>,
 ): Promise<T> => {
   if (request.backends.some((name) => backends[name].isExternal))
-    throw new UsageError(
-      '--queue: cannot be combined with --hosts, because runs would disturb each other',
-    )
+    throw new UsageError('--queue: cannot be combined with --hosts, because runs would disturb each other')
   const hasServers = request.runs.some((run) => !testsProgram(run))
   const undo: (() => unknown)[] = []
   try {

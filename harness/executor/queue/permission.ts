@@ -2,8 +2,7 @@
 import type { RunSpec, SystemSpec } from '../../../results/run.ts'
 import { looksLikeFile } from '../../judge/user-file.ts'
 
-export const NO_PERMISSION_MESSAGE =
-  'it may not run your programs, files or images; start it with --allow-code'
+export const NO_PERMISSION_MESSAGE = 'it may not run your programs, files or images; start it with --allow-code'
 
 /** This workload sends arbitrary statements to a server, and some statements can start programs. */
 const RAW_WORKLOAD = 'commands'
@@ -12,6 +11,4 @@ export const needsPermission = (spec: SystemSpec & Partial<RunSpec>): boolean =>
   // Without `userSystem`, the name of the system may be the path of a file, too.
   looksLikeFile(spec.system) ||
   spec.workload === RAW_WORKLOAD ||
-  [spec.userSystem, spec.workloadFile, spec.plugIns, spec.image].some(
-    (field) => field !== undefined,
-  )
+  [spec.userSystem, spec.workloadFile, spec.plugIns, spec.image].some((field) => field !== undefined)

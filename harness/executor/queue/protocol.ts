@@ -1,8 +1,8 @@
 /**
  * The messages that a coordinator (a command with `--queue`) and its workers exchange through Redis.
  * The coordinator announces a session, with one BullMQ queue per backend. Each worker checks whether it can execute the
- * session's runs, and then takes jobs (the executor's `Job`) from the queues of the backends it supports. All entries are
- * signed (`signer.ts`). The schemas validate only the fields that the queue itself reads.
+ * session's runs, and then takes jobs (the executor's `Job`) from the queues of the backends it supports. All entries
+ * are signed (`signer.ts`). The schemas validate only the fields that the queue itself reads.
  */
 import { z } from 'zod'
 import { type BackendName, backendNames } from '../../../results/backends.ts'
@@ -118,8 +118,7 @@ export const jobResultSchema = z.object({
 /** The prefix of all Redis keys. */
 export const REDIS_KEY_PREFIX = 'schism'
 
-export const formatQueueName = (session: string, backend: BackendName): string =>
-  `${session}-${backend}`
+export const formatQueueName = (session: string, backend: BackendName): string => `${session}-${backend}`
 
 export const formatJobId = (number: number): string => `run-${number}`
 export const parseJobNumber = (id: string): number => Number(id.replace('run-', ''))
@@ -131,5 +130,4 @@ export const jobKey = (queue: string, job: string): string => `${REDIS_KEY_PREFI
  * The key of a job's `Delivery`. A BullMQ return value would be copied into the event stream, and files are too big for
  * that.
  */
-export const jobResultKey = (session: string, job: string): string =>
-  `${REDIS_KEY_PREFIX}:delivery:${session}:${job}`
+export const jobResultKey = (session: string, job: string): string => `${REDIS_KEY_PREFIX}:delivery:${session}:${job}`

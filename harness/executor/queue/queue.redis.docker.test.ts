@@ -18,18 +18,7 @@ afterAll(async () => {
 
 test('a killed worker leaves no containers, and another worker repeats its run', async () => {
   const doomed = await queue.startWorker('doomed', { cwd }, '--backend', 'docker')
-  const options = [
-    '--nodes',
-    '3',
-    '-w',
-    'register',
-    '-f',
-    'partition',
-    '--time-limit',
-    '4',
-    '--backend',
-    'docker',
-  ]
+  const options = ['--nodes', '3', '-w', 'register', '-f', 'partition', '--time-limit', '4', '--backend', 'docker']
   const args = ['hunt', 'etcd', ...options, '--seeds', '90210', '--json', '--queue', queue.address]
   // The coordinator needs no engine.
   const hunt = startSchism(args, { cwd, env: { DOCKER_HOST: 'unix:///nowhere' } })

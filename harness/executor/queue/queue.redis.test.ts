@@ -50,10 +50,7 @@ const schism = commandIn({ cwd, env: queueEnv })
 const HUNT = ['hunt', 'outbox', '--time-limit', '1', '--rate', '20', '--json']
 
 test('each run counts once, although a worker is killed and Redis loses everything', async () => {
-  const [doomed] = await Promise.all([
-    queue.startWorker('a', here, ...SIM),
-    queue.startWorker('b', cheap, ...SIM),
-  ])
+  const [doomed] = await Promise.all([queue.startWorker('a', here, ...SIM), queue.startWorker('b', cheap, ...SIM)])
   const hunt = schism(...HUNT, '--seeds', '1..30', '--queue', queue.address)
   const countDone = async () => (await queue.ask('keys', 'schism:*-sim:run-*')).split('\n').length
   await expect.poll(countDone, { timeout: 120_000 }).toBeGreaterThan(5)
@@ -63,9 +60,7 @@ test('each run counts once, although a worker is killed and Redis loses everythi
   expect(exitCode, stderr).toBe(0)
   expect(stderr).toMatch(/does not answer; waiting for it\n[\s\S]* is back/)
   const { trials } = JSON.parse(stdout)
-  expect(trials.map(({ seed }: { seed: number }) => seed)).toEqual(
-    Array.from({ length: 30 }, (_, nth) => nth + 1),
-  )
+  expect(trials.map(({ seed }: { seed: number }) => seed)).toEqual(Array.from({ length: 30 }, (_, nth) => nth + 1))
   expect(trials.slice(-3)).toEqual(
     JSON.parse((await schism(...HUNT, '--seeds', '28..30', '--jobs', '1')).stdout).trials,
   )
@@ -80,14 +75,7 @@ test('ci gives the same results, files and exit code with a local queue as witho
   writeFileSync(join(cwd, 'ci.json'), JSON.stringify({ runs, again: 1 }))
   const play = async (...more: readonly string[]) => {
     rmSync(join(cwd, 'results'), { recursive: true, force: true })
-    const { exitCode, stdout } = await commandIn({ cwd })(
-      'ci',
-      'ci.json',
-      '--json',
-      '--jobs',
-      '1',
-      ...more,
-    )
+    const { exitCode, stdout } = await commandIn({ cwd })('ci', 'ci.json', '--json', '--jobs', '1', ...more)
     const cases = (JSON.parse(stdout) as CiRecord).cases.map(({ tookMs: _, ...one }) => {
       const folder = join(cwd, 'results/runs/ci', one.run!)
       const files = readdirSync(folder, { recursive: true }).toSorted()
@@ -98,10 +86,7 @@ test('ci gives the same results, files and exit code with a local queue as witho
       }
     })
     // Normalize the run ids and times, and the line breaks that depend on them.
-    const text = JSON.stringify(cases).replaceAll(
-      /\d{8}T\d{6}(-raft-register-1-)\w{4}|\d\d:\d\d:\d\d/g,
-      '$1',
-    )
+    const text = JSON.stringify(cases).replaceAll(/\d{8}T\d{6}(-raft-register-1-)\w{4}|\d\d:\d\d:\d\d/g, '$1')
     return { exitCode, cases: JSON.parse(text) }
   }
   const alone = await play()
@@ -120,9 +105,7 @@ test('workers with a different build, a different file or a full disk are report
   appendFileSync(join(stale, 'store.mjs'), '// an older version')
   const runs = [{ system: './store.mjs', backend: 'sim', timeLimit: 1 }]
   writeFileSync(join(cwd, 'ci.json'), JSON.stringify({ runs }))
-  const hasDisk = !(
-    await execa('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'none', full], { reject: false })
-  ).failed
+  const hasDisk = !(await execa('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'none', full], { reject: false })).failed
   try {
     await Promise.all([
       queue.startWorker('other', { ...here, bin: join(other, 'bin/schism.mjs') }, ...SIM),
@@ -131,19 +114,12 @@ test('workers with a different build, a different file or a full disk are report
     ])
     let printed = ''
     const onStderr = (text: string) => (printed += text)
-    const ci = commandIn({ cwd, env: queueEnv, onStderr })(
-      'ci',
-      'ci.json',
-      '--queue',
-      queue.address,
-    )
+    const ci = commandIn({ cwd, env: queueEnv, onStderr })('ci', 'ci.json', '--queue', queue.address)
     const awaitText = (pattern: RegExp) => expect.poll(() => printed).toMatch(pattern)
     await awaitText(/worker other takes no runs: it has schism [\d.]+\+\w{8}, expected [\d.]+\+/)
     await awaitText(/worker stale takes no runs: \.\/store.mjs has other content there/)
     if (hasDisk) await awaitText(/worker full takes no runs: \S+ has less than 100 MB free/)
-    await awaitText(
-      /waiting for a worker that can run simulations: npx schism worker --queue redis:/,
-    )
+    await awaitText(/waiting for a worker that can run simulations: npx schism worker --queue redis:/)
     const good = await queue.startWorker('good', cheap, ...SIM, '--once')
     expect((await ci).exitCode).toBe(0)
     expect(printed.match(/takes no runs/g)).toHaveLength(hasDisk ? 3 : 2)
@@ -188,8 +164,7 @@ test('a run that times out is an error, and the next run still executes', async 
 
 test('a worker on which every run fails is excluded, and its runs are retried elsewhere', async () => {
   const broken = makeFolder('broken')
-  for (const folder of [cwd, broken])
-    writeFileSync(join(folder, 'start.mjs'), 'await import("./node.mjs")')
+  for (const folder of [cwd, broken]) writeFileSync(join(folder, 'start.mjs'), 'await import("./node.mjs")')
   cpSync(join(root, 'examples/program/node.mjs'), join(cwd, 'node.mjs'))
   const programs = ['--backend', 'programs', '--allow-code']
   await queue.startWorker('broken', { ...cheap, cwd: broken }, ...programs)
@@ -217,12 +192,8 @@ test('an address that is not Redis causes a one-line error that hides the passwo
     return `${exitCode} ${stderr}`
   }
   const place = `schism: --queue redis://:…@127.0.0.1:${port}`
-  expect(await hunt('amqp://host')).toMatch(
-    /^254 schism: --queue amqp:\/\/host: expected redis:[^\n]*$/,
-  )
-  expect(await hunt(`redis://:secret@127.0.0.1:${port}`)).toContain(
-    `253 ${place}: no Redis answers there`,
-  )
+  expect(await hunt('amqp://host')).toMatch(/^254 schism: --queue amqp:\/\/host: expected redis:[^\n]*$/)
+  expect(await hunt(`redis://:secret@127.0.0.1:${port}`)).toContain(`253 ${place}: no Redis answers there`)
   const web = createServer().listen(port, '127.0.0.1')
   expect(await hunt(`redis://:secret@127.0.0.1:${port}`)).toBe(
     `254 ${place}: expected Redis or Valkey, but another kind of server answers`,

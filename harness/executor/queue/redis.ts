@@ -67,16 +67,13 @@ export const connect = async (address: string): Promise<Redis> => {
   } catch (error) {
     redis.disconnect()
     const [place, reason] = [`--queue ${hidePassword(address)}`, codedMessageOf(error)]
-    // A closed connection also means "no Redis": a proxy or tunnel accepts the connection, then closes it if its server is
-    // down.
+    // A closed connection also means "no Redis": a proxy or tunnel accepts the connection, then closes it if its server
+    // is down.
     if (!isOpen || /Connection is closed|ECONNRESET|EPIPE/.test(reason))
       throw new EnvironmentError(`${place}: no Redis answers there (${reason})`)
     if (/^(NOAUTH|WRONGPASS)/.test(reason))
-      throw new UsageError(
-        `${place}: the password is wrong or missing; expected redis://:PASSWORD@HOST`,
-      )
-    if (/^(NOPERM|ERR|DENIED)/.test(reason))
-      throw new UsageError(`${place}: Redis refuses the connection: ${reason}`)
+      throw new UsageError(`${place}: the password is wrong or missing; expected redis://:PASSWORD@HOST`)
+    if (/^(NOPERM|ERR|DENIED)/.test(reason)) throw new UsageError(`${place}: Redis refuses the connection: ${reason}`)
     throw new UsageError(`${place}: expected Redis or Valkey, but another kind of server answers`)
   }
 }
@@ -180,17 +177,12 @@ class Roster<Entry extends { readonly id: string }> {
   }
 }
 
-export const openSessionRegistry = (channel: SignedConnection) =>
-  new Roster<Session>(channel, 'session', sessionSchema)
+export const openSessionRegistry = (channel: SignedConnection) => new Roster<Session>(channel, 'session', sessionSchema)
 export const openWorkerRegistry = (channel: SignedConnection) =>
   new Roster<Heartbeat>(channel, 'worker', heartbeatSchema)
 
 /** Removes the queues of a session with all their jobs. */
-export const removeQueues = async (
-  redis: Redis,
-  session: string,
-  backends: readonly BackendName[],
-) => {
+export const removeQueues = async (redis: Redis, session: string, backends: readonly BackendName[]) => {
   for (const backend of backends) {
     const queue = openQueue(redis, session, backend)
     await queue.obliterate({ force: true }).finally(() => queue.close())
@@ -202,10 +194,7 @@ export const removeQueues = async (
 const QUEUES = `${REDIS_KEY_PREFIX}:queues`
 
 /** Registers the queues of an announced session, and removes queues left behind by killed commands. */
-export const registerQueues = async (
-  channel: SignedConnection,
-  { id, backends }: Pick<Session, 'id' | 'backends'>,
-) => {
+export const registerQueues = async (channel: SignedConnection, { id, backends }: Pick<Session, 'id' | 'backends'>) => {
   const { redis } = channel
   await withRepair(redis, QUEUES, () => redis.hset(QUEUES, id, backends.join()))
   for (const [session, names] of Object.entries(await redis.hgetall(QUEUES))) {
@@ -235,11 +224,10 @@ export const findFreePort = (): Promise<number> =>
   })
 
 /**
- * Runs the server until its parent's pipe closes, so the server also stops if schism is killed. The password is sent through
- * that pipe, because any user can read a command line.
+ * Runs the server until its parent's pipe closes, so the server also stops if schism is killed. The password is sent
+ * through that pipe, because any user can read a command line.
  */
-const UNTIL_END_OF_INPUT =
-  'read -r secret; echo "requirepass $secret" | "$@" & read -r _; kill $!; wait'
+const UNTIL_END_OF_INPUT = 'read -r secret; echo "requirepass $secret" | "$@" & read -r _; kill $!; wait'
 
 export interface LocalRedis {
   readonly address: string
@@ -269,8 +257,7 @@ export const startLocalRedis = async (password: string): Promise<LocalRedis> => 
     await child
   }
   for (let attempts = 300; attempts > 0; attempts--) {
-    if (await succeeds(connect(address).then((redis) => redis.disconnect())))
-      return { address, stop }
+    if (await succeeds(connect(address).then((redis) => redis.disconnect()))) return { address, stop }
     await delay(50)
   }
   await stop()

@@ -16,6 +16,5 @@ test('an earlier entry never brings an ended session back', () => {
   const filter = new ReplayAttackGuard('w')
   const [running, ended] = [entry(1, 100), entry(2, 100, 'ended')]
   expect(filter.keepCurrent([ended], 200)).toEqual([ended])
-  for (let nowMs = 200; nowMs < 3 * ENTRY_TTL_MS; nowMs += 500)
-    expect(filter.keepCurrent([running], nowMs)).toEqual([])
+  for (let nowMs = 200; nowMs < 3 * ENTRY_TTL_MS; nowMs += 500) expect(filter.keepCurrent([running], nowMs)).toEqual([])
 })

@@ -1,6 +1,7 @@
 /**
- * Signs everything that a coordinator and its workers write to Redis, so access to Redis is not enough to start a run or
- * forge a result. The signature also covers the entry's Redis key (`place`), so an entry copied to another key is invalid.
+ * Signs everything that a coordinator and its workers write to Redis, so access to Redis is not enough to start a run
+ * or forge a result. The signature also covers the entry's Redis key (`place`), so an entry copied to another key is
+ * invalid.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { UsageError } from '../../base/errors.ts'
@@ -33,10 +34,7 @@ export class Signer {
 
   sign(place: string, content: Buffer | string): string {
     // JSON-quote the Redis key, so that the boundary between key and content is unambiguous.
-    return createHmac('sha256', this.#secret)
-      .update(JSON.stringify(place))
-      .update(content)
-      .digest('hex')
+    return createHmac('sha256', this.#secret).update(JSON.stringify(place)).update(content).digest('hex')
   }
 
   verify(place: string, content: Buffer | string, signature: Buffer): boolean {

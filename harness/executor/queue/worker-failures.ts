@@ -2,9 +2,9 @@
  * Distinguishes a broken worker from a run that fails everywhere. This matters because a worker without Docker fails
  * instantly, and would therefore consume most of the jobs.
  *
- * A failed run is retried while some worker has not tried it. A worker is excluded after three failures in a row, or three
- * failures of the same run. The run is blamed instead once it has failed on every worker that is not excluded, or on two
- * workers that have succeeded before. The workers that tried it are then cleared.
+ * A failed run is retried while some worker has not tried it. A worker is excluded after three failures in a row, or
+ * three failures of the same run. The run is blamed instead once it has failed on every worker that is not excluded, or
+ * on two workers that have succeeded before. The workers that tried it are then cleared.
  *
  * Example: with workers A and B, a run fails three times on A, so A is excluded. If the run then succeeds on B, A stays
  * excluded. If it fails on B too, the failure is reported and A is readmitted.
@@ -22,7 +22,10 @@ export interface WorkerFailure {
 export class WorkerFailures {
   /** The workers that get no more runs, each with the reason. */
   readonly excluded = new Map<string, string>()
-  /** Each worker's number of failures since its last success. `proven` holds the workers that have succeeded at least once. */
+  /**
+   * Each worker's number of failures since its last success. `proven` holds the workers that have succeeded at least
+   * once.
+   */
   private readonly streaks = new Map<string, number>()
   private readonly proven = new Set<string>()
 
@@ -50,10 +53,7 @@ export class WorkerFailures {
     this.streaks.set(worker, (this.streaks.get(worker) ?? 0) + 1)
     const own = failures.filter((one) => one.worker === worker).length
     if (Math.max(own, this.streaks.get(worker)!) >= MAX_FAILURES && !this.excluded.has(worker))
-      this.excluded.set(
-        worker,
-        `${MAX_FAILURES} runs failed there (${reason}); fix that and start it again`,
-      )
+      this.excluded.set(worker, `${MAX_FAILURES} runs failed there (${reason}); fix that and start it again`)
     return true
   }
 }

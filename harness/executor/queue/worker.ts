@@ -1,6 +1,6 @@
 /**
- * `schism worker`: joins every session whose runs it can execute, and passes the jobs to a local executor. If a worker dies,
- * its job locks expire and BullMQ hands the jobs to other workers.
+ * `schism worker`: joins every session whose runs it can execute, and passes the jobs to a local executor. If a worker
+ * dies, its job locks expire and BullMQ hands the jobs to other workers.
  */
 
 import { randomBytes } from 'node:crypto'
@@ -139,11 +139,7 @@ export class QueueWorker {
     while (!signal.aborted && !(isOnce && this.hasServed && this.joined.size === 0)) {
       const isConnected = (await waitAtMost(this.tick(), 5000)) === true
       if (isConnected !== wasConnected)
-        printLine(
-          isConnected
-            ? 'the queue is back'
-            : 'the queue does not answer or refuses commands; waiting for it',
-        )
+        printLine(isConnected ? 'the queue is back' : 'the queue does not answer or refuses commands; waiting for it')
       if (!isConnected) for (const one of this.joined.values()) one.silentTicks = 0
       wasConnected = isConnected
       await succeeds(delay(TICK_MS, undefined, { signal }))
@@ -160,11 +156,9 @@ export class QueueWorker {
     this.checkDisk()
     for (const session of sessions) this.follow(session)
     for (const one of [...this.joined.values()])
-      if (one.session.state === 'ended' || one.silentTicks++ * TICK_MS > RETURN_MS)
-        this.leave(one, 'for good')
+      if (one.session.state === 'ended' || one.silentTicks++ * TICK_MS > RETURN_MS) this.leave(one, 'for good')
       else if (this.trouble || this.id in one.session.excluded) this.leave(one, 'to others')
-    for (const id of this.refused.keys())
-      if (sessions.every((session) => session.id !== id)) this.refused.delete(id)
+    for (const id of this.refused.keys()) if (sessions.every((session) => session.id !== id)) this.refused.delete(id)
     await openWorkerRegistry(this.channel).publish(this.describe())
   }
 
@@ -213,8 +207,7 @@ export class QueueWorker {
     }
     const { capacity, whyOnlyPrograms, printLine } = this.options
     const earlier = this.refused.get(session.id)
-    const isKnown =
-      monotonicMs() - (earlier?.atMs ?? -Infinity) < REFUSAL_MS || this.leaving.has(session.id)
+    const isKnown = monotonicMs() - (earlier?.atMs ?? -Infinity) < REFUSAL_MS || this.leaving.has(session.id)
     if (isKnown || session.state !== 'running' || this.trouble !== undefined) return
     const backends = session.backends.filter(
       (one) => one in capacity && !(session.hasServers && whyOnlyPrograms?.[one]),
@@ -227,8 +220,7 @@ export class QueueWorker {
       return
     }
     this.refused.set(session.id, { says: refusal, atMs: monotonicMs() })
-    if (refusal !== earlier?.says)
-      printLine(`this worker takes no runs of ${session.title}: ${refusal}`)
+    if (refusal !== earlier?.says) printLine(`this worker takes no runs of ${session.title}: ${refusal}`)
   }
 
   private findObstacle(session: Session, backends: readonly BackendName[]): string | undefined {
@@ -311,11 +303,7 @@ export class QueueWorker {
     return new LocalExecutor({ store, limits, jobs, deadlineMs: this.options.timeoutMs })
   }
 
-  private async handleJob(
-    one: JoinedSession,
-    queued: QueuedJob<unknown>,
-    token: string | undefined,
-  ): Promise<string> {
+  private async handleJob(one: JoinedSession, queued: QueuedJob<unknown>, token: string | undefined): Promise<string> {
     const job = readJob(this.options.signer, queued.queueName, queued.id!, queued.data)
     if (job instanceof BadEntry) {
       this.channel.report(job)
@@ -338,38 +326,28 @@ export class QueueWorker {
       await queued.moveToWait(token)
       throw new WaitingError()
     }
-    if (verdict?.outcome === 'error')
-      this.options.printLine(`${describeJob(job)}: ${verdict.reasons[0]!.message}`)
+    if (verdict?.outcome === 'error') this.options.printLine(`${describeJob(job)}: ${verdict.reasons[0]!.message}`)
     await this.deliver(one, queued, delivery)
     this.runs++
     return `executed by ${this.name}`
   }
 
   /**
-   * Stores a job's result in Redis. Keeps retrying while Redis is down, but gives up after a few attempts if it is out of
-   * memory.
+   * Stores a job's result in Redis. Keeps retrying while Redis is down, but gives up after a few attempts if it is out
+   * of memory.
    */
-  private async deliver(
-    one: JoinedSession,
-    queued: QueuedJob,
-    delivery: JobResultPayload,
-  ): Promise<void> {
+  private async deliver(one: JoinedSession, queued: QueuedJob, delivery: JobResultPayload): Promise<void> {
     const { redis, signer } = this.options
     const key = jobResultKey(one.session.id, queued.id!)
     const packed = await packJobResult(signer, key, { ...delivery, worker: this.id })
     for (let refusals = 0; !one.isLeaving; await delay(TICK_MS)) {
       const error = await redis.set(key, packed, 'EX', DELIVERY_S).catch((error: Error) => error)
       if (error === 'OK') return
-      if (error.message.startsWith('OOM') && ++refusals >= MAX_STORE_ATTEMPTS)
-        throw new Error(REDIS_FULL_MESSAGE)
+      if (error.message.startsWith('OOM') && ++refusals >= MAX_STORE_ATTEMPTS) throw new Error(REDIS_FULL_MESSAGE)
     }
   }
 
-  private async execute(
-    one: JoinedSession,
-    job: Job,
-    queued: QueuedJob,
-  ): Promise<JobResultPayload> {
+  private async execute(one: JoinedSession, job: Job, queued: QueuedJob): Promise<JobResultPayload> {
     // Check the job itself, because the session's `needsPermission` flag does not prove what will run.
     if (!this.options.allowsCode && (needsPermission(job.spec) || job.commit !== undefined))
       return {
@@ -383,8 +361,7 @@ export class QueueWorker {
       void succeeds(queued.updateProgress({ worker: this.name }))
     }
     this.warm ??= this.createExecutor()
-    const executor =
-      isInMemory && !job.commit && listUserFiles(job.spec).length === 0 ? this.warm : one.executor
+    const executor = isInMemory && !job.commit && listUserFiles(job.spec).length === 0 ? this.warm : one.executor
     // A job from the queue is input, so this host validates and plans it, whatever the sender has done.
     const result = await executor.run({ ...job, isPlanned: false }, one.interrupt.signal)
     this.running.delete(job)

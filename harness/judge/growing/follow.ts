@@ -1,6 +1,6 @@
 /**
- * Checks a history repeatedly while it grows, for `--stop-on-violation` and `schism check --follow`. Each check reads the
- * file on a worker thread; the thread that runs the clients only polls the file's size.
+ * Checks a history repeatedly while it grows, for `--stop-on-violation` and `schism check --follow`. Each check reads
+ * the file on a worker thread; the thread that runs the clients only polls the file's size.
  */
 import { once } from 'node:events'
 import { existsSync, statSync } from 'node:fs'
@@ -19,7 +19,9 @@ const CHECK_TIME_FRACTION = 1 / 5
 /** How often the size of the file is read, ms. */
 const POLL_MS = 250
 
-/** The minimum time limit of a check, ms. It starts low so that a hard search cannot hog a core, and grows with the run. */
+/**
+ * The minimum time limit of a check, ms. It starts low so that a hard search cannot hog a core, and grows with the run.
+ */
 const FIRST_LIMIT_MS = 2000
 
 /** How long to wait after the end marker, ms. A run may still record a node's crash in that time. */
@@ -38,9 +40,7 @@ export interface FollowOptions {
  * @returns a settled violation or the reason why the file cannot be read; `ended` if the history is complete
  * @throws UsageError for invalid options; an Error on a bug in a checker
  */
-export const follow = async (
-  following: FollowOptions,
-): Promise<JudgeResult | 'ended' | 'aborted'> => {
+export const follow = async (following: FollowOptions): Promise<JudgeResult | 'ended' | 'aborted'> => {
   const pool = new JudgePool(following.limits, following.reportMode, 1)
   const { signal } = following
   // On abort, do not wait for a running check.
@@ -52,10 +52,7 @@ export const follow = async (
   }
 }
 
-const checkRepeatedly = async (
-  { input, limits, signal, onCheck }: FollowOptions,
-  pool: JudgePool,
-) => {
+const checkRepeatedly = async ({ input, limits, signal, onCheck }: FollowOptions, pool: JudgePool) => {
   const folder = (await findRun(input.path))?.folder
   const file = folder === undefined ? input.path : join(folder, files.history)
   const begun = monotonicMs()
@@ -67,10 +64,7 @@ const checkRepeatedly = async (
     const now = monotonicMs()
     if (size === last.size && last.hasEnded && now >= last.at + AFTER_END_MS) return 'ended'
     if (size !== last.size && now >= last.at + last.pauseMs) {
-      const timeoutMs = Math.min(
-        limits.timeoutMs,
-        Math.max(FIRST_LIMIT_MS, (now - begun) * CHECK_TIME_FRACTION),
-      )
+      const timeoutMs = Math.min(limits.timeoutMs, Math.max(FIRST_LIMIT_MS, (now - begun) * CHECK_TIME_FRACTION))
       const judged = await pool.judge({ ...input, isGrowing: true }, Math.ceil(timeoutMs))
       const { verdict, hasEnded = false } = judged
       if (verdict.valid === false || listErrorReasons(verdict).length > 0) return judged

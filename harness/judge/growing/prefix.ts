@@ -21,7 +21,10 @@ export interface PrefixResult {
   readonly hasEnded?: true
 }
 
-/** Checks the events so far for a violation that no later event can undo. `history` must end with `RUN_IN_PROGRESS_EVENT`. */
+/**
+ * Checks the events so far for a violation that no later event can undo. `history` must end with
+ * `RUN_IN_PROGRESS_EVENT`.
+ */
 export const judgePrefix = async (
   input: JudgeInput,
   history: History,
@@ -41,9 +44,7 @@ export const judgePrefix = async (
     const note = `found in ${start}; the rest of the history was not checked`
     return { verdict: withNotes({ ...verdict, reasons: [], events }, [note]) }
   }
-  const limit = verdict.reasons.find(
-    ({ code }) => code === 'out-of-time' || code === 'out-of-memory',
-  )
+  const limit = verdict.reasons.find(({ code }) => code === 'out-of-time' || code === 'out-of-memory')
   return limit === undefined
     ? undecided(`no violation is certain in ${start}`)
     : undecided(`the check of ${start} did not end`, limit.code)
@@ -55,7 +56,8 @@ const selectSettling = async (asked: JudgeInput, history: History) => {
   try {
     const { choice } = await withModel(asked, history)
     const model = choice?.model
-    // `causal-reverse` is only a guess so far: if a value is later written twice, the inferred model becomes `dirty-read`.
+    // `causal-reverse` is only a guess so far: if a value is later written twice, the inferred model becomes
+    // `dirty-read`.
     if (isInferred && model === 'causal-reverse') return 'the model is not certain yet: use --model'
     // If the operations fit two models, use the weaker one, as the final check does. A violation then holds for both.
     const weaker = isInferred && model !== undefined ? weakerModels[model] : undefined

@@ -1,6 +1,6 @@
 /**
- * No prefix of a correct history may stop a run. `workloads/shared/promise-table.test.ts` does the same for each promise,
- * with stores that provide no stronger guarantee.
+ * No prefix of a correct history may stop a run. `workloads/shared/promise-table.test.ts` does the same for each
+ * promise, with stores that provide no stronger guarantee.
  */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
@@ -56,18 +56,15 @@ test('every workload has a test of its prefixes', () => {
   expect(tested.toSorted()).toEqual([...catalog.workloads.keys()].toSorted())
 })
 
-test.each(pairs)(
-  'a correct run of %s on %s with faults is never stopped early',
-  async (workload, system) => {
-    for (let seed = 1; seed <= propertyRuns(1); seed++) {
-      const run = { ...drawRun(huntFactory(system, 2)({}, { workload }), seed), rate: 40 }
-      const { simulated, outcome } = await simulateRun(run)
-      expect(outcome).not.toBe('violation')
-      const { checkers } = planWorkload(run, catalog.workloads.get(workload)!)
-      expect(listPrefixAnomalies(simulated.history, checkers, 12), `seed ${seed}`).toEqual([])
-    }
-  },
-)
+test.each(pairs)('a correct run of %s on %s with faults is never stopped early', async (workload, system) => {
+  for (let seed = 1; seed <= propertyRuns(1); seed++) {
+    const run = { ...drawRun(huntFactory(system, 2)({}, { workload }), seed), rate: 40 }
+    const { simulated, outcome } = await simulateRun(run)
+    expect(outcome).not.toBe('violation')
+    const { checkers } = planWorkload(run, catalog.workloads.get(workload)!)
+    expect(listPrefixAnomalies(simulated.history, checkers, 12), `seed ${seed}`).toEqual([])
+  }
+})
 
 test('a log run is stopped early only if its full history is a violation', () => {
   fc.assert(
@@ -93,12 +90,7 @@ const isViolation = (checkers: Record<string, Checker>, history: History): boole
   Object.values(checkers).some((check) => check(history, unlimited).valid === false)
 
 test.each<[string, CheckerChoice, EventInput[][], EventInput[]]>([
-  [
-    'a set element that becomes visible late',
-    { model: 'set' },
-    [operation(0, 'add', 1), read(1, [])],
-    read(1, [1]),
-  ],
+  ['a set element that becomes visible late', { model: 'set' }, [operation(0, 'add', 1), read(1, [])], read(1, [1])],
   [
     'a counter increment that becomes visible late',
     finalCounter,
@@ -112,12 +104,7 @@ test.each<[string, CheckerChoice, EventInput[][], EventInput[]]>([
     operation(1, 'dequeue', null, 1),
   ],
   ['a read before its write', sequential, [write(0, 1), read(1, 2)], write(0, 2)],
-  [
-    'a value that is written again',
-    sequential,
-    [write(2, 7), write(2, 7), ...goesBack],
-    write(3, 1),
-  ],
+  ['a value that is written again', sequential, [write(2, 7), write(2, 7), ...goesBack], write(3, 1)],
 ])('%s looks like a violation, but does not stop a run', async (_, choice, start, rest) => {
   const checkers = await selectCheckers({ path: '-', choice })
   const [prefix, whole] = [History.from(start.flat()), History.from([...start.flat(), ...rest])]

@@ -1,7 +1,7 @@
 /**
  * Decides which anomalies in a growing history are settled, meaning that no later event can explain them away. Only a
- * settled anomaly may stop a run. For example, a set read that returns an element that was never added is settled. A read
- * that lacks an acknowledged element is not, because the element may show up later.
+ * settled anomaly may stop a run. For example, a set read that returns an element that was never added is settled. A
+ * read that lacks an acknowledged element is not, because the element may show up later.
  *
  * The regular checkers run on the prefix, with four precautions:
  * - An open operation counts as indeterminate, which covers every way in which it can complete.
@@ -105,8 +105,8 @@ const findRule = (name: string, { model }: PrefixContext): Rule | undefined => {
 }
 
 /**
- * Keeps the checkers that can find settled anomalies, and wraps them to report only those. The wrapped checkers never return
- * valid. They expect a history that ends with `RUN_IN_PROGRESS_EVENT`.
+ * Keeps the checkers that can find settled anomalies, and wraps them to report only those. The wrapped checkers never
+ * return valid. They expect a history that ends with `RUN_IN_PROGRESS_EVENT`.
  */
 export const restrictToSettledAnomalies = (
   checkers: Readonly<Record<string, Checker>>,
@@ -123,9 +123,7 @@ const restrict = (check: Checker, rule: Rule, context: PrefixContext): Checker =
   withRules(check.rules, (history, limits) => {
     const verdict = check(history, limits)
     const isSettled = ({ type, ops }: Anomaly): boolean =>
-      rule === 'known-writers'
-        ? knowsAllWriters(history, ops, context)
-        : rule === 'all' || rule.includes(type)
+      rule === 'known-writers' ? knowsAllWriters(history, ops, context) : rule === 'all' || rule.includes(type)
     const [first, ...rest] = verdict.valid === false ? verdict.anomalies.filter(isSettled) : []
     return first === undefined
       ? { valid: 'unknown', code: 'incomplete-run', reason: 'the history has not ended' }

@@ -13,8 +13,8 @@ type ValueOf<Args extends readonly unknown[]> = Args extends readonly []
         : Args | Args[0]
 
 /**
- * The calls of an object's methods, as a union discriminated by `f`: `Model<number, CallOf<Wallet>>`. `Names` limits it to
- * some methods.
+ * The calls of an object's methods, as a union discriminated by `f`: `Model<number, CallOf<Wallet>>`. `Names` limits it
+ * to some methods.
  */
 export type CallOf<T, Names extends keyof T = keyof T> = {
   [F in Names & string]: T[F] extends (...args: infer Args) => infer Result

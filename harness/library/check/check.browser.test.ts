@@ -10,11 +10,7 @@ test('a browser records and checks a history using only the browser bundle', asy
     const page = await browser.newPage()
     await page.route('**/*', (route) => {
       const { pathname } = new URL(route.request().url())
-      return route.fulfill(
-        pathname === '/'
-          ? { body: '', contentType: 'text/html' }
-          : { path: join(bundle, pathname) },
-      )
+      return route.fulfill(pathname === '/' ? { body: '', contentType: 'text/html' } : { path: join(bundle, pathname) })
     })
     await page.goto('http://127.0.0.1/')
     const outcomes = await page.evaluate(`(async () => {
@@ -27,10 +23,7 @@ test('a browser records and checks a history using only the browser bundle', asy
       await client.record({ f: 'read' }, () => new Date(2))
       return [before.outcome, await assertLinearizable(history, 'register').catch((error) => error.message)]
     })()`)
-    expect(outcomes).toEqual([
-      'valid',
-      expect.stringMatching(/^VIOLATION.*\n.*read Date\(.*002Z\)[^\n]*$/),
-    ])
+    expect(outcomes).toEqual(['valid', expect.stringMatching(/^VIOLATION.*\n.*read Date\(.*002Z\)[^\n]*$/)])
   } finally {
     await browser.close()
   }

@@ -92,9 +92,7 @@ describe('a user-defined model', () => {
       const history = events.toSorted((a, b) => a.time! - b.time!)
       const isAnswered = ({ f }: Call) => calls.some((one) => one.f === f && one.isKnown)
       const passed = calls.length > 0 && calls.every(isAnswered) ? 'valid' : 'unknown'
-      expect(await outcomeOf(history, { model: stack })).toBe(
-        isLinearizable(calls) ? passed : 'violation',
-      )
+      expect(await outcomeOf(history, { model: stack })).toBe(isLinearizable(calls) ? passed : 'violation')
     })
     await fc.assert(property, { numRuns: 300 })
     expect(stack.init).toEqual([])
@@ -102,22 +100,18 @@ describe('a user-defined model', () => {
 
   test('may use undefined as a state, and distinguishes it from null', async () => {
     expect(await outcomeOf(inSequence(['read']), { model: cell })).toBe('valid')
-    expect(await outcomeOf(inSequence(['read', undefined, null]), { model: cell })).toBe(
-      'violation',
-    )
+    expect(await outcomeOf(inSequence(['read', undefined, null]), { model: cell })).toBe('violation')
   })
 
   test('distinguishes states that differ only in the order of a Set', async () => {
     const oldest = defineModel({
       init: new Set<unknown>(),
-      step: (set, { f, value }) =>
-        f === 'add' ? { state: set.add(value) } : { state: set, result: [...set][0] },
+      step: (set, { f, value }) => (f === 'add' ? { state: set.add(value) } : { state: set, result: [...set][0] }),
     })
     const adds = (['invoke', 'ok'] as const).flatMap((type) =>
       [1, 2].map((n) => ({ type, process: n, f: 'add', value: type === 'ok' ? undefined : n })),
     )
-    for (const first of [1, 2])
-      await assertLinearizable([...adds, ...inSequence(['oldest', undefined, first])], oldest)
+    for (const first of [1, 2]) await assertLinearizable([...adds, ...inSequence(['oldest', undefined, first])], oldest)
   })
 
   test('checks each key separately if it has a partition function', async () => {
@@ -133,9 +127,7 @@ describe('a user-defined model', () => {
     const right = Array.from({ length: 200 }, (_, n) => ['add', 1, n + 1] as const)
     const model = defineModel({ init: 0, step: (n) => ({ state: n + 1, result: n + 1 }) })
     const { anomalies, message } = await check(inSequence(...right, ['add', 1, 200]), { model })
-    expect(anomalies[0]!.summary).toMatch(
-      /called add\(1\) and got 200 .* in the state 200, the model expects 201/,
-    )
+    expect(anomalies[0]!.summary).toMatch(/called add\(1\) and got 200 .* in the state 200, the model expects 201/)
     expect(message.split('\n').length).toBeLessThan(15)
   })
 
@@ -151,24 +143,16 @@ describe('a user-defined model', () => {
       { init: [], step: () => [1] },
       'step of write(1) in the state []: it returned [1], expected { state, result } or false',
     ],
-    [
-      { init: 0, step: () => undefined },
-      'it returned undefined, expected { state, result } or false',
-    ],
+    [{ init: 0, step: () => undefined }, 'it returned undefined, expected { state, result } or false'],
     [{ init: 0, step: async () => ({ state: 0 }) }, 'a step must not be async'],
     [{ init: 0, step: () => JSON.parse('{') }, 'model: step of write(1) in the state 0: '],
     [{ ...cell, readOnly: ['write'] }, 'readOnly lists write, but write(1) changed the state'],
     [{ ...cell, partition: () => undefined }, 'partition of write(1): it returned undefined'],
     [{ ...cell, init: new Hidden() }, 'or give the model a stateKey'],
     [{ ...stack, init: [], stateKey: String }, 'it changed a state in place that cannot be copied'],
-  ])(
-    'causes an error instead of a verdict if the model itself is broken (case %#)',
-    async (model, message) => {
-      await expect(check(inSequence(['write', 1]), { model: model as never })).rejects.toThrow(
-        message,
-      )
-    },
-  )
+  ])('causes an error instead of a verdict if the model itself is broken (case %#)', async (model, message) => {
+    await expect(check(inSequence(['write', 1]), { model: model as never })).rejects.toThrow(message)
+  })
 })
 
 describe.each([
@@ -224,13 +208,9 @@ describe('the recorder', () => {
 
   test('the outcome is unknown if a method always throws, or if the history is empty', async () => {
     const history = recorder()
-    await expect(assertLinearizable(history, cell, { store })).rejects.toThrow(
-      'no client operations',
-    )
+    await expect(assertLinearizable(history, cell, { store })).rejects.toThrow('no client operations')
     await history.record({ f: 'read' }, () => {})
-    await history
-      .record({ f: 'write', value: 1 }, fail(new TypeError('db is undefined')))
-      .catch(() => {})
+    await history.record({ f: 'write', value: 1 }, fail(new TypeError('db is undefined'))).catch(() => {})
     await expect(assertLinearizable(history, cell, { store })).rejects.toThrow(
       /^UNKNOWN.*\nno call of write succeeded; the first error was: db is undefined/,
     )
@@ -239,9 +219,7 @@ describe('the recorder', () => {
   test('a value that cannot be compared fails the check, even if the test ignored the error', async () => {
     const history = recorder()
     await history.record({ f: 'read' }, () => new WeakMap()).catch(() => {})
-    await expect(check(history, { model: cell })).rejects.toThrow(
-      'the result of read: the content of a WeakMap',
-    )
+    await expect(check(history, { model: cell })).rejects.toThrow('the result of read: the content of a WeakMap')
   })
 
   test("a session-based consistency level rejects calls without a client, and checks each client's order", async () => {
@@ -268,8 +246,7 @@ describe('the built-in checkers', () => {
   )
 
   test('an acquire that returns false does not count as holding the mutex', async () => {
-    const history = (second: boolean) =>
-      inSequence(['acquire', undefined, true], ['acquire', undefined, second])
+    const history = (second: boolean) => inSequence(['acquire', undefined, true], ['acquire', undefined, second])
     expect(await outcomeOf(history(false), { model: 'mutex' })).toBe('valid')
     expect(await outcomeOf(history(true), { model: 'mutex' })).toBe('violation')
   })
@@ -293,45 +270,29 @@ describe('the built-in checkers', () => {
 
   test.each([
     [{ model: 'regster' }, 'unknown model "regster"; did you mean "register"?'],
-    [
-      { model: 'set', consistancy: 'causal' },
-      'unknown option consistancy; did you mean "consistency"?',
-    ],
-    [
-      { model: 'set', versionOrder: ['wfr-keys'] },
-      'versionOrder: set does not infer a version order',
-    ],
+    [{ model: 'set', consistancy: 'causal' }, 'unknown option consistancy; did you mean "consistency"?'],
+    [{ model: 'set', versionOrder: ['wfr-keys'] }, 'versionOrder: set does not infer a version order'],
     [{ model: 'set' }, 'read has a Set, but set expects a list'],
   ])('reject the options %j', async (options, message) => {
-    await expect(
-      check(inSequence(['read', undefined, new Set()]), options as never),
-    ).rejects.toThrow(message)
+    await expect(check(inSequence(['read', undefined, new Set()]), options as never)).rejects.toThrow(message)
   })
 })
 
 test('a failed assertion saves a report, and a history that schism check judges with the same model', async () => {
   const history = inSequence(['write', 1], ['read', undefined, 2])
-  const error = (await assertLinearizable(history, cell, { store }).catch(
-    (one) => one,
-  )) as ConsistencyError
+  const error = (await assertLinearizable(history, cell, { store }).catch((one) => one)) as ConsistencyError
   const report = error.result.report!
   expect(error.message).toContain(`report: ${report}`)
   expect(readFileSync(report, 'utf8')).toContain('the model expects 1 from read()')
 
   const model = join(store, 'cell.ts')
-  const step =
-    "(state: unknown, { f, value }: any) => f === 'write' ? { state: value } : { state, result: state }"
+  const step = "(state: unknown, { f, value }: any) => f === 'write' ? { state: value } : { state, result: state }"
   writeFileSync(
     model,
     `import { defineModel } from 'schism/check'\nexport default defineModel({ init: 0, step: ${step} })`,
   )
   const good = join(store, 'good.edn')
-  const edn = [
-    'invoke :f :write :value 1',
-    'ok :f :write :value 1',
-    'invoke :f :read',
-    'ok :f :read :value 1',
-  ]
+  const edn = ['invoke :f :write :value 1', 'ok :f :write :value 1', 'invoke :f :read', 'ok :f :read :value 1']
   writeFileSync(good, edn.map((event) => `{:process 0 :type :${event}}\n`).join(''))
   const checked = await commandIn({ cwd: store })(
     'check',

@@ -13,7 +13,9 @@ import {
 import type { Recording } from './read-history.ts'
 
 export interface CheckResult {
-  /** `unknown` means that the history has too few operations to judge, or that the search hit a limit. It is not a pass. */
+  /**
+   * `unknown` means that the history has too few operations to judge, or that the search hit a limit. It is not a pass.
+   */
   readonly outcome: 'valid' | 'violation' | 'unknown'
   /** The proofs of a violation. */
   readonly anomalies: readonly Anomaly[]
@@ -38,8 +40,8 @@ export class ConsistencyError extends Error {
 }
 
 /**
- * Checks a history, and returns the outcome. It writes no file. If a call of a recorder has not ended, the outcome is not
- * valid. In a list of events, such a call counts as indeterminate.
+ * Checks a history, and returns the outcome. It writes no file. If a call of a recorder has not ended, the outcome is
+ * not valid. In a list of events, such a call counts as indeterminate.
  * @throws UsageError for a wrong option, a malformed history, a value that cannot be compared, or a step that throws
  *
  * @example
@@ -89,10 +91,7 @@ export const assertValid = async <State, Call extends ModelCall>(
 }
 
 /** Like `check`, but saves a report unless the history is valid. @internal */
-export const checkAndReport = async (
-  history: Recording,
-  options: CheckOptions,
-): Promise<CheckResult> => {
+export const checkAndReport = async (history: Recording, options: CheckOptions): Promise<CheckResult> => {
   const judged = await judge(history, options)
   const result = toCheckResult(judged)
   return result.outcome === 'valid' ? result : withReport(result, judged, options.store)
@@ -137,9 +136,8 @@ export const assertLinearizable = <State, Call extends ModelCall>(
  * await assertLinearizable(history, stack)
  * ```
  */
-export const defineModel = <State, Call extends ModelCall = ModelCall>(
-  model: Model<State, Call>,
-): Model<State, Call> => model
+export const defineModel = <State, Call extends ModelCall = ModelCall>(model: Model<State, Call>): Model<State, Call> =>
+  model
 
 const judge = async (history: Recording, options: CheckOptions): Promise<JudgedHistory> => {
   const judged = (await prepareCheck(options))(history)

@@ -1,4 +1,6 @@
-/** Checks each row of the tables in docs/concepts/consistency-models.md against the example history that it links to. */
+/**
+ * Checks each row of the tables in docs/concepts/consistency-models.md against the example history that it links to.
+ */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

@@ -1,4 +1,6 @@
-/** Turns the options of a check into a function that judges histories, with the checkers that `schism check` would use. */
+/**
+ * Turns the options of a check into a function that judges histories, with the checkers that `schism check` would use.
+ */
 import type { Checker } from '../../../checkers/core/checker.ts'
 import type { History } from '../../../checkers/core/history/history.ts'
 import { isJsValue, toRecordable } from '../../../checkers/core/js-values.ts'
@@ -34,7 +36,10 @@ export interface CheckOptions<State = unknown, Call extends ModelCall = ModelCal
   readonly tolerate?: readonly string[]
   /** The assumptions that the `rw-register` checker may use to infer the version order, as in Elle. */
   readonly versionOrder?: readonly ('wfr-keys' | 'sequential-keys' | 'linearizable-keys')[]
-  /** With `observe`, a failed compare-and-set proves that the register held another value. With `drop`, it proves nothing. */
+  /**
+   * With `observe`, a failed compare-and-set proves that the register held another value. With `drop`, it proves
+   * nothing.
+   */
   readonly failedCas?: 'observe' | 'drop'
   /** After this time the outcome is unknown. The check blocks the thread meanwhile. Default: 60,000. */
   readonly timeoutMs?: number
@@ -52,11 +57,7 @@ export const CHECKER_OPTION_NAMES: readonly (keyof CheckOptions)[] = [
   'versionOrder',
   'failedCas',
 ]
-const OPTION_NAMES: readonly (keyof CheckOptions)[] = [
-  ...CHECKER_OPTION_NAMES,
-  'timeoutMs',
-  'store',
-]
+const OPTION_NAMES: readonly (keyof CheckOptions)[] = [...CHECKER_OPTION_NAMES, 'timeoutMs', 'store']
 
 /** Its type would make the small package `schism-check` depend on zod, so no public type may name it. @internal */
 export interface JudgedHistory {
@@ -69,40 +70,36 @@ export interface JudgedHistory {
  * @throws UsageError for invalid options, or later for a bad history or model
  * @internal
  */
-export const prepareCheck = async (
-  options: CheckOptions,
-): Promise<(recording: Recording) => JudgedHistory> => {
+export const prepareCheck = async (options: CheckOptions): Promise<(recording: Recording) => JudgedHistory> => {
   refuseUnknownOptions(options, OPTION_NAMES)
   const { timeoutMs = DEFAULT_CHECK_LIMITS.timeoutMs } = options
-  if (!(timeoutMs > 0))
-    throw new UsageError(`timeoutMs: expected a positive number, found ${timeoutMs}`)
+  if (!(timeoutMs > 0)) throw new UsageError(`timeoutMs: expected a positive number, found ${timeoutMs}`)
   const choice = toChoice(options)
   const checkers = await chooseCheckersByOptions(options)
   const anonymous = decideAnonymous(choice, checkers)
   return (recording) => {
     const history = readHistory(recording, anonymous)
-    if (Object.values(checkers).some((check) => check.model === undefined))
-      refuseCollections(history, choice.model)
+    if (Object.values(checkers).some((check) => check.model === undefined)) refuseCollections(history, choice.model)
     const limits = startLimits({ ...DEFAULT_CHECK_LIMITS, timeoutMs })
     return { history, verdict: judgeHistory('history', history, checkers, limits) }
   }
 }
 
 /** Loads the checkers that the options select, keyed by name. @throws UsageError */
-export const chooseCheckersByOptions = (
-  options: CheckOptions,
-): Promise<Readonly<Record<string, Checker>>> => {
+export const chooseCheckersByOptions = (options: CheckOptions): Promise<Readonly<Record<string, Checker>>> => {
   const own = typeof options.model === 'string' ? undefined : adaptModel(options.model)
   return chooseCheckers(toChoice(options), own).catch((error: unknown) => {
     throw error instanceof OptionError ? new UsageError(toOptionNames(error.message)) : error
   })
 }
 
-/** Makes the verdict unknown if a method never succeeded. Every model allows indeterminate calls, so they prove nothing. @internal */
+/**
+ * Makes the verdict unknown if a method never succeeded. Every model allows indeterminate calls, so they prove nothing.
+ * @internal
+ */
 export const unknownIfNeverSucceeded = ({ history, verdict }: JudgedHistory): JudgedHistory => {
   const counted = createStatsChecker()(history, startLimits(DEFAULT_CHECK_LIMITS))
-  if (verdict.valid === false || counted.valid !== 'unknown' || history.length === 0)
-    return { history, verdict }
+  if (verdict.valid === false || counted.valid !== 'unknown' || history.length === 0) return { history, verdict }
   const f = history.fs.find((name) => counted.stats?.[`ok.${name}`] === 0)
   const error = [...history].find((event) => event.f === f && event.error !== undefined)?.error
   const why = error === undefined ? 'was it awaited?' : `the first error was: ${error}`
@@ -114,7 +111,10 @@ export const unknownIfNeverSucceeded = ({ history, verdict }: JudgedHistory): Ju
   return { history, verdict: withReasons({ ...verdict, valid: 'unknown' }, [reason]) }
 }
 
-/** Makes the verdict unknown if a call is still running. It hangs or was not awaited, and its result may be wrong. @internal */
+/**
+ * Makes the verdict unknown if a call is still running. It hangs or was not awaited, and its result may be wrong.
+ * @internal
+ */
 export const unknownIfCallsPending = ({ history, verdict }: JudgedHistory): JudgedHistory => {
   const open = [...history.operations()].filter(({ completion }) => completion === undefined)
   if (verdict.valid === false || open.length === 0) return { history, verdict }
@@ -131,8 +131,7 @@ export const refuseUnknownOptions = (options: object, known: readonly string[]):
   if (typeof options !== 'object' || options === null)
     throw new UsageError("options: expected an object such as { model: 'register' }")
   const unknown = Object.keys(options).find((name) => !known.includes(name))
-  if (unknown !== undefined)
-    throw new UsageError(`unknown option ${unknown}${formatDidYouMean(unknown, known)}`)
+  if (unknown !== undefined) throw new UsageError(`unknown option ${unknown}${formatDidYouMean(unknown, known)}`)
 }
 
 const toChoice = (given: CheckOptions): CheckerChoice & { readonly model: string } => {
@@ -172,14 +171,15 @@ const decideAnonymous = (
   checkers: Readonly<Record<string, Checker>>,
 ): AnonymousCallPolicy => {
   const refused = [model, ...consistency].find(
-    (name) =>
-      [...CHECKS_NEEDING_CLIENTS, ...CONSISTENCY_LEVELS].includes(name) || name.includes('session'),
+    (name) => [...CHECKS_NEEDING_CLIENTS, ...CONSISTENCY_LEVELS].includes(name) || name.includes('session'),
   )
   if (refused !== undefined) return { refused }
   return Object.keys(checkers).join() === 'linearizable' ? 'shared' : 'single'
 }
 
-/** Rejects `Set` and `Map` values. A checker that expects a list or a plain object would report them as wrong results. */
+/**
+ * Rejects `Set` and `Map` values. A checker that expects a list or a plain object would report them as wrong results.
+ */
 const refuseCollections = (history: History, checker: string): void => {
   for (const { f, value, index } of history)
     if (isJsValue(value) && /^(Set|Map) /.test(value.$js))

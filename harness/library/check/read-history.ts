@@ -1,15 +1,12 @@
 /** Converts a test's recording into the history that checkers read. */
-import {
-  type EventInput,
-  type History,
-  HistoryBuilder,
-  HistoryError,
-} from '../../../checkers/core/history/history.ts'
+import { type EventInput, type History, HistoryBuilder, HistoryError } from '../../../checkers/core/history/history.ts'
 import { toRecordable, UncomparableValue } from '../../../checkers/core/js-values.ts'
 import { UsageError } from '../../base/errors.ts'
 import type { RecordedCall, RecordedEvent, Recorder } from './recorder.ts'
 
-/** An event in Jepsen's terms. `ok` happened, `fail` did not, and `info` may have. Events are listed in real-time order. */
+/**
+ * An event in Jepsen's terms. `ok` happened, `fail` did not, and `info` may have. Events are listed in real-time order.
+ */
 export interface HistoryEvent extends RecordedCall {
   readonly type: 'invoke' | 'ok' | 'fail' | 'info'
   readonly process: number | 'nemesis'
@@ -22,9 +19,9 @@ export interface HistoryEvent extends RecordedCall {
 export type Recording = Recorder | readonly HistoryEvent[]
 
 /**
- * How calls without a client become processes. `shared` uses as few as possible, which makes reports compact, but suggests
- * sessions that did not exist. `single` gives each call its own. `refused` rejects such calls, for checks that depend on
- * sessions.
+ * How calls without a client become processes. `shared` uses as few as possible, which makes reports compact, but
+ * suggests sessions that did not exist. `single` gives each call its own. `refused` rejects such calls, for checks that
+ * depend on sessions.
  */
 export type AnonymousCallPolicy = 'shared' | 'single' | { readonly refused: string }
 
@@ -36,18 +33,7 @@ export const readHistory = (recording: Recording, anonymous: AnonymousCallPolicy
   throw new UsageError('history: expected a recorder, or a list of events')
 }
 
-const EVENT_MEMBERS = [
-  'type',
-  'process',
-  'f',
-  'key',
-  'value',
-  'time',
-  'index',
-  'node',
-  'servedBy',
-  'error',
-]
+const EVENT_MEMBERS = ['type', 'process', 'f', 'key', 'value', 'time', 'index', 'node', 'servedBy', 'error']
 
 const buildHistory = (events: readonly HistoryEvent[]): History => {
   const builder = new HistoryBuilder()
@@ -69,10 +55,7 @@ const buildHistory = (events: readonly HistoryEvent[]): History => {
   return builder.build()
 }
 
-const assignProcesses = (
-  events: readonly RecordedEvent[],
-  anonymous: AnonymousCallPolicy,
-): readonly HistoryEvent[] => {
+const assignProcesses = (events: readonly RecordedEvent[], anonymous: AnonymousCallPolicy): readonly HistoryEvent[] => {
   let next = events.reduce((most, { process = -1 }) => Math.max(most, process), -1) + 1
   const idle: number[] = []
   const byCall = new Map<number, number>()

@@ -23,7 +23,10 @@ export interface RecordedCall {
 export type ErrorOutcome = 'unknown' | 'failed' | 'result'
 
 export interface RecorderOptions {
-  /** How to interpret thrown errors. Default: `failed` for `DefiniteError`, else `unknown`, which causes no false positives. */
+  /**
+   * How to interpret thrown errors. Default: `failed` for `DefiniteError`, else `unknown`, which causes no false
+   * positives.
+   */
   readonly errors?: ErrorOutcome | ((error: unknown, call: RecordedCall) => ErrorOutcome)
 }
 
@@ -52,7 +55,10 @@ export interface Recorder extends Caller {
    * and `causal` promise something about the order of each client's calls, so they need clients.
    */
   client(): Caller
-  /** The events so far. `process` is absent for a call that no client made. @throws UsageError if a call could not be recorded */
+  /**
+   * The events so far. `process` is absent for a call that no client made.
+   * @throws UsageError if a call could not be recorded
+   */
   events(): readonly RecordedEvent[]
 }
 
@@ -68,9 +74,9 @@ export interface RecordedEvent extends RecordedCall {
 }
 
 /**
- * Makes a recorder: it notes when each asynchronous call starts and ends, and what it returns. Values are copied at that
- * moment, so later changes do not affect the history. A value that cannot be compared, such as a function, makes the
- * call and every later check throw a `UsageError`.
+ * Makes a recorder: it notes when each asynchronous call starts and ends, and what it returns. Values are copied at
+ * that moment, so later changes do not affect the history. A value that cannot be compared, such as a function, makes
+ * the call and every later check throw a `UsageError`.
  *
  * @example
  * ```ts
@@ -87,8 +93,7 @@ export interface RecordedEvent extends RecordedCall {
  */
 export const recorder = (options: RecorderOptions = {}): Recorder => {
   const unknown = Object.keys(options).find((name) => name !== 'errors')
-  if (unknown !== undefined)
-    throw new UsageError(`recorder: unknown option ${unknown}; expected errors`)
+  if (unknown !== undefined) throw new UsageError(`recorder: unknown option ${unknown}; expected errors`)
   const log = new EventLog(options)
   return {
     ...makeCaller((call, run) => log.record(call, run)),
@@ -102,12 +107,10 @@ export const recorder = (options: RecorderOptions = {}): Recorder => {
 
 const makeCaller = (record: Caller['record']): Caller => ({
   record,
-  wrap: (object) =>
-    wrapMethods(object, (f, args, run) => record({ f, value: argumentsToValue(args) }, run)),
+  wrap: (object) => wrapMethods(object, (f, args, run) => record({ f, value: argumentsToValue(args) }, run)),
 })
 
-export const argumentsToValue = (args: readonly unknown[]): unknown =>
-  args.length <= 1 ? args[0] : args
+export const argumentsToValue = (args: readonly unknown[]): unknown => (args.length <= 1 ? args[0] : args)
 
 /**
  * Routes an object's method calls through `around`. The proxy's target is empty, because a proxy may not replace the
@@ -164,16 +167,14 @@ class EventLog {
       // An indeterminate call may still take effect later. So, as in Jepsen, the client continues as a new process.
       if (event.type === 'info') client.process = this.nextProcess()
     }
-    const addResult = (result: unknown): void =>
-      add({ type: 'ok', value: this.snapshot(`the result of ${f}`, result) })
+    const addResult = (result: unknown): void => add({ type: 'ok', value: this.snapshot(`the result of ${f}`, result) })
     add({ type: 'invoke', value })
     let result: T
     try {
       result = await run()
     } catch (error) {
       const outcome = this.classify(error, asked)
-      if (outcome === 'result')
-        addResult(typeof Object(error).stack === 'string' ? error : { thrown: error })
+      if (outcome === 'result') addResult(typeof Object(error).stack === 'string' ? error : { thrown: error })
       else add({ type: outcome === 'failed' ? 'fail' : 'info', value, error: messageOf(error) })
       throw error
     }
@@ -183,25 +184,18 @@ class EventLog {
 
   private requireCall(call: RecordedCall, run: unknown, client: Client | undefined): void {
     if (typeof call?.f !== 'string')
-      throw this.refuse(
-        "record: expected a call such as { f: 'write', value: 1 } as the first argument",
-      )
+      throw this.refuse("record: expected a call such as { f: 'write', value: 1 } as the first argument")
     const unknown = Object.keys(call).find((name) => !['f', 'key', 'value'].includes(name))
     if (unknown !== undefined)
       throw this.refuse(`record ${call.f}: unknown member ${unknown}; expected f, key and value`)
-    // Reject a promise in place of a function: its call has already started, so the invocation would be recorded too late.
+    // Reject a promise in place of a function: its call has already started, so the invocation would be recorded too
+    // late.
     if (typeof run !== 'function')
-      throw this.refuse(
-        `record ${call.f}: expected a function that makes the call, such as () => db.get()`,
-      )
+      throw this.refuse(`record ${call.f}: expected a function that makes the call, such as () => db.get()`)
     if (!['undefined', 'string', 'number'].includes(typeof call.key))
-      throw this.refuse(
-        `the key of ${call.f}: expected a text or a number, found ${typeof call.key}`,
-      )
+      throw this.refuse(`the key of ${call.f}: expected a text or a number, found ${typeof call.key}`)
     if (client?.isBusy)
-      throw this.refuse(
-        `a client began ${call.f} during another call: await each call, or use more clients`,
-      )
+      throw this.refuse(`a client began ${call.f} during another call: await each call, or use more clients`)
   }
 
   private add(event: Omit<RecordedEvent, 'time'>): void {
@@ -214,8 +208,7 @@ class EventLog {
     const { errors } = this.options
     // Compare by name, because a CommonJS test has its own copy of the class.
     if (errors === undefined) return Object(error).name === 'DefiniteError' ? 'failed' : 'unknown'
-    const outcome =
-      typeof errors === 'function' ? this.guard('errors', () => errors(error, call)) : errors
+    const outcome = typeof errors === 'function' ? this.guard('errors', () => errors(error, call)) : errors
     if (['unknown', 'failed', 'result'].includes(outcome)) return outcome
     throw this.refuse(`errors: expected unknown, failed or result, found ${String(outcome)}`)
   }

@@ -1,4 +1,7 @@
-/** Writes the report of a check. This is the only part of `schism/check` that needs Node: the browser's bundle leaves it out. */
+/**
+ * Writes the report of a check. This is the only part of `schism/check` that needs Node: the browser's bundle leaves it
+ * out.
+ */
 import { mkdir, mkdtemp, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { historyWriters } from '../../../results/formats/write.ts'
@@ -21,9 +24,6 @@ export const saveReport = async (
   const input = join(folder, files.history)
   await writeFile(input, historyWriters.jsonl(history))
   const report = join(folder, files.report)
-  await writeFile(
-    report,
-    await htmlReport({ run: undefined, verdict: { ...verdict, input }, history }),
-  )
+  await writeFile(report, await htmlReport({ run: undefined, verdict: { ...verdict, input }, history }))
   return report
 }

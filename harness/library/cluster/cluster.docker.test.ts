@@ -177,10 +177,7 @@ test('a process that is killed or never calls stop() leaves no containers behind
     await startCluster({ compose: '${write('forgotten.yaml', composeFile)}', services: ['db'] })
     process.exitCode = process.listenerCount('SIGINT') + process.listenerCount('SIGTERM')`
   const job = `dead-${process.pid}`
-  const results = await Promise.all([
-    run(write('killed.js', killed), job),
-    run(write('forgetful.js', forgetful), job),
-  ])
+  const results = await Promise.all([run(write('killed.js', killed), job), run(write('forgetful.js', forgetful), job)])
   expect(results).toMatchObject([
     { signal: 'SIGKILL', all: '' },
     { exitCode: 0, all: '' },

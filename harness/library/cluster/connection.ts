@@ -1,4 +1,6 @@
-/** The user's side of the channel to the owner process. It keeps the user's process alive only while a call is pending. */
+/**
+ * The user's side of the channel to the owner process. It keeps the user's process alive only while a call is pending.
+ */
 import type { ChildProcess } from 'node:child_process'
 import type { Reason } from '../../../results/outcome.ts'
 import { EnvironmentError, FaultWithoutEffect, NotReady, UsageError } from '../../base/errors.ts'
@@ -59,7 +61,9 @@ export class OwnerConnection {
     return this.stopping
   }
 
-  /** Stops the cluster when the signal aborts. Errors are ignored here, because the user's own `stop` call reports them. */
+  /**
+   * Stops the cluster when the signal aborts. Errors are ignored here, because the user's own `stop` call reports them.
+   */
   private readonly abort = (): void => void this.stop().catch(() => {})
 
   private async ask(operation: keyof OwnerOperations, args: readonly unknown[]): Promise<Answer> {

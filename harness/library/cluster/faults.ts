@@ -1,4 +1,6 @@
-/** Injects and heals faults on request from the user's code, with the same `EpisodeRunner` that runs scheduled faults. */
+/**
+ * Injects and heals faults on request from the user's code, with the same `EpisodeRunner` that runs scheduled faults.
+ */
 
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
@@ -79,8 +81,7 @@ export class ManualFaults {
     const episode = await this.performer.inject(number)
     this.injected.set(number, episode)
     const { evidence, injection } = episode
-    if (evidence.held && !evidence.changesNothing)
-      return { episode: number, targets: injection!.targets, evidence }
+    if (evidence.held && !evidence.changesNothing) return { episode: number, targets: injection!.targets, evidence }
     // Heal the fault, because a failed injection may have had partial effects.
     const rest = await this.heal(number).then(
       () => '',
@@ -110,7 +111,10 @@ export class ManualFaults {
     }
   }
 
-  /** Heals the remaining faults without verifying the result, because the containers' owner may have stopped some of them. */
+  /**
+   * Heals the remaining faults without verifying the result, because the containers' owner may have stopped some of
+   * them.
+   */
   async healRest(): Promise<void> {
     if (this.unhealed.size === 0) return
     const heal = async (): Promise<void> => {

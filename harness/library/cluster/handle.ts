@@ -8,8 +8,7 @@ import type { ClusterLayout } from './messages.ts'
 import type { ActiveFault, Endpoint, HealEvidence, NodeInfo, TestCluster } from './types.ts'
 
 /** Jest's sandbox lacks `Symbol.asyncDispose` on Node 20. Transpiled `await using` then uses this fallback symbol. */
-const asyncDispose: typeof Symbol.asyncDispose =
-  Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')
+const asyncDispose: typeof Symbol.asyncDispose = Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')
 
 const LOG_LINES = 10_000
 

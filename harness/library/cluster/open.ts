@@ -59,9 +59,7 @@ export const parseOrThrow = <T>(place: string, schema: z.ZodType<T>, value: unkn
 const parseSource = (source: unknown): UserSystem => {
   if (typeof source === 'string') return source
   if (typeof source !== 'object' || source === null)
-    throw new UsageError(
-      'startCluster: expected the name or file of a system, or { compose: FILE }',
-    )
+    throw new UsageError('startCluster: expected the name or file of a system, or { compose: FILE }')
   return {
     services: ['*'],
     client: NO_CLIENT,
@@ -69,8 +67,7 @@ const parseSource = (source: unknown): UserSystem => {
   } as UserSystem
 }
 
-const makeId = (name: string): string =>
-  `${name.replaceAll(/[^\w-]/g, '-')}-${randomBytes(4).toString('hex')}`
+const makeId = (name: string): string => `${name.replaceAll(/[^\w-]/g, '-')}-${randomBytes(4).toString('hex')}`
 
 export const startOwnedCluster = async (
   source: unknown,
@@ -82,11 +79,7 @@ export const startOwnedCluster = async (
   const userSystem = parseSource(source)
   const { spec, system, catalog, remarks } = await loadSystem({ system: '', userSystem })
   for (const line of remarks) context.progress(line)
-  const nodes = chooseNodeCount(
-    { ...spec, ...omitUndefined({ nodes: asked.nodes }) },
-    system,
-    'nodes',
-  )
+  const nodes = chooseNodeCount({ ...spec, ...omitUndefined({ nodes: asked.nodes }) }, system, 'nodes')
   const topology = buildTopology(system, nodes, version)
   const texts = Object.entries(asked.options).map(([name, value]) => [name, String(value)])
   const needs = parseFaults(asked.faults, catalog.faults).map(
@@ -118,7 +111,10 @@ export const startOwnedCluster = async (
   }
 }
 
-/** Whether the cluster was started with the disks, spare nodes and images that a fault needs. They cannot be added later. */
+/**
+ * Whether the cluster was started with the disks, spare nodes and images that a fault needs. They cannot be added
+ * later.
+ */
 const isPrepared = (needs: readonly Ability[], prepared: readonly Ability[]): boolean =>
   chooseStorage({ needs, prepared }) === chooseStorage({ prepared }) &&
   needs.every((need) => (need !== 'spare' && need !== 'versions') || prepared.includes(need))

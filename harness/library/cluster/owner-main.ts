@@ -11,8 +11,7 @@ import type { OwnerMessage, OwnerRequest } from './messages.ts'
 import { ClusterOwner } from './owner.ts'
 
 /** Sends a message to the parent process. It never rejects, because the parent may already have exited. */
-const send = (message: OwnerMessage): Promise<unknown> =>
-  new Promise((sent) => process.send!(message, sent))
+const send = (message: OwnerMessage): Promise<unknown> => new Promise((sent) => process.send!(message, sent))
 
 const owner = new ClusterOwner((line) => void send({ line: sanitizeText(line) }))
 

@@ -78,19 +78,12 @@ export class ClusterOwner implements OwnerOperations {
   }
 
   ready(timeoutMs?: number): Promise<void> {
-    const deadlineMs = parseOrThrow(
-      'ready',
-      timeoutSchema,
-      timeoutMs ?? this.opened!.cluster.readyMs,
-    )
+    const deadlineMs = parseOrThrow('ready', timeoutSchema, timeoutMs ?? this.opened!.cluster.readyMs)
     return this.running.awaitReady(deadlineMs, this.interrupt.signal)
   }
 
   async logs(node: string, lines: number): Promise<string> {
-    const found = await this.running.access!.readLog(
-      node,
-      parseOrThrow('logs', z.int().min(1), lines),
-    )
+    const found = await this.running.access!.readLog(node, parseOrThrow('logs', z.int().min(1), lines))
     return found.map((line) => `${line}\n`).join('')
   }
 
@@ -105,7 +98,8 @@ export class ClusterOwner implements OwnerOperations {
   }
 
   stop(): Promise<void> {
-    // Report lost contact with the engine here too. A test that uses only its own driver would not learn of it otherwise.
+    // Report lost contact with the engine here too. A test that uses only its own driver would not learn of it
+    // otherwise.
     this.stopping ??= this.tearDown().finally(() => this.contact.lost.throwIfAborted())
     return this.stopping
   }

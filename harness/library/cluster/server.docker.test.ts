@@ -1,4 +1,7 @@
-/** `schism cluster`, as a test in another language uses it. `npm run acceptance shop` runs such tests with pytest and Go. */
+/**
+ * `schism cluster`, as a test in another language uses it. `npm run acceptance shop` runs such tests with pytest and
+ * Go.
+ */
 
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
@@ -18,11 +21,7 @@ const askRedis = async (address: string, command: string): Promise<string> => {
   const [host = '', port] = address.split(':')
   const socket = connect({ host, port: Number(port) })
   socket.write(`${command}\r\n`)
-  return String(
-    await once(socket, 'data', { signal: AbortSignal.timeout(5000) }).finally(() =>
-      socket.destroy(),
-    ),
-  )
+  return String(await once(socket, 'data', { signal: AbortSignal.timeout(5000) }).finally(() => socket.destroy()))
 }
 
 test('a caller injects a fault, records calls, gets a verdict, and leaves nothing behind when it is killed', async () => {
@@ -60,9 +59,7 @@ test('a caller injects a fault, records calls, gets a verdict, and leaves nothin
     error: expect.stringContaining('GET /nodes'),
   })
   const address = (await send('GET /nodes')).redis.addresses[6379]
-  const container = (
-    await send('POST /nodes/redis/exec', { argv: ['cat', '/proc/self/mountinfo'] })
-  ).output
+  const container = (await send('POST /nodes/redis/exec', { argv: ['cat', '/proc/self/mountinfo'] })).output
   const id = /containers\/(\w{64})\//.exec(container)![1]!
 
   const write = await send('POST /calls', { f: 'write', value: 1, client: 'a' })

@@ -1,6 +1,6 @@
 /**
- * A `TestCluster` behind HTTP, for tests in other languages (`schism cluster`). Each route calls one of its methods, or the
- * checker of `schism/check`. docs/guides/any-language.md lists the routes.
+ * A `TestCluster` behind HTTP, for tests in other languages (`schism cluster`). Each route calls one of its methods, or
+ * the checker of `schism/check`. docs/guides/any-language.md lists the routes.
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
@@ -120,8 +120,7 @@ const createRoutes = (cluster: TestCluster, store: string): Readonly<Record<stri
       return faults.get(id)!.heal()
     },
     'DELETE /faults': () => cluster.heal(),
-    'POST /ready': (body) =>
-      cluster.ready(parseOrThrow('body', schemas.ready, body).timeoutMs).then(listNodes),
+    'POST /ready': (body) => cluster.ready(parseOrThrow('body', schemas.ready, body).timeoutMs).then(listNodes),
     'POST /calls': (body) => ({ id: log.begin(parseOrThrow('body', schemas.call, body)) }),
     'POST /calls/*': (body, id) => log.end(Number(id), parseOrThrow('body', schemas.end, body)),
     'DELETE /calls': () => log.clear(),
@@ -135,8 +134,7 @@ const readBody = async (request: IncomingMessage): Promise<unknown> => {
   let bytes = 0
   for await (const piece of request) {
     bytes += piece.length
-    if (bytes > MAX_BODY_BYTES)
-      throw new UsageError(`body: expected at most ${MAX_BODY_BYTES} bytes`)
+    if (bytes > MAX_BODY_BYTES) throw new UsageError(`body: expected at most ${MAX_BODY_BYTES} bytes`)
     pieces.push(piece)
   }
   try {
@@ -147,13 +145,10 @@ const readBody = async (request: IncomingMessage): Promise<unknown> => {
 }
 
 const dispatch = async (routes: Readonly<Record<string, Route>>, request: IncomingMessage) => {
-  const [, first, name = '', ...rest] = new URL(request.url!, 'http://localhost').pathname.split(
-    '/',
-  )
+  const [, first, name = '', ...rest] = new URL(request.url!, 'http://localhost').pathname.split('/')
   const pattern = `${request.method} /${[first, ...(name ? ['*'] : []), ...rest].join('/')}`
   const route = routes[pattern]
-  if (route === undefined)
-    throw new NotFound(`found ${pattern}, expected one of: ${Object.keys(routes).join(', ')}`)
+  if (route === undefined) throw new NotFound(`found ${pattern}, expected one of: ${Object.keys(routes).join(', ')}`)
   return (await route(await readBody(request), name)) ?? {}
 }
 
@@ -177,9 +172,7 @@ export const serveCluster = async (cluster: TestCluster, store: string): Promise
   const routes = createRoutes(cluster, store)
   const server = createServer((request, response) => {
     const send = (status: number, body: unknown): void =>
-      void response
-        .writeHead(status, { 'content-type': 'application/json' })
-        .end(JSON.stringify(body))
+      void response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body))
     const given = Buffer.from(request.headers.authorization ?? '')
     if (given.length !== expected.length || !timingSafeEqual(given, expected))
       return send(401, { error: 'expected the header "Authorization: Bearer TOKEN"' })

@@ -2,13 +2,7 @@
 import { fileURLToPath } from 'node:url'
 import { OwnerConnection } from './connection.ts'
 import { ClusterHandle } from './handle.ts'
-import type {
-  AttachOptions,
-  ClusterOptions,
-  ClusterSource,
-  ContainerReference,
-  TestCluster,
-} from './types.ts'
+import type { AttachOptions, ClusterOptions, ClusterSource, ContainerReference, TestCluster } from './types.ts'
 
 /**
  * Starts a system in Docker containers, and returns when it serves. Connect to it with your own drivers.
@@ -35,16 +29,14 @@ import type {
  * }
  * ```
  */
-export const startCluster = (
-  source: ClusterSource,
-  options: ClusterOptions = {},
-): Promise<TestCluster> => open('start', () => describeSource(source), options)
+export const startCluster = (source: ClusterSource, options: ClusterOptions = {}): Promise<TestCluster> =>
+  open('start', () => describeSource(source), options)
 
 /**
  * Attaches to running containers, such as those of Testcontainers, so that faults can be injected into them.
  *
- * schism never removes them. It heals them at `stop()`, and also if your process dies. Network, process, clock and resource
- * faults work; for other faults, and if a container's settings forbid one, `inject` throws the reason.
+ * schism never removes them. It heals them at `stop()`, and also if your process dies. Network, process, clock and
+ * resource faults work; for other faults, and if a container's settings forbid one, `inject` throws the reason.
  *
  * @param containers by the names that plans use for them: `{ redis: startedContainer, app: 'my-container' }`
  * @throws UsageError if a container does not exist or does not run
@@ -96,12 +88,12 @@ const describeSource = (source: ClusterSource): unknown =>
     ? { ...source, compose: [source.compose].flat().map(toPath) }
     : toPath(source)
 
-const toPath = (file: string | URL): unknown =>
-  String(file).startsWith('file:') ? fileURLToPath(String(file)) : file
+const toPath = (file: string | URL): unknown => (String(file).startsWith('file:') ? fileURLToPath(String(file)) : file)
 
 const describeContainers = (containers: Readonly<Record<string, ContainerReference>>): unknown => {
   const idOf = (container: unknown): unknown => Object(container).getId?.() ?? container
-  // Users may pass one container instead of a map. Its fields may not be serializable, so send null, which the owner rejects.
+  // Users may pass one container instead of a map. Its fields may not be serializable, so send null, which the owner
+  // rejects.
   if (typeof containers !== 'object' || Array.isArray(containers)) return null
   if (containers === null || typeof containers.getId === 'function') return null
   const ids = Object.entries(containers).map(([name, container]) => [name, idOf(container)])

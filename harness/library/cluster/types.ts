@@ -86,14 +86,15 @@ export interface TestCluster extends AsyncDisposable {
   readonly helpers: readonly NodeInfo[]
   /**
    * The address of one node or helper. If this machine cannot route to it, as with Docker Desktop, schism sends this
-   * thread's TCP connections there through a tunnel. Drivers that are not written in JavaScript need `forward` or `proxy`.
+   * thread's TCP connections there through a tunnel. Drivers that are not written in JavaScript need `forward` or
+   * `proxy`.
    * @param port may be left out if the node listens on only one
    * @throws UsageError for an unknown name, or if the port is ambiguous
    */
   endpoint(node: string, port?: number): Endpoint
   /**
-   * An address of a node that also works for other programs, worker threads and native drivers: that of `endpoint`, or a
-   * local port that leads there through the tunnel. Parameters and errors are those of `endpoint`.
+   * An address of a node that also works for other programs, worker threads and native drivers: that of `endpoint`, or
+   * a local port that leads there through the tunnel. Parameters and errors are those of `endpoint`.
    */
   forward(node: string, port?: number): Promise<Endpoint>
   /** The URL of a SOCKS5 proxy to the nodes' own addresses; undefined if every program reaches them directly. */
@@ -121,7 +122,10 @@ export interface TestCluster extends AsyncDisposable {
    * @throws NotReady with the reason and the last lines of the logs
    */
   ready(timeoutMs?: number): Promise<void>
-  /** Returns the last lines of a node's or helper's log, including output from before restarts. @param lines default: 10000 */
+  /**
+   * Returns the last lines of a node's or helper's log, including output from before restarts.
+   * @param lines default: 10000
+   */
   logs(node: string, lines?: number): Promise<string>
   /** Runs a command in a node or helper, and returns its output. @throws EnvironmentError if its exit code is not 0 */
   exec(node: string, argv: readonly string[]): Promise<string>

@@ -11,7 +11,9 @@ export interface HistoryMatchers {
     model: CheckOptions<State, Call>['model'],
     options?: Omit<CheckOptions, 'model' | 'consistency'>,
   ): Promise<void>
-  /** `await expect(history).toBeConsistent({ model: 'list-append', consistency: 'serializable' })`, as `assertValid`. */
+  /**
+   * `await expect(history).toBeConsistent({ model: 'list-append', consistency: 'serializable' })`, as `assertValid`.
+   */
   toBeConsistent<State, Call extends ModelCall>(options: CheckOptions<State, Call>): Promise<void>
 }
 

@@ -1,11 +1,6 @@
 /** Runs one program under one schedule, and records its history. */
 import type fc from 'fast-check'
-import {
-  copyValue,
-  formatValue,
-  getTypeTag,
-  isPlainObject,
-} from '../../../checkers/core/js-values.ts'
+import { copyValue, formatValue, getTypeTag, isPlainObject } from '../../../checkers/core/js-values.ts'
 import { UsageError } from '../../base/errors.ts'
 import { BLOCKED, truncateText } from '../../judge/own-model.ts'
 import type { HistoryEvent } from '../check/read-history.ts'
@@ -54,7 +49,10 @@ export class ProgramExecution {
   readonly trace: string[] = []
   /** Whether any two calls were concurrent. */
   hasOverlap = false
-  /** Approximates the number of context switches: counts how often the scheduler resumed an older pause before the newest. */
+  /**
+   * Approximates the number of context switches: counts how often the scheduler resumed an older pause before the
+   * newest.
+   */
   preemptions = 0
   private readonly pauses: Promise<void>[] = []
   private readonly history = recorder({ errors: 'result' })
@@ -106,14 +104,18 @@ export class ProgramExecution {
     return this.open.size > 0
   }
 
-  /** Returns the history without times, so that it is deterministic. The process is the thread's number, or 0 outside the threads. */
+  /**
+   * Returns the history without times, so that it is deterministic. The process is the thread's number, or 0 outside
+   * the threads.
+   */
   events(): readonly HistoryEvent[] {
-    return this.history
-      .events()
-      .map(({ call: _call, time: _time, ...event }) => event as HistoryEvent)
+    return this.history.events().map(({ call: _call, time: _time, ...event }) => event as HistoryEvent)
   }
 
-  /** Returns the history with pending calls moved to the end and marked as blocked. The model must block these calls too. */
+  /**
+   * Returns the history with pending calls moved to the end and marked as blocked. The model must block these calls
+   * too.
+   */
   eventsWithBlockedCalls(): readonly HistoryEvent[] {
     const events = this.events()
     const lastOf = new Map(events.map((event) => [event.process, event]))
@@ -220,9 +222,7 @@ export class ProgramExecution {
       const answer = await Reflect.apply(method, dependency, sent)
       const place = `the result of ${name}`
       if (isHandle(answer, dependency)) this.wrapped.add(answer)
-      result = isIterator(answer)
-        ? this.copy([...answer], place).values()
-        : this.copy(answer, place)
+      result = isIterator(answer) ? this.copy([...answer], place).values() : this.copy(answer, place)
     } catch (error) {
       await this.pause(`${call} throws${describeValue(error)}`)
       throw error
@@ -247,7 +247,10 @@ export class ProgramExecution {
   }
 }
 
-/** Whether a value is an instance that works on the store's own fields, as a transaction does. A copy would write to nowhere. */
+/**
+ * Whether a value is an instance that works on the store's own fields, as a transaction does. A copy would write to
+ * nowhere.
+ */
 const isHandle = (value: unknown, store: object): value is object => {
   if (getTypeTag(Object(value)) !== 'Object' || isPlainObject(Object(value))) return false
   const fields = [store, ...Object.values(store)].filter((field) => Object(field) === field)
@@ -255,8 +258,7 @@ const isHandle = (value: unknown, store: object): value is object => {
 }
 
 /** Whether a value is the iterator of a built-in collection, such as the result of `keys()`. */
-const isIterator = (value: unknown): value is Iterable<unknown> =>
-  getTypeTag(Object(value)).endsWith(' Iterator')
+const isIterator = (value: unknown): value is Iterable<unknown> => getTypeTag(Object(value)).endsWith(' Iterator')
 
 /** Objects that cannot be copied, and that nobody changes to update data. */
 const HARMLESS_KINDS = ['Error', 'DOMException', 'RegExp', 'Promise', 'AbortSignal']
@@ -264,8 +266,7 @@ const HARMLESS_KINDS = ['Error', 'DOMException', 'RegExp', 'Promise', 'AbortSign
 export const formatMethodCall = (name: string, args: readonly unknown[]): string =>
   `${name}(${args.map(formatAnything).join(', ')})`
 
-const describeValue = (value: unknown): string =>
-  value === undefined ? '' : ` ${formatAnything(value)}`
+const describeValue = (value: unknown): string => (value === undefined ? '' : ` ${formatAnything(value)}`)
 
 /** Formats any value for the trace. It also accepts values that a history cannot hold, such as callbacks. */
 const formatAnything = (value: unknown): string => {

@@ -112,8 +112,7 @@ test('a lock that admits a second holder after a real timer is a violation', asy
   const create = () => {
     let free = 1
     return {
-      acquire: async () =>
-        void (free-- > 0 || (await new Promise<void>((done) => setTimeout(done, 100)))),
+      acquire: async () => void (free-- > 0 || (await new Promise<void>((done) => setTimeout(done, 100)))),
     }
   }
   const model = defineModel({ init: 1, step: (free) => free > 0 && { state: free - 1 } })
@@ -194,27 +193,18 @@ test('the search waits for real timers, and disposes of every object that it cre
 })
 
 test.each([
-  [
-    { calls: { next: fc.nat() } },
-    'calls.next: expected a list with an arbitrary for each argument',
-  ],
+  [{ calls: { next: fc.nat() } }, 'calls.next: expected a list with an arbitrary for each argument'],
   [{ calls: { nxet: [] } }, 'calls.nxet: the object from create has no such method'],
   [{ programs: 0 }, 'programs: expected a whole number of at least 1, found 0'],
   [{ model: { init: 0, step: () => 1 } }, 'it returned 1, expected { state, result } or false'],
   [{ create: () => new Promise(() => {}) }, 'create: it did not return within 20 ms'],
-])(
-  'an invalid option throws instead of being reported as a race (case %#)',
-  async (more, message) => {
-    await expect(searchCounter(() => 1, more)).rejects.toThrow(message)
-  },
-)
+])('an invalid option throws instead of being reported as a race (case %#)', async (more, message) => {
+  await expect(searchCounter(() => 1, more)).rejects.toThrow(message)
+})
 
 describe('a value in a wrapped store', () => {
   /** Searches a counter that reads a value from a store, changes it and writes it back. */
-  const search = <T>(
-    make: (scheduler: Scheduler) => T | Promise<T>,
-    grow: (value: Awaited<T>) => unknown,
-  ) =>
+  const search = <T>(make: (scheduler: Scheduler) => T | Promise<T>, grow: (value: Awaited<T>) => unknown) =>
     findRaces({
       create: async (scheduler) => {
         const store = scheduler.wrap(new Map([['key', await make(scheduler)]]))

@@ -6,13 +6,7 @@ import type { CallOf } from '../check/calls.ts'
 import { type CheckResult, ConsistencyError, toCheckResult, withReport } from '../check/check.ts'
 import { prepareCheck, refuseUnknownOptions } from '../check/prepare.ts'
 import { formatMethodCall, type Scheduler } from './execute.ts'
-import {
-  type ArgumentGenerators,
-  formatThreadName,
-  listThreads,
-  type Program,
-  programArbitrary,
-} from './program.ts'
+import { type ArgumentGenerators, formatThreadName, listThreads, type Program, programArbitrary } from './program.ts'
 import { type FailedExecution, RaceSearch } from './search.ts'
 
 /** A fast-check arbitrary. fast-check's own type has private members, so it would not match across versions. */
@@ -21,8 +15,8 @@ export interface Arbitrary<T> {
 }
 
 /**
- * For a method of `T`, a fast-check arbitrary for each of its arguments. The first case holds while the compiler has not
- * yet inferred `T` from `create`.
+ * For a method of `T`, a fast-check arbitrary for each of its arguments. The first case holds while the compiler has
+ * not yet inferred `T` from `create`.
  */
 export type ArgumentsOf<T, F> = unknown extends T
   ? readonly Arbitrary<unknown>[]
@@ -68,8 +62,8 @@ export interface RaceResult extends CheckResult {
 }
 
 /**
- * Generates concurrent programs, runs each under several schedules, and checks that each history is linearizable and that no
- * call waits for ever. It shrinks a failure to the smallest program and schedule, as Lincheck does on the JVM.
+ * Generates concurrent programs, runs each under several schedules, and checks that each history is linearizable and
+ * that no call waits for ever. It shrinks a failure to the smallest program and schedule, as Lincheck does on the JVM.
  * @throws UsageError for a wrong option or a model that misbehaves; also whatever `create` throws
  *
  * @example
@@ -104,7 +98,8 @@ export const findRaces = async <T, Names extends string, State>(
 
 /**
  * Runs `findRaces` as an assertion.
- * @throws ConsistencyError with the program, its schedule, the proof and the path of a report; also for an unknown outcome
+ * @throws ConsistencyError with the program, its schedule, the proof and the path of a report; also for an unknown
+ * outcome
  *
  * @example
  * ```ts
@@ -160,9 +155,7 @@ const readNumbers = (options: Partial<typeof DEFAULTS>): typeof DEFAULTS => {
   for (const name of Object.keys(DEFAULTS) as (keyof typeof DEFAULTS)[]) {
     numbers[name] = options[name] ?? DEFAULTS[name]
     if (!Number.isInteger(numbers[name]) || numbers[name] < MINIMUMS[name])
-      throw new UsageError(
-        `${name}: expected a whole number of at least ${MINIMUMS[name]}, found ${numbers[name]}`,
-      )
+      throw new UsageError(`${name}: expected a whole number of at least ${MINIMUMS[name]}, found ${numbers[name]}`)
   }
   return numbers
 }
@@ -172,8 +165,7 @@ const searchRaces = async <T, Names extends string, State>(
 ): Promise<{ readonly result: RaceResult; readonly failure?: FailedExecution }> => {
   const others = ['create', 'calls', 'model', 'dispose', 'seed', 'store']
   refuseUnknownOptions(options, [...others, ...Object.keys(DEFAULTS)])
-  if (typeof options.create !== 'function')
-    throw new UsageError('create: expected a function that makes the object')
+  if (typeof options.create !== 'function') throw new UsageError('create: expected a function that makes the object')
   if (typeof options.model !== 'object')
     throw new UsageError('model: expected { init, step }: an initial state and a step function')
   const { seed = wallTime().getTime() % 2 ** 31 } = options
@@ -184,13 +176,11 @@ const searchRaces = async <T, Names extends string, State>(
     seed,
     subject: options,
     judge: await prepareCheck({ model: options.model as Model }),
-    drawPrograms: (most) =>
-      programArbitrary(options.calls as unknown as ArgumentGenerators, numbers.concurrency, most),
+    drawPrograms: (most) => programArbitrary(options.calls as unknown as ArgumentGenerators, numbers.concurrency, most),
   })
   const failure = (await search.find()) ?? search.unknown
   const found = { seed, runs: search.executions }
-  if (failure !== undefined)
-    return { result: { ...describeFailure(failure, seed), ...found }, failure }
+  if (failure !== undefined) return { result: { ...describeFailure(failure, seed), ...found }, failure }
   const none = { ...found, anomalies: [], program: [], schedule: [] }
   if (search.hasOverlap)
     return {

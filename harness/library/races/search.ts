@@ -1,13 +1,13 @@
 /**
  * Searches for a program and a schedule whose history is not linearizable, and minimizes both.
  *
- * fast-check generates random programs. Each runs under several random schedules, and each history is checked against the
- * model. After a failure, fast-check shrinks the program. Every candidate gets many schedules of its own, because a schedule
- * does not carry over to a smaller program. The search then restarts with a lower limit on the program's length until it
- * finds nothing shorter, and finally picks the failing schedule with the fewest preemptions.
+ * fast-check generates random programs. Each runs under several random schedules, and each history is checked against
+ * the model. After a failure, fast-check shrinks the program. Every candidate gets many schedules of its own, because a
+ * schedule does not carry over to a smaller program. The search then restarts with a lower limit on the program's
+ * length until it finds nothing shorter, and finally picks the failing schedule with the fewest preemptions.
  *
- * Example: `next()` reads a counter from a store, adds 1 and writes it back. The minimized program is two concurrent calls.
- * In its schedule both read before either writes, so both return 1.
+ * Example: `next()` reads a counter from a store, adds 1 and writes it back. The minimized program is two concurrent
+ * calls. In its schedule both read before either writes, so both return 1.
  *
  * A search that finds nothing costs `programs` × `schedules` executions, each followed by a linearizability check. The
  * approach follows Lincheck (Koval et al., CAV 2023).
@@ -66,7 +66,10 @@ export class RaceSearch {
     }
   }
 
-  /** Waits for all blocked executions in parallel and rechecks them. A blocked call may only be sleeping on a real timer. */
+  /**
+   * Waits for all blocked executions in parallel and rechecks them. A blocked call may only be sleeping on a real
+   * timer.
+   */
   private async judgeWaitingRuns(): Promise<FailedExecution | undefined> {
     const judged = await Promise.all(
       this.waiting.map(async (execution) =>
@@ -82,13 +85,10 @@ export class RaceSearch {
     const first = await this.findProgram(maxCalls, patienceMs)
     if (first === undefined) return undefined
     let smallest = first.shrunk
-    // Search again for shorter programs. Shrinking alone cannot turn a race of three calls into a different race of two.
+    // Search again for shorter programs. Shrinking alone cannot turn a race of three calls into a different race of
+    // two.
     while (smallest.program.length > 1) {
-      const smaller = await this.findProgram(
-        smallest.program.length - 1,
-        SHRINK_PATIENCE_MS,
-        first.found,
-      )
+      const smaller = await this.findProgram(smallest.program.length - 1, SHRINK_PATIENCE_MS, first.found)
       if (smaller === undefined) break
       smallest = smaller.shrunk
     }
@@ -101,7 +101,8 @@ export class RaceSearch {
   /** Searches for a failing program of at most `maxLength` calls. If `like` is given, the failure must resemble it. */
   private async findProgram(maxLength: number, patienceMs: number, like?: FailedExecution) {
     const { drawPrograms, programs, schedules, seed } = this.plan
-    // Short programs have few schedules. So when looking for a shorter program, try more programs with one schedule each.
+    // Short programs have few schedules. So when looking for a shorter program, try more programs with one schedule
+    // each.
     const [numRuns, each] = like === undefined ? [programs, schedules] : [programs * schedules, 1]
     let found: FailedExecution | undefined
     let shrunk: FailedExecution | undefined
@@ -130,35 +131,27 @@ export class RaceSearch {
     return found && shrunk && { found, shrunk }
   }
 
-  private async explore(
-    program: Program,
-    count: number,
-    patienceMs: number,
-    like?: FailedExecution,
-  ) {
+  private async explore(program: Program, count: number, patienceMs: number, like?: FailedExecution) {
     for (const schedule of this.drawSchedules(program, count)) {
       const failure = await this.execute(program, schedule, patienceMs)
-      if (failure !== undefined && failure.isDeadlock === (like ?? failure).isDeadlock)
-        return failure
+      if (failure !== undefined && failure.isDeadlock === (like ?? failure).isDeadlock) return failure
     }
     return undefined
   }
 
   /** Tries `count` schedules of a failing program, and returns the failure with the fewest preemptions. */
-  private async findSimplestSchedule(
-    known: FailedExecution,
-    count: number,
-  ): Promise<FailedExecution> {
+  private async findSimplestSchedule(known: FailedExecution, count: number): Promise<FailedExecution> {
     let simplest = known
     for (const schedule of this.drawSchedules(known.program, count)) {
       const failure = await this.execute(known.program, schedule, SHRINK_PATIENCE_MS)
-      if (failure?.isDeadlock === false && failure.preemptions < simplest.preemptions)
-        simplest = failure
+      if (failure?.isDeadlock === false && failure.preemptions < simplest.preemptions) simplest = failure
     }
     return simplest
   }
 
-  /** Generates `count` random schedules. They are seeded by the program, so a larger `count` only extends the same list. */
+  /**
+   * Generates `count` random schedules. They are seeded by the program, so a larger `count` only extends the same list.
+   */
   private drawSchedules(program: Program, count: number): readonly fc.Scheduler[] {
     const seed = this.plan.seed ^ fc.hash(fc.stringify(program))
     return fc.sample(fc.scheduler(), { seed, numRuns: count })
@@ -166,12 +159,7 @@ export class RaceSearch {
 
   private async execute(program: Program, schedule: fc.Scheduler, patienceMs: number) {
     this.executions++
-    const execution = new ProgramExecution(
-      this.plan.subject,
-      program,
-      schedule,
-      this.plan.patienceMs,
-    )
+    const execution = new ProgramExecution(this.plan.subject, program, schedule, this.plan.patienceMs)
     try {
       // If calls are blocked and the model allows that, postpone the wait for real timers. Otherwise wait for them now.
       const isBlocked = (await execution.run(0)) === 'blocked'
@@ -201,8 +189,7 @@ export class RaceSearch {
     const ending = await execution.run(patienceMs)
     const soFar = { ...judge(execution.events()), isDeadlock: false }
     if (ending === 'done' || soFar.verdict.valid === false) return soFar
-    if (!execution.hasOpenCalls)
-      throw new UsageError(`create: it did not return within ${this.plan.patienceMs} ms`)
+    if (!execution.hasOpenCalls) throw new UsageError(`create: it did not return within ${this.plan.patienceMs} ms`)
     if (ending === 'endless') {
       const message = `the calls had not returned after ${MAX_STEPS} pauses`
       return { ...soFar, verdict: makeUnjudgedVerdict('history', { code: 'undecided', message }) }

@@ -1,6 +1,6 @@
 /**
- * The caller's side of a call such as `runTest`. The work happens in a child process (`main.ts`). That keeps drivers, the user's
- * files, secret variables and uncaught errors out of the test process, which may also use fake timers.
+ * The caller's side of a call such as `runTest`. The work happens in a child process (`main.ts`). That keeps drivers,
+ * the user's files, secret variables and uncaught errors out of the test process, which may also use fake timers.
  */
 import { isAbsolute } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -18,7 +18,10 @@ import { type Result, RunError } from './result.ts'
 /** How long to wait for the child after an abort if no run has started. A user's file may hang while it loads. */
 const LOADING_GRACE_MS = 30_000
 
-/** Runs one function such as `runTest` in a child process. @throws UsageError; RunError if it fails; any error from `onEvent` */
+/**
+ * Runs one function such as `runTest` in a child process.
+ * @throws UsageError; RunError if it fails; any error from `onEvent`
+ */
 export const callInChildProcess = async (
   name: RunCall['name'],
   given: CommonOptions,
@@ -30,13 +33,15 @@ export const callInChildProcess = async (
   const request = toPlainData(name, { name, run, options }) as RunCall
   const ending = signal?.aborted ? { failure: INTERRUPTION } : await performInChild(request, given)
   const result = toResult(ending)
-  if ('failure' in ending && exitCodeOf([result]) === exitCodes.usage)
-    throw new UsageError(ending.failure.message)
+  if ('failure' in ending && exitCodeOf([result]) === exitCodes.usage) throw new UsageError(ending.failure.message)
   if (result.passed || reject === false) return result
   throw new RunError(name, result)
 }
 
-/** Converts options to JSON data. File URLs become relative paths, because a finding stores them and must work in any checkout. */
+/**
+ * Converts options to JSON data. File URLs become relative paths, because a finding stores them and must work in any
+ * checkout.
+ */
 const toPlainData = (name: string, data: object): unknown =>
   JSON.parse(
     JSON.stringify(data, (key, value: unknown) => {
@@ -64,10 +69,7 @@ const toResult = (ending: ChildCallOutcome): Result => {
 }
 
 /** Resolves when the child and the processes of its runs have all exited, because they all hold its stderr open. */
-const performInChild = async (
-  request: RunCall,
-  { signal, onEvent, env }: CommonOptions,
-): Promise<ChildCallOutcome> => {
+const performInChild = async (request: RunCall, { signal, onEvent, env }: CommonOptions): Promise<ChildCallOutcome> => {
   const child = forkHelper(new URL('./main.js', import.meta.url), {
     env: { ...process.env, ...env },
     stdout: 'pipe',

@@ -8,13 +8,18 @@ import type { Outcome } from '../../../results/outcome.ts'
 export type RunEvent =
   | { readonly type: 'run-start'; readonly seed: number; readonly workload: string }
   | { readonly type: 'run-end'; readonly seed: number; readonly outcome: Outcome }
-  /** A run enters a phase. In `main`, clients and faults run; in `recovery`, faults are healed; `final` has the last reads. */
+  /**
+   * A run enters a phase. In `main`, clients and faults run; in `recovery`, faults are healed; `final` has the last
+   * reads.
+   */
   | {
       readonly type: 'phase'
       readonly seed: number
       readonly phase: 'main' | 'recovery' | 'final' | 'end'
     }
-  /** A fault was injected or healed. `evidence` is what schism measured afterwards; `error` is set if the step failed. */
+  /**
+   * A fault was injected or healed. `evidence` is what schism measured afterwards; `error` is set if the step failed.
+   */
   | {
       readonly type: 'fault-injected'
       readonly seed: number
@@ -35,7 +40,7 @@ export type RunEvent =
   /** The run with this seed has a violation. All runs from now on try to make it smaller. */
   | { readonly type: 'minimizing'; readonly seed: number; readonly anomaly: string }
   /**
-   * A human-readable line. `progress`: a step such as building an image; `warning`: the command line would print it even
-   * with `--quiet`; `output`: your own files printed it.
+   * A human-readable line. `progress`: a step such as building an image; `warning`: the command line would print it
+   * even with `--quiet`; `output`: your own files printed it.
    */
   | { readonly type: 'progress' | 'warning' | 'output'; readonly message: string }

@@ -34,8 +34,7 @@ export { type Finding, type Result, RunError } from './result.ts'
  * assert.equal(result.outcome, 'valid')
  * ```
  */
-export const runTest = (options: TestOptions): Promise<Result> =>
-  callInChildProcess('runTest', options)
+export const runTest = (options: TestOptions): Promise<Result> => callInChildProcess('runTest', options)
 
 /**
  * Executes many runs with random workloads and faults until one breaks the promise, and minimizes that run, as `schism

@@ -1,6 +1,6 @@
 /**
- * The process of one call of `runTest` or its siblings. It loads the user's files and plans the runs, which take place in the
- * executor's processes. If the caller dies, it aborts the call, and so leaves no faults or containers.
+ * The process of one call of `runTest` or its siblings. It loads the user's files and plans the runs, which take place
+ * in the executor's processes. If the caller dies, it aborts the call, and so leaves no faults or containers.
  */
 
 import type { Reason } from '../../../results/outcome.ts'

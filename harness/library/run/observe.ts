@@ -10,19 +10,14 @@ export const createEventListeners = (
 ): Pick<CommandContext, 'printLine' | 'warn' | 'onMinimize' | 'observer'> => ({
   printLine: (message) => emit({ type: 'progress', message }),
   warn: (message) => emit({ type: 'warning', message }),
-  onMinimize: ({ run, anomaly }) =>
-    emit({ type: 'minimizing', seed: run.seed, anomaly: anomaly.type }),
+  onMinimize: ({ run, anomaly }) => emit({ type: 'minimizing', seed: run.seed, anomaly: anomaly.type }),
   observer: {
     onStart: ({ spec: { seed, workload } }) => emit({ type: 'run-start', seed, workload }),
     onEvent: ({ spec: { seed } }, event) => {
-      const found =
-        event.f === 'observe'
-          ? fromObservation(seed, event.value as Observation)
-          : fromFault(seed, event)
+      const found = event.f === 'observe' ? fromObservation(seed, event.value as Observation) : fromFault(seed, event)
       if (found !== undefined) emit(found)
     },
-    onEnd: ({ spec: { seed } }, { verdict: { outcome } }) =>
-      emit({ type: 'run-end', seed, outcome }),
+    onEnd: ({ spec: { seed } }, { verdict: { outcome } }) => emit({ type: 'run-end', seed, outcome }),
   },
 })
 

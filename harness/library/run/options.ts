@@ -10,9 +10,7 @@ export type Path = string | URL
 export type Duration = string | number
 
 type WithUrls<System> = {
-  readonly [Key in keyof System]: Key extends 'compose' | 'program'
-    ? System[Key] | URL
-    : System[Key]
+  readonly [Key in keyof System]: Key extends 'compose' | 'program' ? System[Key] | URL : System[Key]
 }
 
 /** The parameters of a run, as in `schism.config.ts`, except that each takes a single value instead of a list. */
@@ -37,7 +35,10 @@ export interface CommonOptions {
   readonly options?: Readonly<Record<string, string | number | boolean>> | undefined
   /** Files that export your own faults, checkers, workloads or templates. The system's own file need not be listed. */
   readonly plugIns?: readonly Path[] | undefined
-  /** No run starts after this much time. Tests and replays have no default limit; a search's default depends on the backend. */
+  /**
+   * No run starts after this much time. Tests and replays have no default limit; a search's default depends on the
+   * backend.
+   */
   readonly budget?: Duration | undefined
   /** The number of concurrent runs. Default: one per core in a simulation, one with containers. */
   readonly jobs?: number | undefined
@@ -94,7 +95,9 @@ export interface HuntOptions extends SystemOptions, Seeding, Minimizing {
 }
 
 interface RecordedOptions extends CommonOptions, Pick<Parameters, 'backend' | 'image'> {
-  /** Your own system, if the run used one. A stored run is untrusted, so schism does not load the code that it names. */
+  /**
+   * Your own system, if the run used one. A stored run is untrusted, so schism does not load the code that it names.
+   */
   readonly system?: SystemOptions['system'] | undefined
   /** The file of your own workload, if the run used one; or `commands`. */
   readonly workload?: Path | undefined
@@ -102,11 +105,7 @@ interface RecordedOptions extends CommonOptions, Pick<Parameters, 'backend' | 'i
 
 export interface ShrinkOptions extends RecordedOptions, Minimizing {}
 
-export interface ReplayOptions
-  extends RecordedOptions,
-    Expecting,
-    Seeding,
-    Pick<Parameters, 'version' | 'promise'> {
+export interface ReplayOptions extends RecordedOptions, Expecting, Seeding, Pick<Parameters, 'version' | 'promise'> {
   /** How often to repeat the run. Default: 1. */
   readonly runs?: number | undefined
   /** When replaying a known bug, run the control version, which does not have the bug. */

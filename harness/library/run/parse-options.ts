@@ -1,10 +1,6 @@
 /** Validates a call's options, since JavaScript callers have no type checks, and converts them for the commands. */
 import { z } from 'zod'
-import {
-  type OptionDeclaration,
-  type OptionValue,
-  parseOption,
-} from '../../../checkers/core/options.ts'
+import { type OptionDeclaration, type OptionValue, parseOption } from '../../../checkers/core/options.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import {
   type ParameterName,
@@ -13,12 +9,7 @@ import {
   type RunParameters,
   toConfigName,
 } from '../../../results/run-parameters.ts'
-import {
-  entrySystem,
-  parseSettings,
-  plugInOptions,
-  schemaFromParser,
-} from '../../commands/ci/config.ts'
+import { entrySystem, parseSettings, plugInOptions, schemaFromParser } from '../../commands/ci/config.ts'
 import { optionRanges } from '../../commands/ranges.ts'
 import type { HuntOptions, ReplayOptions, ShrinkOptions, TestOptions } from './options.ts'
 
@@ -26,9 +17,7 @@ import type { HuntOptions, ReplayOptions, ShrinkOptions, TestOptions } from './o
 const parsedWithQuotedValue: typeof schemaFromParser = (parse) =>
   schemaFromParser((text) => {
     const parsed = parse(text)
-    return 'value' in parsed || text === ''
-      ? parsed
-      : { problem: `${parsed.problem}, found ${text}` }
+    return 'value' in parsed || text === '' ? parsed : { problem: `${parsed.problem}, found ${text}` }
   })
 
 const within = <D extends Omit<OptionDeclaration, 'summary'>>(range: D) =>
@@ -58,15 +47,17 @@ const minimizing = {
 const recorded = { ...common, system: entrySystem.optional(), workload: text }
 
 /** Converts a list of fault names to the comma-separated form of `--faults`. An empty list becomes `none`. */
-const joinList = (value: unknown): unknown =>
-  Array.isArray(value) ? value.join(',') || 'none' : value
+const joinList = (value: unknown): unknown => (Array.isArray(value) ? value.join(',') || 'none' : value)
 
 const parameterField = (name: ParameterName) => {
   const one = parsedWithQuotedValue((text) => parseParameter(name, text))
   return (name === 'faults' ? z.preprocess(joinList, one) : one).optional()
 }
 
-/** Creates the options parser for one function such as `runTest`. The types ensure that the schema's fields match `Options`. */
+/**
+ * Creates the options parser for one function such as `runTest`. The types ensure that the schema's fields match
+ * `Options`.
+ */
 const parserFor =
   <Options>(call: string) =>
   <Fields extends { readonly [Name in keyof Options]?: z.ZodType } & z.ZodRawShape>(
@@ -74,9 +65,7 @@ const parserFor =
     fields: Fields,
   ) =>
   (given: unknown) => {
-    const ofRun = Object.fromEntries(
-      names.map((name) => [toConfigName(name), parameterField(name)]),
-    )
+    const ofRun = Object.fromEntries(names.map((name) => [toConfigName(name), parameterField(name)]))
     const all: z.ZodRawShape = { ...ofRun, ...fields }
     const parsed = parseSettings(call, z.strictObject(all), given, () => all)
     const { system } = parsed as { readonly system?: z.output<typeof entrySystem> }

@@ -15,11 +15,7 @@ import type { CombinedConclusion } from '../../judge/conclusions.ts'
 import { DEFAULT_CHECK_LIMITS } from '../../judge/limits.ts'
 import type { MinimizedFinding } from '../../search/minimize/minimize.ts'
 import { findRunArgument } from '../../search/replay/find-run.ts'
-import {
-  loadRecordedRun,
-  type RecordedRun,
-  type ReplayOverrides,
-} from '../../search/replay/recorded.ts'
+import { loadRecordedRun, type RecordedRun, type ReplayOverrides } from '../../search/replay/recorded.ts'
 import {
   type CommonSettings,
   parseHuntOptions,
@@ -81,11 +77,7 @@ const shrink: Performer = async (given, listeners, run) => {
   const { parameters, budget, shrink, shrinkRuns, keep } = settings
   const context = createContext(settings, listeners)
   const recorded = await openRecorded(run, settings, { backend: parameters.backend }, context)
-  const shrunk = await executeShrink(
-    recorded,
-    { budgetMs: budget, shrinkMs: shrink, shrinkRuns, keep },
-    context,
-  )
+  const shrunk = await executeShrink(recorded, { budgetMs: budget, shrinkMs: shrink, shrinkRuns, keep }, context)
   const { conclusion, minimized } = shrunk
   return {
     passed: minimized !== undefined,

@@ -6,8 +6,8 @@ import type { KeptNode } from '../../backends/cluster.ts'
 
 export interface Result {
   /**
-   * Whether the call succeeded: the runs were valid, the expected violation occurred, or `shrink` produced a finding. It is
-   * always false without a verdict. You see false only with `reject: false`, or in a `RunError`.
+   * Whether the call succeeded: the runs were valid, the expected violation occurred, or `shrink` produced a finding.
+   * It is always false without a verdict. You see false only with `reject: false`, or in a `RunError`.
    */
   readonly passed: boolean
   /** The outcome of the runs, regardless of `expect`. Only `valid` means that the system kept its promise. */
@@ -32,7 +32,9 @@ export interface Result {
 
 /** A minimized violation that `replay` executes again. */
 export interface Finding {
-  /** The absolute path of the finding's folder. It is under `keep` if that option was given, and in the store otherwise. */
+  /**
+   * The absolute path of the finding's folder. It is under `keep` if that option was given, and in the store otherwise.
+   */
   readonly folder: string
   /** The type of the anomaly, such as `lost`. */
   readonly anomaly: string
@@ -69,7 +71,9 @@ const describeFailure = ({ outcome, reasons, anomalies }: Result): string =>
  */
 export class RunError extends Error {
   override readonly name = 'RunError'
-  /** The result of the failed call. It is not enumerable, because test runners would print all of it below the message. */
+  /**
+   * The result of the failed call. It is not enumerable, because test runners would print all of it below the message.
+   */
   declare readonly result: Result
 
   /** @param call the name of the function that failed */

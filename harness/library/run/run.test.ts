@@ -10,9 +10,7 @@ import type { RunEvent } from './events.ts'
 
 const root = join(import.meta.dirname, '../../..')
 const built = pathToFileURL(join(root, 'dist/packed/harness/library/run/index.js')).href
-const { replay, RunError, runTest } = (await import(
-  /* @vite-ignore */ built
-)) as typeof import('./index.ts')
+const { replay, RunError, runTest } = (await import(/* @vite-ignore */ built)) as typeof import('./index.ts')
 
 const folder = mkdtempSync(join(tmpdir(), 'schism-library-'))
 afterAll(() => rmSync(folder, { recursive: true }))

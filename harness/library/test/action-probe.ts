@@ -1,7 +1,7 @@
 /**
- * Calls each action at each replica at the end of a run until it succeeds, one call at a time. `checkers/run/stopped-actions.ts`
- * judges the counts. After faults, one success shows that an action has recovered, and the probe tries long for it. Without faults,
- * it only shows which actions succeed readily.
+ * Calls each action at each replica at the end of a run until it succeeds, one call at a time.
+ * `checkers/run/stopped-actions.ts` judges the counts. After faults, one success shows that an action has recovered,
+ * and the probe tries long for it. Without faults, it only shows which actions succeed readily.
  */
 import type { Call, HistoryEvent } from '../../../checkers/core/history/history.ts'
 import { findFailedAssertion } from '../../../checkers/data-types/invariants/calls.ts'
@@ -34,7 +34,10 @@ interface Target {
   counts: ProbedAction
 }
 
-/** How often an action may be refused. After faults, one that succeeds in 2 % of its calls almost surely does so within these. */
+/**
+ * How often an action may be refused. After faults, one that succeeds in 2 % of its calls almost surely does so within
+ * these.
+ */
 const ATTEMPTS = { withFaults: 250, without: 30 }
 /** The first calls follow each other at once. The others are spread over the time that the system has to recover. */
 const QUICK_CALLS = 30
@@ -42,8 +45,7 @@ const SHORTEST_PAUSE_MS = 10
 /** A slow system gets this much more time for its attempts. */
 const OVERTIME_MS = 60_000
 
-const hasRunOut = ({ source, counts }: Target): boolean =>
-  source.mayRunOut === true && counts.isRefused === true
+const hasRunOut = ({ source, counts }: Target): boolean => source.mayRunOut === true && counts.isRefused === true
 
 /** Unlike other generators, it changes itself. It runs only once, and the interpreter discards none of its steps. */
 export class ActionProbe implements Generator {

@@ -26,21 +26,13 @@ test.each<[object, string]>([
   [{ invariant: {} }, 'unknown field "invariant"'],
   [{ services: 'api' }, 'services: expected a list of names, found "api"'],
   [{ actions: {} }, 'actions: expected at least one'],
-  [
-    { actions: { put: { input: failIfCalled } } },
-    'actions.put: expected a function, or { input, run }',
-  ],
-  [
-    { actions: { put: { run: failIfCalled, weight: 0 } } },
-    'actions.put.weight: expected a positive number',
-  ],
+  [{ actions: { put: { input: failIfCalled } } }, 'actions.put: expected a function, or { input, run }'],
+  [{ actions: { put: { run: failIfCalled, weight: 0 } } }, 'actions.put.weight: expected a positive number'],
   [{ invariants: { ok: failIfCalled } }, 'invariant "ok": expected always(…), eventually(…)'],
   [{ invariants: { put: always(failIfCalled) } }, 'an action has the same name'],
   [{ invariants: { ok: idempotent('pot') } }, 'unknown action "pot"'],
   [{ timeLimit: 'long' }, 'timeLimit: '],
   [{ settle: '1 day' }, 'settle: '],
 ])('defineTest refuses %o', (fields, message) => {
-  expect(() =>
-    defineTest({ compose: 'c.yaml', actions: { put: failIfCalled }, ...fields }),
-  ).toThrow(message)
+  expect(() => defineTest({ compose: 'c.yaml', actions: { put: failIfCalled }, ...fields })).toThrow(message)
 })

@@ -47,7 +47,10 @@ const parseBody = (text: string, type: string | null): unknown => {
   }
 }
 
-/** Forms, files and bytes are sent as they are, and so is a text with a type of its own. All else becomes JSON, and gets that type. */
+/**
+ * Forms, files and bytes are sent as they are, and so is a text with a type of its own. All else becomes JSON, and gets
+ * that type.
+ */
 const encodeBody = (body: unknown, headers: Headers): NonNullable<RequestInit['body']> | null => {
   if (body === undefined) return null
   const type = headers.get('content-type')
@@ -116,8 +119,7 @@ export class AppCall {
     if (ok) return parseBody(text, headers.get('content-type'))
     if (status === 404 && method === 'GET') return null
     const request = `${method ?? 'the request for'} ${url && new URL(url).pathname}`
-    const answer =
-      `${request}: ${status} ${text.slice(0, MAX_QUOTE).replaceAll(/\s+/g, ' ')}`.trim()
+    const answer = `${request}: ${status} ${text.slice(0, MAX_QUOTE).replaceAll(/\s+/g, ' ')}`.trim()
     const isRefusal = status >= 400 && status < 500 && !INDEFINITE_STATUS.includes(status)
     if (!isRefusal || redirected || !this.isOnlyWrite(method)) throw new Error(answer)
     const refusal = new Refused(answer)
@@ -200,9 +202,7 @@ export class AppCall {
     const { target, clientNumber } = this.context
     const { containers = [] } = target
     const wanted = service.toLowerCase()
-    const found = containers.filter(({ names }) =>
-      names.some((one) => one.toLowerCase() === wanted),
-    )
+    const found = containers.filter(({ names }) => names.some((one) => one.toLowerCase() === wanted))
     const own = found.find(({ node }) => node.name === target.node.name)
     const chosen = own ?? found[clientNumber % found.length]
     if (chosen === undefined) {

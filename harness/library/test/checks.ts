@@ -1,4 +1,7 @@
-/** Runs the checks of `always` and `eventually`. A check runs again on the stored history, where it may not see what it saw in the run. */
+/**
+ * Runs the checks of `always` and `eventually`. A check runs again on the stored history, where it may not see what it
+ * saw in the run.
+ */
 import type { Checker } from '../../../checkers/core/checker.ts'
 import { copyValue } from '../../../checkers/core/js-values.ts'
 import { UnexpectedAnswerError } from '../../../checkers/core/model.ts'
@@ -10,7 +13,8 @@ import { findChecked } from './unmasked.ts'
 
 /**
  * Judges the answer to a query: it returns true or false, or throws. It must not be async and must not do I/O, because
- * `schism check` runs it again on the recorded history. For the same reason, it cannot use variables that actions change.
+ * `schism check` runs it again on the recorded history. For the same reason, it cannot use variables that actions
+ * change.
  */
 export type Check<Value = unknown> = (value: Value, context: CheckContext) => unknown
 
@@ -25,8 +29,7 @@ export const isLanguageError = (error: unknown): boolean =>
 /** Node's own message for a comparison, such as "2002 == 2000", does not say which side was expected. */
 export const describeAssertion = (error: unknown): string => {
   const { generatedMessage, operator, actual, expected } = Object(error)
-  const isEquality =
-    generatedMessage && /^(==|(deep|strict|deepStrict)Equal)$/.test(operator) && expected !== true
+  const isEquality = generatedMessage && /^(==|(deep|strict|deepStrict)Equal)$/.test(operator) && expected !== true
   return isEquality
     ? `expected ${quoteValue(expected)}, found ${quoteValue(actual)}`
     : messageOf(error) || 'an assertion failed'
@@ -75,7 +78,10 @@ export function* listVariants(value: unknown): Generator<unknown> {
       for (const variant of listVariants(part)) yield { ...value, [name]: variant }
 }
 
-/** Whether the check throws for some other answer. If it returns nothing and never throws, it lacks a `return` or reads a missing field. */
+/**
+ * Whether the check throws for some other answer. If it returns nothing and never throws, it lacks a `return` or reads
+ * a missing field.
+ */
 const canThrow = (check: Check<never>, value: unknown, context: CheckContext): boolean => {
   const { input, calls } = context
   for (const variant of listVariants(value))
@@ -88,14 +94,11 @@ const canThrow = (check: Check<never>, value: unknown, context: CheckContext): b
 }
 
 /**
- * Returns the checker that `create` makes of a check. It uses what the check has said during the run (`Journal.conclude`): its
- * verdicts on answers whose secrets the history masks, and those that show whether it depends on the variables of the actions.
+ * Returns the checker that `create` makes of a check. It uses what the check has said during the run
+ * (`Journal.conclude`): its verdicts on answers whose secrets the history masks, and those that show whether it depends
+ * on the variables of the actions.
  */
-export const withCheck = (
-  name: string,
-  check: Check<never>,
-  create: (condition: Condition) => Checker,
-): Checker =>
+export const withCheck = (name: string, check: Check<never>, create: (condition: Condition) => Checker): Checker =>
   Object.assign<Checker, Checker>(
     (history, limits) => {
       const checked = findChecked(history, name)
@@ -106,9 +109,7 @@ export const withCheck = (
       let isShared = false
       let hasFailed = false
       const verdict = create((value, context, operation = -1) => {
-        const problem = unmasked.has(operation)
-          ? (unmasked.get(operation) ?? undefined)
-          : condition(value, context)
+        const problem = unmasked.has(operation) ? (unmasked.get(operation) ?? undefined) : condition(value, context)
         isShared ||= (problem === undefined ? wrong : right).has(operation)
         hasFailed ||= problem !== undefined
         return problem

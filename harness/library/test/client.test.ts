@@ -15,17 +15,14 @@ import { run } from './testing/application.ts'
 const server = createServer(async (request, response) => {
   if (request.url === '/reset') return void request.socket.destroy()
   if (request.url === '/id')
-    return void response.end(
-      '[1234567890123456789, "1234567890123456789", 0.12345678901234567, 12]',
-    )
+    return void response.end('[1234567890123456789, "1234567890123456789", 0.12345678901234567, 12]')
   const { method, headers } = request
   if (request.url!.startsWith('/login/')) {
     const cookie = `${request.url!.slice(7)}=1; Path=/`
     return void response.writeHead(303, { location: '/cookies', 'set-cookie': cookie }).end()
   }
   if (request.url === '/cookies') return void response.end(headers.cookie ?? 'none')
-  if (request.url!.startsWith('/to/'))
-    return void response.writeHead(307, { location: request.url!.slice(4) }).end()
+  if (request.url!.startsWith('/to/')) return void response.writeHead(307, { location: request.url!.slice(4) }).end()
   if (request.url === '/echo') {
     const { host, 'content-type': type } = headers
     return void response.end(JSON.stringify({ host, type, body: await text(request) }))
@@ -123,16 +120,8 @@ test.each<[string, string, (app: App) => unknown]>([
   ['a redirect of a write', 'info', (app) => app.post('/303')],
   ['a followed redirect of a write', 'info', (app) => app.fetch('/303', { method: 'POST' })],
   ['a write and then 409', 'info', (app) => app.post('/200').then(() => app.post('/409'))],
-  [
-    'a write and then a read with 403',
-    'info',
-    (app) => app.post('/200').then(() => app.get('/403')),
-  ],
-  [
-    'a write and then a refused connection',
-    'info',
-    (app) => app.post('/200').then(() => app.get('http://down/')),
-  ],
+  ['a write and then a read with 403', 'info', (app) => app.post('/200').then(() => app.get('/403'))],
+  ['a write and then a refused connection', 'info', (app) => app.post('/200').then(() => app.get('http://down/'))],
   ['a driver and then 409', 'info', (app) => app.client ?? app.post('/409')],
   ['any other error', 'info', () => JSON.parse('<html>')],
 ])('an action with %s completes as %s', async (_, type, act) => {
@@ -155,12 +144,7 @@ test.each<[string, (app: App) => unknown]>([
 test('a failed assertion becomes the result, and values that JSON lacks stay visible', async () => {
   expect(await call(() => assert.equal(1, 2))).toEqual({ $assertion: 'expected 2, found 1' })
   expect(await call(() => expect(1).toBe(2))).toHaveProperty('$assertion')
-  expect(await call(() => [Number.NaN, 2n, new Set([1]), new Map([['a', 1]])])).toEqual([
-    'NaN',
-    '2',
-    [1],
-    { a: 1 },
-  ])
+  expect(await call(() => [Number.NaN, 2n, new Set([1]), new Map([['a', 1]])])).toEqual(['NaN', '2', [1], { a: 1 }])
 })
 
 describe('the error of a query', () => {
@@ -174,10 +158,7 @@ describe('the error of a query', () => {
 
   test.each<[string, (app: App) => unknown]>([
     ['oversold', (app) => app.get('/200').then(fail)],
-    [
-      'Cannot read properties of undefined',
-      async (app) => Object(await app.get('/200')).customer.name,
-    ],
+    ['Cannot read properties of undefined', async (app) => Object(await app.get('/200')).customer.name],
   ])('is a wrong answer if all its requests have succeeded: %s', async (message, query) => {
     // A `TypeError` may be a mistake in the test, and so only leaves the answer unjudged.
     const field = message.startsWith('Cannot') ? '$mistake' : '$assertion'

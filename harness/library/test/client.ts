@@ -1,19 +1,9 @@
 /** Runs a test's actions and queries as the clients of a run. On virtual time, this code runs under the supervisor. */
 
 import { isPlainObject } from '../../../checkers/core/js-values.ts'
-import {
-  FAILED_ASSERTION,
-  QUERY_MISTAKE,
-  quoteValue,
-} from '../../../checkers/data-types/invariants/calls.ts'
+import { FAILED_ASSERTION, QUERY_MISTAKE, quoteValue } from '../../../checkers/data-types/invariants/calls.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
-import {
-  BrokenClient,
-  codedMessageOf,
-  collectErrorMessages,
-  DefiniteError,
-  messageOf,
-} from '../../base/errors.ts'
+import { BrokenClient, codedMessageOf, collectErrorMessages, DefiniteError, messageOf } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
 import { describeErrorLocation, describeErrorOrigin } from '../../base/source-places.ts'
 import type { Client } from '../../plugin/client.ts'
@@ -30,17 +20,26 @@ export const ACTIONS = 'action'
 const SETUP_MS = 120_000
 const READY_MS = 5000
 
-/** A client returns this in place of an answer that checks have seen. `verdicts` says for each invariant whether it holds. */
+/**
+ * A client returns this in place of an answer that checks have seen. `verdicts` says for each invariant whether it
+ * holds.
+ */
 export type CheckedAnswer = {
   readonly $answer: Json
   readonly verdicts: Record<string, boolean>
   readonly silent?: SilentCall
 }
 
-/** A client returns this if a query has thrown an error that may be its own, or a driver's. `origin` is empty for a driver's. */
+/**
+ * A client returns this if a query has thrown an error that may be its own, or a driver's. `origin` is empty for a
+ * driver's.
+ */
 export type DoubtfulError = { readonly $thrown: string; readonly origin: string }
 
-/** On virtual time, only the controller can tell from the stack whose error it is. @throws the error, if it is a driver's or wraps one */
+/**
+ * On virtual time, only the controller can tell from the stack whose error it is.
+ * @throws the error, if it is a driver's or wraps one
+ */
 const describeDoubtfulError = (error: unknown): DoubtfulError => {
   if (!(error instanceof Error)) return { $thrown: quoteValue(error), origin: ' (no Error)' }
   const origin = describeErrorOrigin(error)
@@ -70,24 +69,16 @@ const isMistake = (error: unknown): error is Error =>
 const explainTypeError = ({ message }: Error, isPending: boolean): string => {
   if (isPending) return '; expected an await before it'
   if (message.includes('.json is')) return '; app.get and app.post return the parsed body'
-  return /^app\.(get|post|put|patch|delete|fetch) is/.test(message)
-    ? '; expected the arguments (app, input)'
-    : ''
+  return /^app\.(get|post|put|patch|delete|fetch) is/.test(message) ? '; expected the arguments (app, input)' : ''
 }
 
 /** Runs a function of the test. `place` names it in errors. */
-const perform = async <T>(
-  place: string,
-  context: CallContext,
-  work: (app: App, call: AppCall) => T,
-) => {
+const perform = async <T>(place: string, context: CallContext, work: (app: App, call: AppCall) => T) => {
   const call = new AppCall(context)
   try {
     const result = await work(call.app, call)
     if (call.pending > 0)
-      throw new BrokenClient(
-        'it returned while a request was under way; expected an await for each',
-      )
+      throw new BrokenClient('it returned while a request was under way; expected an await for each')
     return result instanceof Response ? await call.readResponse(result) : result
   } catch (error) {
     if (isMistake(error)) {
@@ -151,13 +142,9 @@ class TestClients {
     const either = AbortSignal.any([signal, AbortSignal.timeout(SETUP_MS)])
     const jar = await this.openJar()
     const context = { ...this.describeHook(target, either, seed), jar }
-    const result = await perform('setup', context, (app) => this.test.setup?.(app)).catch(
-      (error: unknown) => {
-        throw error instanceof DefiniteError && 'value' in error
-          ? new Error(`${error.value}`)
-          : error
-      },
-    )
+    const result = await perform('setup', context, (app) => this.test.setup?.(app)).catch((error: unknown) => {
+      throw error instanceof DefiniteError && 'value' in error ? new Error(`${error.value}`) : error
+    })
     return {
       seed,
       setup: requireJson('setup', result),
@@ -217,8 +204,7 @@ class TestClients {
         // `fetch` gives a cause if a connection breaks while the test reads a body.
         const isCut = error instanceof TypeError && error.cause !== undefined
         const mayBeTransport = call.mayHaveFailed || isCut || context.signal.aborted
-        const hasMeaning =
-          isMistake(error) || isAssertionError(error) || error instanceof DefiniteError
+        const hasMeaning = isMistake(error) || isAssertionError(error) || error instanceof DefiniteError
         if (mayBeTransport || hasMeaning) throw error
         if (this.hasDrivers) return describeDoubtfulError(error)
         return isLanguageError(error)
@@ -228,9 +214,7 @@ class TestClients {
     }
     try {
       // A final query names the replica that it asks.
-      const node = isAction
-        ? undefined
-        : context.target.cluster?.nodes.find((one) => one.name === input)
+      const node = isAction ? undefined : context.target.cluster?.nodes.find((one) => one.name === input)
       const aimed = node ? { ...context, target: { ...context.target, node } } : context
       const answer = await perform(`"${name}"`, aimed, isAction ? work : ask)
       if (Object(answer).$thrown !== undefined) return answer as DoubtfulError
@@ -245,7 +229,10 @@ class TestClients {
     }
   }
 
-  /** Runs the checks of an answer here, where they see the variables of the actions. A check that reads `calls` cannot run here. */
+  /**
+   * Runs the checks of an answer here, where they see the variables of the actions. A check that reads `calls` cannot
+   * run here.
+   */
   private check(source: string, input: unknown, answer: Json): Json | CheckedAnswer {
     const verdicts: CheckedAnswer['verdicts'] = {}
     for (const [name, { condition, actions }] of Object.entries(this.test.invariants ?? {})) {

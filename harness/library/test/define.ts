@@ -1,4 +1,7 @@
-/** Validates a test, and turns it into the parts that the engine knows: a workload, a client, and the services of a compose file. */
+/**
+ * Validates a test, and turns it into the parts that the engine knows: a workload, a client, and the services of a
+ * compose file.
+ */
 import { type OptionDeclaration, parseOption } from '../../../checkers/core/options.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { parseParameter, type RunParameters } from '../../../results/run-parameters.ts'
@@ -10,14 +13,7 @@ import { ACTIONS, createTestProtocol } from './client.ts'
 import type { TestDefinition } from './types.ts'
 import { listWriters, planTest } from './workload.ts'
 
-const LISTS = [
-  'services',
-  'clientServices',
-  'jobs',
-  'envFiles',
-  'allowCapabilities',
-  'allowMounts',
-] as const
+const LISTS = ['services', 'clientServices', 'jobs', 'envFiles', 'allowCapabilities', 'allowMounts'] as const
 const HOOKS = ['ready', 'setup', 'connect'] as const
 const PARAMETERS = {
   faults: 'faults',
@@ -51,23 +47,20 @@ const expect = (isRight: boolean, place: string, expected: string, found: unknow
 
 const refuseUnknown = (prefix: string, given: object, known: readonly string[]): void => {
   const name = Object.keys(given).find((one) => !known.includes(one))
-  if (name !== undefined)
-    throw new UsageError(`${prefix}unknown field "${name}"${formatDidYouMean(name, known)}`)
+  if (name !== undefined) throw new UsageError(`${prefix}unknown field "${name}"${formatDidYouMean(name, known)}`)
 }
 
 const isRecord = (found: unknown): found is object =>
   typeof found === 'object' && found !== null && !Array.isArray(found)
 
-const isTexts = (found: unknown): boolean =>
-  Array.isArray(found) && found.every((one) => typeof one === 'string')
+const isTexts = (found: unknown): boolean => Array.isArray(found) && found.every((one) => typeof one === 'string')
 
 const checkFields = (test: TestDefinition): void => {
   expect(isRecord(test), 'defineTest', 'an object', test)
   refuseUnknown('', test, FIELDS)
   const files = [test.compose].flat()
   expect(isTexts(files) && files.length > 0, 'compose', 'the path of a file', test.compose)
-  for (const field of LISTS)
-    expect(isTexts(test[field] ?? []), field, 'a list of names', test[field])
+  for (const field of LISTS) expect(isTexts(test[field] ?? []), field, 'a list of names', test[field])
   for (const hook of HOOKS)
     expect(['function', 'undefined'].includes(typeof test[hook]), hook, 'a function', test[hook])
   const { name = 'name' } = test
@@ -82,12 +75,7 @@ const checkActions = ({ actions }: TestDefinition): void => {
     expect(typeof action?.run === 'function', place, 'a function, or { input, run }', action)
     refuseUnknown(`${place}: `, action, ['input', 'run', 'weight', 'readOnly', 'mayRunOut'])
     const { input, weight = 1 } = action
-    expect(
-      !('input' in action) || typeof input === 'function',
-      `${place}.input`,
-      'a function',
-      input,
-    )
+    expect(!('input' in action) || typeof input === 'function', `${place}.input`, 'a function', input)
     expect(Number.isFinite(weight) && weight > 0, `${place}.weight`, 'a positive number', weight)
   }
 }
@@ -101,9 +89,7 @@ const checkInvariants = ({ actions, invariants = {} }: TestDefinition): void => 
     if (Object.hasOwn(actions, name)) throw new UsageError(`${place}: an action has the same name`)
     const unknown = invariant.actions.find((action) => !Object.hasOwn(actions, action))
     if (unknown !== undefined)
-      throw new UsageError(
-        `${place}: unknown action "${unknown}"${formatDidYouMean(unknown, Object.keys(actions))}`,
-      )
+      throw new UsageError(`${place}: unknown action "${unknown}"${formatDidYouMean(unknown, Object.keys(actions))}`)
   }
 }
 
@@ -124,8 +110,8 @@ const readParameters = (test: TestDefinition): Partial<RunParameters> =>
   )
 
 /**
- * Declares a test of your application: its compose file, what clients do, and what must hold. As the default export of a file
- * named `NAME.schism.ts` or `NAME.schism.js`, it runs with `schism test`. See `docs/guides/applications.md`.
+ * Declares a test of your application: its compose file, what clients do, and what must hold. As the default export of
+ * a file named `NAME.schism.ts` or `NAME.schism.js`, it runs with `schism test`. See `docs/guides/applications.md`.
  * @throws UsageError that names the wrong field
  * @example
  * ```ts
@@ -159,8 +145,7 @@ export const defineTest = <Inputs, Setup = unknown, Client = unknown>(
     promises: { invariants: ['invariants'] },
     options: { settle: { ...settleOption, default: settleMs || settleOption.default } },
     hasOwnSettleTime: settle !== undefined,
-    plan: ({ random, options, servers = [] }) =>
-      planTest(test, random, Number(options.settle), servers),
+    plan: ({ random, options, servers = [] }) => planTest(test, random, Number(options.settle), servers),
     services: { compose: [compose].flat(), ...omitUndefined({ ...lists, name }) },
     parameters: readParameters(test),
     protocol: createTestProtocol(test),

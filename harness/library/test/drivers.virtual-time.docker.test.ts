@@ -48,8 +48,5 @@ test.each([
   const words = `test --backend ${backend} --plan plan.json --time-limit 4 --rate 20 --seed 1`
   const { child, printed } = startSchism(words.split(' '), { cwd })
   expect((await child).exitCode, printed()).toBe(code)
-  if (code === 2)
-    expect(printed().replaceAll(/\s+/g, ' ')).toContain(
-      'its query threw: it is down (at app.schism.js:7',
-    )
+  if (code === 2) expect(printed().replaceAll(/\s+/g, ' ')).toContain('its query threw: it is down (at app.schism.js:7')
 })

@@ -1,11 +1,7 @@
 /** The final phase of a test: it asks the queries until the system has settled. */
 import type { Call, Operation } from '../../../checkers/core/history/history.ts'
 import { UnsupportedOperationError } from '../../../checkers/core/model.ts'
-import {
-  measureHeldMs,
-  measureUnchangedMs,
-  STABLE_MS,
-} from '../../../checkers/data-types/invariants/settling.ts'
+import { measureHeldMs, measureUnchangedMs, STABLE_MS } from '../../../checkers/data-types/invariants/settling.ts'
 import { milliseconds } from '../../base/clock.ts'
 import type { Generator } from '../../plugin/generator.ts'
 import { later, once, sequence } from '../../run/generators/index.ts'
@@ -14,7 +10,10 @@ import type { Invariant, TestDefinition } from './types.ts'
 
 /** A system that still makes progress gets this many settling times. */
 const MAX_SETTLING_TIMES = 10
-/** The pause between two rounds of final queries. It grows while no answer changes, because a hunt pays for each round in each run. */
+/**
+ * The pause between two rounds of final queries. It grows while no answer changes, because a hunt pays for each round
+ * in each run.
+ */
 const POLL_MS = { shortest: 500, longest: 5000 }
 /** A pause is at least this many times as long as the round before it. */
 const PAUSES_PER_ROUND = 2
@@ -46,14 +45,9 @@ const needsAnswer = (
     if (settling.isDecided?.(last, actions)) return false
     const heldMs = measureHeldMs(answers, (one) => settling.holds(one, actions))
     // Only a call that was made can take effect late.
-    const mayBreakLate = actions.some(
-      ({ invoke }) => judged.length === 0 || judged.includes(invoke.f),
-    )
+    const mayBreakLate = actions.some(({ invoke }) => judged.length === 0 || judged.includes(invoke.f))
     if (heldMs !== undefined)
-      return (
-        heldMs < Math.min(STABLE_MS, settleMs) ||
-        (mayBreakLate && measureWatchedMs(answers) < settleMs)
-      )
+      return heldMs < Math.min(STABLE_MS, settleMs) || (mayBreakLate && measureWatchedMs(answers) < settleMs)
     const { progress = (value) => value } = settling
     return measureUnchangedMs(answers, (value) => progress(value, actions)) < settleMs
   } catch (error) {
@@ -94,9 +88,7 @@ export const generateFinalQueries = (
       (invariant.query === undefined ? [] : servers.length > 1 ? servers : [null]).map((value) => ({
         call: { f, value },
         invariant,
-        answers: journal.answers
-          .slice(earlier)
-          .filter(({ invoke }) => invoke.f === f && invoke.value === value),
+        answers: journal.answers.slice(earlier).filter(({ invoke }) => invoke.f === f && invoke.value === value),
       })),
     )
   const round = (begun?: number): Generator => ({
@@ -109,8 +101,7 @@ export const generateFinalQueries = (
       // An invariant that holds is asked again while others do not, because the system has not settled yet.
       const asked = all.filter((one) => open.includes(one) || one.invariant.settling)
       const calls = sequence(...asked.map(({ call }) => once(call)))
-      const paced =
-        begun === undefined ? calls : later(milliseconds(choosePauseMs(asked, settleMs)), calls)
+      const paced = begun === undefined ? calls : later(milliseconds(choosePauseMs(asked, settleMs)), calls)
       return sequence(paced, round(begun ?? context.time)).step(context)
     },
     update() {

@@ -34,9 +34,7 @@ test(
       at = await runGuideStep({ ...step, text: step.text.replace(' hunt ', limits) }, at)
     const run = join(at, 'results/runs/latest')
     const page = readFileSync(join(run, 'report.md'), 'utf8')
-    expect(page).toMatch(
-      /worker → payments #\d+: POST \/charges.*worker → payments #\d+: POST \/charges/s,
-    )
+    expect(page).toMatch(/worker → payments #\d+: POST \/charges.*worker → payments #\d+: POST \/charges/s)
     expect(page).toContain('the runs part here')
     expect(existsSync(join(run, 'logs/traffic.pcap'))).toBe(true)
     await runGuideStep({ text: 'npx schism replay findings/*/*   # exit code 1: duplicated' }, at)
@@ -49,8 +47,7 @@ test('the test in the README finds the double charge', async () => {
   const at = createProject()
   await installShop(at)
   for (const step of readSteps('../README.md')) await runGuideStep(step, at)
-  const words =
-    '--faults partition:payments-to-worker --time-limit 6 --backend virtual-time --seed 1'
+  const words = '--faults partition:payments-to-worker --time-limit 6 --backend virtual-time --seed 1'
   const text = `BUGS=no-payment-key npx schism test app.schism.js ${words}   # exit code 1: duplicated`
   await runGuideStep({ text }, at)
 })

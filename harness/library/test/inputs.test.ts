@@ -1,4 +1,6 @@
-/** Plans that the search and the minimizer make from a run must blame no correct application, whatever IDs it returns. */
+/**
+ * Plans that the search and the minimizer make from a run must blame no correct application, whatever IDs it returns.
+ */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Call } from '../../../checkers/core/history/history.ts'
@@ -59,7 +61,10 @@ const defineChain = ({ steps, isRetried }: Shape) => {
   })
 }
 
-/** Runs the test against a correct store. The action's assertion fails if it names an item that the store has not made so. */
+/**
+ * Runs the test against a correct store. The action's assertion fails if it names an item that the store has not made
+ * so.
+ */
 const play = async (shape: Shape, seed: number, calls?: readonly PlannedCall[]) => {
   const items = new Map<string, Item>()
   const chance = random(seed)
@@ -171,13 +176,10 @@ test('a call picks the result of the same call as before, although other calls a
     isRetried: false,
   } as const
   const { calls } = await play(shape, 1)
-  const listExpected = (some: readonly PlannedCall[]) =>
-    some.flatMap(({ value }) => Object(value).expected ?? [])
+  const listExpected = (some: readonly PlannedCall[]) => some.flatMap(({ value }) => Object(value).expected ?? [])
   const last = calls.findLast(({ f }) => f === 'step1')!
   const [wanted] = listExpected([last])
-  const kept = calls.filter(
-    ({ f, value }, nth) => f === 'step0' && (Object(value).text === wanted || nth % 3 === 0),
-  )
+  const kept = calls.filter(({ f, value }, nth) => f === 'step0' && (Object(value).text === wanted || nth % 3 === 0))
   expect(kept.length).toBeGreaterThan(3)
   const again = await play(shape, 2, toPlan([...kept, last].toSorted((a, b) => a.at - b.at)))
   expect(listExpected(again.calls)).toEqual([wanted])

@@ -1,10 +1,11 @@
 /**
- * Computes the inputs of a test's actions. An input is a function of some choices and of the calls that have ended. A plan stores
- * the choices, as Hypothesis does (MacIver and Donaldson, "Test-Case Reduction via Test-Case Generation", 2020), and each run
- * computes the input again. So any part of a plan makes only calls that the test could make.
+ * Computes the inputs of a test's actions. An input is a function of some choices and of the calls that have ended. A
+ * plan stores the choices, as Hypothesis does (MacIver and Donaldson, "Test-Case Reduction via Test-Case Generation",
+ * 2020), and each run computes the input again. So any part of a plan makes only calls that the test could make.
  *
- * Example: `read` has picked the eighth of ten notes, which call 17 had created. Its choice is `[7, 17]`. In a plan that keeps
- * only three notes, it picks the one that call 17 creates there, whatever its ID is. Without call 17, it picks the last note.
+ * Example: `read` has picked the eighth of ten notes, which call 17 had created. Its choice is `[7, 17]`. In a plan
+ * that keeps only three notes, it picks the one that call 17 creates there, whatever its ID is. Without call 17, it
+ * picks the last note.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Call } from '../../../checkers/core/history/history.ts'
@@ -40,7 +41,10 @@ const MAX_TRACED_CHOICES = 6
 const SPARE_IDS = 1_000_000
 const MAX_SEED = 2 ** 31 - 1
 
-/** As text, the context would give all calls the same input, and a correct application would seem to repeat their effect. */
+/**
+ * As text, the context would give all calls the same input, and a correct application would seem to repeat their
+ * effect.
+ */
 const refuseText = (): never => {
   throw new Error('it gets an object, and uses that as text or as a number; expected ({ id }) => …')
 }
@@ -48,12 +52,11 @@ const refuseText = (): never => {
 /** An input that picks from no items must wait until another call has created one. */
 class NothingToPick extends Error {}
 
-/** Returns a `Random` that gives the `fixed` values first, as far as they are possible, and notes all values in `choices`. */
-const trackChoices = (
-  source: Random,
-  fixed: readonly number[],
-  choices: Draw['choices'][number][],
-): Random => {
+/**
+ * Returns a `Random` that gives the `fixed` values first, as far as they are possible, and notes all values in
+ * `choices`.
+ */
+const trackChoices = (source: Random, fixed: readonly number[], choices: Draw['choices'][number][]): Random => {
   const choose = (drawn: number, min: number, max: number, round = Math.floor): number => {
     const value = Math.max(min, Math.min(max, round(fixed[choices.length] ?? drawn)))
     choices.push({ value, max })
@@ -110,7 +113,10 @@ export class Inputs {
     return id
   }
 
-  /** Draws a new call. Undefined if its input has nothing to pick yet. @throws UsageError if the input function throws */
+  /**
+   * Draws a new call. Undefined if its input has nothing to pick yet.
+   * @throws UsageError if the input function throws
+   */
   draw(source: InputSource, id: number, chance: Random): Call | undefined {
     try {
       return this.toCall(this.evaluate(source, id, [], this.calls, chance))
@@ -120,7 +126,10 @@ export class Inputs {
     }
   }
 
-  /** Returns the call that these choices give now. Undefined if the input function throws, so that the test could not make it. */
+  /**
+   * Returns the call that these choices give now. Undefined if the input function throws, so that the test could not
+   * make it.
+   */
   replay(source: InputSource, planned: CallChoices): Call | undefined {
     const first = this.made.get(planned.id)?.call
     if (first?.f === source.f && source.isRetried) return first
@@ -128,11 +137,10 @@ export class Inputs {
     const values = (planned.random ?? []).map((one) => (Array.isArray(one) ? one[0] : one))
     for (const [nth, one] of (planned.random ?? []).entries()) {
       if (!Array.isArray(one)) continue
-      // If the picked call is the last one that the input sees, the largest possible value picks it. Its retries have its ID too.
+      // If the picked call is the last one that the input sees, the largest possible value picks it. Its retries have
+      // its ID too.
       const found = this.ids.flatMap((other, at) =>
-        other === one[1]
-          ? (this.attempt(source, id, values, at + 1)?.choices[nth]?.value ?? [])
-          : [],
+        other === one[1] ? (this.attempt(source, id, values, at + 1)?.choices[nth]?.value ?? []) : [],
       )
       if (found.length > 0) values[nth] = Math.max(...found)
     }
@@ -140,7 +148,10 @@ export class Inputs {
     return draw && this.toCall(draw)
   }
 
-  /** Notes that a call begins, and returns its choices. It finds the origins of the input by leaving out the latest calls. */
+  /**
+   * Notes that a call begins, and returns its choices. It finds the origins of the input by leaving out the latest
+   * calls.
+   */
   record(call: Call): CallChoices | undefined {
     const draw = this.draws.get(call)
     if (draw === undefined) return undefined

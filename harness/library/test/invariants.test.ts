@@ -7,23 +7,8 @@ import { type EventInput, History } from '../../../checkers/core/history/history
 import { listAnomalyTypes } from '../../../checkers/testing/verdicts.ts'
 import type { World } from '../../../workloads/testing/mutants/store.ts'
 import { Refused } from '../../base/errors.ts'
-import {
-  agree,
-  always,
-  conserved,
-  eventually,
-  exactlyOnce,
-  idempotent,
-  linearizable,
-} from './index.ts'
-import {
-  type Application,
-  failIfCalled,
-  judge,
-  NAME,
-  REPLICAS,
-  run,
-} from './testing/application.ts'
+import { agree, always, conserved, eventually, exactlyOnce, idempotent, linearizable } from './index.ts'
+import { type Application, failIfCalled, judge, NAME, REPLICAS, run } from './testing/application.ts'
 
 type Mistake = 'loses' | 'repeats' | 'repeats late' | 'applies refused' | 'repeats unknown'
 
@@ -39,8 +24,7 @@ const createQueue =
         if (kind === 1 && mistake === 'applies refused') apply(id)
         if (kind === 1) throw new Refused('no')
         if (kind !== 2 && !(id === 15 && mistake === 'loses')) apply(id)
-        if ((id === 15 && mistake === 'repeats') || (id === 13 && mistake === 'repeats unknown'))
-          apply(id)
+        if ((id === 15 && mistake === 'repeats') || (id === 13 && mistake === 'repeats unknown')) apply(id)
         if (id === 15 && mistake === 'repeats late') apply(id, 8000)
         if (kind <= 3 && kind >= 2) await sleep(600)
       },
@@ -66,9 +50,7 @@ describe('exactlyOnce', () => {
   ])('catches a queue that %s', async (mistake, type) => {
     const verdict = await run(once, createQueue(mistake))
     expect(verdict.anomalies.map((one) => one.type)).toEqual([type])
-    expect(verdict.rules!.find(({ status }) => status === 'broken')!.headline).toBe(
-      `broke the invariant "${NAME}"`,
-    )
+    expect(verdict.rules!.find(({ status }) => status === 'broken')!.headline).toBe(`broke the invariant "${NAME}"`)
   })
 
   test('asks less often while the answer stays the same, and still asks at the end of the settling time', async () => {
@@ -108,9 +90,7 @@ describe('exactlyOnce', () => {
 
   test('is unknown if the query returns another kind of key, or no list', async () => {
     const returning = (answer: unknown) => () => ({ act: () => {}, query: () => answer })
-    expect(await judge(once, returning(['order-1']))).toMatch(
-      /^unknown: .*keys such as order-1, but the calls/,
-    )
+    expect(await judge(once, returning(['order-1']))).toMatch(/^unknown: .*keys such as order-1, but the calls/)
     expect(await judge(once, returning({}))).toMatch(/^unknown: .*expected a list of keys/)
   })
 
@@ -123,31 +103,23 @@ describe('exactlyOnce', () => {
       writers: ['put'],
       settleMs: 0,
     })
-    const property = fc.property(
-      fc.array(call),
-      fc.array(fc.nat(3), { maxLength: 5 }),
-      (calls, drawn) => {
-        const effects = drawn.filter((key) => calls.some((one) => one.key === key))
-        const events: EventInput[] = [...calls, { type: 'ok', key: -1 } as const].flatMap(
-          ({ key, type }, process) => [
-            { process, type: 'invoke', f: key < 0 ? NAME : 'put', value: key },
-            { process, type, f: key < 0 ? NAME : 'put', value: key < 0 ? effects : key },
-          ],
-        )
-        const expected = [0, 1, 2, 3].flatMap((key) => {
-          const outcomes = calls.filter((one) => one.key === key).map(({ type }) => type)
-          const count = effects.filter((one) => one === key).length
-          return [
-            ...(count === 0 && outcomes.includes('ok') ? ['lost'] : []),
-            ...(count > 0 && outcomes.every((type) => type === 'fail') ? ['unexpected'] : []),
-            ...(count > 1 ? ['duplicated'] : []),
-          ]
-        })
-        expect(new Set(listAnomalyTypes(check(History.from(events), unlimited)))).toEqual(
-          new Set(expected),
-        )
-      },
-    )
+    const property = fc.property(fc.array(call), fc.array(fc.nat(3), { maxLength: 5 }), (calls, drawn) => {
+      const effects = drawn.filter((key) => calls.some((one) => one.key === key))
+      const events: EventInput[] = [...calls, { type: 'ok', key: -1 } as const].flatMap(({ key, type }, process) => [
+        { process, type: 'invoke', f: key < 0 ? NAME : 'put', value: key },
+        { process, type, f: key < 0 ? NAME : 'put', value: key < 0 ? effects : key },
+      ])
+      const expected = [0, 1, 2, 3].flatMap((key) => {
+        const outcomes = calls.filter((one) => one.key === key).map(({ type }) => type)
+        const count = effects.filter((one) => one === key).length
+        return [
+          ...(count === 0 && outcomes.includes('ok') ? ['lost'] : []),
+          ...(count > 0 && outcomes.every((type) => type === 'fail') ? ['unexpected'] : []),
+          ...(count > 1 ? ['duplicated'] : []),
+        ]
+      })
+      expect(new Set(listAnomalyTypes(check(History.from(events), unlimited)))).toEqual(new Set(expected))
+    })
     fc.assert(property, { numRuns: 1000 })
   })
 })
@@ -169,15 +141,11 @@ describe('conserved', () => {
 
   test('accepts atomic transfers, and catches a total that is wrong only for a moment', async () => {
     expect(await judge(conserved(failIfCalled, 20), createBank(true))).toBe('valid')
-    expect(await judge(conserved(failIfCalled, 20), createBank(false))).toBe(
-      'violation: wrong-total',
-    )
+    expect(await judge(conserved(failIfCalled, 20), createBank(false))).toBe('violation: wrong-total')
   })
 
   test('catches a total that was wrong from the start', async () => {
-    expect(await judge(conserved(failIfCalled, 21), createBank(true))).toBe(
-      'violation: wrong-total',
-    )
+    expect(await judge(conserved(failIfCalled, 21), createBank(true))).toBe('violation: wrong-total')
   })
 
   test('proves a wrong total by the writes since the last right answer', async () => {
@@ -195,9 +163,7 @@ describe('conserved', () => {
 
   test('is unknown for an answer without amounts', async () => {
     const create = () => ({ act: () => {}, query: () => [{ balance: 20 }] })
-    expect(await judge(conserved(failIfCalled, 20), create)).toMatch(
-      /^unknown: .*expected a number/,
-    )
+    expect(await judge(conserved(failIfCalled, 20), create)).toMatch(/^unknown: .*expected a number/)
   })
 })
 
@@ -219,15 +185,11 @@ describe('idempotent', () => {
 
   test('accepts equal results, also after an unknown outcome, and catches a second order', async () => {
     expect(await judge(idempotent('put'), createOrders(true))).toBe('valid')
-    expect(await judge(idempotent('put'), createOrders(false, false))).toBe(
-      'violation: not-idempotent',
-    )
+    expect(await judge(idempotent('put'), createOrders(false, false))).toBe('violation: not-idempotent')
   })
 
   test('is not tested by an action that returns nothing', async () => {
-    expect(await judge(idempotent('put'), () => ({ act: () => {} }))).toMatch(
-      /^unknown: .*was not tested/,
-    )
+    expect(await judge(idempotent('put'), () => ({ act: () => {} }))).toMatch(/^unknown: .*was not tested/)
   })
 
   test('makes clients repeat the calls that got no answer', async () => {
@@ -307,9 +269,7 @@ describe('always', () => {
 
   test('is unknown if the query never succeeds, and quotes its error', async () => {
     const create = () => ({ act: () => {}, query: () => assert.fail('GET /acounts: 500') })
-    expect(await judge(always(failIfCalled), create)).toMatch(
-      /^unknown: .*never succeeded.*acounts: 500/,
-    )
+    expect(await judge(always(failIfCalled), create)).toMatch(/^unknown: .*never succeeded.*acounts: 500/)
   })
 })
 
@@ -333,9 +293,9 @@ describe('eventually and agree', () => {
         })),
       ).toMatch(/^unknown: .*had not settled/)
     }
-    expect(
-      await judge(eventually(failIfCalled), () => ({ act: () => {}, query: () => null })),
-    ).toMatch(/^unknown: .*returned null/)
+    expect(await judge(eventually(failIfCalled), () => ({ act: () => {}, query: () => null }))).toMatch(
+      /^unknown: .*returned null/,
+    )
   })
 
   test('agree names the first difference, and is not tested by two empty sources', async () => {
@@ -351,9 +311,7 @@ describe('eventually and agree', () => {
       ),
     ).toBe('valid')
     const { anomalies } = await run(both, returning([{ a: [1, 2] }, { a: [1] }]))
-    expect(anomalies[0]!.summary).toContain(
-      'the first source has 2 and the second nothing at [a][1]',
-    )
+    expect(anomalies[0]!.summary).toContain('the first source has 2 and the second nothing at [a][1]')
     expect(await judge(both, returning([[], []]))).toMatch(/^unknown: .*was not tested/)
   })
 })
@@ -389,9 +347,7 @@ describe('linearizable', () => {
 
   test('is unknown if the model expects no result at all', async () => {
     const silent = linearizable(['put', 'get'], { init: 0, step: (state) => ({ state }) })
-    expect(await judge(silent, createRegister(100), ['put', 'get'])).toMatch(
-      /expects a result from no call/,
-    )
+    expect(await judge(silent, createRegister(100), ['put', 'get'])).toMatch(/expects a result from no call/)
   })
 })
 

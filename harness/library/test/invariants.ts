@@ -34,12 +34,7 @@ const checkAnswer: Check = (value) => value
 const requireType = (place: string, found: unknown, ...types: readonly string[]): void => {
   if (types.includes(typeof found)) return
   const expected = types.filter((type) => type !== 'undefined').join(' or a ')
-  const what =
-    found instanceof Promise
-      ? 'a promise'
-      : typeof found === 'function'
-        ? 'a function'
-        : quoteValue(found)
+  const what = found instanceof Promise ? 'a promise' : typeof found === 'function' ? 'a function' : quoteValue(found)
   throw new UsageError(`${place}: expected a ${expected}, found ${what}`)
 }
 
@@ -58,9 +53,7 @@ const toKeyedAction = (place: string, action: string, keyOf: KeyOf = (input) => 
     keyOf: (input) => {
       const key = keyOf(input as never)
       if (key !== undefined) return key
-      throw new UnsupportedOperationError(
-        `its key function returned nothing for ${quoteValue(input)}`,
-      )
+      throw new UnsupportedOperationError(`its key function returned nothing for ${quoteValue(input)}`)
     },
   }
   return keyed
@@ -99,8 +92,8 @@ export const always = <Value, Setup, Client>(
 }
 
 /**
- * An invariant that holds once the faults have ended and the system has settled. schism repeats the query for the test's
- * `settle` time, and it must hold at the end. It is a violation if a wrong answer stays the same for that long.
+ * An invariant that holds once the faults have ended and the system has settled. schism repeats the query for the
+ * test's `settle` time, and it must hold at the end. It is a violation if a wrong answer stays the same for that long.
  * @example
  * ```ts
  * import { eventually } from 'schism/test'
@@ -150,16 +143,19 @@ export const conserved = <Setup, Client>(
 }
 
 /**
- * In the end, each acknowledged call of an action has taken effect exactly once, and no refused call has. A call with an
- * unknown outcome may have taken effect once, or not at all. Calls with the same key count as one. A late retry could
- * still repeat an effect, so each run watches for the test's whole `settle` time.
- * @param effects returns a list with the key of each effect. Numbers equal their text, and keys that no call had are ignored
+ * In the end, each acknowledged call of an action has taken effect exactly once, and no refused call has. A call with
+ * an unknown outcome may have taken effect once, or not at all. Calls with the same key count as one. A late retry
+ * could still repeat an effect, so each run watches for the test's whole `settle` time.
+ * @param effects returns a list with the key of each effect. Numbers equal their text, and keys that no call had are
+ * ignored
  * @param keyOf default: the whole input
  * @example
  * ```ts
  * import { exactlyOnce } from 'schism/test'
  *
- * const chargedOnce = exactlyOnce('order', async (app) => (await app.get<{ key: string }[]>('/charges')).map(({ key }) => key))
+ * const chargedOnce = exactlyOnce('order', async (app) =>
+ *   (await app.get<{ key: string }[]>('/charges')).map(({ key }) => key),
+ * )
  * ```
  */
 export const exactlyOnce = <Setup, Client, Input = never>(
@@ -174,19 +170,18 @@ export const exactlyOnce = <Setup, Client, Input = never>(
     actions: [action],
     computeUnmasked: (calls) => computeKeys(keyed, calls),
     settling: {
-      holds: ({ completion }, calls) =>
-        listMissingEffects(completion!.value, calls, keyed).length === 0,
+      holds: ({ completion }, calls) => listMissingEffects(completion!.value, calls, keyed).length === 0,
       isDecided: ({ completion }, calls) => hasRepeatedEffect(completion!.value, calls, keyed),
       progress: (value, calls) => listMissingEffects(value, calls, keyed),
     },
-    createChecker: (context) =>
-      withKeys(context.name, keyed, (known) => createExactlyOnceChecker(context, known)),
+    createChecker: (context) => withKeys(context.name, keyed, (known) => createExactlyOnceChecker(context, known)),
   }
 }
 
 /**
- * A retry with the same key gives the same result. Clients then repeat a quarter of the action's calls with the same input,
- * first those whose outcome is unknown. The action must leave out of its result what may differ, such as a timestamp.
+ * A retry with the same key gives the same result. Clients then repeat a quarter of the action's calls with the same
+ * input, first those whose outcome is unknown. The action must leave out of its result what may differ, such as a
+ * timestamp.
  * @param keyOf default: the whole input
  * @example
  * ```ts
@@ -201,8 +196,7 @@ export const idempotent = <Input = never>(action: string, keyOf?: KeyOf<Input>):
     actions: [action],
     computeUnmasked: (calls) => computeKeys(keyed, calls),
     needsRetries: true,
-    createChecker: (context) =>
-      withKeys(context.name, keyed, (known) => createIdempotenceChecker(context, known)),
+    createChecker: (context) => withKeys(context.name, keyed, (known) => createIdempotenceChecker(context, known)),
   }
 }
 
@@ -222,8 +216,8 @@ const isEmpty = (value: unknown): boolean =>
   value === null || (typeof value === 'object' && Object.values(value).every(isEmpty))
 
 /**
- * Two sources agree in the end, such as a cache and its database. The order of a list counts, so sort it if it has none. If
- * both are empty, the invariant was not tested.
+ * Two sources agree in the end, such as a cache and its database. The order of a list counts, so sort it if it has
+ * none. If both are empty, the invariant was not tested.
  * @example
  * ```ts
  * import { agree } from 'schism/test'
@@ -245,10 +239,11 @@ export const agree = <Setup, Client>(
 }
 
 /**
- * The calls of these actions are linearizable (Herlihy and Wing 1990): each seems to take effect at one moment between its
- * start and its end. A call with an unknown outcome may take effect at any later time, or never. Refused calls are left out.
- * @param model as for `schism/check`. A step gets the action's name as `f` and its input as `value`. If it returns no `result`,
- * the call may return anything
+ * The calls of these actions are linearizable (Herlihy and Wing 1990): each seems to take effect at one moment between
+ * its start and its end. A call with an unknown outcome may take effect at any later time, or never. Refused calls are
+ * left out.
+ * @param model as for `schism/check`. A step gets the action's name as `f` and its input as `value`. If it returns no
+ * `result`, the call may return anything
  * @example
  * ```ts
  * import { linearizable } from 'schism/test'
@@ -281,8 +276,7 @@ export const linearizable = <State, Call extends ModelCall>(
       return true
     }
   }
-  const create = (name: string) =>
-    createLinearizableActionsChecker(name, actions, adapted, isCompared)
+  const create = (name: string) => createLinearizableActionsChecker(name, actions, adapted, isCompared)
   return {
     actions,
     computeUnmasked: (calls, name) => computeVerdict(create(name), calls),

@@ -1,4 +1,6 @@
-/** What the workload of a test knows about its run so far. Unlike the stored history, it has the true values of secrets. */
+/**
+ * What the workload of a test knows about its run so far. Unlike the stored history, it has the true values of secrets.
+ */
 import type { Call, HistoryEvent, Operation } from '../../../checkers/core/history/history.ts'
 import { QUERY_MISTAKE, toActionCall } from '../../../checkers/data-types/invariants/calls.ts'
 import { judgeAnswer } from '../../../checkers/data-types/invariants/conditions.ts'
@@ -20,7 +22,10 @@ interface MadeCall {
 const listTexts = (value: unknown): readonly string[] =>
   typeof value === 'object' ? Object.values(value ?? {}).flatMap(listTexts) : [String(value)]
 
-/** The query's own error may be its verdict, or may stand for an error of the driver that it has caught. So it is neither. */
+/**
+ * The query's own error may be its verdict, or may stand for an error of the driver that it has caught. So it is
+ * neither.
+ */
 const judgeError = ({ $thrown: message, origin }: DoubtfulError): unknown => {
   if (origin === '') throw new Error(message)
   return {
@@ -104,9 +109,7 @@ export class Journal {
     const values = all.map(({ invoke, completion }) => [invoke.value, completion!.value])
     const masked = new ValueMasker().mask(values)
     const hasSecrets = masked !== values
-    const withSecrets = new Set(
-      all.filter((_, at) => masked[at] !== values[at]).map(({ invoke }) => invoke.f),
-    )
+    const withSecrets = new Set(all.filter((_, at) => masked[at] !== values[at]).map(({ invoke }) => invoke.f))
     return Object.entries(this.test.invariants ?? {}).flatMap(([name, invariant]) => {
       const { condition, computeUnmasked, actions: sources } = invariant
       const checked = { kind: 'checked', invariant: name, right: [], wrong: [] } as const

@@ -9,15 +9,17 @@ export interface Route {
   readonly host: string
 }
 
-/** Node's own undici keeps its connections here. The package would be a second copy, and takes long to load on virtual time. */
+/**
+ * Node's own undici keeps its connections here. The package would be a second copy, and takes long to load on virtual
+ * time.
+ */
 const GLOBAL_DISPATCHER = Symbol.for('undici.globalDispatcher.1')
 
 /** Calls `keep` with each `Set-Cookie` header of the answer that a handler gets. */
 const onCookies = (handler: Dispatcher.DispatchHandler, keep: (text: string) => unknown): void => {
   const { onHeaders } = handler
   handler.onHeaders = function (status, raw, ...rest) {
-    for (let at = 0; at < raw.length; at += 2)
-      if (/^set-cookie$/i.test(`${raw[at]}`)) keep(`${raw[at + 1]}`)
+    for (let at = 0; at < raw.length; at += 2) if (/^set-cookie$/i.test(`${raw[at]}`)) keep(`${raw[at + 1]}`)
     return onHeaders!.call(this, status, raw, ...rest)
   }
 }

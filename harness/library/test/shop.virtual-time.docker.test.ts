@@ -10,8 +10,7 @@ const folder = mkdtempSync(join(tmpdir(), 'schism-shop-'))
 beforeAll(() => installShop(folder))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-const schism = (bug: string, words: string) =>
-  runInShop(folder, bug, `${SCHISM} ${words}`.split(' '))
+const schism = (bug: string, words: string) => runInShop(folder, bug, `${SCHISM} ${words}`.split(' '))
 
 const SHORT = '--backend virtual-time --seed 1 --time-limit 6'
 
@@ -27,10 +26,7 @@ test.each(SHOP_SEEDED_BUGS.slice(0, -1))(
   'a hunt finds that $bug breaks the invariant that $invariant',
   async ({ bug, invariant }) => {
     // With one job, the runs come in the same order on every machine. The budget only allows for a slow one.
-    const { stdout, all } = await schism(
-      bug,
-      'hunt --jobs 1 --budget 1h --shrink-runs 0 -o settle=3s',
-    )
+    const { stdout, all } = await schism(bug, 'hunt --jobs 1 --budget 1h --shrink-runs 0 -o settle=3s')
     const output = stdout.replaceAll(/\s+/g, ' ')
     expect(output, all).toMatch(new RegExp(`^VIOLATION \\S+ broke the invariant "${invariant}"`))
     expect(output).toContain('exact: 2 of 2')
@@ -81,22 +77,14 @@ print(sdk.fuzz_get_random())
 
 /** SplitMix64, from its paper. */
 const drawFirst = (seed: bigint): bigint => {
-  const mix = (value: bigint, bits: bigint, factor: bigint) =>
-    BigInt.asUintN(64, (value ^ (value >> bits)) * factor)
-  return mix(
-    mix(mix(seed + 0x9e3779b97f4a7c15n, 30n, 0xbf58476d1ce4e5b9n), 27n, 0x94d049bb133111ebn),
-    31n,
-    1n,
-  )
+  const mix = (value: bigint, bits: bigint, factor: bigint) => BigInt.asUintN(64, (value ^ (value >> bits)) * factor)
+  return mix(mix(mix(seed + 0x9e3779b97f4a7c15n, 30n, 0xbf58476d1ce4e5b9n), 27n, 0x94d049bb133111ebn), 31n, 1n)
 }
 
 test('a test template runs on virtual time, with the assertions and the seeded numbers of an SDK', async () => {
   writeFileSync(join(folder, 'template/finally_sdk.py'), SDK_COMMAND, { mode: 0o755 })
   const template = '--compose compose.yaml compose.template.yaml --client antithesis'
-  const { stdout, all } = await schism(
-    'none',
-    `test ${template} ${SHORT} --faults slow:api-db:30ms --rate 3 --json`,
-  )
+  const { stdout, all } = await schism('none', `test ${template} ${SHORT} --faults slow:api-db:30ms --rate 3 --json`)
   expect(JSON.parse(stdout).results[0].anomalies, all).toMatchObject([
     { type: 'assertion', node: 'tester', summary: expect.stringContaining('never true') },
   ])

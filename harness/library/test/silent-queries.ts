@@ -1,6 +1,7 @@
 /**
- * A query without a check passes if it returns nothing. That is right if it asserts, and wrong if it has lost its verdict, as with a
- * mistyped field. An experiment tells them apart: the query runs again on changed copies of the answers that it has got.
+ * A query without a check passes if it returns nothing. That is right if it asserts, and wrong if it has lost its
+ * verdict, as with a mistyped field. An experiment tells them apart: the query runs again on changed copies of the
+ * answers that it has got.
  */
 import { copyValue } from '../../../checkers/core/js-values.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
@@ -47,9 +48,7 @@ export const watchQuery = async (query: Query, app: App) => {
       const at = answers.push({ body: null }) - 1
       return keep(at, await app[method](...request))
     }
-  const answer = await query(
-    new Proxy(app, { get: (_, name: keyof App) => watched[name] ?? app[name] }),
-  )
+  const answer = await query(new Proxy(app, { get: (_, name: keyof App) => watched[name] ?? app[name] }))
   return { answer, silent: { setup: app.setup as Json, answers } }
 }
 
@@ -93,16 +92,13 @@ const failsOn = async (query: Query, { setup, answers }: SilentCall): Promise<bo
 }
 
 /**
- * Yields an answer with other bodies, and only without a body with other statuses. A query that tests the status, and then loses
- * its verdict on the body, must not pass.
+ * Yields an answer with other bodies, and only without a body with other statuses. A query that tests the status, and
+ * then loses its verdict on the body, must not pass.
  */
 function* listChanges(answer: Received, isBodyRead: boolean): Generator<Received> {
   const { response, body } = answer
-  if (isBodyRead)
-    for (const variant of listVariants(parseText(answer)))
-      yield { ...answer, body: variant as Json }
-  else if (response)
-    for (const status of [200, 404, 500]) yield { body, response: { status, headers: {} } }
+  if (isBodyRead) for (const variant of listVariants(parseText(answer))) yield { ...answer, body: variant as Json }
+  else if (response) for (const status of [200, 404, 500]) yield { body, response: { status, headers: {} } }
 }
 
 /** A query may parse the text of a response itself. */
@@ -115,8 +111,8 @@ const parseText = ({ response, body }: Received): unknown => {
 }
 
 /**
- * Whether some other answer makes the query fail. That stays unproven for a query that uses a driver. Call it only at the end of a
- * run, because the query may change its own variables.
+ * Whether some other answer makes the query fail. That stays unproven for a query that uses a driver. Call it only at
+ * the end of a run, because the query may change its own variables.
  */
 export const canFail = async (query: Query, calls: readonly SilentCall[]): Promise<boolean> => {
   for (const { setup, answers } of calls) {

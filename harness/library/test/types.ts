@@ -2,10 +2,7 @@
 import type { Checker } from '../../../checkers/core/checker.ts'
 import type { Operation } from '../../../checkers/core/history/history.ts'
 import type { ActionCall } from '../../../checkers/data-types/invariants/calls.ts'
-import type {
-  Condition,
-  InvariantContext,
-} from '../../../checkers/data-types/invariants/conditions.ts'
+import type { Condition, InvariantContext } from '../../../checkers/data-types/invariants/conditions.ts'
 import type { TimedObservation } from '../../../checkers/shared/fault-events.ts'
 import type { Endpoint } from '../../plugin/members.ts'
 import type { Random } from '../../plugin/random.ts'
@@ -13,23 +10,20 @@ import type { Random } from '../../plugin/random.ts'
 export type RequestHeaders = Readonly<Record<string, string | number>>
 
 /**
- * Sends `body` as JSON. A `URLSearchParams`, a `FormData`, a `Blob` and bytes are sent as they are, and so is a text whose
- * `content-type` is given and is not JSON.
+ * Sends `body` as JSON. A `URLSearchParams`, a `FormData`, a `Blob` and bytes are sent as they are, and so is a text
+ * whose `content-type` is given and is not JSON.
  */
-export type Send = <T = unknown>(
-  url: string,
-  body?: unknown,
-  headers?: RequestHeaders,
-) => Promise<T>
+export type Send = <T = unknown>(url: string, body?: unknown, headers?: RequestHeaders) => Promise<T>
 
 /**
  * The running application, as one client sees it.
  *
- * A URL names a service as its host, such as `http://payments:9000/charges`. The port may be left out if it is the service's
- * first. A bare path, such as `/orders`, goes to the client's own service. The `Host` header has that name, unless the test gives another.
+ * A URL names a service as its host, such as `http://payments:9000/charges`. The port may be left out if it is the
+ * service's first. A bare path, such as `/orders`, goes to the client's own service. The `Host` header has that name,
+ * unless the test gives another.
  *
- * `get`, `post`, `put`, `patch` and `delete` return the body, parsed if it is JSON. They throw for any status but 2xx, and so
- * end the action: 4xx as refused, and everything else with an unknown outcome. `get` returns null for 404.
+ * `get`, `post`, `put`, `patch` and `delete` return the body, parsed if it is JSON. They throw for any status but 2xx,
+ * and so end the action: 4xx as refused, and everything else with an unknown outcome. `get` returns null for 404.
  */
 export interface App<Setup = unknown, Client = unknown> {
   get<T = unknown>(url: string, headers?: RequestHeaders): Promise<T>
@@ -37,7 +31,9 @@ export interface App<Setup = unknown, Client = unknown> {
   readonly put: Send
   readonly patch: Send
   readonly delete: Send
-  /** The standard `fetch`, with the URLs of `get` and the call's timeout. An action may return the response as it is. */
+  /**
+   * The standard `fetch`, with the URLs of `get` and the call's timeout. An action may return the response as it is.
+   */
   fetch(url: string | URL, init?: RequestInit): Promise<Response>
   /** Where a driver reaches a service, or one container such as `api-2`. @param port default: the service's first */
   address(service: string, port?: number): Endpoint
@@ -62,8 +58,8 @@ export interface InputContext {
 }
 
 /**
- * Something that clients do. It succeeds if it returns, and its result must be JSON. If it throws, its outcome is unknown,
- * unless it was refused (see `App`). A failed assertion of `node:assert` or `expect` in it is a violation.
+ * Something that clients do. It succeeds if it returns, and its result must be JSON. If it throws, its outcome is
+ * unknown, unless it was refused (see `App`). A failed assertion of `node:assert` or `expect` in it is a violation.
  *
  * A plain function gets the call's `id` as its input.
  */
@@ -71,8 +67,8 @@ export type Action<Input = unknown, Setup = unknown, Client = unknown> =
   | ((app: App<Setup, Client>, id: number) => unknown)
   | {
       /**
-       * Draws the input, as JSON. The history records it before the call, so it is known even if no answer comes. It must depend
-       * only on its argument, because schism calls it several times, and again in a replay.
+       * Draws the input, as JSON. The history records it before the call, so it is known even if no answer comes. It
+       * must depend only on its argument, because schism calls it several times, and again in a replay.
        */
       input?(context: InputContext): Input
       run(app: App<Setup, Client>, input: NoInfer<Input>): unknown
@@ -80,19 +76,26 @@ export type Action<Input = unknown, Setup = unknown, Client = unknown> =
       readonly weight?: number
       /** Set if it changes nothing. A call without an answer then counts as refused, which makes checks faster. */
       readonly readOnly?: boolean
-      /** Set if a correct application may refuse it for good, as when a stock sells out. Otherwise it must work again after the faults. */
+      /**
+       * Set if a correct application may refuse it for good, as when a stock sells out. Otherwise it must work again
+       * after the faults.
+       */
       readonly mayRunOut?: boolean
     }
 
 /**
- * Asks the application something without changing it, and returns JSON. If one of its requests fails after a fault, schism ignores
- * this attempt. An error of its own counts as a wrong answer. In a test with drivers, only a failed assertion does.
+ * Asks the application something without changing it, and returns JSON. If one of its requests fails after a fault,
+ * schism ignores this attempt. An error of its own counts as a wrong answer. In a test with drivers, only a failed
+ * assertion does.
  */
 export type Query<Value = unknown, Setup = unknown, Client = unknown> = (
   app: App<Setup, Client>,
 ) => Value | Promise<Value>
 
-/** A rule of a test. `always`, `eventually`, `conserved`, `exactlyOnce`, `idempotent`, `agree` and `linearizable` create one. */
+/**
+ * A rule of a test. `always`, `eventually`, `conserved`, `exactlyOnce`, `idempotent`, `agree` and `linearizable` create
+ * one.
+ */
 export interface Invariant<Setup = unknown, Client = unknown> {
   /** Its calls are operations of the history, under the invariant's name. */
   readonly query?: Query<unknown, Setup, Client>
@@ -100,19 +103,24 @@ export interface Invariant<Setup = unknown, Client = unknown> {
   readonly actions: readonly string[]
   /** The user's check of each answer of the query, or of each result of the action. */
   readonly condition?: Condition
-  /** Set if the query gives the verdict itself: it passes if it returns true, or ends without a result, as a test does. */
+  /**
+   * Set if the query gives the verdict itself: it passes if it returns true, or ends without a result, as a test does.
+   */
   readonly isOwnCheck?: true
-  /** Applies the user's model or key function to the true calls of those actions. The history keeps the result if it masks them. */
-  computeUnmasked?(
-    calls: readonly Operation[],
-    name: string,
-  ): Pick<TimedObservation<'checked'>, 'keys' | 'verdict'>
+  /**
+   * Applies the user's model or key function to the true calls of those actions. The history keeps the result if it
+   * masks them.
+   */
+  computeUnmasked?(calls: readonly Operation[], name: string): Pick<TimedObservation<'checked'>, 'keys' | 'verdict'>
   /** Set if clients must repeat some calls of those actions. */
   readonly needsRetries?: true
   /** Present if the query runs only at the end of a run, until the system has settled. */
   readonly settling?: {
     holds(answer: Operation, calls: readonly Operation[]): boolean
-    /** Whether no later answer can change the verdict. Otherwise the query goes on for the whole settling time, even if it holds. */
+    /**
+     * Whether no later answer can change the verdict. Otherwise the query goes on for the whole settling time, even if
+     * it holds.
+     */
     isDecided?(answer: Operation, calls: readonly Operation[]): boolean
     /** Picks the part of an answer that shows progress. Default: all of it. */
     progress?(value: unknown, calls: readonly Operation[]): unknown
@@ -124,18 +132,22 @@ export interface Invariant<Setup = unknown, Client = unknown> {
 export type Duration = number | string
 
 /** A test of an application. Paths are relative to the test's file. */
-export interface TestDefinition<
-  Inputs = Record<string, unknown>,
-  Setup = unknown,
-  Client = unknown,
-> {
+export interface TestDefinition<Inputs = Record<string, unknown>, Setup = unknown, Client = unknown> {
   /** The compose file or the Kubernetes manifests. Later files override earlier ones. */
   readonly compose: string | readonly string[]
-  /** The services whose processes take faults. Default: all but the databases. The links of all services take faults. */
+  /**
+   * The services whose processes take faults. Default: all but the databases. The links of all services take faults.
+   */
   readonly services?: readonly string[]
-  /** The services that a bare path goes to. Default: an application with a published port, as `schism init` would choose it. */
+  /**
+   * The services that a bare path goes to. Default: an application with a published port, as `schism init` would choose
+   * it.
+   */
   readonly clientServices?: readonly string[]
-  /** The services that end when their work is done, such as a migration. They take no faults, and the clients wait for their end. */
+  /**
+   * The services that end when their work is done, such as a migration. They take no faults, and the clients wait for
+   * their end.
+   */
   readonly jobs?: readonly string[]
   /** Files with variables, instead of `.env`. */
   readonly envFiles?: readonly string[]
@@ -149,9 +161,15 @@ export interface TestDefinition<
   ready?(app: App): unknown
   /** Runs once, before all actions and faults. It may return JSON, such as a token. */
   setup?(app: App): Setup | Promise<Setup>
-  /** Headers for every request through `app`. A function gets the result of `setup`, and does not apply to `setup` itself. */
+  /**
+   * Headers for every request through `app`. A function gets the result of `setup`, and does not apply to `setup`
+   * itself.
+   */
   readonly headers?: RequestHeaders | ((setup: Setup) => RequestHeaders)
-  /** Set if each client should keep cookies, as a browser does. It begins with those that `setup` has got, also after an error. */
+  /**
+   * Set if each client should keep cookies, as a browser does. It begins with those that `setup` has got, also after an
+   * error.
+   */
   readonly cookies?: boolean
   /**
    * Opens a driver's connection or a session for one client. After an error, schism calls the result's `close`, `end`,
@@ -161,7 +179,9 @@ export interface TestDefinition<
   readonly actions: { readonly [Name in keyof Inputs]: Action<Inputs[Name], Setup, Client> }
   /** By names that read as a sentence, such as `'no order is charged twice'`. */
   readonly invariants?: Readonly<Record<string, Invariant<Setup, Client>>>
-  /** As `--faults`, such as `['kill', 'slow:api-db:100ms']`. Default: partition, slow, pause and kill; in a hunt, all. */
+  /**
+   * As `--faults`, such as `['kill', 'slow:api-db:100ms']`. Default: partition, slow, pause and kill; in a hunt, all.
+   */
   readonly faults?: readonly string[]
   /** Default: 30 s. */
   readonly timeLimit?: Duration
@@ -169,8 +189,14 @@ export interface TestDefinition<
   readonly rate?: number
   /** The number of clients. Default: 10. */
   readonly concurrency?: number
-  /** After this time, the outcome of a call is unknown. A query at the end gets five times as long. Default: 3 s; in a hunt, 2 s. */
+  /**
+   * After this time, the outcome of a call is unknown. A query at the end gets five times as long. Default: 3 s; in a
+   * hunt, 2 s.
+   */
   readonly operationTimeout?: Duration
-  /** How long the application may go without progress after the last fault. Allow more than its slowest retry. Default: 30 s. */
+  /**
+   * How long the application may go without progress after the last fault. Allow more than its slowest retry. Default:
+   * 30 s.
+   */
   readonly settle?: Duration
 }

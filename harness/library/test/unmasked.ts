@@ -1,6 +1,6 @@
 /**
- * A key function and a model must see the true values of secrets, which the history masks. So they run at the end of a run, and the
- * history keeps what they have said. `withCheck` does the same for checks.
+ * A key function and a model must see the true values of secrets, which the history masks. So they run at the end of a
+ * run, and the history keeps what they have said. `withCheck` does the same for checks.
  */
 import type { Checker, Verdict } from '../../../checkers/core/checker.ts'
 import { History, type Operation } from '../../../checkers/core/history/history.ts'
@@ -16,16 +16,14 @@ export const computeKeys = ({ keyOf }: KeyedAction, calls: readonly Operation[])
   keys: calls.map(({ invoke: { value, index } }) => [index, toKey(keyOf(value, index))] as const),
 })
 
-/** Returns the checker that `create` makes of a key function. It uses the result of `computeKeys`, if the history has that. */
-export const withKeys = (
-  name: string,
-  keyed: KeyedAction,
-  create: (keyed: KeyedAction) => Checker,
-): Checker =>
+/**
+ * Returns the checker that `create` makes of a key function. It uses the result of `computeKeys`, if the history has
+ * that.
+ */
+export const withKeys = (name: string, keyed: KeyedAction, create: (keyed: KeyedAction) => Checker): Checker =>
   Object.assign<Checker, Checker>((history, limits) => {
     const keys = new Map(findChecked(history, name)?.keys)
-    const keyOf: KeyedAction['keyOf'] = (input, operation) =>
-      keys.get(operation) ?? keyed.keyOf(input, operation)
+    const keyOf: KeyedAction['keyOf'] = (input, operation) => keys.get(operation) ?? keyed.keyOf(input, operation)
     return create({ ...keyed, keyOf })(history, limits)
   }, create(keyed))
 
@@ -39,7 +37,6 @@ export const computeVerdict = (check: Checker, calls: readonly Operation[]) => {
 export const withVerdict = (name: string, check: Checker): Checker =>
   Object.assign<Checker, Checker>(
     (history, limits) =>
-      (findChecked(history, name)?.verdict as unknown as Verdict | undefined) ??
-      check(history, limits),
+      (findChecked(history, name)?.verdict as unknown as Verdict | undefined) ?? check(history, limits),
     check,
   )

@@ -54,9 +54,7 @@ describe('the end of a run', () => {
       act: (id) => effects.push(id),
       query: (replica) => effects.slice(replica === 'n2' ? 1 : 0),
     }))
-    expect(anomalies).toMatchObject([
-      { type: 'lost', summary: expect.stringMatching(/^asking n2/) },
-    ])
+    expect(anomalies).toMatchObject([{ type: 'lost', summary: expect.stringMatching(/^asking n2/) }])
   })
 })
 
@@ -136,8 +134,7 @@ const play = async (fields: Partial<TestDefinition>, answer: Answer, hasFault = 
     claimed: '',
     level: '',
   }
-  const check = (all = events) =>
-    workload.plan(context).checkers[`invariant ${NAME}`]!(History.from(all), unlimited)
+  const check = (all = events) => workload.plan(context).checkers[`invariant ${NAME}`]!(History.from(all), unlimited)
   return { events, check }
 }
 
@@ -155,14 +152,9 @@ describe('an action or a query that stops working', () => {
     (f, ms, node) =>
       node !== replica || refuses(f, ms, node)
   const chance = random(1)
-  const seldom: Answer = (f) =>
-    f !== 'put' || chance.float() < 0.04 || Promise.reject(new Refused('no'))
+  const seldom: Answer = (f) => f !== 'put' || chance.float() < 0.04 || Promise.reject(new Refused('no'))
 
-  const judgeRecovery = async (
-    here: Answer,
-    control?: Answer,
-    fields: Partial<TestDefinition> = {},
-  ) => {
+  const judgeRecovery = async (here: Answer, control?: Answer, fields: Partial<TestDefinition> = {}) => {
     const { events } = await play({ invariants, ...fields }, here, true)
     if (control) {
       const working = listWorkingActions(History.from((await play({ invariants }, control)).events))
@@ -222,10 +214,7 @@ test("the search's run without calls has a verdict", async () => {
 })
 
 test('an effect that never comes proves nothing unless the whole deployment, with each scheduled job, has run', async () => {
-  const { events, check } = await play(
-    { invariants: { [NAME]: eventually(failIfCalled) } },
-    () => false,
-  )
+  const { events, check } = await play({ invariants: { [NAME]: eventually(failIfCalled) } }, () => false)
   expect(check().valid).toBe(false)
   const omitted = { ...events[0]!, value: { kind: 'omitted', parts: ['post_start of web'] } }
   expect(check(events.with(0, omitted))).toMatchObject({
@@ -263,12 +252,9 @@ test('a check judges the true value of a secret, which the history masks', async
 test('a key function gets the true value of a field whose name sounds secret', async () => {
   const effects: string[] = []
   const input = ({ id }: InputContext) => ({ token: `MARKER-0123456789-${id}` })
-  const once = exactlyOnce('put', failIfCalled, ({ token }: { token: string }) =>
-    token.toLowerCase(),
-  )
+  const once = exactlyOnce('put', failIfCalled, ({ token }: { token: string }) => token.toLowerCase())
   const fields = { actions: { put: { input, run: failIfCalled } }, invariants: { [NAME]: once } }
-  const answer: Answer = (f) =>
-    f === NAME ? [...effects] : effects.push(`marker-0123456789-${effects.length + 1}`)
+  const answer: Answer = (f) => (f === NAME ? [...effects] : effects.push(`marker-0123456789-${effects.length + 1}`))
   const { events, check } = await play(fields, answer)
   expect(JSON.stringify(events)).not.toContain('MARKER')
   expect(check().valid).toBe(true)

@@ -38,9 +38,7 @@ const listSources = ({ actions, invariants = {} }: TestDefinition): readonly Sou
       isRetried: retried.includes(f),
     })),
     ...Object.entries(invariants).flatMap(([f, { query, settling }]) =>
-      query && !settling
-        ? [{ f, weight: 1, isRetried: false, isQuery: true as const, input: () => null }]
-        : [],
+      query && !settling ? [{ f, weight: 1, isRetried: false, isQuery: true as const, input: () => null }] : [],
     ),
   ]
 }
@@ -53,14 +51,8 @@ interface DrawState {
 }
 
 const generateCalls = (sources: readonly Source[], seed: Random, journal: Journal): Generator => {
-  const ends = sources.map((_, at) =>
-    sources.slice(0, at + 1).reduce((sum, { weight }) => sum + weight, 0),
-  )
-  const draw = ({
-    id: least,
-    recent,
-    unanswered,
-  }: DrawState): readonly [Call | undefined, DrawState] => {
+  const ends = sources.map((_, at) => sources.slice(0, at + 1).reduce((sum, { weight }) => sum + weight, 0))
+  const draw = ({ id: least, recent, unanswered }: DrawState): readonly [Call | undefined, DrawState] => {
     // The probe at the end of a run may follow the calls of a plan.
     const id = journal.inputs.findUnusedId(least)
     const random = seed.fork(String(id))
@@ -72,12 +64,9 @@ const generateCalls = (sources: readonly Source[], seed: Random, journal: Journa
       const call = unanswered.find(isSame) ?? random.pick(earlier)
       return [call, { id: id + 1, recent, unanswered: unanswered.filter((one) => one !== call) }]
     }
-    const call = source.isQuery
-      ? { f: source.f, value: null }
-      : journal.inputs.draw(source, id, random)
+    const call = source.isQuery ? { f: source.f, value: null } : journal.inputs.draw(source, id, random)
     const oldest = earlier.at(-RECENT_CALLS)
-    const kept =
-      source.isRetried && call ? [...recent.filter((one) => one !== oldest), call] : recent
+    const kept = source.isRetried && call ? [...recent.filter((one) => one !== oldest), call] : recent
     return [call, { id: id + 1, recent: kept, unanswered }]
   }
   const from = (state: DrawState): Generator => ({
@@ -101,12 +90,7 @@ const generateCalls = (sources: readonly Source[], seed: Random, journal: Journa
 }
 
 /** @param servers the names of the replicas that clients call */
-export const planTest = (
-  test: TestDefinition,
-  random: Random,
-  settleMs: number,
-  servers: readonly string[],
-): Plan => {
+export const planTest = (test: TestDefinition, random: Random, settleMs: number, servers: readonly string[]): Plan => {
   const journal = new Journal(test)
   const sources = listSources(test)
   const names = { actions: Object.keys(test.actions), writers: listWriters(test) }
@@ -118,9 +102,7 @@ export const planTest = (
   return {
     generator: generateCalls(sources, random, journal),
     observe: (event) => journal.end(event),
-    slowReads: new Set(
-      Object.keys(test.invariants ?? {}).filter((f) => test.invariants![f]!.settling),
-    ),
+    slowReads: new Set(Object.keys(test.invariants ?? {}).filter((f) => test.invariants![f]!.settling)),
     guard: (client) => journal.unwrap(client),
     choices: {
       record: (call, invocation) => journal.begin(call, invocation),

@@ -1,7 +1,7 @@
 /**
  * The abilities that faults require from a cluster. They are checked before the tested system starts, because machines,
- * kernels and container engines differ: a fault that cannot be installed is refused in one line instead of failing in the
- * middle of a run.
+ * kernels and container engines differ: a fault that cannot be installed is refused in one line instead of failing in
+ * the middle of a run.
  */
 
 /** Ability → its meaning, for `schism doctor` and the documentation. */

@@ -1,4 +1,7 @@
-/** Faults at a chosen system call. Only `--backend virtual-time` has them, because its supervisor sees each call before it runs. */
+/**
+ * Faults at a chosen system call. Only `--backend virtual-time` has them, because its supervisor sees each call before
+ * it runs.
+ */
 import type { CrashState, SettledChange } from './disks.ts'
 
 /**
@@ -7,13 +10,15 @@ import type { CrashState, SettledChange } from './disks.ts'
  * - `fsync`: any call that syncs, such as `fsync`, `fdatasync` or `msync`.
  * - `send`: a write to a socket or to standard output.
  * - `any`: each call at which threads can take turns, such as a lock, a sleep or a read from a socket.
- * - `sync-end`: the last instant of a sync in the data folder, or a write there with `O_SYNC` or `O_DIRECT`. It cannot hold a thread.
+ * - `sync-end`: the last instant of a sync in the data folder, or a write there with `O_SYNC` or `O_DIRECT`. It cannot
+ *   hold a thread.
  */
 export type BreakpointCall = 'write' | 'fsync' | 'send' | 'any' | 'sync-end'
 
 /**
- * `crash` kills the node, `power-failure` also drops its unsynced writes, and `hold` stops only the calling thread. `fail` makes a sync
- * return EIO, or a write ENOSPC. A write that extends a file first writes half of its bytes, and the error goes to the next write.
+ * `crash` kills the node, `power-failure` also drops its unsynced writes, and `hold` stops only the calling thread.
+ * `fail` makes a sync return EIO, or a write ENOSPC. A write that extends a file first writes half of its bytes, and
+ * the error goes to the next write.
  */
 export type BreakpointAction = 'crash' | 'power-failure' | 'hold' | 'fail'
 

@@ -13,7 +13,9 @@ export type Skew =
 export interface ClockScope {
   /** Also skews the monotonic clocks, which a wrong wall clock normally leaves alone. They never fall below zero. */
   readonly monotonic?: true
-  /** Restricts the skew to processes with this name. The kernel stores only the first 15 characters of a process name. */
+  /**
+   * Restricts the skew to processes with this name. The kernel stores only the first 15 characters of a process name.
+   */
   readonly process?: string
 }
 

@@ -28,12 +28,16 @@ export interface DataEdit {
 export type DiskAnswer = 'written' | 'waits' | 'unmounted' | (string & {})
 
 /**
- * For each node, the unsynced changes that survive a power failure: `all`, `none`, or their positions, as in `1-2, 4 torn`. A
- * node that is not listed keeps none. A change also keeps the earlier ones that the file system would have written with it.
+ * For each node, the unsynced changes that survive a power failure: `all`, `none`, or their positions, as in
+ * `1-2, 4 torn`. A node that is not listed keeps none. A change also keeps the earlier ones that the file system would
+ * have written with it.
  */
 export type CrashState = { readonly [node: string]: string }
 
-/** A change in a data folder that has not reached the disk. A write that spans several pages of 4 KiB is one change for each. */
+/**
+ * A change in a data folder that has not reached the disk. A write that spans several pages of 4 KiB is one change for
+ * each.
+ */
 export type DiskChange = {
   /** Its place among the node's unsynced changes. The oldest has position 1. */
   readonly position: number
@@ -53,8 +57,8 @@ export interface PowerLoss {
   /** Whether a file written just before the failure, without a sync, is gone. */
   readonly lostUnsynced: boolean
   /**
-   * Whether a file synced after the failure survives a second power failure. This shows that the fault drops only unsynced
-   * data.
+   * Whether a file synced after the failure survives a second power failure. This shows that the fault drops only
+   * unsynced data.
    */
   readonly keptSynced: boolean
   /** Number of files that are missing, shorter or older than before. */
@@ -118,6 +122,9 @@ export interface Disks {
   throttle(nodes: readonly string[], bytesPerSecond: number): Promise<void>
   /** Removes the limit from every node. Idempotent. */
   unthrottle(): Promise<void>
-  /** Measures write throughput bypassing all caches, in bytes per second, by writing `bytes` from a process of a running node. */
+  /**
+   * Measures write throughput bypassing all caches, in bytes per second, by writing `bytes` from a process of a running
+   * node.
+   */
   writeRate(node: string, bytes: number): Promise<number>
 }

@@ -11,8 +11,8 @@ export interface MemberList {
 }
 
 /**
- * The cluster's current membership: the list on which a majority of the listed members agree, or else the most common list.
- * One node's list is not enough, because a leader may report a change before it commits.
+ * The cluster's current membership: the list on which a majority of the listed members agree, or else the most common
+ * list. One node's list is not enough, because a leader may report a change before it commits.
  */
 export interface Members extends MemberList {
   /** The member list of each node that answers. */
@@ -28,8 +28,8 @@ export interface Membership {
    */
   add(node: string): Promise<void>
   /**
-   * Removes a node from the system, kills it and deletes its data. `check` runs first, while no other change is in progress,
-   * and may throw to veto the removal.
+   * Removes a node from the system, kills it and deletes its data. `check` runs first, while no other change is in
+   * progress, and may throw to veto the removal.
    * @throws the same errors as `add`, and any error from `check`
    */
   remove(node: string, check?: (before: Members) => void): Promise<void>

@@ -1,8 +1,11 @@
-/** Pauses between two instructions of native code. Only `--backend virtual-time` has them, because its supervisor can set breakpoints. */
+/**
+ * Pauses between two instructions of native code. Only `--backend virtual-time` has them, because its supervisor can
+ * set breakpoints.
+ */
 
 /**
- * An instruction, a line or a function of a program. A new build moves code, so a place degrades: without its instruction it
- * stands for its line, and without that for its function.
+ * An instruction, a line or a function of a program. A new build moves code, so a place degrades: without its
+ * instruction it stands for its line, and without that for its function.
  */
 export interface CodePlace {
   /** Such as `store.(*Cache).Get`. In a stripped program, it is the address of the function. */
@@ -32,7 +35,10 @@ export interface ThreadPause {
 
 /** The state of a node's latest pauses. */
 export interface PauseState {
-  /** How many breakpoints the node's processes have got. 0 after `stop`, and if it runs no native code with several threads. */
+  /**
+   * How many breakpoints the node's processes have got. 0 after `stop`, and if it runs no native code with several
+   * threads.
+   */
   readonly breakpoints: number
   readonly count: number
   /** The first 5,000. */

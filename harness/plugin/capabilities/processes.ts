@@ -35,7 +35,10 @@ export interface Processes {
   terminate(nodes: readonly string[], graceMs: number): Promise<readonly Ending[]>
   /** Restarts killed nodes with their data. Ignores running ones. */
   start(nodes: readonly string[]): Promise<void>
-  /** Whether a node has turned out to be a job, and has done its work. `start` ignores such a node, and faults leave it alone. */
+  /**
+   * Whether a node has turned out to be a job, and has done its work. `start` ignores such a node, and faults leave it
+   * alone.
+   */
   hasFinished?(node: string): boolean
   /** Freezes every process of the nodes. Ignores frozen ones. */
   pause(nodes: readonly string[]): Promise<void>

@@ -1,25 +1,34 @@
-/** Faults at one chosen request between two nodes. Only `--backend virtual-time` has them, because its supervisor carries every packet. */
+/**
+ * Faults at one chosen request between two nodes. Only `--backend virtual-time` has them, because its supervisor
+ * carries every packet.
+ */
 
 /** A request that has been sent over TCP. Its ends are names of nodes or helpers, or `clients`. */
 export type SentRequest = {
   readonly from: string
   readonly to: string
   /**
-   * Its words without numbers and IDs, such as `UPDATE orders SET state paid WHERE`. A short request is joined with the one before
-   * it on its connection: `COMMIT after INSERT INTO orders`. An encrypted one is described by its size: `about 96 bytes`.
+   * Its words without numbers and IDs, such as `UPDATE orders SET state paid WHERE`. A short request is joined with the
+   * one before it on its connection: `COMMIT after INSERT INTO orders`. An encrypted one is described by its size:
+   * `about 96 bytes`.
    */
   readonly words: string
 }
 
 export interface RequestTrap {
-  /** Only requests from one of the first nodes to one of the second count, and only if their words begin with `prefix`. */
+  /**
+   * Only requests from one of the first nodes to one of the second count, and only if their words begin with `prefix`.
+   */
   readonly from: readonly string[]
   readonly to: readonly string[]
   readonly prefix: string
   /** The next request that counts has number 1. */
   readonly nth: number
   readonly part: 'request' | 'answer'
-  /** `lose` also resets the connection. `hold` keeps that part back until `release`, and with it all that follows on its connection. */
+  /**
+   * `lose` also resets the connection. `hold` keeps that part back until `release`, and with it all that follows on its
+   * connection.
+   */
   readonly action: 'pass' | 'lose' | 'hold'
 }
 

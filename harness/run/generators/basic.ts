@@ -9,8 +9,8 @@ const finished: Step<never> = { kind: 'done' }
 export const done: Generator<never> = { step: () => finished, update: () => done }
 
 /**
- * Generates calls from a state. `next` returns a call and the next state, or undefined to finish. Each call goes immediately
- * to the thread that has been idle longest.
+ * Generates calls from a state. `next` returns a call and the next state, or undefined to finish. Each call goes
+ * immediately to the thread that has been idle longest.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -20,10 +20,8 @@ export const done: Generator<never> = { step: () => finished, update: () => done
  * assert.deepEqual((await dryRun(adds)).map(({ value }) => value), [1, 2, 3])
  * ```
  */
-export const iterate = <S, C extends Call>(
-  state: S,
-  next: (state: S) => readonly [C, S] | undefined,
-): Generator<C> => new Iterate(state, next)
+export const iterate = <S, C extends Call>(state: S, next: (state: S) => readonly [C, S] | undefined): Generator<C> =>
+  new Iterate(state, next)
 
 /** A mutable wrapper around an immutable random stream: each call returns the next random number. */
 export class Draws {
@@ -60,8 +58,8 @@ export const iterateRandomly = <S, C extends Call>(
   })
 
 /**
- * Implements `iterate`. Every call creates a new generator, so this is a class: an instance is cheaper than an object of
- * closures.
+ * Implements `iterate`. Every call creates a new generator, so this is a class: an instance is cheaper than an object
+ * of closures.
  */
 class Iterate<S, C extends Call> implements Generator<C> {
   constructor(
@@ -151,10 +149,8 @@ export const wrapStep = <C extends Call>(
       ? copyCallStep(step, step.at, around(step.next))
       : copyPendingStep(step, around(step.next))
 
-const copyPendingStep = <C extends Call>(
-  { until }: { readonly until?: number },
-  next: Generator<C>,
-): Step<C> => (until === undefined ? { kind: 'pending', next } : { kind: 'pending', until, next })
+const copyPendingStep = <C extends Call>({ until }: { readonly until?: number }, next: Generator<C>): Step<C> =>
+  until === undefined ? { kind: 'pending', next } : { kind: 'pending', until, next }
 
 /** Copies a call step with a new time and next generator. An object spread would dominate the cost of a step. */
 export const copyCallStep = <C extends Call>(

@@ -32,12 +32,7 @@ const invocations = (history: History) => [...history].filter(({ type }) => type
 
 describe('number and order of calls', () => {
   test('sequence emits the calls of once, limit and done in order', async () => {
-    const generator = sequence<Call>(
-      once(call('a')),
-      limit(2, repeat(call('b'))),
-      done,
-      once(call('c')),
-    )
+    const generator = sequence<Call>(once(call('a')), limit(2, repeat(call('b'))), done, once(call('c')))
     expect(named(await simulate({ generator }))).toEqual(['a', 'b', 'b', 'c'])
   })
 
@@ -109,17 +104,12 @@ describe('time', () => {
       generator: limit(100, stagger(milliseconds(10), stream(7), repeat(call('read')))),
       invoke: (_, __, nth) => ({ afterMs: nth === 0 ? 5000 : 0 }),
     })
-    const burst = invocations(history).filter(
-      ({ time }) => time > seconds(5) && time < seconds(5.02),
-    )
+    const burst = invocations(history).filter(({ time }) => time > seconds(5) && time < seconds(5.02))
     expect(burst.length).toBeLessThanOrEqual(25)
   })
 
   test('no call starts at or after the time limit', async () => {
-    const generator = timeLimit(
-      seconds(1),
-      stagger(milliseconds(3), stream(1), repeat(call('read'))),
-    )
+    const generator = timeLimit(seconds(1), stagger(milliseconds(3), stream(1), repeat(call('read'))))
     const times = invocations(await simulate({ generator })).map(({ time }) => time)
     expect(Math.max(...times)).toBeLessThan(seconds(1))
     expect(times.length).toBeGreaterThan(200)
@@ -132,8 +122,7 @@ describe('assignment of calls to threads', () => {
       threads: 5,
       generator: limit(200, reserve([[2, repeat(call('write'))]], repeat(call('read')))),
     })
-    for (const { f, process } of invocations(history))
-      expect(f).toBe((process as number) < 2 ? 'write' : 'read')
+    for (const { f, process } of invocations(history)) expect(f).toBe((process as number) < 2 ? 'write' : 'read')
   })
 
   test('eachThread gives every thread its own copy of the generator', async () => {
@@ -142,8 +131,7 @@ describe('assignment of calls to threads', () => {
       generator: eachThread(sequence(once(call('a')), once(call('b')))),
     })
     const seen = new Map<unknown, string[]>()
-    for (const { process, f } of invocations(history))
-      seen.set(process, [...(seen.get(process) ?? []), f])
+    for (const { process, f } of invocations(history)) seen.set(process, [...(seen.get(process) ?? []), f])
     expect([...seen.values()]).toEqual([
       ['a', 'b'],
       ['a', 'b'],
@@ -167,24 +155,19 @@ describe('assignment of calls to threads', () => {
 describe('keys', () => {
   test('perKey never uses more than the given number of threads on one key', async () => {
     await fc.assert(
-      fc.asyncProperty(
-        fc.integer({ min: 1, max: 12 }),
-        fc.integer({ min: 1, max: 5 }),
-        async (threads, perGroup) => {
-          const generator = limit(
-            150,
-            perKey(perGroup, () => limit(10, repeat(call('read')))),
-          )
-          const history = await simulate({ threads, generator })
-          const users = new Map<unknown, Set<unknown>>()
-          for (const { key, process } of invocations(history))
-            users.set(key, new Set([...(users.get(key) ?? []), process]))
-          for (const processes of users.values())
-            expect(processes.size).toBeLessThanOrEqual(perGroup)
-          const counts = invocations(history).filter(({ key }) => key === 0)
-          expect(counts.length).toBeLessThanOrEqual(10)
-        },
-      ),
+      fc.asyncProperty(fc.integer({ min: 1, max: 12 }), fc.integer({ min: 1, max: 5 }), async (threads, perGroup) => {
+        const generator = limit(
+          150,
+          perKey(perGroup, () => limit(10, repeat(call('read')))),
+        )
+        const history = await simulate({ threads, generator })
+        const users = new Map<unknown, Set<unknown>>()
+        for (const { key, process } of invocations(history))
+          users.set(key, new Set([...(users.get(key) ?? []), process]))
+        for (const processes of users.values()) expect(processes.size).toBeLessThanOrEqual(perGroup)
+        const counts = invocations(history).filter(({ key }) => key === 0)
+        expect(counts.length).toBeLessThanOrEqual(10)
+      }),
       { numRuns: 40 },
     )
   })
@@ -215,8 +198,7 @@ describe('mix', () => {
       ),
     )
     const names = named(await simulate({ generator }))
-    for (const f of ['a', 'b', 'c'])
-      expect(names.filter((name) => name === f).length).toBeGreaterThan(900)
+    for (const f of ['a', 'b', 'c']) expect(names.filter((name) => name === f).length).toBeGreaterThan(900)
   })
 
   test('drops a finished generator and skips a waiting one', async () => {
@@ -241,9 +223,7 @@ test('the same seed gives the same history', async () => {
         stagger(
           milliseconds(2),
           stream(9),
-          perKey(3, (key) =>
-            limit(20, mix(stream(key), [repeat(call('read')), repeat(call('write'))])),
-          ),
+          perKey(3, (key) => limit(20, mix(stream(key), [repeat(call('read')), repeat(call('write'))]))),
         ),
       ),
       invoke: (_, __, nth) => ({ afterMs: (nth * 13) % 30 }),

@@ -94,8 +94,7 @@ class TimeLimit<C extends Call> implements Generator<C> {
       return step.at < end
         ? copyCallStep(step, step.at, new TimeLimit(ns, step.next, end))
         : { kind: 'pending', until: end, next: new TimeLimit(ns, generator, end) }
-    const next =
-      step.next === generator && end === this.end ? this : new TimeLimit(ns, step.next, end)
+    const next = step.next === generator && end === this.end ? this : new TimeLimit(ns, step.next, end)
     return { kind: 'pending', until: Math.min(step.until ?? end, end), next }
   }
 
@@ -109,9 +108,9 @@ class TimeLimit<C extends Call> implements Generator<C> {
 const CATCH_UP = 10
 
 /**
- * Spaces calls `ns` nanoseconds apart on average, across all threads. Each interval is drawn uniformly from [0, 2·ns]. If
- * busy threads delay a call, later calls catch up to maintain the mean rate. The backlog is capped at ten intervals, so a
- * long stall is not followed by a long burst.
+ * Spaces calls `ns` nanoseconds apart on average, across all threads. Each interval is drawn uniformly from [0, 2·ns].
+ * If busy threads delay a call, later calls catch up to maintain the mean rate. The backlog is capped at ten intervals,
+ * so a long stall is not followed by a long burst.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -122,24 +121,18 @@ const CATCH_UP = 10
  * assert.ok(calls.length > 80 && calls.length < 120)
  * ```
  */
-export const stagger = <C extends Call>(
-  ns: number,
-  stream: Stream,
-  generator: Generator<C>,
-): Generator<C> => pace({ ns, zeroShare: 0 }, stream, generator)
+export const stagger = <C extends Call>(ns: number, stream: Stream, generator: Generator<C>): Generator<C> =>
+  pace({ ns, zeroShare: 0 }, stream, generator)
 
 /** The share of the calls that begin together with the call before them. */
 const SIMULTANEOUS_SHARE = 1 / 4
 
 /**
- * Like `stagger`, but some calls begin at the same moment, so that they race. A call to a fast system, or on virtual time,
- * takes a fraction of the mean interval, and would rarely overlap another one by chance.
+ * Like `stagger`, but some calls begin at the same moment, so that they race. A call to a fast system, or on virtual
+ * time, takes a fraction of the mean interval, and would rarely overlap another one by chance.
  */
-export const staggerInBursts = <C extends Call>(
-  ns: number,
-  stream: Stream,
-  generator: Generator<C>,
-): Generator<C> => pace({ ns, zeroShare: SIMULTANEOUS_SHARE }, stream, generator)
+export const staggerInBursts = <C extends Call>(ns: number, stream: Stream, generator: Generator<C>): Generator<C> =>
+  pace({ ns, zeroShare: SIMULTANEOUS_SHARE }, stream, generator)
 
 interface Pace {
   /** The mean interval. */

@@ -1,7 +1,7 @@
 /**
  * Independent keys, like Jepsen's `independent`. The cost of checking grows quickly with the number of operations and
- * threads on a key, so a long run is split into many short histories. The threads form groups of bounded size. Each group
- * runs its own generator on one key, and moves to a fresh key when that generator is done.
+ * threads on a key, so a long run is split into many short histories. The threads form groups of bounded size. Each
+ * group runs its own generator on one key, and moves to a fresh key when that generator is done.
  */
 import type { Call, Key } from '../../../checkers/core/history/history.ts'
 import type { Context, Generator, Step } from '../../plugin/generator.ts'
@@ -9,8 +9,9 @@ import { sequence } from './basic.ts'
 import { runOnThreadGroups, synchronize } from './threads.ts'
 
 /**
- * Runs the generator `make(key)` for each key, and adds the key to its calls. With G groups of threads, group g works on
- * keys g, g+G, g+2G, …, and starts a key only after all calls on the previous key have completed. It never ends by itself.
+ * Runs the generator `make(key)` for each key, and adds the key to its calls. With G groups of threads, group g works
+ * on keys g, g+G, g+2G, …, and starts a key only after all calls on the previous key have completed. It never ends by
+ * itself.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -46,11 +47,7 @@ const grouped = (threads: readonly number[], size: number): readonly (readonly n
   )
 
 /** Works through the keys `key`, `key + stride`, … forever, creating each generator lazily. */
-const keysFrom = <C extends Call>(
-  key: number,
-  stride: number,
-  make: (key: number) => Generator<C>,
-): Generator<C> =>
+const keysFrom = <C extends Call>(key: number, stride: number, make: (key: number) => Generator<C>): Generator<C> =>
   lazily(() => sequence(withKey(key, make(key)), synchronize(keysFrom(key + stride, stride, make))))
 
 const lazily = <C extends Call>(make: () => Generator<C>): Generator<C> => ({

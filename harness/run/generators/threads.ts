@@ -75,10 +75,7 @@ export const reserve = <C extends Call>(
       from += count
       return { threads, generator }
     })
-    return runOnThreadGroups([
-      ...shares,
-      { threads: context.threads.slice(from), generator: otherwise },
-    ]).step(context)
+    return runOnThreadGroups([...shares, { threads: context.threads.slice(from), generator: otherwise }]).step(context)
   },
   update() {
     return this
@@ -98,9 +95,7 @@ export const reserve = <C extends Call>(
  */
 export const eachThread = <C extends Call>(generator: Generator<C>): Generator<C> => ({
   step: (context) =>
-    runOnThreadGroups(context.threads.map((thread) => ({ threads: [thread], generator }))).step(
-      context,
-    ),
+    runOnThreadGroups(context.threads.map((thread) => ({ threads: [thread], generator }))).step(context),
   update() {
     return this
   },
@@ -164,5 +159,4 @@ const ownerOf = <C extends Call>(
   owners: ReadonlyMap<number, number>,
   context: Context,
   event: HistoryEvent<C>,
-): number | undefined =>
-  event.process === 'nemesis' ? undefined : owners.get(context.threadOf(event.process))
+): number | undefined => (event.process === 'nemesis' ? undefined : owners.get(context.threadOf(event.process)))

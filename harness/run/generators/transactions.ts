@@ -2,10 +2,11 @@
  * Generates short read/write transactions over a small pool of active keys, like Elle's generator (`elle.txn/wr-txns`;
  * Kingsbury & Alvaro, VLDB 2020).
  *
- * The values written to each key are 1, 2, 3, …, so every read identifies the write that it observed. After `writesPerKey`
- * writes, a fresh key replaces the old one, because short version orders are cheap to read and to check.
+ * The values written to each key are 1, 2, 3, …, so every read identifies the write that it observed. After
+ * `writesPerKey` writes, a fresh key replaces the old one, because short version orders are cheap to read and to check.
  *
- * Example: with active keys [0, 1] and two writes per key, writing 1 and then 2 to key 0 changes the active keys to [2, 1].
+ * Example: with active keys [0, 1] and two writes per key, writing 1 and then 2 to key 0 changes the active keys to [2,
+ * 1].
  */
 import type { Call } from '../../../checkers/core/history/history.ts'
 import type { Generator } from '../../plugin/generator.ts'
@@ -71,16 +72,16 @@ export const transactionOptions = {
 } as const satisfies Options
 
 /** Converts the values of `transactionOptions` to the generator's settings. */
-export const transactionSettings = (
-  options: OptionValues<typeof transactionOptions>,
-): TransactionSettings => ({
+export const transactionSettings = (options: OptionValues<typeof transactionOptions>): TransactionSettings => ({
   keys: options.keys,
   writesPerKey: options['writes-per-key'],
   length: [1, options['txn-length']],
   choice: options['key-choice'],
 })
 
-/** The exponential distribution uses at most this many keys. With more, the rarest would have a probability below 2^-30. */
+/**
+ * The exponential distribution uses at most this many keys. With more, the rarest would have a probability below 2^-30.
+ */
 const MAX_EXPONENTIAL_KEYS = 30
 
 /** Generates transactions forever. Each operation is a read with probability 1/2. */
@@ -124,8 +125,7 @@ const drawOperation = <O>(
   { read, write }: TransactionalType<O>,
 ): readonly [O, State] => {
   const isRead = draws.int(0, 1) === 0
-  const at =
-    choice === 'uniform' ? draws.int(0, live.length - 1) : pickExponentially(draws, live.length)
+  const at = choice === 'uniform' ? draws.int(0, live.length - 1) : pickExponentially(draws, live.length)
   const { key, written } = live[at]!
   if (isRead) return [read(key), { live, fresh }]
   const worn = written + 1 >= writesPerKey

@@ -1,4 +1,6 @@
-/** Final reads. They repeat until all threads agree and no update is missing, so a late update is not reported as lost. */
+/**
+ * Final reads. They repeat until all threads agree and no update is missing, so a late update is not reported as lost.
+ */
 import type { Call, HistoryEvent, Key } from '../../../checkers/core/history/history.ts'
 import { milliseconds } from '../../base/clock.ts'
 import type { Context, Generator, Step } from '../../plugin/generator.ts'
@@ -7,8 +9,8 @@ import { later, limit, timeLimit } from './limits.ts'
 import { eachThread } from './threads.ts'
 
 /**
- * Emits calls from `generator` until one of them completes with `ok`. Only the threads running its calls are watched, so an
- * `ok` for an operation of another generator does not end it.
+ * Emits calls from `generator` until one of them completes with `ok`. Only the threads running its calls are watched,
+ * so an `ok` for an operation of another generator does not end it.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -63,20 +65,21 @@ export const readByAll = <C extends Call>(reads: readonly C[]): Generator<C> =>
 const KEYS_NS = milliseconds(30_000)
 
 /** Final reads for registers: every thread reads every key, within a total of 30 seconds. */
-export const readKeys = <C extends Call>(reads: readonly C[]): Generator<C> =>
-  timeLimit(KEYS_NS, readByAll(reads))
+export const readKeys = <C extends Call>(reads: readonly C[]): Generator<C> => timeLimit(KEYS_NS, readByAll(reads))
 
 export interface Agreement<C extends Call> {
   readonly reads: readonly C[]
-  /** Maps a read's result to a string that is equal for equal states. Returns undefined if the state cannot be final. */
+  /**
+   * Maps a read's result to a string that is equal for equal states. Returns undefined if the state cannot be final.
+   */
   readonly seen: (value: C['value']) => string | undefined
   /** Counts the acknowledged updates missing from a read. They may only be late, so such a read is repeated. */
   readonly countMissing?: (value: C['value'], key: Key | undefined) => number
   /** The settling time: how long the threads may disagree or miss updates, in nanoseconds. */
   readonly withinNs: number
   /**
-   * Whether the consistency model forbids an update to become visible late. If so, a missing update is already a violation.
-   * Reads then repeat only while updates keep arriving, to distinguish late updates from lost updates.
+   * Whether the consistency model forbids an update to become visible late. If so, a missing update is already a
+   * violation. Reads then repeat only while updates keep arriving, to distinguish late updates from lost updates.
    */
   readonly isLateWrong?: boolean
   /** Creates the generator for one round of reads. Default: `readByAll`. */
@@ -84,13 +87,12 @@ export interface Agreement<C extends Call> {
 }
 
 /** Returns a string that identifies the numbers regardless of their order. */
-export const unorderedKey = (numbers: readonly number[]): string =>
-  Float64Array.from(numbers).sort().join()
+export const unorderedKey = (numbers: readonly number[]): string => Float64Array.from(numbers).sort().join()
 
 /**
- * Reads in rounds until the threads agree on every key and no update is missing. After the first round, only the keys with
- * conflicting or incomplete results are read again. If they never converge, the last round is the first one that begins
- * after the settling time.
+ * Reads in rounds until the threads agree on every key and no update is missing. After the first round, only the keys
+ * with conflicting or incomplete results are read again. If they never converge, the last round is the first one that
+ * begins after the settling time.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -140,8 +142,7 @@ class Rounds<C extends Call> implements Generator<C> {
     const { agreement, round } = this
     const end = round.end ?? context.time + agreement.withinNs
     const step = round.reads.step(context)
-    if (step.kind !== 'done')
-      return { ...step, next: new Rounds(agreement, { ...round, reads: step.next, end }) }
+    if (step.kind !== 'done') return { ...step, next: new Rounds(agreement, { ...round, reads: step.next, end }) }
     if (context.free.length < context.threads.length)
       return { kind: 'pending', next: new Rounds(agreement, { ...round, end }) }
     const missing = [...round.answers.values()].reduce((sum, one) => sum + one.missing, 0)
@@ -197,8 +198,7 @@ export const untilSettled = <C extends Call>(
     },
     update({ time }, { type, key, value }) {
       const call = reads.find((read) => read.key === key)
-      if (call === undefined || type === 'invoke' || (type === 'ok' && isSettled(value)))
-        return this
+      if (call === undefined || type === 'invoke' || (type === 'ok' && isSettled(value))) return this
       return from([...due, { call, at: time + PAUSE_NS }])
     },
   })

@@ -26,12 +26,7 @@ test('an aimed fault begins at the first matching event after its time, and ends
   const { testRun } = await runSchedule([episode('kill', { at: 1, for: 3, aim })], {
     beside: messages,
   })
-  expect(testRun).toEqual([
-    '1.5 inject kill#0',
-    '1.5 injected kill#0',
-    '4 heal kill#0',
-    '4 healed kill#0',
-  ])
+  expect(testRun).toEqual(['1.5 inject kill#0', '1.5 injected kill#0', '4 heal kill#0', '4 healed kill#0'])
 })
 
 test('an aimed fault counts only the selected messages, and `lasts` ends it early', async () => {
@@ -62,9 +57,7 @@ test('a message type that never occurs is reported with the types that did', asy
     { beside: messages },
   )
   expect(warnings).toEqual([
-    expect.stringMatching(
-      /kill #1 was not injected.*no message had the type tO \(types so far: t0\)/,
-    ),
+    expect.stringMatching(/kill #1 was not injected.*no message had the type tO \(types so far: t0\)/),
     'fault cut #2 did not end early: no message had the type tO (types so far: t0, t1)',
   ])
 })
@@ -93,9 +86,7 @@ test('a power failure hits a voter between writing its vote and syncing it', asy
   ])
   const { executed, verdict } = await runInMemory(run, catalog)
   const [, voter, candidate] = executed.executed.flatMap((one) => ('skipped' in one ? [] : [one]))
-  expect(voter!.evidence.summary).toMatch(
-    /^aimed at: n\d received \S*vote\S* from n\d \(\d+ unsynced write/i,
-  )
+  expect(voter!.evidence.summary).toMatch(/^aimed at: n\d received \S*vote\S* from n\d \(\d+ unsynced write/i)
   expect([voter!.targets, candidate!.targets]).toEqual([[voter!.event!.node], [voter!.event!.peer]])
   expect(verdict.outcome).toBe('valid')
   expect(toReplaySchedule(executed).episodes[1]).toEqual(run.schedule.episodes[1])
@@ -125,9 +116,7 @@ test.each([
 test('simulated hunts aim faults, but only those that the user has named', () => {
   const hunt = { system: 'raft', backend: 'sim', options: {}, timeLimitS: 10 } as const
   const listAimed = (faults?: string[]) =>
-    Array.from({ length: 60 }, (_, seed) =>
-      drawRun({ ...hunt, ...(faults && { faults }) }, seed, catalog),
-    )
+    Array.from({ length: 60 }, (_, seed) => drawRun({ ...hunt, ...(faults && { faults }) }, seed, catalog))
       .flatMap(({ schedule }) => schedule.episodes)
       .flatMap(({ aim, fault }) => (aim === undefined ? [] : [fault]))
   expect(listAimed()).toEqual(expect.arrayContaining(['lose-unsynced', 'partition', 'pause']))

@@ -1,4 +1,7 @@
-/** Plans that target the nodes of an event: `$node` is the node at which it happened, and `$peer` the other end of its message. */
+/**
+ * Plans that target the nodes of an event: `$node` is the node at which it happened, and `$peer` the other end of its
+ * message.
+ */
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { FiredTrigger } from '../../../results/schedule.ts'
 
@@ -20,9 +23,7 @@ export const fillEventNodes = (plan: Json, event: Pick<FiredTrigger, 'node' | 'p
   // As `targets`, a single name would mean a role.
   const fill = (field: string, value: Json): Json =>
     fillEventNodes(field === 'targets' && isPlaceholder(value) ? [value] : value, event)
-  return Object.fromEntries(
-    Object.entries(plan).map(([field, value]) => [field, fill(field, value)]),
-  )
+  return Object.fromEntries(Object.entries(plan).map(([field, value]) => [field, fill(field, value)]))
 }
 
 export const fillLastTargets = (plan: Json, targets: readonly string[]): Json =>

@@ -12,22 +12,9 @@ import { findPatternProblem } from '../../base/patterns.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import type { Topology } from '../../plugin/topology.ts'
-import {
-  containsPlaceholder,
-  EVENT_NODE,
-  EVENT_PEER,
-  fillEventNodes,
-  fillLastTargets,
-  LAST_TARGETS,
-} from './aim.ts'
+import { containsPlaceholder, EVENT_NODE, EVENT_PEER, fillEventNodes, fillLastTargets, LAST_TARGETS } from './aim.ts'
 import { belongsTo, describeUnknownTarget } from './targets.ts'
-import {
-  earliestStarts,
-  findAwaitedEpisode,
-  isBefore,
-  roundSeconds,
-  startsWhenPreviousEnds,
-} from './times.ts'
+import { earliestStarts, findAwaitedEpisode, isBefore, roundSeconds, startsWhenPreviousEnds } from './times.ts'
 
 export interface ScheduleContext {
   /** All faults by name. */
@@ -40,11 +27,7 @@ export interface ScheduleContext {
  * Returns the schedule with its plans parsed by their faults. @param source the schedule's origin, which begins every
  * error message @throws UsageError
  */
-export const checkSchedule = (
-  source: string,
-  schedule: Schedule,
-  context: ScheduleContext,
-): Schedule => {
+export const checkSchedule = (source: string, schedule: Schedule, context: ScheduleContext): Schedule => {
   const planned = schedule.episodes.map((one) => ({
     ...one,
     fault: resolveFaultAlias(one.fault, context.faults),
@@ -72,29 +55,16 @@ export const checkSchedule = (
 }
 
 /** Like `checkPlan`. A plan with placeholders, such as `$node`, is checked with example nodes, and keeps them. */
-const checkEpisodePlan = (
-  where: string,
-  episode: PlannedEpisode,
-  context: ScheduleContext,
-): PlannedEpisode['plan'] => {
+const checkEpisodePlan = (where: string, episode: PlannedEpisode, context: ScheduleContext): PlannedEpisode['plan'] => {
   const { plan, aim } = episode
-  const used = [EVENT_NODE, EVENT_PEER].filter((placeholder) =>
-    containsPlaceholder(plan, placeholder),
-  )
-  if (used.length === 0 && !containsPlaceholder(plan, LAST_TARGETS))
-    return checkPlan(where, episode, context)
+  const used = [EVENT_NODE, EVENT_PEER].filter((placeholder) => containsPlaceholder(plan, placeholder))
+  if (used.length === 0 && !containsPlaceholder(plan, LAST_TARGETS)) return checkPlan(where, episode, context)
   const on = aim !== undefined && 'on' in aim ? aim.on : ''
   const kinds = ['send', 'receive', ...(used.includes(EVENT_PEER) ? [] : ['log', 'leader-change'])]
   if (used.length > 0 && !kinds.includes(on))
-    throw new UsageError(
-      `${where}.plan: found ${used.at(-1)}: expected an "aim" on ${kinds.join(' or ')}`,
-    )
+    throw new UsageError(`${where}.plan: found ${used.at(-1)}: expected an "aim" on ${kinds.join(' or ')}`)
   const [node = '', peer = node] = context.topology.members.map(({ name }) => name)
-  checkPlan(
-    where,
-    { ...episode, plan: fillEventNodes(fillLastTargets(plan, [node]), { node, peer }) },
-    context,
-  )
+  checkPlan(where, { ...episode, plan: fillEventNodes(fillLastTargets(plan, [node]), { node, peer }) }, context)
   return plan
 }
 
@@ -112,8 +82,7 @@ export const checkPlan = (
   const parsed = fault.schema.safeParse(plan)
   if (!parsed.success) throw new UsageErrors(formatIssues(parsed.error, [where, 'plan']))
   const [stranger] = fault.unknownNodes(parsed.data, topology)
-  if (stranger !== undefined)
-    throw new UsageError(`${where}.plan: ${describeUnknownTarget(stranger, topology)}`)
+  if (stranger !== undefined) throw new UsageError(`${where}.plan: ${describeUnknownTarget(stranger, topology)}`)
   const refusal = fault.refuses?.(parsed.data, topology)
   if (refusal !== undefined) throw new UsageError(`${where}.plan: ${refusal}`)
   return parsed.data
@@ -178,8 +147,7 @@ const checkTimes = (
 ): void => {
   for (const [place, start] of earliestStarts(episodes).entries()) {
     const where = `${source}: episodes.${place}`
-    if (start === undefined)
-      throw new UsageError(`${where}.when: depends on itself, so it can never start`)
+    if (start === undefined) throw new UsageError(`${where}.when: depends on itself, so it can never start`)
     const { at, for: length, until } = episodes[place]!
     // If a trigger can end the episode, its length is only an upper bound.
     const end = start + (until === undefined ? length : 0)
@@ -188,9 +156,7 @@ const checkTimes = (
         `${where}: ends at ${roundSeconds(end)} s${at === undefined ? ' at the earliest' : ''}: ` +
           `after the time limit of ${timeLimitS} s (--time-limit); "at" and "for" are in seconds`,
       )
-    const window = quiet.find(
-      (one) => at !== undefined && isBefore(at, one.at + one.for) && isBefore(one.at, end),
-    )
+    const window = quiet.find((one) => at !== undefined && isBefore(at, one.at + one.for) && isBefore(one.at, end))
     if (window !== undefined)
       throw new UsageError(
         `${where}.at: active from ${at} to ${roundSeconds(end)} s, ` +
@@ -202,9 +168,7 @@ const checkTimes = (
 /** Rejects overlapping episodes of the same fault, because healing one episode would also end the other. */
 const checkOverlaps = (source: string, episodes: readonly PlannedEpisode[]): void => {
   const refuse = (place: number, message: string): never => {
-    throw new UsageError(
-      `${source}: episodes.${place}.${message}: episodes of the same fault cannot overlap`,
-    )
+    throw new UsageError(`${source}: episodes.${place}.${message}: episodes of the same fault cannot overlap`)
   }
   const ends = new Map<string, number>()
   const timed = [...episodes.entries()].flatMap(([place, { at, ...rest }]) =>
@@ -212,8 +176,7 @@ const checkOverlaps = (source: string, episodes: readonly PlannedEpisode[]): voi
   )
   for (const { place, fault, at, for: length } of timed.toSorted((a, b) => a.at - b.at)) {
     const end = ends.get(fault) ?? 0
-    if (isBefore(at, end))
-      refuse(place, `at: ${at} s is before the previous ${fault} ends (${roundSeconds(end)} s)`)
+    if (isBefore(at, end)) refuse(place, `at: ${at} s is before the previous ${fault} ends (${roundSeconds(end)} s)`)
     ends.set(fault, at + length)
   }
   for (const [place, { fault, when }] of episodes.entries()) {
@@ -227,8 +190,7 @@ const checkOverlaps = (source: string, episodes: readonly PlannedEpisode[]): voi
   for (const place of episodes.keys())
     for (const before of episodes.keys()) {
       if (before === place || !startsWhenPreviousEnds(place, before, episodes)) continue
-      if (followed.has(before))
-        refuse(place, `when: starts at the same time as episodes.${followed.get(before)}`)
+      if (followed.has(before)) refuse(place, `when: starts at the same time as episodes.${followed.get(before)}`)
       followed.set(before, place)
     }
 }
@@ -237,9 +199,7 @@ const checkOverlaps = (source: string, episodes: readonly PlannedEpisode[]): voi
 export const rewordIssue = (message: string): string =>
   message
     .replace(/^Invalid input: /, '')
-    .replace(/, received (.*)$/, (_, found: string) =>
-      found === 'undefined' ? ', found nothing' : `, found ${found}`,
-    )
+    .replace(/, received (.*)$/, (_, found: string) => (found === 'undefined' ? ', found nothing' : `, found ${found}`))
 
 /** Further issues mostly repeat one mistake. */
 const MAX_ISSUES = 10
@@ -261,16 +221,16 @@ export interface Issue {
   readonly message: string
 }
 
-/** Picks the most helpful validation issue. For a union, it uses the branch that parsed furthest, which the user probably meant. */
+/**
+ * Picks the most helpful validation issue. For a union, it uses the branch that parsed furthest, which the user
+ * probably meant.
+ */
 export const findBestIssue = (issues: readonly z.core.$ZodIssue[]): Issue => {
   const [issue] = issues
   if (issue === undefined) return { path: [], message: 'not valid' }
-  if (issue.code !== 'invalid_union' || issue.errors.length === 0)
-    return { path: issue.path, message: issue.message }
+  if (issue.code !== 'invalid_union' || issue.errors.length === 0) return { path: issue.path, message: issue.message }
   const firsts = issue.errors.map(([first]) => first)
-  const types = firsts.flatMap((one) =>
-    one?.code === 'invalid_type' && one.path.length === 0 ? one.expected : [],
-  )
+  const types = firsts.flatMap((one) => (one?.code === 'invalid_type' && one.path.length === 0 ? one.expected : []))
   // The value has the wrong type for every branch, so the message lists all their types.
   if (types.length === firsts.length && issue.message === 'Invalid input')
     return {

@@ -49,9 +49,7 @@ describe('a generated schedule', () => {
       fc.property(fc.integer(), (seed) => {
         const episodes = generate(seed, 300) as readonly Timed[]
         for (const [a, b] of pairs(episodes)) expect(mayOverlap(a, b, all)).toBe(true)
-        const alone = episodes.filter(
-          (one) => !episodes.some((a) => a.at < one.at && one.at < a.at + a.for),
-        )
+        const alone = episodes.filter((one) => !episodes.some((a) => a.at < one.at && one.at < a.at + a.for))
         for (const [place, { at }] of alone.entries()) {
           const before = alone[place - 1]
           expect(at).toBeGreaterThan(before === undefined ? 0 : before.at + before.for)
@@ -73,9 +71,7 @@ describe('a generated schedule', () => {
     fc.assert(
       fc.property(fc.integer(), fc.integer({ min: 1, max: 7 }), (seed, nodes) => {
         const topology = { ...testTopology(nodes), hasMembership: true }
-        const possible = new Map(
-          [...faults].filter(([, fault]) => hasPossiblePlan(fault, topology)),
-        )
+        const possible = new Map([...faults].filter(([, fault]) => hasPossiblePlan(fault, topology)))
         const request = { faults: possible, topology, timeLimitS: 300, random: random(seed) }
         const schedule = generateSchedule(request)
         checkSchedule('generated', schedule, { faults, topology, timeLimitS: 300 })
@@ -103,32 +99,11 @@ describe('a generated schedule', () => {
 test.each([
   ['a clock skew may overlap with a partition', 'clock', ['n1'], 'cut', ['n1'], true],
   ['two network faults may not overlap', 'slow', ['n1'], 'cut', ['n2'], false],
-  [
-    'a kill may not overlap with a clock skew on the same node',
-    'kill',
-    ['n1'],
-    'clock',
-    ['n1'],
-    false,
-  ],
+  ['a kill may not overlap with a clock skew on the same node', 'kill', ['n1'], 'clock', ['n1'], false],
   ['a kill may overlap with a clock skew on another node', 'kill', ['n1'], 'clock', ['n2'], true],
   ['a kill may not overlap with a pause', 'kill', ['n1'], 'pause', ['n2'], false],
-  [
-    'a kill may not overlap with a clock skew on the leader',
-    'kill',
-    ['n1'],
-    'clock',
-    'primary',
-    false,
-  ],
-  [
-    'a fault that does not declare `acts` may not overlap with another',
-    'lonely',
-    ['n1'],
-    'clock',
-    ['n2'],
-    false,
-  ],
+  ['a kill may not overlap with a clock skew on the leader', 'kill', ['n1'], 'clock', 'primary', false],
+  ['a fault that does not declare `acts` may not overlap with another', 'lonely', ['n1'], 'clock', ['n2'], false],
 ] as const)('%s, whichever comes first', (_, a, targetsOfA, b, targetsOfB, expected) => {
   const first = { fault: a, plan: { targets: [...targetsOfA] } }
   const second = {

@@ -45,15 +45,16 @@ export const generateSchedule = (request: ScheduleRequest): Schedule => {
 }
 
 /**
- * Whether a fault has anything to act on. With Maelstrom's faults, clients are never cut off, so a single node has no links
- * to break.
+ * Whether a fault has anything to act on. With Maelstrom's faults, clients are never cut off, so a single node has no
+ * links to break.
  */
 const hasTargets = ({ acts }: Fault, { members, hasMaelstromFaults }: Topology): boolean =>
   !(hasMaelstromFaults && members.length === 1 && acts === 'links')
 
 /**
- * Maelstrom's schedule, which comes from Jepsen: the fault starts immediately, and each episode and each pause lasts up to
- * twice the interval. The last episode may run to the time limit. Only such episodes expose programs that stop retrying.
+ * Maelstrom's schedule, which comes from Jepsen: the fault starts immediately, and each episode and each pause lasts up
+ * to twice the interval. The last episode may run to the time limit. Only such episodes expose programs that stop
+ * retrying.
  */
 const alternate = (request: ScheduleRequest): Schedule => {
   const { faults, timeLimitS, random } = request
@@ -91,8 +92,7 @@ const takeTurns = (request: ScheduleRequest): Schedule => {
     const name = turn.shift()!
     const episode = { at, for: length, fault: name, plan: planned(name) }
     episodes.push(episode)
-    if (overlaps.int(1, OVERLAP_ONE_IN) === 1)
-      episodes.push(...overlappingEpisode(episode, request, planned, overlaps))
+    if (overlaps.int(1, OVERLAP_ONE_IN) === 1) episodes.push(...overlappingEpisode(episode, request, planned, overlaps))
     at = roundSeconds(at + length + draw(QUIET_S))
   }
 }
@@ -104,10 +104,7 @@ export const limitEpisodeCounts = (
 ): Schedule => ({
   episodes: episodes.filter(({ fault }, place) => {
     const most = faults.get(fault)?.maxEpisodes?.(topology)
-    return (
-      most === undefined ||
-      episodes.slice(0, place).filter((one) => one.fault === fault).length < most
-    )
+    return most === undefined || episodes.slice(0, place).filter((one) => one.fault === fault).length < most
   }),
 })
 
@@ -130,8 +127,8 @@ const createPlanner = ({ faults, topology, random }: ScheduleRequest) => {
 const MAX_DRAWS = 20
 
 /**
- * Generates random plans until the fault accepts one for this cluster. After `MAX_DRAWS` tries, returns the last reason for
- * refusal.
+ * Generates random plans until the fault accepts one for this cluster. After `MAX_DRAWS` tries, returns the last reason
+ * for refusal.
  */
 const drawPlan = (
   fault: Fault,
@@ -151,7 +148,10 @@ const drawPlan = (
 export const hasPossiblePlan = (fault: Fault, topology: Topology): boolean =>
   hasTargets(fault, topology) && 'plan' in drawPlan(fault, topology, stream(0), 0)
 
-/** Generates an episode of another fault that runs during `first`. Returns an empty list if no fault may overlap with it. */
+/**
+ * Generates an episode of another fault that runs during `first`. Returns an empty list if no fault may overlap with
+ * it.
+ */
 const overlappingEpisode = (
   first: PlannedEpisode & { readonly at: number },
   { faults }: ScheduleRequest,
@@ -169,8 +169,7 @@ const overlappingEpisode = (
   return mayOverlap(first, second, faults) ? [second] : []
 }
 
-const couldOverlap = (a: Fault, b: Fault): boolean =>
-  a.acts !== undefined && b.acts !== undefined && a.acts !== b.acts
+const couldOverlap = (a: Fault, b: Fault): boolean => a.acts !== undefined && b.acts !== undefined && a.acts !== b.acts
 
 /** Whether two episodes of different faults may overlap without interfering. */
 export const mayOverlap = (
@@ -184,8 +183,8 @@ export const mayOverlap = (
   if (first.acts !== 'node' && second.acts !== 'node') return true
   const hit = namedTargets(a.plan)
   const others = namedTargets(b.plan)
-  // If a plan targets a role such as `leader`, the node is unknown before the run. It may be the stopped node, so forbid the
-  // overlap.
+  // If a plan targets a role such as `leader`, the node is unknown before the run. It may be the stopped node, so
+  // forbid the overlap.
   if (hit === undefined || others === undefined) return false
   return !hit.some((name) => others.includes(name))
 }

@@ -28,38 +28,28 @@ describe('for any schedule', () => {
 
   test('a fault is never active twice, and each episode is healed or recorded as skipped', async () => {
     await fc.assert(
-      fc.asyncProperty(
-        episodes,
-        behaviour,
-        fc.integer({ min: 1, max: 60 }),
-        async (planned, how, limitS) => {
-          const { testRun, executed, message } = await runSchedule(planned, {
-            faults: { cut: how, kill: how },
-            limitS,
-            beside: async ({ clock, recorder }) => {
-              for (let nth = 0; nth < 60; nth++) {
-                await sleep(clock, seconds(1))
-                recorder.ok()
-              }
-            },
-          })
-          expect(message).toBeUndefined()
-          expect(executed).toHaveLength(planned.length)
-          for (const fault of ['cut', 'kill', 'pause']) {
-            const phases = testRun
-              .filter((line) => line.includes(` ${fault}#`))
-              .map((line) => line.split(' ')[1])
-              .filter((phase) => phase !== 'skipped')
-            const turns = Array.from({ length: phases.length / 4 }, () => [
-              'inject',
-              'injected',
-              'heal',
-              'healed',
-            ])
-            expect(phases).toEqual(turns.flat())
-          }
-        },
-      ),
+      fc.asyncProperty(episodes, behaviour, fc.integer({ min: 1, max: 60 }), async (planned, how, limitS) => {
+        const { testRun, executed, message } = await runSchedule(planned, {
+          faults: { cut: how, kill: how },
+          limitS,
+          beside: async ({ clock, recorder }) => {
+            for (let nth = 0; nth < 60; nth++) {
+              await sleep(clock, seconds(1))
+              recorder.ok()
+            }
+          },
+        })
+        expect(message).toBeUndefined()
+        expect(executed).toHaveLength(planned.length)
+        for (const fault of ['cut', 'kill', 'pause']) {
+          const phases = testRun
+            .filter((line) => line.includes(` ${fault}#`))
+            .map((line) => line.split(' ')[1])
+            .filter((phase) => phase !== 'skipped')
+          const turns = Array.from({ length: phases.length / 4 }, () => ['inject', 'injected', 'heal', 'healed'])
+          expect(phases).toEqual(turns.flat())
+        }
+      }),
       { numRuns: 100 },
     )
   })

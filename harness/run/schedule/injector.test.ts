@@ -6,20 +6,14 @@ import { episode, runSchedule } from '../../testing/schedules.ts'
 describe('timed episodes', () => {
   test('are injected and healed at their times', async () => {
     const { testRun, message } = await runSchedule([episode('kill', { at: 3 })])
-    expect(testRun).toEqual([
-      '3 inject kill#0',
-      '3 injected kill#0',
-      '5 heal kill#0',
-      '5 healed kill#0',
-    ])
+    expect(testRun).toEqual(['3 inject kill#0', '3 injected kill#0', '5 heal kill#0', '5 healed kill#0'])
     expect(message).toBeUndefined()
   })
 
   test('of different faults do not wait for each other', async () => {
-    const { testRun } = await runSchedule(
-      [episode('slow', { at: 1, for: 8 }), episode('kill', { at: 2, for: 3 })],
-      { faults: { slow: { injectS: 6 } } },
-    )
+    const { testRun } = await runSchedule([episode('slow', { at: 1, for: 8 }), episode('kill', { at: 2, for: 3 })], {
+      faults: { slow: { injectS: 6 } },
+    })
     expect(testRun).toEqual([
       '1 inject slow#0',
       '2 inject kill#1',
@@ -33,12 +27,9 @@ describe('timed episodes', () => {
   })
 
   test('of the same fault wait until the previous episode is healed', async () => {
-    const { testRun } = await runSchedule(
-      [episode('kill', { at: 1 }), episode('kill', { at: 3 })],
-      {
-        faults: { kill: { healS: 2 } },
-      },
-    )
+    const { testRun } = await runSchedule([episode('kill', { at: 1 }), episode('kill', { at: 3 })], {
+      faults: { kill: { healS: 2 } },
+    })
     expect(testRun.filter((line) => /inject |healed/.test(line))).toEqual([
       '1 inject kill#0',
       '5 healed kill#0',
@@ -80,13 +71,10 @@ describe('timed episodes', () => {
   })
 
   test('that cannot start in time cause a warning', async () => {
-    const { warnings } = await runSchedule(
-      [episode('slow', { at: 1 }), episode('kill', { at: 4 })],
-      {
-        faults: { slow: { injectS: 6 } },
-        limitS: 5,
-      },
-    )
+    const { warnings } = await runSchedule([episode('slow', { at: 1 }), episode('kill', { at: 4 })], {
+      faults: { slow: { injectS: 6 } },
+      limitS: 5,
+    })
     expect(warnings).toEqual(['fault kill #2 was not injected: the main phase ended first'])
   })
 
@@ -113,9 +101,7 @@ describe('timed episodes', () => {
   test('choose the same targets regardless of the random choices of earlier episodes', async () => {
     const second = async (before: PlannedEpisode): Promise<unknown> => {
       const one = episode('cut', { at: 4, plan: { targets: 'one' } })
-      return (await runSchedule([before, one])).executed.map(
-        (each) => 'targets' in each && each.targets,
-      )[1]
+      return (await runSchedule([before, one])).executed.map((each) => 'targets' in each && each.targets)[1]
     }
     const alone = await Promise.all([1, 1.5, 2].map((at) => second(episode('kill', { at }))))
     const drawn = await second(episode('kill', { at: 1, plan: { targets: 'minority' } }))
@@ -219,9 +205,7 @@ describe('a fault that fails', () => {
         faults: { kill: { heals } },
       })
     expect((await killWhileCut((nowS) => nowS > 22)).message).toBeUndefined()
-    expect((await killWhileCut((nowS) => nowS > 30)).message).toBe(
-      'fault kill #2 did not heal: still there',
-    )
+    expect((await killWhileCut((nowS) => nowS > 30)).message).toBe('fault kill #2 did not heal: still there')
   })
 
   test('to inject in time cannot hit a node after the heal', async () => {

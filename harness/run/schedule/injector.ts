@@ -37,7 +37,10 @@ class Deferred {
 export const STOPPED_AT_VIOLATION = 'the run was stopped at a violation'
 
 export class Injector {
-  /** One queue per fault, so that its episodes run one at a time. Each promise resolves when the last queued episode ends. */
+  /**
+   * One queue per fault, so that its episodes run one at a time. Each promise resolves when the last queued episode
+   * ends.
+   */
   private readonly queues = new Map<string, Promise<void>>()
   private readonly performer: EpisodeRunner
   /** Resolved when an episode ends: healed, replaced or skipped. */
@@ -79,8 +82,7 @@ export class Injector {
     const isBroken = signal.reason instanceof EnvironmentError || (failed && this.options.isInexact)
     for (const number of this.options.schedule.episodes.keys()) {
       if (this.performer.isOver(number)) continue
-      if (signal.reason === STOPPED_AT_VIOLATION)
-        this.performer.recordSkipped(number, STOPPED_AT_VIOLATION)
+      if (signal.reason === STOPPED_AT_VIOLATION) this.performer.recordSkipped(number, STOPPED_AT_VIOLATION)
       else if (isBroken) this.performer.recordSkipped(number, 'the run failed first')
       else this.recordSkipped(number, 'the main phase ended first')
     }
@@ -135,17 +137,14 @@ export class Injector {
     for (const [place, { fault: name, plan }] of episodes.entries()) {
       const fault = faults.get(name)!
       if (!fault.replaces && !fault.replacesFor?.(plan)) continue
-      const before = episodes.findIndex((_, other) =>
-        startsWhenPreviousEnds(place, other, episodes),
-      )
+      const before = episodes.findIndex((_, other) => startsWhenPreviousEnds(place, other, episodes))
       if (before !== -1) next.set(before, place)
     }
     const later = new Set(next.values())
     const firsts = [...episodes.keys()].filter((place) => !later.has(place))
     return firsts.map((first) => {
       const chain = [first]
-      for (let place = next.get(first); place !== undefined; place = next.get(place))
-        chain.push(place)
+      for (let place = next.get(first); place !== undefined; place = next.get(place)) chain.push(place)
       return chain
     })
   }
@@ -185,11 +184,10 @@ export class Injector {
       }
       this.idleClients(active)
       await this.waitForEnd(active, signal)
-      // `recordRemark` queries the cluster, which shifts the timing. It is skipped where a replay or a simulated hunt needs
-      // exact timing.
+      // `recordRemark` queries the cluster, which shifts the timing. It is skipped where a replay or a simulated hunt
+      // needs exact timing.
       const { lenientFaults, isInexact, schedule } = this.options
-      if ((isInexact || !lenientFaults) && schedule.calls === undefined)
-        await performer.recordRemark(active)
+      if ((isInexact || !lenientFaults) && schedule.calls === undefined) await performer.recordRemark(active)
     }
     try {
       // A failed injection may have partial effects, so it is healed too.
@@ -208,16 +206,14 @@ export class Injector {
     if (open.some((number) => performer.hasBegun(number))) return
     await cluster.awaitReady?.(repairMs, signal).catch((error: unknown) => {
       // The end of the run judges whether the system recovers.
-      if (!signal.aborted)
-        recorder.recordObservation({ kind: 'warning', message: messageOf(error) })
+      if (!signal.aborted) recorder.recordObservation({ kind: 'warning', message: messageOf(error) })
     })
   }
 
   private idleClients({ number, startedAt, injection }: ActiveEpisode): void {
     const { idleClients } = this.episode(number)
     if (idleClients === undefined) return
-    for (const node of injection?.targets ?? [])
-      this.idleUntil.set(node, startedAt + seconds(idleClients))
+    for (const node of injection?.targets ?? []) this.idleUntil.set(node, startedAt + seconds(idleClients))
   }
 
   private reportFailure(message: string): void {
@@ -240,7 +236,10 @@ export class Injector {
     return !signal.aborted
   }
 
-  /** Waits for the event of an aimed episode, at most until the episode's planned end. @returns whether it should start */
+  /**
+   * Waits for the event of an aimed episode, at most until the episode's planned end.
+   * @returns whether it should start
+   */
   private async waitForAim(number: number, aim: Trigger, signal: AbortSignal): Promise<boolean> {
     const { clock, triggers, cluster } = this.options
     const { at = 0, for: length, plan } = this.episode(number)
@@ -277,17 +276,10 @@ export class Injector {
     )
   }
 
-  private async waitForTrigger(
-    number: number,
-    trigger: Trigger,
-    signal: AbortSignal,
-  ): Promise<boolean> {
+  private async waitForTrigger(number: number, trigger: Trigger, signal: AbortSignal): Promise<boolean> {
     const { clock, triggers, cluster } = this.options
     const late = new AbortController()
-    const cancel =
-      trigger.within === undefined
-        ? () => {}
-        : clock.after(seconds(trigger.within), () => late.abort())
+    const cancel = trigger.within === undefined ? () => {} : clock.after(seconds(trigger.within), () => late.abort())
     const either = AbortSignal.any([signal, late.signal])
     const came = await triggers.waitFor(trigger, cluster.nodes, either)
     cancel()
@@ -313,10 +305,7 @@ export class Injector {
   }
 
   /** Waits until an active episode ends or a quiet window starts. */
-  private async waitForEnd(
-    { number, startedAt }: ActiveEpisode,
-    signal: AbortSignal,
-  ): Promise<void> {
+  private async waitForEnd({ number, startedAt }: ActiveEpisode, signal: AbortSignal): Promise<void> {
     const { clock, triggers, cluster } = this.options
     const { at = 0, for: length, until, aim, lasts = length } = this.episode(number)
     const latest = aim === undefined ? Number.POSITIVE_INFINITY : this.start + seconds(at + length)

@@ -13,41 +13,29 @@ import { planTargets, resolveTargets, type Targets, targets, unknownTargets } fr
 /** The schema of a plan that has only `targets`. */
 export const targetsOnly = z.strictObject({ targets })
 
-export interface NodeFault<
-  P extends Json & { readonly targets: Targets },
-  D extends Json,
-  A extends Ability,
-> extends Omit<
-    FaultDeclaration<P, D, A>,
-    'schema' | 'unknownNodes' | 'refuses' | 'plan' | 'inject'
-  > {
+export interface NodeFault<P extends Json & { readonly targets: Targets }, D extends Json, A extends Ability>
+  extends Omit<FaultDeclaration<P, D, A>, 'schema' | 'unknownNodes' | 'refuses' | 'plan' | 'inject'> {
   /** Validates a plan. Absent: a plan has `targets` and nothing else. */
   readonly schema?: z.ZodType<P>
   refuses?(plan: NoInfer<P>, topology: Topology): string | undefined
   /**
-   * Generates a plan (see `Fault.plan`). By default, the first plan targets the leader, and later plans one node, a minority
-   * or all nodes.
+   * Generates a plan (see `Fault.plan`). By default, the first plan targets the leader, and later plans one node, a
+   * minority or all nodes.
    */
   plan?(topology: Topology, random: Random, nth: number): NoInfer<P>
   /** Leaves out targets that must not be hit at this moment. @throws Error if none is left */
-  readonly choose?: (
-    cluster: ClusterFor<NoInfer<A>>,
-    wanted: readonly string[],
-    plan: P,
-  ) => Promise<readonly string[]>
-  /** Injects the fault on these nodes. @returns the details to record in the history; undefined records just the nodes */
-  readonly inject: (
-    cluster: ClusterFor<NoInfer<A>>,
-    nodes: readonly string[],
-    plan: P,
-  ) => Promise<D | undefined>
+  readonly choose?: (cluster: ClusterFor<NoInfer<A>>, wanted: readonly string[], plan: P) => Promise<readonly string[]>
+  /**
+   * Injects the fault on these nodes.
+   * @returns the details to record in the history; undefined records just the nodes
+   */
+  readonly inject: (cluster: ClusterFor<NoInfer<A>>, nodes: readonly string[], plan: P) => Promise<D | undefined>
 }
 
-/** A schedule is planned before a node turns out to be a job. A fault that would hit only such nodes hits another one. */
-const withoutFinishedJobs = (
-  { nodes, processes }: Cluster,
-  wanted: readonly string[],
-): readonly string[] => {
+/**
+ * A schedule is planned before a node turns out to be a job. A fault that would hit only such nodes hits another one.
+ */
+const withoutFinishedJobs = ({ nodes, processes }: Cluster, wanted: readonly string[]): readonly string[] => {
   const isAlive = (name: string): boolean => processes?.hasFinished?.(name) !== true
   if (wanted.length === 0 || wanted.some(isAlive)) return wanted.filter(isAlive)
   return nodes
@@ -59,8 +47,9 @@ const withoutFinishedJobs = (
 type Hit = { readonly targets: readonly string[] }
 
 /**
- * Declares a fault that hits some nodes. schism chooses the nodes, or a plan names them by `targets`. `needs` narrows the
- * type of the cluster, as for `defineFault`. `observe` and `healed` must ask the nodes: a fault counts only with evidence.
+ * Declares a fault that hits some nodes. schism chooses the nodes, or a plan names them by `targets`. `needs` narrows
+ * the type of the cluster, as for `defineFault`. `observe` and `healed` must ask the nodes: a fault counts only with
+ * evidence.
  * @example
  * ```ts
  * import assert from 'node:assert'

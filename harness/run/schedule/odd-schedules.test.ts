@@ -30,43 +30,31 @@ const findRefusal = (text: string): string | undefined => {
   }
 }
 
-const withPlan = (plan: string): string =>
-  `{"episodes":[{"at":1,"for":1,"fault":"kill","plan":${plan}}]}`
+const withPlan = (plan: string): string => `{"episodes":[{"at":1,"for":1,"fault":"kill","plan":${plan}}]}`
 
 test('a randomly corrupted schedule is either accepted or refused with an error that names the file', () => {
-  const plain = [...faults].filter(
-    ([, { needs }]) => !needs.some((need) => /version|member/i.test(need)),
-  )
+  const plain = [...faults].filter(([, { needs }]) => !needs.some((need) => /version|member/i.test(need)))
   let refused = 0
   assertWithCoverage(
-    fc.property(
-      fc.constantFrom(...plain),
-      fc.nat(9),
-      edgeCaseEdits(),
-      ([name, fault], nth, edits) => {
-        const episode = { for: 1, fault: name, plan: fault.plan(topology, random(nth), nth) }
-        const episodes = [
-          { ...episode, name: 'first', at: 1, until: { on: 'log', pattern: 'a', node: 'n1' } },
-          { ...episode, when: { on: 'healed', episode: 'first', plus: 1 } },
-        ]
-        if (findRefusal(JSON.stringify(withEdits({ episodes }, edits))) !== undefined) refused++
-      },
-    ),
+    fc.property(fc.constantFrom(...plain), fc.nat(9), edgeCaseEdits(), ([name, fault], nth, edits) => {
+      const episode = { for: 1, fault: name, plan: fault.plan(topology, random(nth), nth) }
+      const episodes = [
+        { ...episode, name: 'first', at: 1, until: { on: 'log', pattern: 'a', node: 'n1' } },
+        { ...episode, when: { on: 'healed', episode: 'first', plus: 1 } },
+      ]
+      if (findRefusal(JSON.stringify(withEdits({ episodes }, edits))) !== undefined) refused++
+    }),
     { numRuns: propertyRuns(60) },
     () => expect(refused).toBeGreaterThan(0),
   )
 })
 
 test.each(inheritedNames)('the target %s is unknown', (name) => {
-  expect(findRefusal(withPlan(`{"targets":"${name}"}`))).toContain(
-    `episodes.0.plan: unknown node or role "${name}"`,
-  )
+  expect(findRefusal(withPlan(`{"targets":"${name}"}`))).toContain(`episodes.0.plan: unknown node or role "${name}"`)
 })
 
 test('a deeply nested plan is refused', () => {
-  expect(findRefusal(withPlan('['.repeat(50_000) + ']'.repeat(50_000)))).toMatch(
-    /^nested more than 256 deep/,
-  )
+  expect(findRefusal(withPlan('['.repeat(50_000) + ']'.repeat(50_000)))).toMatch(/^nested more than 256 deep/)
 })
 
 test('a call is refused if its value has a field toString', () => {

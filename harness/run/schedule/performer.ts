@@ -4,12 +4,7 @@
  */
 import type { Evidence, Json } from '../../../checkers/shared/fault-events.ts'
 import { omitUndefined } from '../../../results/defined.ts'
-import type {
-  ExecutedEpisode,
-  FiredTrigger,
-  PlannedEpisode,
-  Schedule,
-} from '../../../results/schedule.ts'
+import type { ExecutedEpisode, FiredTrigger, PlannedEpisode, Schedule } from '../../../results/schedule.ts'
 import { type Clock, milliseconds, sleep, withDeadline } from '../../base/clock.ts'
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
 import type { Recorder } from '../../base/recorder.ts'
@@ -31,12 +26,12 @@ const withFaultDeadline = <T>(
   what: keyof typeof DEADLINES_MS,
   work: () => Promise<T>,
   ms: number = DEADLINES_MS[what],
-): Promise<T> =>
-  withDeadline(clock, ms, work, () => new StepTimeout(`its ${what} timed out after ${ms / 1000} s`))
+): Promise<T> => withDeadline(clock, ms, work, () => new StepTimeout(`its ${what} timed out after ${ms / 1000} s`))
 
 /**
- * Makes every later use of an episode's copy of the cluster throw. An injection that has timed out may still be waiting, for
- * example for a leader. If it acted after its heal, the fault would stay, and the system would get the blame.
+ * Makes every later use of an episode's copy of the cluster throw. An injection that has timed out may still be
+ * waiting, for example for a leader. If it acted after its heal, the fault would stay, and the system would get the
+ * blame.
  */
 const revoke = (cluster: Cluster, reason: unknown): void => {
   const get = (): never => {
@@ -54,8 +49,9 @@ export interface EpisodeRunnerOptions {
   /** Random stream for choosing targets; each episode gets its own fork. */
   readonly random: Random
   /**
-   * Whether to wait for the evidence of an injection only as long as the episode is to last. That suits simulated hunts: their
-   * faults act at once or never, and one pause of a dead node would otherwise delay all later faults by half of the run.
+   * Whether to wait for the evidence of an injection only as long as the episode is to last. That suits simulated
+   * hunts: their faults act at once or never, and one pause of a dead node would otherwise delay all later faults by
+   * half of the run.
    */
   readonly isImpatient?: boolean
 }
@@ -132,8 +128,7 @@ export class EpisodeRunner {
     let installed: number | undefined
     let evidence: Evidence
     try {
-      if (last?.length === 0)
-        throw new Error(`no earlier fault has hit a node, so there is no ${LAST_TARGETS}`)
+      if (last?.length === 0) throw new Error(`no earlier fault has hit a node, so there is no ${LAST_TARGETS}`)
       const deadlineMs = fault.deadlineMs?.(cluster)
       const inject = () => fault.inject(cluster, plan)
       const injecting = withFaultDeadline(clock, 'injection', inject, deadlineMs)
@@ -144,10 +139,7 @@ export class EpisodeRunner {
       const injected = await injecting
       injection = injected
       installed = clock.now()
-      evidence = await this.pollEvidence(
-        () => fault.observe(cluster, injected),
-        this.findPatienceMs(number),
-      )
+      evidence = await this.pollEvidence(() => fault.observe(cluster, injected), this.findPatienceMs(number))
     } catch (error) {
       if (error instanceof StepTimeout && injection === undefined) revoke(cluster, error)
       evidence = { held: false, summary: messageOf(error) }
@@ -228,10 +220,7 @@ export class EpisodeRunner {
     }
     this.recordEnd(active, begun, undone ?? clock.now(), evidence)
     if (!evidence.held)
-      throw new EnvironmentError(
-        `${this.formatName(number)} did not heal: ${evidence.summary}`,
-        'fault-not-healed',
-      )
+      throw new EnvironmentError(`${this.formatName(number)} did not heal: ${evidence.summary}`, 'fault-not-healed')
     return evidence
   }
 
@@ -265,12 +254,7 @@ export class EpisodeRunner {
   }
 
   /** Records the end of an episode. `begun` and `undone` are the start and end of its heal; ns on the clock. */
-  private recordEnd(
-    active: ActiveEpisode,
-    begun: number,
-    undone: number,
-    evidence: Evidence,
-  ): void {
+  private recordEnd(active: ActiveEpisode, begun: number, undone: number, evidence: Evidence): void {
     const { clock, recorder, faults } = this.options
     const { number, startedAt, injection = NO_INJECTION, installMs, event } = active
     const { targets, done } = injection
@@ -310,11 +294,7 @@ export class EpisodeRunner {
   }
 
   /** Polls until the evidence holds or time runs out. The timeout restarts as long as `isPrevented` returns true. */
-  private async pollEvidence(
-    ask: () => Promise<Evidence>,
-    ms: number,
-    isPrevented = () => false,
-  ): Promise<Evidence> {
+  private async pollEvidence(ask: () => Promise<Evidence>, ms: number, isPrevented = () => false): Promise<Evidence> {
     const { clock } = this.options
     let deadline = clock.now() + milliseconds(ms)
     for (;;) {
@@ -331,17 +311,14 @@ export class EpisodeRunner {
 }
 
 /**
- * Adds the choices made at injection, such as the target nodes, to a plan. Returns the original plan if the result would be
- * invalid.
+ * Adds the choices made at injection, such as the target nodes, to a plan. Returns the original plan if the result
+ * would be invalid.
  */
 const resolvePlan = (plan: Json, { targets, done }: Injection, fault: Fault): Json => {
   if (!isObject(plan)) return plan
   const known = { ...(targets.length > 0 ? { targets } : {}), ...(isObject(done) ? done : {}) }
   const filled = Object.fromEntries(
-    Object.entries(plan).map(([field, value]) => [
-      field,
-      known[field as keyof typeof known] ?? value,
-    ]),
+    Object.entries(plan).map(([field, value]) => [field, known[field as keyof typeof known] ?? value]),
   )
   const parsed = fault.schema.safeParse(filled)
   return parsed.success ? parsed.data : plan
@@ -353,24 +330,14 @@ const isObject = (value: Json): value is { readonly [field: string]: Json } =>
 const toMs = (ns: number): number => Math.round(ns / 1e5) / 10
 
 /** Heals every fault on a cluster, whether it was injected or not. @throws the first failure, after trying all */
-export const healAll = async (
-  faults: ReadonlyMap<string, Fault>,
-  cluster: Cluster,
-  clock: Clock,
-): Promise<void> => {
+export const healAll = async (faults: ReadonlyMap<string, Fault>, cluster: Cluster, clock: Clock): Promise<void> => {
   const results = await Promise.allSettled(
     [...faults].map(([name, fault]) =>
-      withFaultDeadline(
-        clock,
-        'heal',
-        () => fault.heal(cluster),
-        fault.deadlineMs?.(cluster),
-      ).catch((error: unknown) => {
-        throw new EnvironmentError(
-          `fault ${name} did not heal: ${messageOf(error)}`,
-          'fault-not-healed',
-        )
-      }),
+      withFaultDeadline(clock, 'heal', () => fault.heal(cluster), fault.deadlineMs?.(cluster)).catch(
+        (error: unknown) => {
+          throw new EnvironmentError(`fault ${name} did not heal: ${messageOf(error)}`, 'fault-not-healed')
+        },
+      ),
     ),
   )
   const failed = results.find((result) => result.status === 'rejected')

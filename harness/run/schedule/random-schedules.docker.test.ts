@@ -16,9 +16,7 @@ it('after random schedules etcd accepts writes, no fault lingers, and every epis
     secondsEach: 10,
     say: (line) => console.log(`  ${line}`),
   })
-  expect(
-    outcomes.flatMap(({ seed, problems }) => problems.map((one) => `${seed}: ${one}`)),
-  ).toEqual([])
+  expect(outcomes.flatMap(({ seed, problems }) => problems.map((one) => `${seed}: ${one}`))).toEqual([])
   expect(outcomes.flatMap(({ episodes }) => episodes).length).toBeGreaterThanOrEqual(SCHEDULES)
   expect(outcomes.flatMap(({ recoveriesMs }) => recoveriesMs).length).toBeGreaterThan(0)
 })

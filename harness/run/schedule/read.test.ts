@@ -67,19 +67,13 @@ describe('a schedule from a file', () => {
       episodes: [
         episode({ name: 'first', plan: { targets: 'primary' } }),
         waiting({ after: { ok: 100 }, plus: 1, within: 20 }, { plan: { targets: 'followers' } }),
-        waiting(
-          { on: 'leader-change', nth: 2 },
-          { plan: { targets: { role: 'server', pick: 'one' } } },
-        ),
+        waiting({ on: 'leader-change', nth: 2 }, { plan: { targets: { role: 'server', pick: 'one' } } }),
         waiting(
           { on: 'log', pattern: 'elected leader', node: 'n2' },
           { fault: 'pause', plan: { targets: 'minority' } },
         ),
         waiting({ on: 'installed', episode: 'first' }, { fault: 'pause' }),
-        waiting(
-          { on: 'healed', episode: 0 },
-          { until: { on: 'log', pattern: 'x', role: 'server' } },
-        ),
+        waiting({ on: 'healed', episode: 0 }, { until: { on: 'log', pattern: 'x', role: 'server' } }),
         waiting({ after: { ok: 1 } }, { plan: { targets: 'server' } }),
       ],
     }
@@ -126,11 +120,7 @@ describe('a schedule from a file', () => {
     ['a bare list', '[]', /for example \{"episodes"/],
     ['a trigger as text', { episodes: [episode({ until: 'healed' })] }, /until: .*example \{"on"/],
     ['no episodes', {}, /episodes: expected array, found nothing/],
-    [
-      'a field of the wrong type',
-      { episodes: [episode({ at: 'soon' })] },
-      /episodes\.0\.at: .*number/,
-    ],
+    ['a field of the wrong type', { episodes: [episode({ at: 'soon' })] }, /episodes\.0\.at: .*number/],
     ['a time before the start', { episodes: [episode({ at: -1 })] }, /episodes\.0\.at: .*>=0/],
     ['an episode of length zero', { episodes: [episode({ for: 0 })] }, /episodes\.0\.for: .*>0/],
     ['an unknown field', { episodes: [episode({ untill: 3 })] }, /episodes\.0: .*untill/],
@@ -195,16 +185,8 @@ describe('a schedule from a file', () => {
       { episodes: [waiting({ on: 'full-moon' })] },
       /when\.on: expected one of leader-change, log, send, receive, installed, healed/,
     ],
-    [
-      'a trigger of the wrong shape',
-      { episodes: [waiting({ after: { ok: 'many' } })] },
-      /when\.after\.ok: .*number/,
-    ],
-    [
-      'a log trigger without a pattern',
-      { episodes: [waiting({ on: 'log' })] },
-      /when\.pattern: .*string/,
-    ],
+    ['a trigger of the wrong shape', { episodes: [waiting({ after: { ok: 'many' } })] }, /when\.after\.ok: .*number/],
+    ['a log trigger without a pattern', { episodes: [waiting({ on: 'log' })] }, /when\.pattern: .*string/],
     [
       'an invalid pattern',
       { episodes: [waiting({ on: 'log', pattern: '(' })] },
@@ -261,9 +243,7 @@ describe('a schedule from a file', () => {
       { at: 1, for: 1, fault: 'crash', plan: {} },
       { at: 1, for: 9999, fault: 'kill', plan: { targets: ['n9'] } },
     ]
-    expect(() => read({ episodes })).toThrow(
-      /0\.fault: .*"kill".*\n.*1\.plan: .*"n9".*\n.*1: ends at/,
-    )
+    expect(() => read({ episodes })).toThrow(/0\.fault: .*"kill".*\n.*1\.plan: .*"n9".*\n.*1: ends at/)
   })
 
   test('cannot use the leader as a target or trigger if the system does not report it', () => {
@@ -277,8 +257,6 @@ describe('a schedule from a file', () => {
   })
 
   test('that does not exist is reported with its path', () => {
-    expect(() => readSchedule('/nowhere/plan.json', 'etcd', context)).toThrow(
-      /\/nowhere\/plan\.json: no such file/,
-    )
+    expect(() => readSchedule('/nowhere/plan.json', 'etcd', context)).toThrow(/\/nowhere\/plan\.json: no such file/)
   })
 })

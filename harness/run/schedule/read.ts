@@ -5,17 +5,15 @@
 
 import { refuseDeepNesting } from '../../../results/formats/rounded-numbers.ts'
 import { type FileRules, readRegularFile } from '../../../results/regular-file.ts'
-import {
-  executedSchedule,
-  type Schedule,
-  schedule,
-  toReplaySchedule,
-} from '../../../results/schedule.ts'
+import { executedSchedule, type Schedule, schedule, toReplaySchedule } from '../../../results/schedule.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import { describeUnreadable, UsageErrors } from '../../base/input-errors.ts'
 import { checkSchedule, formatFirstIssue, formatIssues, type ScheduleContext } from './check.ts'
 
-/** Reads a schedule for a system. @throws UsageError naming the file, the field, what was found and what was expected */
+/**
+ * Reads a schedule for a system.
+ * @throws UsageError naming the file, the field, what was found and what was expected
+ */
 export const readSchedule = (file: string, system: string, context: ScheduleContext): Schedule => {
   const content = readContent(file)
   if (content.system !== undefined && content.system !== system)
@@ -54,9 +52,7 @@ const readContent = (file: string): Schedule => {
   const isWithin = typeof found === 'object' && found !== null && 'schedule' in found
   const result = schedule.safeParse(isWithin ? found.schedule : found)
   if (!result.success)
-    throw new UsageErrors(
-      formatIssues(result.error).map((line) => `${file}: ${addExample(explainMissingPlan(line))}`),
-    )
+    throw new UsageErrors(formatIssues(result.error).map((line) => `${file}: ${addExample(explainMissingPlan(line))}`))
   const { system, title } = isWithin
     ? (found as Readonly<Record<string, unknown>>)
     : ({} as Readonly<Record<string, unknown>>)

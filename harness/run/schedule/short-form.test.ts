@@ -9,11 +9,7 @@ import { applyShortForm, formatFault, parseFaults } from './short-form.ts'
 const faults = await loadPlugIns('faults')
 const member = (name: string, service = name) => ({ name, service, role: service, serves: true })
 const topology: Topology = {
-  members: [
-    member('api'),
-    member('mail-worker-1', 'mail-worker'),
-    member('mail-worker-2', 'mail-worker'),
-  ],
+  members: [member('api'), member('mail-worker-1', 'mail-worker'), member('mail-worker-2', 'mail-worker')],
   helpers: [member('db')],
   hasPrimaries: false,
 }
@@ -25,15 +21,9 @@ const both = (from: string, to: string) => [
 ]
 
 test.each<[string, object]>([
-  [
-    'slow:api-db:250ms',
-    { links: both('api', 'db'), ms: 250, jitterMs: 0, distribution: 'uniform' },
-  ],
+  ['slow:api-db:250ms', { links: both('api', 'db'), ms: 250, jitterMs: 0, distribution: 'uniform' }],
   ['slow:api-db', { ms: 100 }],
-  [
-    'slow:db-to-mail-worker:1.5s:jitterMs=20ms',
-    { links: [{ from: 'db', to: 'mail-worker' }], ms: 1500, jitterMs: 20 },
-  ],
+  ['slow:db-to-mail-worker:1.5s:jitterMs=20ms', { links: [{ from: 'db', to: 'mail-worker' }], ms: 1500, jitterMs: 20 }],
   ['slow:mail-worker', { links: { of: 'mail-worker' } }],
   ['slow:db', { links: ['api', 'mail-worker-1', 'mail-worker-2'].flatMap((to) => both('db', to)) }],
   ['slow:30ms', { ms: 30, jitterMs: 0 }],
@@ -42,10 +32,7 @@ test.each<[string, object]>([
   ['partition:mail-worker-1-db', { shape: 'link', from: 'mail-worker-1', to: 'db', way: 'both' }],
   ['partition:db-to-api', { shape: 'link', from: 'db', to: 'api', way: 'one' }],
   ['partition:api', { shape: 'isolate', targets: 'api' }],
-  [
-    'partition:db',
-    { shape: 'halves', left: ['db'], right: ['api', 'mail-worker-1', 'mail-worker-2'] },
-  ],
+  ['partition:db', { shape: 'halves', left: ['db'], right: ['api', 'mail-worker-1', 'mail-worker-2'] }],
   ['partition:clients-api', { shape: 'clients', targets: ['api'] }],
   ['kill:mail-worker', { targets: 'mail-worker' }],
   ['restart:all:by=kill', { targets: 'all', by: 'kill', order: 'rolling' }],

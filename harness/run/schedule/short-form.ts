@@ -1,6 +1,7 @@
 /**
- * The short form of a fault: `FAULT[:KIND][:WHERE][:SETTING]…`, such as `slow:api-db:100ms`, `damage:bitflip:n1` or `loss:percent=30`.
- * `WHERE` is a target, a link `A-B`, or one direction of it, `A-to-B`. A setting without a name is the fault's main one.
+ * The short form of a fault: `FAULT[:KIND][:WHERE][:SETTING]…`, such as `slow:api-db:100ms`, `damage:bitflip:n1` or
+ * `loss:percent=30`. `WHERE` is a target, a link `A-B`, or one direction of it, `A-to-B`. A setting without a name is
+ * the fault's main one.
  */
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import { resolveFaultAlias } from '../../../results/aliases.ts'
@@ -28,10 +29,7 @@ export interface FaultChoice {
  * Parses the names and short forms that a user has written. A family without a kind stands for all its kinds.
  * @throws UsageError for an unknown fault or kind
  */
-export const parseFaults = (
-  texts: readonly string[],
-  faults: Catalog['faults'],
-): readonly FaultChoice[] =>
+export const parseFaults = (texts: readonly string[], faults: Catalog['faults']): readonly FaultChoice[] =>
   texts.flatMap((text) => {
     const [name = '', ...parts] = resolveFaultAlias(text, faults).split(':')
     const [kind = '', ...rest] = parts
@@ -62,15 +60,12 @@ const findMainField = (text: string, example: Fields): string | undefined => {
   const unit = QUANTITY.exec(text)![2]
   const fits = (name: string): boolean =>
     unit === '%' ? name === 'percent' : (unit !== undefined) === /^ms$|Ms$/.test(name)
-  return Object.keys(example).find(
-    (name) => name !== 'seed' && typeof example[name] === 'number' && fits(name),
-  )
+  return Object.keys(example).find((name) => name !== 'seed' && typeof example[name] === 'number' && fits(name))
 }
 
 /** Names may contain dashes, so every dash is tried as the middle of a link. */
 const parsePlace = (text: string, topology: Topology, place: string): FaultPlace => {
-  const isEnd = (name: string): boolean =>
-    name === CLIENTS || unknownEndpoints([name], topology).length === 0
+  const isEnd = (name: string): boolean => name === CLIENTS || unknownEndpoints([name], topology).length === 0
   const isNode = topology.members.some(({ name, service }) => name === text && service !== text)
   if (isEnd(text) || !text.includes('-')) return { name: text, targets: isNode ? [text] : text }
   const links = [...text.matchAll(/-(to-)?/g)].map(({ 0: middle, 1: isOneWay, index }) => ({
@@ -83,9 +78,7 @@ const parsePlace = (text: string, topology: Topology, place: string): FaultPlace
   const known = [...new Set(listEndpoints(topology).map(({ name, service = name }) => service))]
   const wrong = links.flatMap(({ from, to }) => (isEnd(from) ? [to] : isEnd(to) ? [from] : []))
   const name = wrong[0] ?? text
-  throw new UsageError(
-    `${place}: unknown node or service "${name}"${formatDidYouMean(name, known)}`,
-  )
+  throw new UsageError(`${place}: unknown node or service "${name}"${formatDidYouMean(name, known)}`)
 }
 
 const describePlace = (fault: Fault, where: FaultPlace, topology: Topology, place: string) => {
@@ -95,15 +88,11 @@ const describePlace = (fault: Fault, where: FaultPlace, topology: Topology, plac
 }
 
 /**
- * Returns a fault whose plans have the place and the settings of a short form. Settings that are left out have their defaults.
- * A place that is left out, and settings without a default, are drawn as usual.
+ * Returns a fault whose plans have the place and the settings of a short form. Settings that are left out have their
+ * defaults. A place that is left out, and settings without a default, are drawn as usual.
  * @throws UsageError that begins with the short form
  */
-export const applyShortForm = (
-  choice: FaultChoice,
-  faults: Catalog['faults'],
-  topology: Topology,
-): Fault => {
+export const applyShortForm = (choice: FaultChoice, faults: Catalog['faults'], topology: Topology): Fault => {
   const { name } = choice
   const parts = [...choice.parts]
   const fault = faults.get(name)!
@@ -111,8 +100,7 @@ export const applyShortForm = (
   const place = `fault ${formatFault(choice)}`
   const example: Fields = Object(fault.plan(topology, random(0), 0))
   const isPlace = !QUANTITY.test(parts[0]!) && !parts[0]!.includes('=')
-  const where =
-    isPlace && describePlace(fault, parsePlace(parts.shift()!, topology, place), topology, place)
+  const where = isPlace && describePlace(fault, parsePlace(parts.shift()!, topology, place), topology, place)
   const settings = parts.map((part) => {
     const [, field = QUANTITY.test(part) ? findMainField(part, example) : undefined, value = ''] =
       /^(?:(\w+)=)?(.*)$/s.exec(part)!
@@ -132,9 +120,7 @@ export const applyShortForm = (
     }
     const issues = fault.schema.safeParse(given).error?.issues ?? []
     const isUnion = issues.some(({ code }) => code === 'invalid_union')
-    const missing = drawn.filter(
-      ([field]) => isUnion || issues.some(({ path }) => path[0] === field),
-    )
+    const missing = drawn.filter(([field]) => isUnion || issues.some(({ path }) => path[0] === field))
     const whole = { ...Object.fromEntries(missing), ...given }
     return checkPlan(place, { fault: name, plan: whole }, { faults, topology })
   }

@@ -15,8 +15,7 @@ const cluster: Cluster = {
   random: random(3),
 }
 const topology: Topology = { members: cluster.nodes, hasPrimaries: true }
-const resolve = (wanted: Targets, seed = 3) =>
-  resolveTargets({ ...cluster, random: random(seed) }, wanted)
+const resolve = (wanted: Targets, seed = 3) => resolveTargets({ ...cluster, random: random(seed) }, wanted)
 
 describe('targets', () => {
   test.each<[Targets, readonly string[]]>([
@@ -42,17 +41,14 @@ describe('targets', () => {
     [{ role: 'server', pick: 'minority' }, 2],
     [{ role: 'server', pick: 'majority' }, 3],
     [{ role: 'followers', pick: 'one' }, 1],
-  ])(
-    '%j selects the right number of nodes, and the seed determines which',
-    async (wanted, size) => {
-      const drawn = await Promise.all([1, 2, 3, 4, 5, 6, 7, 8].map((seed) => resolve(wanted, seed)))
-      for (const names of drawn) expect(new Set(names).size).toBe(size)
-      expect(await resolve(wanted, 1)).toEqual(drawn[0])
-      expect(new Set(drawn.map(String)).size).toBeGreaterThan(1)
-      if (typeof wanted === 'object') expect(drawn.flat().join()).not.toMatch(/s1|s2/)
-      if (JSON.stringify(wanted).includes('followers')) expect(drawn.flat()).not.toContain('n2')
-    },
-  )
+  ])('%j selects the right number of nodes, and the seed determines which', async (wanted, size) => {
+    const drawn = await Promise.all([1, 2, 3, 4, 5, 6, 7, 8].map((seed) => resolve(wanted, seed)))
+    for (const names of drawn) expect(new Set(names).size).toBe(size)
+    expect(await resolve(wanted, 1)).toEqual(drawn[0])
+    expect(new Set(drawn.map(String)).size).toBeGreaterThan(1)
+    if (typeof wanted === 'object') expect(drawn.flat().join()).not.toMatch(/s1|s2/)
+    if (JSON.stringify(wanted).includes('followers')) expect(drawn.flat()).not.toContain('n2')
+  })
 
   test('unknown targets are reported before the run, with the known ones', () => {
     expect(unknownTargets(['n1', 'n9'], topology)).toEqual(['n9'])
@@ -61,9 +57,7 @@ describe('targets', () => {
     expect(unknownTargets({ role: 'all' }, topology)).toEqual(['all'])
     for (const known of ['primary', 'followers', 'one', 'sentinel', { role: 'followers' }] as const)
       expect(unknownTargets(known, topology)).toEqual([])
-    expect(unknownTargets({ role: 'followers' }, { ...topology, hasPrimaries: false })).toEqual([
-      'followers',
-    ])
+    expect(unknownTargets({ role: 'followers' }, { ...topology, hasPrimaries: false })).toEqual(['followers'])
     expect(describeUnknownTarget('arbiter', topology)).toMatch(
       /^unknown node or role "arbiter"; nodes: n1, .*; roles: server, sentinel; other targets: primary, /,
     )

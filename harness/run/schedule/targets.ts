@@ -31,8 +31,8 @@ type TargetWord = keyof typeof targetKeywords
 const picks = ['one', 'minority', 'majority', 'all'] as const
 
 /**
- * The schema of a fault's targets: a keyword, a role or service, or a list of nodes, roles and services. `pick` selects only
- * some nodes of a role.
+ * The schema of a fault's targets: a keyword, a role or service, or a list of nodes, roles and services. `pick` selects
+ * only some nodes of a role.
  */
 export const targets = z.union(
   [
@@ -47,14 +47,10 @@ export const targets = z.union(
 export type Targets = z.infer<typeof targets>
 
 /** Whether a member has this role, or is a container of this service. */
-export const belongsTo = ({ role, service }: Member, group: string): boolean =>
-  role === group || service === group
+export const belongsTo = ({ role, service }: Member, group: string): boolean => role === group || service === group
 
 /** Replaces each role and service by the names of its members. Other names stay. */
-export const expandNames = (
-  names: readonly string[],
-  members: readonly Member[],
-): readonly string[] => {
+export const expandNames = (names: readonly string[], members: readonly Member[]): readonly string[] => {
   const expanded = names.flatMap((name) => {
     const group = members.filter((member) => belongsTo(member, name))
     const isNode = members.some((member) => member.name === name)
@@ -64,9 +60,10 @@ export const expandNames = (
 }
 
 /** All link endpoints except clients: nodes, then helpers. */
-export const listEndpoints = (
-  of: Pick<Cluster, 'nodes' | 'helpers'> | Topology,
-): readonly Member[] => [...('nodes' in of ? of.nodes : of.members), ...(of.helpers ?? [])]
+export const listEndpoints = (of: Pick<Cluster, 'nodes' | 'helpers'> | Topology): readonly Member[] => [
+  ...('nodes' in of ? of.nodes : of.members),
+  ...(of.helpers ?? []),
+]
 
 /** The link endpoints in `names` that match no node, helper, role or service. */
 export const unknownEndpoints = (names: readonly string[], topology: Topology): readonly string[] =>
@@ -89,10 +86,7 @@ const POLL_MS = 50
  * assert.deepEqual(await resolveTargets(cluster, { role: 'sentinel' }), ['s1'])
  * ```
  */
-export const resolveTargets = async (
-  cluster: Cluster,
-  wanted: Targets,
-): Promise<readonly string[]> => {
+export const resolveTargets = async (cluster: Cluster, wanted: Targets): Promise<readonly string[]> => {
   const { nodes } = cluster
   if (typeof wanted === 'object' && 'role' in wanted)
     return drawTargets(cluster, await resolveRole(cluster, wanted.role), wanted.pick ?? 'all')
@@ -129,11 +123,7 @@ const countTargets: Readonly<Record<(typeof picks)[number], (nodes: number) => n
 /** The largest number of nodes whose loss leaves a majority, but at least one. */
 export const minorityOf = (nodes: number): number => Math.max(1, Math.floor((nodes - 1) / 2))
 
-const drawTargets = (
-  cluster: Cluster,
-  nodes: readonly Member[],
-  pick: (typeof picks)[number],
-): readonly string[] => {
+const drawTargets = (cluster: Cluster, nodes: readonly Member[], pick: (typeof picks)[number]): readonly string[] => {
   const names = nodes.map(({ name }) => name)
   if (pick === 'all') return names
   // Outside a run there is no seed, so the choice is always the same.
@@ -153,8 +143,7 @@ const waitForLeaders = async (cluster: Cluster): Promise<readonly string[]> => {
 const findFollowers = (nodes: readonly Member[], leading: readonly string[]): readonly string[] => {
   const roles = new Set(nodes.filter(({ name }) => leading.includes(name)).map(({ role }) => role))
   const followers = nodes.filter(({ name, role }) => roles.has(role) && !leading.includes(name))
-  if (followers.length === 0)
-    throw new EnvironmentError('there are no followers: every node reports itself as leader')
+  if (followers.length === 0) throw new EnvironmentError('there are no followers: every node reports itself as leader')
   return followers.map(({ name }) => name)
 }
 
@@ -203,14 +192,11 @@ export const unknownTargets = (
 const needsLeader = (word: string): boolean => ['primary', 'leader', 'followers'].includes(word)
 
 const namesLeader = (plan: Json): boolean =>
-  typeof plan === 'object' && plan !== null
-    ? Object.values(plan).some(namesLeader)
-    : needsLeader(`${plan}`)
+  typeof plan === 'object' && plan !== null ? Object.values(plan).some(namesLeader) : needsLeader(`${plan}`)
 
 /** Whether a schedule must know the leader. */
 export const aimsAtLeader = (schedule: Schedule): boolean =>
-  hasTriggerOfKind(schedule, 'leader-change') ||
-  schedule.episodes.some(({ plan }) => namesLeader(plan))
+  hasTriggerOfKind(schedule, 'leader-change') || schedule.episodes.some(({ plan }) => namesLeader(plan))
 
 /** Error for an unknown target, in one line that lists the known ones. */
 export const describeUnknownTarget = (unknownName: string, topology: Topology): string => {
@@ -243,12 +229,7 @@ export const describeUnknownTarget = (unknownName: string, topology: Topology): 
  * assert.equal(planTargets({ members, hasPrimaries: true }, random(1), 0, 'minority'), 'primary')
  * ```
  */
-export const planTargets = (
-  topology: Topology,
-  random: Random,
-  nth: number,
-  broadest: 'minority' | 'all',
-): Targets => {
+export const planTargets = (topology: Topology, random: Random, nth: number, broadest: 'minority' | 'all'): Targets => {
   const names = topology.members.map(({ name }) => name)
   if (nth === 0 && topology.hasPrimaries) return 'primary'
   const groups: Targets[] = [
@@ -261,11 +242,7 @@ export const planTargets = (
 }
 
 /** The largest number of nodes that a plan may affect, in total or of one role. */
-export const maxTargetCount = (
-  wanted: Targets,
-  members: readonly Member[],
-  role?: string,
-): number => {
+export const maxTargetCount = (wanted: Targets, members: readonly Member[], role?: string): number => {
   const own = role === undefined ? members : members.filter((member) => member.role === role)
   if (Array.isArray(wanted)) {
     const names = expandNames(wanted, members)

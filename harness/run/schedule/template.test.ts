@@ -26,9 +26,7 @@ const make = (
 const anyValue = (option: Option): fc.Arbitrary<number | boolean> => {
   if (!('min' in option)) return fc.boolean()
   const { type, min, max } = option
-  return type === 'integer'
-    ? fc.integer({ min, max: Math.min(max, min + 20) })
-    : fc.double({ min, max, noNaN: true })
+  return type === 'integer' ? fc.integer({ min, max: Math.min(max, min + 20) }) : fc.double({ min, max, noNaN: true })
 }
 
 describe.each([...templates])('template %s', (name, template: Template) => {
@@ -43,9 +41,7 @@ describe.each([...templates])('template %s', (name, template: Template) => {
 
   test('makes the same schedule from the same seed, for any parameters', () => {
     const values = fc.record(
-      Object.fromEntries(
-        Object.entries(template.parameters).map(([key, option]) => [key, anyValue(option)]),
-      ),
+      Object.fromEntries(Object.entries(template.parameters).map(([key, option]) => [key, anyValue(option)])),
     )
     fc.assert(
       fc.property(values, fc.integer(), (given, seed) => {
@@ -65,21 +61,9 @@ describe('a template request is rejected for', () => {
       'isolate-leader',
       /unknown template "isolate-leader"; did you mean "isolate-leader-then-heal"\?/,
     ],
-    [
-      'an unknown parameter',
-      'flapping-leader:time=3',
-      /flapping-leader: time: unknown; did you mean "times"\?/,
-    ],
-    [
-      'a parameter out of range',
-      'flapping-leader:times=0',
-      /times=0: expected an integer from 1 to 100/,
-    ],
-    [
-      'a parameter that is no number',
-      'flapping-leader:up=soon',
-      /up=soon: expected a number from 0 to 600 \(s\)/,
-    ],
+    ['an unknown parameter', 'flapping-leader:time=3', /flapping-leader: time: unknown; did you mean "times"\?/],
+    ['a parameter out of range', 'flapping-leader:times=0', /times=0: expected an integer from 1 to 100/],
+    ['a parameter that is no number', 'flapping-leader:up=soon', /up=soon: expected a number from 0 to 600 \(s\)/],
     ['a parameter without a value', 'flapping-leader:up', /up=: expected a number/],
     ['half a time', 'flapping-leader:times=2.5', /expected an integer/],
   ])('%s', (_, asked, message) => {
@@ -93,14 +77,10 @@ describe('a template request is rejected for', () => {
   })
 
   test('a cluster that is too small', () => {
-    expect(() => make('flapping-leader', { nodes: 2 })).toThrow(
-      /needs at least 3 nodes, but the cluster has 2/,
-    )
+    expect(() => make('flapping-leader', { nodes: 2 })).toThrow(/needs at least 3 nodes, but the cluster has 2/)
   })
 
   test('a system without membership changes', () => {
-    expect(() => make('rival-leaders', { nodes: 5, membership: 'none' })).toThrow(
-      /needs membership changes/,
-    )
+    expect(() => make('rival-leaders', { nodes: 5, membership: 'none' })).toThrow(/needs membership changes/)
   })
 })

@@ -53,11 +53,7 @@ const checkTopology = (
       `--template ${name}: needs at least ${needs.nodes} nodes, but the cluster has ${members.length} (--nodes)`,
     )
   if (needs.primaries === true && !hasPrimaries && !canInferLeader)
-    throw new UsageError(
-      `--template ${name}: needs a leader, but this system does not report its leader`,
-    )
+    throw new UsageError(`--template ${name}: needs a leader, but this system does not report its leader`)
   if (needs.membership === true && hasMembership !== true)
-    throw new UsageError(
-      `--template ${name}: needs membership changes, which the system does not support at run time`,
-    )
+    throw new UsageError(`--template ${name}: needs membership changes, which the system does not support at run time`)
 }

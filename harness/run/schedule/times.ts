@@ -23,9 +23,7 @@ export const findAwaitedEpisode = (
  * The earliest start of each episode, in s from the start of the main phase; undefined if it can never start because it
  * depends on itself, possibly through other episodes.
  */
-export const earliestStarts = (
-  episodes: readonly PlannedEpisode[],
-): readonly (number | undefined)[] => {
+export const earliestStarts = (episodes: readonly PlannedEpisode[]): readonly (number | undefined)[] => {
   const known = new Map<number, number | undefined>()
   const startOf = (place: number): number | undefined => {
     if (known.has(place)) return known.get(place)
@@ -51,11 +49,7 @@ export const earliestStarts = (
  * Whether an episode of the same fault starts exactly when the previous one ends: at the same time, or as soon as it is
  * healed.
  */
-export const startsWhenPreviousEnds = (
-  place: number,
-  before: number,
-  episodes: readonly PlannedEpisode[],
-): boolean => {
+export const startsWhenPreviousEnds = (place: number, before: number, episodes: readonly PlannedEpisode[]): boolean => {
   const next = episodes[place]!
   const last = episodes[before]!
   if (next.fault !== last.fault || (next.aim ?? last.aim) !== undefined) return false

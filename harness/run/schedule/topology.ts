@@ -8,7 +8,10 @@ import { JOB_ROLE, type Member } from '../../plugin/members.ts'
 import type { System } from '../../plugin/system.ts'
 import type { Topology } from '../../plugin/topology.ts'
 
-/** Describes a system's cluster of this size. `version` is the value of `--version`. @throws UsageError for an unknown version */
+/**
+ * Describes a system's cluster of this size. `version` is the value of `--version`.
+ * @throws UsageError for an unknown version
+ */
 export const buildTopology = (system: System, nodes: number, version?: string): Topology => {
   const { spareDisks, upgrades, dependencies } = system
   const helpers = system.helpers?.filter(({ role }) => role !== JOB_ROLE)
@@ -35,8 +38,7 @@ export const buildRunTopology = (
   }: Pick<RunRecord, 'nodes' | 'backend'> & { readonly systemVersion?: string | undefined },
 ): Topology => {
   const topology = buildTopology(system, nodes, systemVersion)
-  const canInfer =
-    backendTraits[backend].carriesTraffic && listReplicas(topology.members).length > 1
+  const canInfer = backendTraits[backend].carriesTraffic && listReplicas(topology.members).length > 1
   return canInfer && !topology.hasPrimaries ? { ...topology, canInferLeader: true } : topology
 }
 

@@ -15,27 +15,21 @@ describe('triggers', () => {
     }
 
   test('fire after n ok operations plus a delay', async () => {
-    const { testRun } = await runSchedule(
-      [episode('kill', { when: { after: { ok: 5 }, plus: 0.5 } })],
-      {
-        beside: ops(1, 9),
-      },
-    )
+    const { testRun } = await runSchedule([episode('kill', { when: { after: { ok: 5 }, plus: 0.5 } })], {
+      beside: ops(1, 9),
+    })
     expect(testRun[0]).toBe('5.5 inject kill#0')
   })
 
   test('fire on the nth leader change; the first leader does not count as a change', async () => {
-    const { testRun } = await runSchedule(
-      [episode('kill', { when: { on: 'leader-change', nth: 2 } })],
-      {
-        beside: async ({ clock, recorder }) => {
-          for (const primaries of [['n1'], [], ['n1'], ['n2'], ['n1', 'n2'], ['n3']]) {
-            await sleep(clock, seconds(1))
-            recorder.recordObservation({ kind: 'primaries', primaries })
-          }
-        },
+    const { testRun } = await runSchedule([episode('kill', { when: { on: 'leader-change', nth: 2 } })], {
+      beside: async ({ clock, recorder }) => {
+        for (const primaries of [['n1'], [], ['n1'], ['n2'], ['n1', 'n2'], ['n3']]) {
+          await sleep(clock, seconds(1))
+          recorder.recordObservation({ kind: 'primaries', primaries })
+        }
       },
-    )
+    })
     expect(testRun[0]).toBe('5 inject kill#0')
   })
 
@@ -71,10 +65,9 @@ describe('triggers', () => {
   })
 
   test('that end an episode count operations from its injection', async () => {
-    const { testRun } = await runSchedule(
-      [episode('cut', { at: 3.5, for: 30, until: { after: { ok: 4 } } })],
-      { beside: ops(1, 20) },
-    )
+    const { testRun } = await runSchedule([episode('cut', { at: 3.5, for: 30, until: { after: { ok: 4 } } })], {
+      beside: ops(1, 20),
+    })
     expect(testRun).toContain('7 heal cut#0')
   })
 

@@ -1,6 +1,6 @@
 /**
- * Detects the events that episodes wait for, in the run's history and in the nodes' output and messages. A wait counts only
- * events after its start. Handling a client operation costs one comparison, because there are thousands a second.
+ * Detects the events that episodes wait for, in the run's history and in the nodes' output and messages. A wait counts
+ * only events after its start. Handling a client operation costs one comparison, because there are thousands a second.
  */
 
 import type { HistoryEvent } from '../../../checkers/core/history/history.ts'
@@ -79,8 +79,8 @@ export class Triggers {
   }
 
   /**
-   * Waits for a trigger from now on. Resolves with the event when it fires, with undefined if the signal aborts first. `nodes`
-   * are all nodes of the cluster.
+   * Waits for a trigger from now on. Resolves with the event when it fires, with undefined if the signal aborts first.
+   * `nodes` are all nodes of the cluster.
    */
   async waitFor(
     trigger: Trigger,
@@ -169,7 +169,10 @@ export class Triggers {
     for (const [, callbacks] of due) for (const onFired of callbacks) onFired()
   }
 
-  /** The first observation shows the initial leader. After that, any leader that is new since the last report is a change. */
+  /**
+   * The first observation shows the initial leader. After that, any leader that is new since the last report is a
+   * change.
+   */
   private handleObservation(value: Observation): void {
     if (value.kind !== 'primaries' || value.primaries.length === 0) return
     const before = this.leaders
@@ -187,7 +190,9 @@ export class Triggers {
   }
 }
 
-/** Returns a function that counts its calls. On call number `wanted` (default 1), it runs the callback and returns true. */
+/**
+ * Returns a function that counts its calls. On call number `wanted` (default 1), it runs the callback and returns true.
+ */
 const nth = (wanted: number | undefined, onFired: OnFired): ((event: FiredTrigger) => boolean) => {
   let seen = 0
   return (event) => {
@@ -201,9 +206,7 @@ const selectNodes = (
   { node, role }: { readonly node?: string; readonly role?: string },
   nodes: readonly ClusterNode[],
 ): readonly string[] =>
-  nodes
-    .filter((one) => (node ?? one.name) === one.name && belongsTo(one, role ?? one.role))
-    .map(({ name }) => name)
+  nodes.filter((one) => (node ?? one.name) === one.name && belongsTo(one, role ?? one.role)).map(({ name }) => name)
 
 const matchesMessage = (wanted: MessageTrigger, event: MessageEvent): boolean =>
   wanted.on === event.on &&
@@ -215,8 +218,7 @@ const matchesMessage = (wanted: MessageTrigger, event: MessageEvent): boolean =>
 export const describeFiredTrigger = (trigger: Trigger, event: FiredTrigger): string => {
   const { node, peer, type, unsynced = 0 } = event
   if (type === undefined) return `${describeTrigger(trigger)}${node ? ` (${node})` : ''}`
-  const action =
-    'on' in trigger && trigger.on === 'send' ? `sent ${type} to` : `received ${type} from`
+  const action = 'on' in trigger && trigger.on === 'send' ? `sent ${type} to` : `received ${type} from`
   return `${node} ${action} ${peer}${unsynced === 0 ? '' : ` (${pluralize(unsynced, 'unsynced write')})`}`
 }
 

@@ -35,8 +35,7 @@ test('a finding that shows in one of four runs is traced to the wrong build in a
 test('one run identifies a bad build if the finding reproduces every time', async () => {
   const { steps } = await search(3, 1)
   expect(steps.length).toBeLessThanOrEqual(6)
-  for (const { state, runs } of steps.slice(1))
-    expect(runs).toBeLessThanOrEqual(state === 'bad' ? 1 : 7)
+  for (const { state, runs } of steps.slice(1)) expect(runs).toBeLessThanOrEqual(state === 'bad' ? 1 : 7)
 })
 
 test('untestable builds widen the result only if they are next to the first bad build', async () => {

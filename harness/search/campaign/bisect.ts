@@ -1,14 +1,15 @@
 /**
  * Finds the first build that reproduces a finding, like `git bisect` for a flaky test.
  *
- * It first runs the newest build, to estimate how often the finding reproduces. Then it does a binary search. A build is bad
- * after one violation, and good after more clean runs than that rate can explain (`results/sequential-test.ts`). A build
- * whose runs give no verdict is skipped, and the search tries the nearest other build.
+ * It first runs the newest build, to estimate how often the finding reproduces. Then it does a binary search. A build
+ * is bad after one violation, and good after more clean runs than that rate can explain (`results/sequential-test.ts`).
+ * A build whose runs give no verdict is skipped, and the search tries the nearest other build.
  *
- * Example: of builds 0 to 7, build 5 introduced a bug that shows in every run. Build 7 fails 5 of 5 runs. Build 3 is good
- * after 6 clean runs, build 5 is bad after one run, and build 4 is good. So the answer is 5.
+ * Example: of builds 0 to 7, build 5 introduced a bug that shows in every run. Build 7 fails 5 of 5 runs. Build 3 is
+ * good after 6 clean runs, build 5 is bad after one run, and build 4 is good. So the answer is 5.
  *
- * Without skipped builds it tests at most 1 + ⌈log₂ n⌉ of n builds. The rarer the finding, the more runs a good build needs.
+ * Without skipped builds it tests at most 1 + ⌈log₂ n⌉ of n builds. The rarer the finding, the more runs a good build
+ * needs.
  */
 import {
   type Conclusion,
@@ -35,10 +36,7 @@ export interface BisectOptions<Build> {
   /** Oldest first; at least two. */
   readonly builds: readonly Build[]
   /** Runs the finding on one build, with new seeds, until `isEnough` returns true. */
-  readonly measure: (
-    build: Build,
-    isEnough: (soFar: Reproduction) => boolean,
-  ) => Promise<BuildMeasurement>
+  readonly measure: (build: Build, isEnough: (soFar: Reproduction) => boolean) => Promise<BuildMeasurement>
   /** The finding must reproduce at least once in this many runs of the newest build. */
   readonly maxRuns: number
   readonly report: (step: BisectionStep<Build>) => void
@@ -79,9 +77,7 @@ export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bise
     const limit = rate
       ? { violations: 1, runs: countRunsNeeded(rate, errorRate) }
       : { violations: VIOLATIONS_FOR_RATE, runs: maxRuns }
-    const { violations, runs, reason } = await options.measure(build, (soFar) =>
-      isEnough(soFar, limit),
-    )
+    const { violations, runs, reason } = await options.measure(build, (soFar) => isEnough(soFar, limit))
     // A build counts as good only after enough runs that had a verdict.
     const state = violations > 0 ? 'bad' : runs >= limit.runs ? 'good' : 'skipped'
     const absence = rate ? describeNotReproduced(runs, rate) : `not seen in ${runs} runs`
@@ -92,12 +88,8 @@ export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bise
           ? absence
           : (reason?.message ?? absence)
     // Update the estimated rate with every bad build, because older builds may reproduce the finding less often.
-    if (violations > 0)
-      rate = { violations: violations + (rate?.violations ?? 0), runs: runs + (rate?.runs ?? 0) }
-    const cost =
-      steps.length === 0 && rate
-        ? `; a good build will need ${countRunsNeeded(rate, errorRate)} runs`
-        : ''
+    if (violations > 0) rate = { violations: violations + (rate?.violations ?? 0), runs: runs + (rate?.runs ?? 0) }
+    const cost = steps.length === 0 && rate ? `; a good build will need ${countRunsNeeded(rate, errorRate)} runs` : ''
     steps.push({
       build,
       state,
@@ -128,13 +120,11 @@ export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bise
 }
 
 /**
- * Stops at `limit.violations`. Gives up after `limit.runs` runs with a verdict, plus as many again for each violation seen,
- * or when too many runs have no verdict.
+ * Stops at `limit.violations`. Gives up after `limit.runs` runs with a verdict, plus as many again for each violation
+ * seen, or when too many runs have no verdict.
  */
 const isEnough = ({ violations, runs, unjudged }: Reproduction, limit: ViolationCount): boolean =>
-  violations >= limit.violations ||
-  runs >= limit.runs * (1 + violations) ||
-  unjudged >= runs + MAX_EXTRA_UNJUDGED
+  violations >= limit.violations || runs >= limit.runs * (1 + violations) || unjudged >= runs + MAX_EXTRA_UNJUDGED
 
 /** A bisection is valid if it narrows the cause down to exactly one build. */
 export const concludeBisection = (bisection: Bisection<unknown>, message: string): Conclusion => {
@@ -142,8 +132,5 @@ export const concludeBisection = (bisection: Bisection<unknown>, message: string
   // If even the newest build cannot be run, the cause is not in the builds.
   const { reason } = bisection.steps[0]!
   if (reason !== undefined && outcomeOfReason(reason) === 'error') return deriveConclusion([reason])
-  return conclusionFromReason(
-    bisection.result === 'not-reproduced' ? 'not-reproduced' : 'undecided',
-    message,
-  )
+  return conclusionFromReason(bisection.result === 'not-reproduced' ? 'not-reproduced' : 'undecided', message)
 }

@@ -28,43 +28,25 @@ export interface Build {
  * @param asked `OLD..NEW` or a list of versions; by default, all versions up to `newest`
  * @throws UsageError for an unknown version
  */
-export const listVersions = (
-  asked: string | undefined,
-  system: System,
-  newest = system.version,
-): readonly Build[] => {
+export const listVersions = (asked: string | undefined, system: System, newest = system.version): readonly Build[] => {
   const all = listSystemVersions(system)
   const [from, to] = (asked ?? `..${newest}`).split('..') as [string, string?]
   const isWithin = (one: string): boolean =>
     (from === '' || compareVersions(findVersion(system, from), one) <= 0) &&
     (!to || compareVersions(one, findVersion(system, to)) <= 0)
-  const versions =
-    to === undefined ? from.split(',').map((one) => findVersion(system, one)) : all.filter(isWithin)
+  const versions = to === undefined ? from.split(',').map((one) => findVersion(system, one)) : all.filter(isWithin)
   return versions.map((version) => ({ name: version, version }))
 }
 
 /** Lists the commits of the range `OLD..NEW`, including both ends and following first parents. @throws UsageError */
-export const listCommits = async (
-  range: string,
-  { system, userSystem }: RunSpec,
-): Promise<readonly Build[]> => {
+export const listCommits = async (range: string, { system, userSystem }: RunSpec): Promise<readonly Build[]> => {
   const [, from, to] = /^([^-.][^\s]*?)\.\.([^-.]\S*)?$/.exec(range) ?? []
-  if (from === undefined)
-    throw new UsageError(`--commits ${range}: expected OLD..NEW, such as v1.0..main`)
+  if (from === undefined) throw new UsageError(`--commits ${range}: expected OLD..NEW, such as v1.0..main`)
   if (userSystem === undefined)
-    throw new UsageError(
-      `--commits: ${system} comes with schism, not from this repository; use --versions or --images`,
-    )
+    throw new UsageError(`--commits: ${system} comes with schism, not from this repository; use --versions or --images`)
   const format = '--format=%H %h %s'
   const first = await git('log', '-1', format, from, '--')
-  const rest = await git(
-    'log',
-    '--first-parent',
-    '--reverse',
-    format,
-    `${from}..${to ?? 'HEAD'}`,
-    '--',
-  )
+  const rest = await git('log', '--first-parent', '--reverse', format, `${from}..${to ?? 'HEAD'}`, '--')
   return [first, ...rest.split('\n').filter(Boolean)].map((line) => {
     const [commit, ...description] = line.split(' ')
     return { name: description.join(' '), commit: commit! }
@@ -96,8 +78,7 @@ export const measureBuilds =
       signal,
       onResult: (result) => {
         const isShown = reproduces(result.verdict, anomaly)
-        if (isShown !== undefined)
-          return printLine(`${build.name}: ${isShown ? '' : 'no '}${anomaly}`)
+        if (isShown !== undefined) return printLine(`${build.name}: ${isShown ? '' : 'no '}${anomaly}`)
         const { outcome, reasons } = result.verdict
         const code = outcome === 'violation' ? 'undecided' : reasons[0]!.code
         reason = { code, message: describeResult(result) }
@@ -126,9 +107,7 @@ const makeJob = async ({ version, image, commit }: Build, options: BuildOptions)
 const withRelativePaths = async (spec: RunSpec): Promise<RunSpec> => {
   const root = await git('rev-parse', '--show-toplevel')
   const move = (word: string): string =>
-    isAbsolute(word) && isInside(root, word)
-      ? `./${relativePath(realpathSync.native('.'), word)}`
-      : word
+    isAbsolute(word) && isInside(root, word) ? `./${relativePath(realpathSync.native('.'), word)}` : word
   const { userSystem, workloadFile, plugIns } = spec
   return {
     ...spec,

@@ -1,14 +1,10 @@
 /**
- * A campaign (`hunt --all`) continues after a violation and saves its state between sessions. It first retries the runs that
- * failed in earlier sessions. Then it gets new runs from the chooser of hunts (`../hunt/choosers.ts`), and between them it
- * repeats its findings, to measure how often they occur and to notice when they are fixed (`findings.ts`).
+ * A campaign (`hunt --all`) continues after a violation and saves its state between sessions. It first retries the runs
+ * that failed in earlier sessions. Then it gets new runs from the chooser of hunts (`../hunt/choosers.ts`), and between
+ * them it repeats its findings, to measure how often they occur and to notice when they are fixed (`findings.ts`).
  */
 
-import {
-  CAMPAIGN_FILE,
-  type CampaignFinding,
-  type CampaignRecord,
-} from '../../../results/campaign.ts'
+import { CAMPAIGN_FILE, type CampaignFinding, type CampaignRecord } from '../../../results/campaign.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import type { Reason } from '../../../results/outcome.ts'
 import type { RunRecord } from '../../../results/run.ts'
@@ -28,13 +24,7 @@ import { type RunChooser, Search, type SearchOptions } from '../hunt/search.ts'
 import { type Finding, makeFinding, type SearchEffort } from '../minimize/finding.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
 import { FindingTracker } from './findings.ts'
-import {
-  addSituations,
-  addTimelinePoint,
-  countRuns,
-  describeProgress,
-  measureRunsPerHour,
-} from './record.ts'
+import { addSituations, addTimelinePoint, countRuns, describeProgress, measureRunsPerHour } from './record.ts'
 
 export interface CampaignOptions extends SearchOptions {
   /** The campaign's saved state. The campaign modifies this object as it runs. */
@@ -43,11 +33,7 @@ export interface CampaignOptions extends SearchOptions {
   readonly hunt: Hunt
   readonly catalog: Catalog
   /** Minimizes a violation for at most `limitMs`, and stores the smallest run. */
-  readonly minimize: (
-    violation: Violation,
-    effort: SearchEffort,
-    limitMs: number,
-  ) => Promise<Finding>
+  readonly minimize: (violation: Violation, effort: SearchEffort, limitMs: number) => Promise<Finding>
   /** Time limit for minimizing one violation, ms. */
   readonly shrinkMs: number
   /** Lists the queue's workers. Absent if all runs execute on this machine. */
@@ -79,12 +65,13 @@ export class Campaign {
     this.earlier = { ...record, outcomes: { ...record.outcomes } }
     this.search = new Search(options)
     this.findings = new FindingTracker(record.findings, catalog, printLine)
-    this.oldSeeds = this.findings.open.flatMap((finding) =>
-      finding.seeds.map((seed) => ({ finding, seed })),
-    )
+    this.oldSeeds = this.findings.open.flatMap((finding) => finding.seeds.map((seed) => ({ finding, seed })))
   }
 
-  /** Runs one session. @returns why it is not valid: it ended early, or neither reproduced nor closed an open finding */
+  /**
+   * Runs one session.
+   * @returns why it is not valid: it ended early, or neither reproduced nor closed an open finding
+   */
   async run(chooser: RunChooser): Promise<readonly Reason[]> {
     const { listWorkers, printLine } = this.options
     let saves = 0
@@ -96,8 +83,8 @@ export class Campaign {
     try {
       await this.search.run(this.countNewRuns(chooser), {
         start: (hasRunsLeft) => this.startRepetition(hasRunsLeft),
-        // With a queue, keep starting runs while violations wait to be minimized. Without a queue, the minimizer needs this
-        // machine's cores, so new runs wait.
+        // With a queue, keep starting runs while violations wait to be minimized. Without a queue, the minimizer needs
+        // this machine's cores, so new runs wait.
         countWaiting: () => (listWorkers ? Math.min(this.waiting, MAX_WAITING) : 0),
       })
       return this.findings.open
@@ -138,20 +125,20 @@ export class Campaign {
     }
   }
 
-  /** Counts a run that shows a finding. Its plan omits the options of the command line, because the next session has its own. */
+  /**
+   * Counts a run that shows a finding. Its plan omits the options of the command line, because the next session has its
+   * own.
+   */
   private count(finding: CampaignFinding, result: RunResult): void {
     const { run, anomaly } = findViolation(result)!
-    const drawn = Object.entries(run.options).filter(
-      ([name]) => !Object.hasOwn(this.options.hunt.options, name),
-    )
+    const drawn = Object.entries(run.options).filter(([name]) => !Object.hasOwn(this.options.hunt.options, name))
     const plan = makeFinding(run, anomaly, result.verdict)
     this.findings.count(finding, { ...plan, options: Object.fromEntries(drawn) })
   }
 
   private startRepetition(hasRunsLeft: boolean): Promise<void> | undefined {
     const old = this.oldSeeds.shift()
-    if (old)
-      return this.findings.awaitRuns(old.finding, () => this.runSeedAgain(old.finding, old.seed))
+    if (old) return this.findings.awaitRuns(old.finding, () => this.runSeedAgain(old.finding, old.seed))
     // Alternate between repeating a finding and running a new seed, as long as new seeds are left.
     const isTurn = this.turns++ % 2 === 0 || !hasRunsLeft
     const finding = isTurn ? this.findings.chooseRepeat(this.impossible) : undefined
@@ -172,7 +159,9 @@ export class Campaign {
     })
   }
 
-  /** Plans a run that failed in an earlier session. It comes from the record, so it gets the checks of a minimized run. */
+  /**
+   * Plans a run that failed in an earlier session. It comes from the record, so it gets the checks of a minimized run.
+   */
   private planRetry(finding: CampaignFinding, seed: number): RunRecord | undefined {
     const { hunt, catalog } = this.options
     const plan = finding.failedRuns.findLast((one) => one.seed === seed)
@@ -204,20 +193,16 @@ export class Campaign {
     return result
   }
 
-  /** Plans a repetition with the current system, version and command-line options, because any of them may contain the fix. */
+  /**
+   * Plans a repetition with the current system, version and command-line options, because any of them may contain the
+   * fix.
+   */
   private planRepeat(finding: CampaignFinding, seed?: number): RunRecord | undefined {
     const { record, hunt, catalog, warn } = this.options
     const { system, userSystem, variables, plugIns, backend, promise, systemVersion, image } = hunt
     try {
-      const {
-        systemVersion: _,
-        image: __,
-        promise: ___,
-        ...spec
-      } = findingToRequest(finding.plan, catalog)
-      const drawn = Object.entries(spec.options).filter(
-        ([name]) => !finding.givenOptions.includes(name),
-      )
+      const { systemVersion: _, image: __, promise: ___, ...spec } = findingToRequest(finding.plan, catalog)
+      const drawn = Object.entries(spec.options).filter(([name]) => !finding.givenOptions.includes(name))
       const request = {
         ...spec,
         system,
@@ -271,7 +256,8 @@ export class Campaign {
   }
 
   /**
-   * Saves the campaign's record. A failure, such as a full disk, does not end the campaign: the next save writes everything.
+   * Saves the campaign's record. A failure, such as a full disk, does not end the campaign: the next save writes
+   * everything.
    */
   private save(isRunning: boolean): void {
     const { record, folder, listWorkers, warn } = this.options
@@ -284,9 +270,7 @@ export class Campaign {
     })
     addTimelinePoint(record)
     record.runsAnHour = measureRunsPerHour(record, this.earlier.tookMs)
-    const [failure] = collectErrorMessages(() =>
-      writeAtomically(folder, CAMPAIGN_FILE, JSON.stringify(record)),
-    )
+    const [failure] = collectErrorMessages(() => writeAtomically(folder, CAMPAIGN_FILE, JSON.stringify(record)))
     if (failure !== undefined && failure !== this.saveFailure) warn(failure)
     this.saveFailure = failure
   }

@@ -61,9 +61,7 @@ test('a run that needs fewer kinds of faults replaces the earlier run of its fin
 test('a later session closes a finding that no longer occurs, and reopens it when it does', async () => {
   const findings = open(await measure())
   expect(await repeatAll(findings, () => false)).toBe(15)
-  expect(findings.all[0]!.says).toBe(
-    'not seen in 15 runs where 1 in 3 used to fail: fixed with 99 % confidence',
-  )
+  expect(findings.all[0]!.says).toBe('not seen in 15 runs where 1 in 3 used to fail: fixed with 99 % confidence')
   const later = open(findings.all)
   expect(later.findCause(showing('lost', 'kill'))).toBeUndefined()
   const again = later.add(showing('lost', 'kill'), [])

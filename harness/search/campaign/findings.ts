@@ -1,24 +1,20 @@
 /**
  * Groups the violations of a campaign into findings, and decides when a finding is fixed.
  *
- * A history does not reveal the root cause, so grouping is a heuristic. Two violations are one finding if they show the same
- * anomaly and the fault kinds of one (outage, disk, clock, membership) include those of the other.
+ * A history does not reveal the root cause, so grouping is a heuristic. Two violations are one finding if they show the
+ * same anomaly and the fault kinds of one (outage, disk, clock, membership) include those of the other.
  *
  * The tested code can change only between sessions. So each session applies one sequential test
  * (`results/sequential-test.ts`) to each open finding, against the reproduction rate that earlier sessions measured.
  *
- * Example: a stale read under a partition and a stale read after a kill are one finding, because both faults are outages. A
- * stale read that needs only a clock jump is another. If a finding reproduced in 10 of 30 repetitions, a later session marks
- * it fixed after 15 clean ones.
+ * Example: a stale read under a partition and a stale read after a kill are one finding, because both faults are
+ * outages. A stale read that needs only a clock jump is another. If a finding reproduced in 10 of 30 repetitions, a
+ * later session marks it fixed after 15 clean ones.
  */
 import type { CampaignFinding } from '../../../results/campaign.ts'
 import type { FindingPlan } from '../../../results/finding.ts'
 import type { RunRecord } from '../../../results/run.ts'
-import {
-  countRunsNeeded,
-  describeNotReproduced,
-  ERROR_RATE,
-} from '../../../results/sequential-test.ts'
+import { countRunsNeeded, describeNotReproduced, ERROR_RATE } from '../../../results/sequential-test.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { wallTime } from '../../base/clock.ts'
 import type { Finding } from '../minimize/finding.ts'
@@ -31,14 +27,14 @@ import type { Violation } from '../minimize/violation.ts'
 const RATE_SAMPLE = { violations: 10, runs: 500, runsPerViolation: 100 }
 const KEPT_RUNS = 5
 /**
- * Some findings are so rare that proving a fix would take more than `needed` runs. Such a finding is closed as "gone", not
- * as "fixed", after `runs` clean runs.
+ * Some findings are so rare that proving a fix would take more than `needed` runs. Such a finding is closed as "gone",
+ * not as "fixed", after `runs` clean runs.
  */
 const RARE_FINDING = { needed: 1000, runs: 30 }
 
 /**
- * A checker reports this anomaly when it cannot be more specific. It matches every other anomaly of that checker, because
- * the cause may be the same.
+ * A checker reports this anomaly when it cannot be more specific. It matches every other anomaly of that checker,
+ * because the cause may be the same.
  */
 const GENERIC_ANOMALY = 'nonlinearizable'
 
@@ -80,8 +76,7 @@ export class FindingTracker {
   /** Looks for an open finding that matches a violation, so that the violation need not be minimized. */
   findCause({ run, anomaly }: Violation): CampaignFinding | undefined {
     return this.open.find(
-      (one) =>
-        showsSame(one, anomaly.checker, [anomaly.type]) && this.covers(listFaults(run), one.faults),
+      (one) => showsSame(one, anomaly.checker, [anomaly.type]) && this.covers(listFaults(run), one.faults),
     )
   }
 
@@ -194,18 +189,14 @@ export class FindingTracker {
     this.note(finding, finding.state, finding.says)
   }
 
-  private note(
-    finding: CampaignFinding,
-    event: CampaignFinding['history'][0]['event'],
-    says: string,
-  ): void {
+  private note(finding: CampaignFinding, event: CampaignFinding['history'][0]['event'], says: string): void {
     finding.history.push({ at: wallTime().toISOString(), event, says })
     this.printLine(`${finding.id} ${event}: ${says}`)
   }
 
   /**
-   * Whether `faults` includes every kind of fault in `others`. Partitions and crashes are one kind, because both cause a
-   * failover.
+   * Whether `faults` includes every kind of fault in `others`. Partitions and crashes are one kind, because both cause
+   * a failover.
    */
   private covers(faults: readonly string[], others: readonly string[]): boolean {
     const kindOf = (fault: string): string => {
@@ -218,23 +209,16 @@ export class FindingTracker {
   }
 }
 
-const listFaults = ({ schedule }: RunRecord): string[] => [
-  ...new Set(schedule.episodes.map(({ fault }) => fault)),
-]
+const listFaults = ({ schedule }: RunRecord): string[] => [...new Set(schedule.episodes.map(({ fault }) => fault))]
 
-const showsSame = (
-  finding: CampaignFinding,
-  checker: string,
-  anomalies: readonly string[],
-): boolean =>
+const showsSame = (finding: CampaignFinding, checker: string, anomalies: readonly string[]): boolean =>
   finding.anomalies.some((type) => anomalies.includes(type)) ||
-  (finding.plan.violates.checker === checker &&
-    [...finding.anomalies, ...anomalies].includes(GENERIC_ANOMALY))
+  (finding.plan.violates.checker === checker && [...finding.anomalies, ...anomalies].includes(GENERIC_ANOMALY))
 
-/** Computes how many clean runs close a finding. `isTest` is true if that many runs are statistical evidence of a fix. */
+/**
+ * Computes how many clean runs close a finding. `isTest` is true if that many runs are statistical evidence of a fix.
+ */
 const planTest = ({ repeats }: CampaignFinding) => {
   const needed = countRunsNeeded(repeats)
-  return needed <= RARE_FINDING.needed
-    ? { needed, isTest: true }
-    : { needed: RARE_FINDING.runs, isTest: false }
+  return needed <= RARE_FINDING.needed ? { needed, isTest: true } : { needed: RARE_FINDING.runs, isTest: false }
 }

@@ -70,16 +70,12 @@ export const openCampaignRecord = (
   const before = earlier.configuration
   const advice = 'choose another name with --campaign'
   if (isCampaignRunning(earlier))
-    throw new UsageError(
-      `campaign ${name} was running within the last ${SILENCE_MS / 1000} s: wait, or ${advice}`,
-    )
+    throw new UsageError(`campaign ${name} was running within the last ${SILENCE_MS / 1000} s: wait, or ${advice}`)
   // Refuse a different system or backend: a reproduction rate measured in the simulation does not apply to containers.
   for (const key of ['system', 'backend']) {
     if (before[key] === configuration[key]) continue
     const or = key === 'backend' ? `, or continue it with --backend ${before[key]}` : ''
-    throw new UsageError(
-      `campaign ${name} has the ${key} ${before[key]}, not ${configuration[key]}: ${advice}${or}`,
-    )
+    throw new UsageError(`campaign ${name} has the ${key} ${before[key]}, not ${configuration[key]}: ${advice}${or}`)
   }
   const changes = Object.keys({ ...before, ...configuration })
     .filter((key) => before[key] !== configuration[key])
@@ -96,7 +92,9 @@ export const openCampaignRecord = (
 export const countRuns = ({ outcomes }: Pick<CampaignRecord, 'outcomes'>): number =>
   Object.values(outcomes).reduce((sum, count) => sum + count, 0)
 
-/** Adds the situations of a run. Each fault counts separately, because nearly every run has a new combination of faults. */
+/**
+ * Adds the situations of a run. Each fault counts separately, because nearly every run has a new combination of faults.
+ */
 export const addSituations = (record: CampaignRecord, situations: readonly string[]): void => {
   const added = situations.flatMap((situation) => {
     const faults = parseActiveFaults(situation)
@@ -108,7 +106,10 @@ export const addSituations = (record: CampaignRecord, situations: readonly strin
 
 const MAX_POINTS = 400
 
-/** Updates the timeline. The last point is always the current state; older points are thinned out to at most `MAX_POINTS`. */
+/**
+ * Updates the timeline. The last point is always the current state; older points are thinned out to at most
+ * `MAX_POINTS`.
+ */
 export const addTimelinePoint = (record: CampaignRecord): void => {
   const { timeline, tookMs, situations, findings } = record
   const s = tookMs / 1000

@@ -17,9 +17,7 @@ const catalog = {
 } as unknown as Catalog
 
 test('a hunt reports the faults that it skips because the engine cannot inject them', () => {
-  expect(describeSkippedFaults(support, catalog, undefined)).toEqual([
-    'leaving out disk-full; not possible here',
-  ])
+  expect(describeSkippedFaults(support, catalog, undefined)).toEqual(['leaving out disk-full; not possible here'])
 })
 
 test('a hunt refuses a named fault that the engine cannot inject', () => {
@@ -33,9 +31,7 @@ test('a hunt in containers leaves out the faults at a system call', async () => 
   const found = await loadSystem({ system: 'etcd' })
   const context = { progress: () => {}, signal: new AbortController().signal }
   const ofWorkers = ['partition', 'breakpoint']
-  expect(await findAbilities(found, backends.docker, undefined, context, ofWorkers)).toEqual([
-    'partition',
-  ])
+  expect(await findAbilities(found, backends.docker, undefined, context, ofWorkers)).toEqual(['partition'])
 })
 
 test('a hunt of a program breaks processes, disks and clocks only if the user names such faults', async () => {

@@ -7,7 +7,10 @@ import { EnvironmentError } from '../../base/errors.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { System } from '../../plugin/system.ts'
 
-/** What a hunt does to a program by default. Most programs keep nothing on disk, and Maelstrom never duplicates messages. */
+/**
+ * What a hunt does to a program by default. Most programs keep nothing on disk, and Maelstrom never duplicates
+ * messages.
+ */
 const USUAL_FOR_PROGRAMS: readonly Ability[] = [
   'partition',
   'hold',
@@ -36,8 +39,7 @@ export const findAbilities = async (
   if (target.source === undefined)
     return offered.filter((one) => faults !== undefined || USUAL_FOR_PROGRAMS.includes(one))
   // Only the abilities of containers depend on the host.
-  const support =
-    ofWorkers || !backend.hasContainers ? [] : await backend.probe({ hasServers: true, building })
+  const support = ofWorkers || !backend.hasContainers ? [] : await backend.probe({ hasServers: true, building })
   for (const line of describeSkippedFaults(support, target.catalog, faults)) building.progress(line)
   const lacking = support.flatMap(({ name, state }) => (state === 'ok' ? [] : [name]))
   if (!hasData(target.system)) lacking.push('files', 'volume', 'disk-rate')
@@ -56,14 +58,10 @@ export const describeSkippedFaults = (
   support.flatMap(({ name, state, says }) => {
     if (state === 'missing') throw new EnvironmentError(says)
     if (state === 'ok') return []
-    const needing = [...faults].flatMap(([fault, { needs }]) =>
-      needs.some((need) => need === name) ? [fault] : [],
-    )
+    const needing = [...faults].flatMap(([fault, { needs }]) => (needs.some((need) => need === name) ? [fault] : []))
     const refused = needing.find((fault) => named?.includes(fault))
     if (refused !== undefined) throw new EnvironmentError(`fault ${refused} is ${says}`)
-    return named === undefined && needing.length > 0
-      ? [`leaving out ${needing.join(', ')}; ${says}`]
-      : []
+    return named === undefined && needing.length > 0 ? [`leaving out ${needing.join(', ')}; ${says}`] : []
   })
 
 /** Whether every node has a data folder, which disk faults need. */

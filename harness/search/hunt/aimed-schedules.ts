@@ -14,14 +14,21 @@ export interface SameTargetScheduleRequest {
   readonly topology: Topology
   /** All episodes end before this time, s. */
   readonly timeLimitS: number
-  /** Whether faults are chosen uniformly. Otherwise they are weighted in favour of those that have found the most bugs. */
+  /**
+   * Whether faults are chosen uniformly. Otherwise they are weighted in favour of those that have found the most bugs.
+   */
   readonly areFaultsEven: boolean
-  /** The range of fault and pause lengths in a storm (many short, overlapping faults), s. Default: `STORM_DURATIONS_S`. */
+  /**
+   * The range of fault and pause lengths in a storm (many short, overlapping faults), s. Default: `STORM_DURATIONS_S`.
+   */
   readonly stormS?: { readonly from: number; readonly to: number }
   readonly random: Random
 }
 
-/** The range of fault and pause lengths in a simulated storm (many short, overlapping faults), s. Lengths are log-uniform. */
+/**
+ * The range of fault and pause lengths in a simulated storm (many short, overlapping faults), s. Lengths are
+ * log-uniform.
+ */
 export const STORM_DURATIONS_S = { from: 0.03, to: 2.5 }
 
 interface Span {
@@ -55,8 +62,8 @@ class ScheduleBuilder {
   }
 
   /**
-   * Adds a fault that leaves the node running, and returns the node faults that may follow it. After a disk fault it prefers
-   * a power failure, which loses much data only while the disk is slow.
+   * Adds a fault that leaves the node running, and returns the node faults that may follow it. After a disk fault it
+   * prefers a power failure, which loses much data only while the disk is slow.
    */
   addDegradingFault(from: number, lengthS: number, victims: Json): readonly string[] {
     if (this.degradingFaults.length === 0) return this.stopFaults
@@ -76,9 +83,7 @@ class ScheduleBuilder {
   /** Adds a fault with this plan, unless it would end too late or the same fault is active then. */
   addPlanned(fault: string, from: number, lengthS: number, plan: Json): void {
     const [at, length] = [roundSeconds(from), roundSeconds(lengthS)]
-    const isActive = this.episodes.some(
-      (one) => one.fault === fault && one.at! < at + length && at < one.at! + one.for,
-    )
+    const isActive = this.episodes.some((one) => one.fault === fault && one.at! < at + length && at < one.at! + one.for)
     if (at + length > this.request.timeLimitS || isActive) return
     this.episodes.push({ at, for: length, fault, plan })
   }
@@ -111,8 +116,8 @@ class ScheduleBuilder {
 }
 
 /**
- * Durations for `generateDegradeAndStopSchedule` in the simulation, s: the link, disk or clock fault, each node stop, and the gaps between
- * them.
+ * Durations for `generateDegradeAndStopSchedule` in the simulation, s: the link, disk or clock fault, each node stop,
+ * and the gaps between them.
  */
 const DEGRADED_S = { from: 0.2, to: 2 }
 const STOP_S = { from: 0.03, to: 0.6 }
@@ -131,8 +136,7 @@ export const generateDegradeAndStopSchedule = (request: SameTargetScheduleReques
   const chance = random.fork('strikes')
   const builder = new ScheduleBuilder(request, chance)
   const drawNode = (): Json => [chance.pick(topology.members).name]
-  const drawVictim = (): Json =>
-    topology.hasPrimaries && chance.int(0, 1) === 0 ? 'primary' : drawNode()
+  const drawVictim = (): Json => (topology.hasPrimaries && chance.int(0, 1) === 0 ? 'primary' : drawNode())
   for (let at = builder.drawS(GAP_S); at < timeLimitS; at += builder.drawS(GAP_S)) {
     const victim = drawVictim()
     const degradedS = builder.drawS(DEGRADED_S)
@@ -149,8 +153,8 @@ export const generateDegradeAndStopSchedule = (request: SameTargetScheduleReques
 }
 
 /**
- * Durations for `generateQuorumShiftSchedule` in the simulation, s: how long a minority is unavailable, and how near its return
- * another node stops.
+ * Durations for `generateQuorumShiftSchedule` in the simulation, s: how long a minority is unavailable, and how near
+ * its return another node stops.
  */
 const UNAVAILABLE_S = { from: 0.1, to: 2 }
 const AROUND_S = 0.3
@@ -166,8 +170,8 @@ const UNAVAILABLE_PLANS: Readonly<Record<string, (targets: readonly string[]) =>
  * Tests quorum intersection. A minority is unavailable while the others carry on. Then it returns and another minority
  * becomes unavailable, and at about that moment a node in both quorums often stops.
  *
- * For example, n1 is isolated while n2 and n3 acknowledge a write. Then n1 returns, n3 is isolated, and n2 loses power. If
- * n2 had not synced the write, the new quorum of n1 and n2 does not have it.
+ * For example, n1 is isolated while n2 and n3 acknowledge a write. Then n1 returns, n3 is isolated, and n2 loses power.
+ * If n2 had not synced the write, the new quorum of n1 and n2 does not have it.
  */
 export const generateQuorumShiftSchedule = (request: SameTargetScheduleRequest): Schedule => {
   const { faults, topology, timeLimitS, random } = request
@@ -189,9 +193,7 @@ export const generateQuorumShiftSchedule = (request: SameTargetScheduleRequest):
     const change = at + awayS
     // Half of the time, add a link or disk fault, so that the node has unreplicated or unsynced writes when it stops.
     const isDegraded = chance.int(0, 1) === 0
-    const stopFaults = isDegraded
-      ? builder.addDegradingFault(at, awayS + AROUND_S, crossing)
-      : builder.stopFaults
+    const stopFaults = isDegraded ? builder.addDegradingFault(at, awayS + AROUND_S, crossing) : builder.stopFaults
     const around = Math.max(0, change + AROUND_S * (2 * chance.float() - 1))
     if (chance.int(1, 3) > 1) builder.add(stopFaults, around, builder.drawS(STOP_S), crossing)
     at += awayS + (chance.int(0, 1) === 0 ? 0 : builder.drawS(GAP_S))
@@ -204,9 +206,9 @@ const FLICKER_S = { from: 0.03, to: 0.15 }
 const MAX_FLICKERS = 4
 
 /**
- * Tests retransmission and the handling of gaps. A node's links fail a few times, too briefly for a timeout, so some of its
- * messages are lost while later ones arrive. Often the node then stops before it can resend them. In some rounds all nodes
- * restart first, so that the links fail while they reconnect.
+ * Tests retransmission and the handling of gaps. A node's links fail a few times, too briefly for a timeout, so some of
+ * its messages are lost while later ones arrive. Often the node then stops before it can resend them. In some rounds
+ * all nodes restart first, so that the links fail while they reconnect.
  */
 export const generateLinkFlapSchedule = (request: SameTargetScheduleRequest): Schedule => {
   const { faults, topology, timeLimitS, random } = request

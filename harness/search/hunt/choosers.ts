@@ -19,15 +19,14 @@ export type ChooserState = Pick<CampaignRecord, 'nextSeed' | 'guide'>
 const takeSeed = (state: ChooserState): number => state.nextSeed++ % (MAX_SEED + 1)
 
 /** Plans one run per consecutive seed. Each run depends only on its seed, so the hunt is repeatable. */
-export const createSeedOrderChooser = (
-  hunt: Hunt,
-  state: ChooserState,
-  catalog: Catalog,
-): RunChooser => ({ next: () => drawRun(hunt, takeSeed(state), catalog), learn: () => {} })
+export const createSeedOrderChooser = (hunt: Hunt, state: ChooserState, catalog: Catalog): RunChooser => ({
+  next: () => drawRun(hunt, takeSeed(state), catalog),
+  learn: () => {},
+})
 
 /**
- * The share of the budget that the systematic search has to itself, and its time after that for each second of random runs. Bugs of
- * replicated systems more often need random runs.
+ * The share of the budget that the systematic search has to itself, and its time after that for each second of random
+ * runs. Bugs of replicated systems more often need random runs.
  */
 const SHARES = {
   application: { headStart: 0.5, later: 1 },
@@ -39,22 +38,18 @@ const UNLIKELY_RANK = 2
 const RANDOM_RUN_MS = 20_000
 
 /**
- * Adds the systematic search to a chooser of random runs, where the hunt allows it. It goes first, and then the two share the time.
+ * Adds the systematic search to a chooser of random runs, where the hunt allows it. It goes first, and then the two
+ * share the time.
  * @param budgetMs the time limit of the hunt
  */
 export const withSweep = (
   chooser: RunChooser,
-  {
-    hunt,
-    catalog,
-    budgetMs,
-  }: { readonly hunt: Hunt; readonly catalog: Catalog; readonly budgetMs: number },
+  { hunt, catalog, budgetMs }: { readonly hunt: Hunt; readonly catalog: Catalog; readonly budgetMs: number },
   state: ChooserState,
 ): RunChooser => {
   if (listSweptFaults(hunt, catalog).size === 0) return chooser
   const sweep = new Sweep(hunt, catalog, state.nextSeed)
-  const share =
-    SHARES[isReplicated(hunt, catalog.systems.get(hunt.system)!) ? 'replicated' : 'application']
+  const share = SHARES[isReplicated(hunt, catalog.systems.get(hunt.system)!) ? 'replicated' : 'application']
   // The head start begins after the first run, which only records calls, and may wait minutes for its images.
   let aloneUntil = Infinity
   /** How much more time the systematic runs have had than the random ones, since its head start. */
@@ -65,8 +60,7 @@ export const withSweep = (
     ...chooser,
     next: () => {
       // A random run is long, so its time must count before it has ended.
-      const run =
-        isAlone() || leadMs < share.later * randomRuns * RANDOM_RUN_MS ? sweep.next() : undefined
+      const run = isAlone() || leadMs < share.later * randomRuns * RANDOM_RUN_MS ? sweep.next() : undefined
       if (run === undefined) randomRuns++
       return run ?? chooser.next()
     },

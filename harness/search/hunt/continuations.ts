@@ -1,6 +1,6 @@
 /**
- * Tries several continuations of a rare moment (`moments.ts`). Each repeats the calls and faults of a run up to that moment, and
- * then strikes in one of three ways:
+ * Tries several continuations of a rare moment (`moments.ts`). Each repeats the calls and faults of a run up to that
+ * moment, and then strikes in one of three ways:
  *
  * - with a fault at that very sync or request (`Fault.listPoints`);
  * - with a restart when the node has just finished, often after a slow disk has let other work overtake it;
@@ -29,8 +29,8 @@ import { withoutConflicts } from './schedules.ts'
 import type { RunChooser } from './search.ts'
 
 /**
- * The full runs before the first moment is continued, and between two moments. Continuations get about a tenth of the time, because full
- * runs have found far more bugs.
+ * The full runs before the first moment is continued, and between two moments. Continuations get about a tenth of the
+ * time, because full runs have found far more bugs.
  */
 const FULL_RUNS = { first: 16, between: 10 }
 /** The continuations of one moment. */
@@ -61,9 +61,7 @@ const listPointStrikes = (
     .map((point) => ({ point, rank: point.rank + 2 * chance.float() }))
     .toSorted((a, b) => a.rank - b.rank)
   // Each step of the node's work gets one fault before any gets a second.
-  const firsts = points.filter(
-    (one) => one === points.find(({ point }) => point.actsAt === one.point.actsAt),
-  )
+  const firsts = points.filter((one) => one === points.find(({ point }) => point.actsAt === one.point.actsAt))
   return [...new Set([...firsts, ...points])].slice(0, WAYS.points).map(({ point }) => {
     // A recovery may leave damage that only the next one meets.
     const again = point.at + point.for + 1.5 * failoverS + BURST.calls * BURST.gapS
@@ -77,11 +75,7 @@ const listPointStrikes = (
 }
 
 /** @param isAlone whether the node is slow and isolated meanwhile. Then no other node can repair what it loses */
-const planRestart = (
-  { at, node }: RecordedEventPoint,
-  request: RoundsRequest,
-  isAlone: boolean,
-): Strike => {
+const planRestart = ({ at, node }: RecordedEventPoint, request: RoundsRequest, isAlone: boolean): Strike => {
   const [start, crash] = [Math.floor(100 * at - 1) / 100, at + WORK_S]
   const plan = (names: readonly string[], targets: Json, from: number, to: number) =>
     planOneOf(names, targets, request).map((one) => ({ ...toEpisodeTimes(from, to), ...one }))
@@ -106,18 +100,16 @@ const cutEpisodes = (
     .filter(({ at = 0 }) => at <= momentS)
     .map((episode) => {
       const { at = 0, for: length } = episode
-      const conflicts = strike.filter(
-        (one) => withoutConflicts([episode, one], catalog.faults).length === 1,
-      )
-      const end = Math.min(
-        findEndOfFaults({ episodes: strike }),
-        ...conflicts.map((one) => one.at!),
-      )
+      const conflicts = strike.filter((one) => withoutConflicts([episode, one], catalog.faults).length === 1)
+      const end = Math.min(findEndOfFaults({ episodes: strike }), ...conflicts.map((one) => one.at!))
       return at + length <= end ? episode : { ...episode, for: roundToTenthMs(end - at) }
     })
     .filter((episode) => episode.for > 0)
 
-/** The run's later calls keep their order, and move into bursts: at the moment, around each fault, and after each failover. */
+/**
+ * The run's later calls keep their order, and move into bursts: at the moment, around each fault, and after each
+ * failover.
+ */
 const planCalls = (
   { recording: { calls }, at: momentS }: RecordedEventPoint,
   strike: readonly PlannedEpisode[],
@@ -178,8 +170,7 @@ export const planContinuations = (
 /** Returns a chooser that puts continuations between the runs of `others`, if the hunt has replicas on virtual time. */
 export const withContinuations = (others: RunChooser, hunt: Hunt, catalog: Catalog): RunChooser => {
   const { describeRun } = others
-  const isPossible =
-    listSweptFaults(hunt, catalog).size > 0 && isReplicated(hunt, catalog.systems.get(hunt.system)!)
+  const isPossible = listSweptFaults(hunt, catalog).size > 0 && isReplicated(hunt, catalog.systems.get(hunt.system)!)
   if (describeRun === undefined || !isPossible) return others
   const moments = new RareEventFinder()
   const agenda = new SweepQueue()
@@ -219,8 +210,7 @@ export const withContinuations = (others: RunChooser, hunt: Hunt, catalog: Catal
       const isFull = others.isSystematic?.(run) !== true
       const learning = others.learn(run, result)
       if (!isFull) return learning
-      if (result.recording && result.verdict.outcome === 'valid')
-        moments.learn(run, result.recording)
+      if (result.recording && result.verdict.outcome === 'valid') moments.learn(run, result.recording)
       if (--runsToWait <= 0) addMoment(run.seed)
       return learning
     },

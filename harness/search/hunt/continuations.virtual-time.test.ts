@@ -28,10 +28,7 @@ cpSync(join(import.meta.dirname, 'testing/compacting-kv.py'), script)
 const { signal } = new AbortController()
 const execute = (run: RunRecord): Promise<RunResult> =>
   withTempFolder((store) =>
-    runner.run(
-      { ...makeSearchJob(run), isRecorded: true },
-      { store, limits: DEFAULT_CHECK_LIMITS, signal },
-    ),
+    runner.run({ ...makeSearchJob(run), isRecorded: true }, { store, limits: DEFAULT_CHECK_LIMITS, signal }),
   )
 
 /** Shows a hunt one run without faults, again and again, until it has continued a moment of that run. */
@@ -60,11 +57,8 @@ const continueMoment = async (mode: string) => {
 
 test('continuations repeat a run up to its snapshot, and a correct store survives them all', async () => {
   const { first, results, covered } = await continueMoment('')
-  const snapshot = first.recording!.events.find(
-    (event) => event.type === 'sync' && event.file === 'snapshot.tmp',
-  )!
-  const listEarlyCalls = ({ recording }: RunResult) =>
-    recording!.calls.filter(({ endS }) => endS < snapshot.at - 0.03)
+  const snapshot = first.recording!.events.find((event) => event.type === 'sync' && event.file === 'snapshot.tmp')!
+  const listEarlyCalls = ({ recording }: RunResult) => recording!.calls.filter(({ endS }) => endS < snapshot.at - 0.03)
   expect(listEarlyCalls(first).length).toBeGreaterThan(60)
   expect(results).toHaveLength(7)
   for (const result of results) {

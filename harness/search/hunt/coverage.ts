@@ -18,13 +18,7 @@ export interface RunSummary
   extends Pick<RunRecord, 'seed' | 'workload' | 'nodes'>,
     Omit<
       Activity,
-      | 'situations'
-      | 'assertions'
-      | 'calls'
-      | 'reactions'
-      | 'episodeTimes'
-      | 'mainStartNs'
-      | 'isLeaderInferred'
+      'situations' | 'assertions' | 'calls' | 'reactions' | 'episodeTimes' | 'mainStartNs' | 'isLeaderInferred'
     > {
   readonly outcome: Outcome
   /** The simulated duration in seconds. Present only for a simulated run. */
@@ -123,20 +117,15 @@ export const describeCoverage = (coverage: Coverage): readonly string[] => {
   const more = pairs.length > PAIRS ? ` and ${pairs.length - PAIRS} more pairs` : ''
   return [
     ...[...coverage.unknown].map(
-      ([code, { count, example }]) =>
-        `${count} unknown (${code}), such as ${printableLine(example, 300)}`,
+      ([code, { count, example }]) => `${count} unknown (${code}), such as ${printableLine(example, 300)}`,
     ),
     `coverage: ${operations} operations, leader changes: ${changes}`,
     `workloads: ${formatCounts(sumCounts(runs.map(({ workload }) => ({ [workload]: 1 }))))}`,
     ...(faults.length === 0 ? [] : [`faults: ${formatCounts(faults)}`]),
-    ...(pairs.length === 0
-      ? []
-      : [`overlapping faults: ${formatCounts(pairs.slice(0, PAIRS))}${more}`]),
+    ...(pairs.length === 0 ? [] : [`overlapping faults: ${formatCounts(pairs.slice(0, PAIRS))}${more}`]),
     `situations: ${situations.size} (combinations of ${pluralize(kinds.size, isSimulated ? 'message type' : 'outcome')} ` +
       `and the active faults); last new one in run ${lastNew} of ${runs.length}`,
-    ...(coverage.sweep.length === 0
-      ? []
-      : ['searched systematically:', ...describeSweep(coverage.sweep)]),
+    ...(coverage.sweep.length === 0 ? [] : ['searched systematically:', ...describeSweep(coverage.sweep)]),
     ...describeRuleCoverage(coverage.rules),
     ...describeAssertions(coverage),
     ...coverage.functions.describe(),
@@ -184,8 +173,7 @@ type Counts = Readonly<Record<string, number>>
 const sumCounts = (some: readonly Counts[]): readonly (readonly [string, number])[] => {
   const sums = new Map<string, number>()
   for (const counts of some)
-    for (const [name, times] of Object.entries(counts))
-      sums.set(name, (sums.get(name) ?? 0) + times)
+    for (const [name, times] of Object.entries(counts)) sums.set(name, (sums.get(name) ?? 0) + times)
   return [...sums].toSorted(([, a], [, b]) => b - a)
 }
 
@@ -205,8 +193,7 @@ export const coverageToJson = ({
   const messages: Record<string, Set<string>> = {}
   for (const situation of situations) {
     messages[parseMessageKind(situation)] ??= new Set()
-    for (const fault of parseActiveFaults(situation))
-      messages[parseMessageKind(situation)]!.add(fault)
+    for (const fault of parseActiveFaults(situation)) messages[parseMessageKind(situation)]!.add(fault)
   }
   return {
     situations: situations.size,
@@ -217,8 +204,6 @@ export const coverageToJson = ({
     functions: functions.toJson(),
     faults: Object.fromEntries(sumCounts(runs.map((run) => run.faults))),
     together: Object.fromEntries(sumCounts(runs.map((run) => run.together))),
-    messages: Object.fromEntries(
-      Object.entries(messages).map(([kind, faults]) => [kind, [...faults].toSorted()]),
-    ),
+    messages: Object.fromEntries(Object.entries(messages).map(([kind, faults]) => [kind, [...faults].toSorted()])),
   }
 }

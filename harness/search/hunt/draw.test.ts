@@ -7,8 +7,7 @@ const catalog = await loadCatalog()
 
 const listDrawn = (system: string, workload: string, name: string, more: Partial<Hunt> = {}) => {
   const hunt: Hunt = { system, backend: 'sim', options: {}, timeLimitS: 1, ...more }
-  const draw = (_: unknown, seed: number) =>
-    chooseRandomOptions(hunt, workload, random(seed), catalog)[name]
+  const draw = (_: unknown, seed: number) => chooseRandomOptions(hunt, workload, random(seed), catalog)[name]
   return new Set(Array.from({ length: 60 }, draw))
 }
 

@@ -25,22 +25,19 @@ import { planRun, SIMULATED_PROGRESS_MS } from '../../run/plan.ts'
 import { hasPossiblePlan } from '../../run/schedule/generate.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import { generateEventSchedule } from './event-schedules.ts'
-import {
-  generateHuntSchedule,
-  listPossibleTemplates,
-  type ScheduleKind,
-  withoutConflicts,
-} from './schedules.ts'
+import { generateHuntSchedule, listPossibleTemplates, type ScheduleKind, withoutConflicts } from './schedules.ts'
 import { isVersionAtLeast } from './version.ts'
 
-/** The parameters that all runs of a hunt share. `faults` lists the faults to draw from; absent: all possible faults. */
+/**
+ * The parameters that all runs of a hunt share. `faults` lists the faults to draw from; absent: all possible faults.
+ */
 export interface Hunt
   extends SystemSpec,
     Partial<Omit<RunParameters, 'seed' | 'backend'>>,
     Pick<RunSpec, 'backend' | 'options'> {
   /**
-   * The length of the fault phase, s. A fault-free period is added at the end. If `quietTimeS` is set, this limit includes
-   * that period.
+   * The length of the fault phase, s. A fault-free period is added at the end. If `quietTimeS` is set, this limit
+   * includes that period.
    */
   readonly timeLimitS: number
   /** A file with the schedule of all runs. */
@@ -63,7 +60,10 @@ export const buildHuntTopology = (hunt: Hunt, system: System, nodes: number): To
 
 const MAX_FAULTS = 4
 
-/** The share of overlapping schedules that also get faults aimed at messages, in the simulation and for programs on virtual time. */
+/**
+ * The share of overlapping schedules that also get faults aimed at messages, in the simulation and for programs on
+ * virtual time.
+ */
 const AIMED_SHARE = 0.5
 
 const SMALLER = 3
@@ -74,8 +74,8 @@ const LOW_RATE = 30
 const OPERATION_TIMEOUT_MS = 2000
 
 /**
- * The range of fault lengths for storms of real processes, s. Faults are longer because real systems take seconds to elect a
- * leader.
+ * The range of fault lengths for storms of real processes, s. Faults are longer because real systems take seconds to
+ * elect a leader.
  */
 const REAL_STORM_S = { from: 0.5, to: 6 }
 
@@ -96,17 +96,17 @@ export const possibleFaults = (
   return [...catalog.faults].flatMap(([name, { needs, harm, isOnlyIfNamed }]: [string, Fault]) => {
     const isUsual = !isOnlyIfNamed && (harm !== 'deletes-data' || mayLoseData)
     const isWanted = (isUsual || named.includes(name)) && !withoutFaults.includes(name)
-    return isWanted && needs.every((need) => abilities.has(need)) && hasAll(system, needs)
-      ? [name]
-      : []
+    return isWanted && needs.every((need) => abilities.has(need)) && hasAll(system, needs) ? [name] : []
   })
 }
 
 const hasAll = (system: System, needs: readonly string[]): boolean =>
-  !needs.some((need) => need === 'membership' || need === 'spare') ||
-  system.membership !== undefined
+  !needs.some((need) => need === 'membership' || need === 'spare') || system.membership !== undefined
 
-/** Whether the user has specified the schedule with a plan, a template, a fault interval or short forms, as for a single test. */
+/**
+ * Whether the user has specified the schedule with a plan, a template, a fault interval or short forms, as for a single
+ * test.
+ */
 export const hasUserSchedule = (hunt: Hunt): boolean =>
   (hunt.planFile ?? hunt.template ?? hunt.faultIntervalS ?? hunt.shortForms) !== undefined
 
@@ -146,8 +146,7 @@ const drawFaults = (
   { nodes, faults, seed }: Pick<Configuration, 'nodes' | 'faults'> & { readonly seed: number },
   catalog: Catalog,
 ): Pick<RunSpec, 'schedule' | 'lenientFaults'> => {
-  if (hunt.timeLimitS <= 0)
-    throw new UsageError(`quiet time ${hunt.quietTimeS} s: must be less than the time limit`)
+  if (hunt.timeLimitS <= 0) throw new UsageError(`quiet time ${hunt.quietTimeS} s: must be less than the time limit`)
   const system = requirePlugIn('system', catalog.systems, hunt.system)
   const topology = buildHuntTopology(hunt, system, nodes)
   const chance = random(seed).fork('hunt')
@@ -174,8 +173,7 @@ const drawFaults = (
   }
   const canAim = !isReal || (isProgram && isDeterministic)
   const isAimed = canAim && overlaps && chance.fork('aim').float() < AIMED_SHARE
-  const drawn =
-    (isAimed && generateEventSchedule(request, !isReal)) || generateHuntSchedule(request)
+  const drawn = (isAimed && generateEventSchedule(request, !isReal)) || generateHuntSchedule(request)
   return {
     schedule: isReal ? fitContainers(drawn, hunt, catalog) : drawn,
     // Tolerate faults that have no effect, because overlapping faults may cancel each other.
@@ -184,14 +182,10 @@ const drawFaults = (
 }
 
 /**
- * Drops episodes that conflict or that this host cannot inject. If it cannot inject one, episodes with triggers are dropped
- * too, because they may wait for that episode.
+ * Drops episodes that conflict or that this host cannot inject. If it cannot inject one, episodes with triggers are
+ * dropped too, because they may wait for that episode.
  */
-const fitContainers = (
-  schedule: Schedule,
-  { abilities = [] }: Hunt,
-  { faults }: Catalog,
-): Schedule => {
+const fitContainers = (schedule: Schedule, { abilities = [] }: Hunt, { faults }: Catalog): Schedule => {
   const { episodes } = schedule
   const isPossible = (episode: PlannedEpisode): boolean =>
     Object.values(listRequiredAbilities({ episodes: [episode] }, faults))
@@ -204,8 +198,8 @@ const fitContainers = (
 }
 
 /**
- * Generates an endless series of shorter runs with fewer operations, which are easier to understand. Two in three keep the
- * workload and one in three also keeps the options, because the anomaly may depend on them.
+ * Generates an endless series of shorter runs with fewer operations, which are easier to understand. Two in three keep
+ * the workload and one in three also keeps the options, because the anomaly may depend on them.
  */
 export const generateSmallerRuns = function* (
   hunt: Hunt,
@@ -234,9 +228,7 @@ const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog): Configur
   const system = requirePlugIn('system', catalog.systems, hunt.system)
   const supported = hunt.workload === undefined ? supportedWorkloads(system, catalog, hunt) : []
   const workloads =
-    supported.length > 0
-      ? supported
-      : [hunt.workload ?? findDefaultWorkload(hunt.system, system, catalog, hunt)]
+    supported.length > 0 ? supported : [hunt.workload ?? findDefaultWorkload(hunt.system, system, catalog, hunt)]
   const faults = hunt.faults ?? possibleFaults(hunt, system, catalog)
   // Only simulations vary the cluster size. Large real clusters start slowly, and a compose file fixes the size.
   const usual = backends[hunt.backend].isInMemory ? system.sizes.allowed : [system.sizes.default]
@@ -256,26 +248,19 @@ const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog): Configur
   })
   const drawn = fc.sample(configuration, { seed, numRuns: 1 })[0]!
   if (!testsProgram(hunt)) return drawn
-  // Put a client on every node. A split brain is visible only with clients on both sides, and a program gets too few runs to
-  // rely on luck.
+  // Put a client on every node. A split brain is visible only with clients on both sides, and a program gets too few
+  // runs to rely on luck.
   return { ...drawn, placement: 'spread', concurrency: Math.max(drawn.concurrency, drawn.nodes) }
 }
 
 /** The user's options, and random values for the others that a hunt varies. */
-export const chooseRandomOptions = (
-  hunt: Hunt,
-  workload: string,
-  chance: Random,
-  catalog: Catalog,
-): OptionTexts => {
+export const chooseRandomOptions = (hunt: Hunt, workload: string, chance: Random, catalog: Catalog): OptionTexts => {
   const system = requirePlugIn('system', catalog.systems, hunt.system)
   const chosen = requirePlugIn('workload', catalog.workloads, workload)
   const known = { ...chosen.options, ...system.options }
   const drawn = Object.entries(known).flatMap(([name, option]) => {
     if (option.drawn === undefined || !isVersionAtLeast(hunt, option.drawnSince, catalog)) return []
-    return [
-      [name, formatOption(option, chance.fork(name).pick<OptionValue>(option.drawn))] as const,
-    ]
+    return [[name, formatOption(option, chance.fork(name).pick<OptionValue>(option.drawn))] as const]
   })
   const options = { ...Object.fromEntries(drawn), ...hunt.options }
   // Planning the run reports a workload for which the system has no client.
@@ -294,16 +279,9 @@ const SCHEDULE_KINDS = {
   turns: 1,
 } as const
 
-const drawScheduleKind = (
-  hunt: Hunt,
-  topology: Topology,
-  chance: Random,
-  catalog: Catalog,
-): ScheduleKind => {
+const drawScheduleKind = (hunt: Hunt, topology: Topology, chance: Random, catalog: Catalog): ScheduleKind => {
   const kinds = Object.entries(SCHEDULE_KINDS) as [keyof typeof SCHEDULE_KINDS, number][]
-  const kind = chance.pick(
-    kinds.flatMap(([name, count]) => Array(count).fill(name) as (typeof name)[]),
-  )
+  const kind = chance.pick(kinds.flatMap(([name, count]) => Array(count).fill(name) as (typeof name)[]))
   if (kind !== 'template') return kind
   const system = requirePlugIn('system', catalog.systems, hunt.system)
   const faults = hunt.faults ?? possibleFaults(hunt, system, catalog)

@@ -1,7 +1,7 @@
 /**
- * Aims faults at the events of a real system. A rare log line marks a rare state, such as a snapshot that is being installed or
- * an election that was just won. So a run repeats the faults that led to such a line, and hits the node that logs it. Leader
- * changes and acknowledgements serve as triggers too.
+ * Aims faults at the events of a real system. A rare log line marks a rare state, such as a snapshot that is being
+ * installed or an election that was just won. So a run repeats the faults that led to such a line, and hits the node
+ * that logs it. Leader changes and acknowledgements serve as triggers too.
  */
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { RunRecord } from '../../../results/run.ts'
@@ -36,14 +36,12 @@ export class EventFaultPlanner {
   /** Remembers the events of a run, if further faults are safe at any moment of its schedule. */
   learn(run: RunRecord, activity: Partial<Activity>, faults: ReadonlyMap<string, Fault>): void {
     const isSafe = run.schedule.episodes.every(
-      ({ fault, when }) =>
-        when === undefined && (STRIKES.includes(fault) || faults.get(fault)!.acts === 'links'),
+      ({ fault, when }) => when === undefined && (STRIKES.includes(fault) || faults.get(fault)!.acts === 'links'),
     )
     const parent = { run, activity }
     if (isSafe) this.last = parent
     for (const [phrase, lines] of Object.entries(activity.reactions?.phrases ?? {})) {
-      const known =
-        this.phrases.get(phrase) ?? (isSafe ? { parent, lines: 0, tries: 0 } : undefined)
+      const known = this.phrases.get(phrase) ?? (isSafe ? { parent, lines: 0, tries: 0 } : undefined)
       if (known === undefined) continue
       this.phrases.set(phrase, { ...known, lines: known.lines + lines, ...(isSafe && { parent }) })
     }
@@ -53,9 +51,7 @@ export class EventFaultPlanner {
   planNext(
     describeRun: (parent: RunRecord) => ScenarioRequest,
   ): { readonly parent: RunRecord; readonly episodes: PlannedEpisode[] } | undefined {
-    const [rarest] = [...this.phrases].toSorted(
-      ([, a], [, b]) => a.lines * 4 ** a.tries - b.lines * 4 ** b.tries,
-    )
+    const [rarest] = [...this.phrases].toSorted(([, a], [, b]) => a.lines * 4 ** a.tries - b.lines * 4 ** b.tries)
     if (rarest !== undefined) rarest[1].tries++
     const parent = rarest?.[1].parent ?? this.last
     if (parent === undefined) return undefined
@@ -88,10 +84,7 @@ const planStrikes = (
     phrase === undefined ? [] : strike({ on: 'log', pattern: phrase, node: name }, [name]),
   )
   if (leaderChanges > 0 && random.int(0, 1) === 0)
-    return [
-      ...atLine,
-      ...strike({ on: 'leader-change', nth: random.int(1, leaderChanges) }, 'primary'),
-    ]
+    return [...atLine, ...strike({ on: 'leader-change', nth: random.int(1, leaderChanges) }, 'primary')]
   const ok = random.int(1, Math.max(1, Math.floor(operations / 2)))
   return [...atLine, ...strike({ after: { ok } }, 'all', ['kill', 'lose-unsynced'])]
 }

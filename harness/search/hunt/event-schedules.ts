@@ -1,8 +1,9 @@
 /**
- * Adds faults that are aimed at messages to a timed schedule. Some bugs need a fault within one sync, or between two messages of
- * an election. A fault at a random time hits such a moment once in thousands of tries.
+ * Adds faults that are aimed at messages to a timed schedule. Some bugs need a fault within one sync, or between two
+ * messages of an election. A fault at a random time hits such a moment once in thousands of tries.
  *
- * The timed faults cause elections and recoveries, and the aimed faults wait for the rare messages of those. They know no protocol.
+ * The timed faults cause elections and recoveries, and the aimed faults wait for the rare messages of those. They know
+ * no protocol.
  */
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { MessageTrigger, PlannedEpisode, Schedule } from '../../../results/schedule.ts'
@@ -14,12 +15,7 @@ import { generateHuntSchedule, type HuntScheduleRequest } from './schedules.ts'
 const POWER_FAILURE = 'lose-unsynced'
 
 /** The faults that can be aimed, each as often as it is to be drawn. */
-const AIMED_FAULTS = [
-  ...Array<string>(6).fill(POWER_FAILURE),
-  ...Array<string>(3).fill('partition'),
-  'pause',
-  'kill',
-]
+const AIMED_FAULTS = [...Array<string>(6).fill(POWER_FAILURE), ...Array<string>(3).fill('partition'), 'pause', 'kill']
 
 /** The faults that can take the other end of the message away. Healing a kill would also restart the first node. */
 const PEER_FAULTS = ['pause', 'partition']
@@ -36,10 +32,7 @@ const MAX_NTH = 8
  * Generates a timed schedule with aimed faults. Undefined if none of the request's faults can be aimed.
  * @param seesWrites whether the backend knows if a node has unsynced writes
  */
-export const generateEventSchedule = (
-  request: HuntScheduleRequest,
-  seesWrites: boolean,
-): Schedule | undefined => {
+export const generateEventSchedule = (request: HuntScheduleRequest, seesWrites: boolean): Schedule | undefined => {
   const { faults, topology, timeLimitS } = request
   const chance = request.random.fork('events')
   const possible = AIMED_FAULTS.filter((name) => faults.has(name))
@@ -70,7 +63,10 @@ export const generateEventSchedule = (
   return { episodes: [...timed, ...aimed].toSorted((a, b) => a.at! - b.at!) }
 }
 
-/** A power failure matters only while there are unsynced writes. Any other fault on a common message is like a timed one. */
+/**
+ * A power failure matters only while there are unsynced writes. Any other fault on a common message is like a timed
+ * one.
+ */
 const drawSelector = (needsWrites: boolean, chance: Random): MessageTrigger => {
   if (!needsWrites) return { on: chance.pick(['send', 'receive'] as const), rare: true }
   const on = chance.pick(['send', 'receive', 'receive'] as const)
@@ -106,5 +102,4 @@ const drawWindows = (
   }
 }
 
-const drawLogUniform = ({ from, to }: typeof WINDOW_S, chance: Random): number =>
-  from * (to / from) ** chance.float()
+const drawLogUniform = ({ from, to }: typeof WINDOW_S, chance: Random): number => from * (to / from) ** chance.float()

@@ -24,13 +24,18 @@ export class FailoverTime {
     return Math.max(SHORTEST_S, sorted[Math.floor(0.75 * sorted.length)] ?? ASSUMED_S)
   }
 
-  /** By how much to stretch a random schedule. It is an integer, so that episodes that touch still do so after rounding. */
+  /**
+   * By how much to stretch a random schedule. It is an integer, so that episodes that touch still do so after rounding.
+   */
   get factor(): number {
     return Math.min(MAX_FACTOR, Math.ceil(this.seconds / SUITED_S))
   }
 }
 
-/** Multiplies all times by `factor`, and cuts the schedule off at the time limit. A schedule with triggers stays as it is. */
+/**
+ * Multiplies all times by `factor`, and cuts the schedule off at the time limit. A schedule with triggers stays as it
+ * is.
+ */
 export const stretchEpisodes = (
   episodes: readonly PlannedEpisode[],
   factor: number,

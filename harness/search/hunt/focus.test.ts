@@ -3,8 +3,7 @@ import { FocusChooser } from './focus.ts'
 
 test('a fifth of the runs reuse the configuration of a late run that reached a new situation', () => {
   const chooser = new FocusChooser()
-  const chooseMany = () =>
-    Array.from({ length: 100 }, (_, seed) => chooser.choose(seed) ?? []).flat()
+  const chooseMany = () => Array.from({ length: 100 }, (_, seed) => chooser.choose(seed) ?? []).flat()
   const usual = { workload: 'set', nodes: 3, faults: ['kill', 'pause'] }
   for (let run = 0; run < 60; run++) chooser.learn(usual, ['kill: vote', 'pause: vote'])
   chooser.learn(usual, ['kill+pause: vote'])

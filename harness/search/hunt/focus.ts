@@ -1,7 +1,7 @@
 /**
- * Guides a simulated hunt. The first runs are all random. A later run that still reaches a new situation (a message type
- * during a fault) probably has a rare combination of workload, nodes and faults, so some of the following runs reuse that
- * combination.
+ * Guides a simulated hunt. The first runs are all random. A later run that still reaches a new situation (a message
+ * type during a fault) probably has a rare combination of workload, nodes and faults, so some of the following runs
+ * reuse that combination.
  */
 
 import { random } from '../../base/random.ts'
@@ -19,13 +19,15 @@ const ONE_IN = 5
 export class FocusChooser {
   private readonly promising: InheritedParameters[] = []
   /**
-   * The (fault, message type) pairs seen so far. Whole combinations of faults are not tracked, because nearly every run has
-   * a new one.
+   * The (fault, message type) pairs seen so far. Whole combinations of faults are not tracked, because nearly every run
+   * has a new one.
    */
   private readonly seen = new Set<string>()
   private runs = 0
 
-  /** Returns the parameters that this seed's run inherits from an earlier run, or undefined if the run is fully random. */
+  /**
+   * Returns the parameters that this seed's run inherits from an earlier run, or undefined if the run is fully random.
+   */
   choose(seed: number): InheritedParameters | undefined {
     if (seed % ONE_IN !== 0 || this.promising.length === 0) return undefined
     return random(seed).fork('focus').pick(this.promising)
@@ -34,8 +36,7 @@ export class FocusChooser {
   learn(focus: InheritedParameters, situations: readonly string[]): void {
     const before = this.seen.size
     for (const situation of situations)
-      for (const fault of parseActiveFaults(situation))
-        this.seen.add(`${fault} ${parseMessageKind(situation)}`)
+      for (const fault of parseActiveFaults(situation)) this.seen.add(`${fault} ${parseMessageKind(situation)}`)
     if (++this.runs > FIRST_RUNS && this.seen.size > before) this.promising.push(focus)
   }
 }

@@ -20,9 +20,7 @@ const seeds = Array.from({ length: 30 }, (_, nth) => nth + 1)
 test('a hunt in containers draws only faults that the machine supports', () => {
   const guide = new CoverageGuide(target, catalog)
   const runs = seeds.map((seed) => guide.planNext(seed))
-  const needs = runs.flatMap(({ faults }) =>
-    faults.flatMap((name) => catalog.faults.get(name)!.needs),
-  )
+  const needs = runs.flatMap(({ faults }) => faults.flatMap((name) => catalog.faults.get(name)!.needs))
   expect([...new Set(needs)].toSorted()).toEqual(['partition', 'processes', 'reset'])
   expect(new Set(runs.map(({ workload }) => workload)).size).toBeGreaterThan(3)
 })
@@ -73,9 +71,7 @@ const onVirtualTime: Hunt = {
 test("a hunt deletes the data of a user's system only if the user allows it", () => {
   const own: Hunt = { ...target, abilities: Object.keys(abilities), userSystem: './mine.ts' }
   const listDeleting = (hunt: Hunt, system = etcd) =>
-    possibleFaults(hunt, system, catalog).filter(
-      (name) => catalog.faults.get(name)!.harm === 'deletes-data',
-    )
+    possibleFaults(hunt, system, catalog).filter((name) => catalog.faults.get(name)!.harm === 'deletes-data')
   expect(listDeleting(own, { ...etcd, spareDisks: 0 })).toEqual([])
   const { spareDisks: _, ...silent } = etcd
   expect(listDeleting(own, silent)).toEqual([])
@@ -94,18 +90,15 @@ test('the first runs try each fault once', () => {
   expect(episodes.find(({ fault }) => fault === 'lose-unsynced')?.plan).toEqual({ targets: 'all' })
 })
 
-test.each([1, 101, 201])(
-  '24 runs try every workload, and each with both values of an option (seed %i)',
-  (first) => {
-    const guide = new CoverageGuide({ ...target, abilities: Object.keys(abilities) }, catalog)
-    const runs = seeds.slice(0, 24).map((_, nth) => guide.planNext(first + nth))
-    expect(runs[0]!.workload).toBe('register')
-    for (const name of supportedWorkloads(etcd, catalog)) {
-      const own = runs.filter(({ workload }) => workload === name)
-      expect(new Set(own.map(({ options }) => options['compaction-batch'])).size, name).toBe(2)
-    }
-  },
-)
+test.each([1, 101, 201])('24 runs try every workload, and each with both values of an option (seed %i)', (first) => {
+  const guide = new CoverageGuide({ ...target, abilities: Object.keys(abilities) }, catalog)
+  const runs = seeds.slice(0, 24).map((_, nth) => guide.planNext(first + nth))
+  expect(runs[0]!.workload).toBe('register')
+  for (const name of supportedWorkloads(etcd, catalog)) {
+    const own = runs.filter(({ workload }) => workload === name)
+    expect(new Set(own.map(({ options }) => options['compaction-batch'])).size, name).toBe(2)
+  }
+})
 
 test.each([true, false])('a slow failover makes faults longer (open time limit: %s)', (isOpen) => {
   const planSecond = (failoversS: number[]) => {
@@ -129,9 +122,7 @@ test('a run aims at the node that logs the rarest phrase', () => {
     pattern: 'applying snapshot',
     plan: { targets: [aimed[0]!.node] },
   })
-  expect(new Set(aimed.map(({ pattern }) => pattern))).toEqual(
-    new Set(['applying snapshot', 'became leader']),
-  )
+  expect(new Set(aimed.map(({ pattern }) => pattern))).toEqual(new Set(['applying snapshot', 'became leader']))
 })
 
 test('some runs pause the leader for longer than a failover, while its clients are idle', () => {
@@ -147,11 +138,7 @@ test('some runs pause the leader for longer than a failover, while its clients a
 
 test('an option is drawn only for versions that accept its values', () => {
   const drawBatches = (systemVersion: string) =>
-    new Set(
-      seeds.map(
-        (seed) => drawRun({ ...target, systemVersion }, seed, catalog).options['compaction-batch'],
-      ),
-    )
+    new Set(seeds.map((seed) => drawRun({ ...target, systemVersion }, seed, catalog).options['compaction-batch']))
   expect(drawBatches('3.3.25')).toEqual(new Set(['1000']))
   expect(drawBatches('3.5')).toEqual(new Set(['1000', '50']))
 })

@@ -4,12 +4,14 @@
  *
  * - The first runs try each fault once (`survey.ts`), and take turns with scenarios and with random runs.
  * - Each run gets the workload and the options that have been tried least (`variety.ts`).
- * - Scenarios aim at situations that random faults rarely produce (`scenarios.ts`). Later runs also aim at events that earlier
- *   runs have shown (`event-faults.ts`).
- * - As in a coverage-guided fuzzer, some runs mutate the schedule of an earlier run that showed something new: an error, a log
- *   warning or a leader change that had not been seen under that combination of faults.
- * - Many runs of a replicated system consist of rounds, each with a failover and a fault that exploits it (`rounds.ts`).
- * - The faults follow what the hunt learns: the leader, the time of a failover, and whether nodes keep files (`knowledge.ts`).
+ * - Scenarios aim at situations that random faults rarely produce (`scenarios.ts`). Later runs also aim at events that
+ *   earlier runs have shown (`event-faults.ts`).
+ * - As in a coverage-guided fuzzer, some runs mutate the schedule of an earlier run that showed something new: an
+ *   error, a log warning or a leader change that had not been seen under that combination of faults.
+ * - Many runs of a replicated system consist of rounds, each with a failover and a fault that exploits it
+ *   (`rounds.ts`).
+ * - The faults follow what the hunt learns: the leader, the time of a failover, and whether nodes keep files
+ *   (`knowledge.ts`).
  */
 
 import { testsProgram } from '../../../results/backends.ts'
@@ -41,7 +43,9 @@ import { PairwiseSampler } from './variety.ts'
 /** The kinds of runs after the first ones, in turn. A kind that is not possible gives way to a random run. */
 const TURNS = ['scenario', 'random', 'events', 'scenario', 'random', 'variant'] as const
 
-/** Surveys and scenarios depend on the order of events and not on load, so they use a cheap rate; operations per second. */
+/**
+ * Surveys and scenarios depend on the order of events and not on load, so they use a cheap rate; operations per second.
+ */
 const PLANNED_RATE = 30
 /** On virtual time, a run costs as much as its calls. */
 const MAX_VIRTUAL_RATE = 50
@@ -81,8 +85,8 @@ export class CoverageGuide {
   }
 
   /**
-   * What a later session needs in order to go on, and not to start with the same survey, scenario and workload again. It
-   * contains no runs: those may not suit the next session's configuration, so each session collects its own to vary.
+   * What a later session needs in order to go on, and not to start with the same survey, scenario and workload again.
+   * It contains no runs: those may not suit the next session's configuration, so each session collects its own to vary.
    */
   get memory(): GuideMemory {
     return {
@@ -94,8 +98,8 @@ export class CoverageGuide {
   }
 
   /**
-   * Continues an earlier session. The survey still tries the faults that this session adds. The memory is untrusted input,
-   * so its names are only compared, and never become part of a run.
+   * Continues an earlier session. The survey still tries the faults that this session adds. The memory is untrusted
+   * input, so its names are only compared, and never become part of a run.
    */
   restore({ counts, surveyed, workloads, failoversS }: GuideMemory): void {
     Object.assign(this.counts, counts)
@@ -127,11 +131,7 @@ export class CoverageGuide {
   }
 
   /** Remembers how the system reacted to a run, and the run itself if it showed new situations. */
-  learn(
-    run: RunRecord,
-    activity: Pick<Activity, 'situations'> & Partial<Activity>,
-    recording?: Recording,
-  ): void {
+  learn(run: RunRecord, activity: Pick<Activity, 'situations'> & Partial<Activity>, recording?: Recording): void {
     const fresh = activity.situations.filter((situation) => !this.seen.has(situation))
     for (const situation of fresh) this.seen.add(situation)
     if (fresh.length > 0) this.parents.push(run)
@@ -178,10 +178,7 @@ export class CoverageGuide {
       this.knowledge.isReplicated &&
       backends[this.hunt.backend].isDeterministic
     const workload = this.variety.chooseWorkload()
-    return this.planWith(
-      { ...(savesCalls && { load: 'bursts' }), episodes },
-      { workload, nodes, seed },
-    )
+    return this.planWith({ ...(savesCalls && { load: 'bursts' }), episodes }, { workload, nodes, seed })
   }
 
   private planScenario(seed: number): RunRecord | undefined {
@@ -299,12 +296,7 @@ const hasPerformanceGoals = (hunt: Hunt): boolean =>
 const MAX_ATTEMPTS = 5
 
 /** The same run with slightly different faults; undefined if no variant is possible. */
-const varyFaults = (
-  parent: RunRecord,
-  seed: number,
-  hunt: Hunt,
-  catalog: Catalog,
-): RunRecord | undefined => {
+const varyFaults = (parent: RunRecord, seed: number, hunt: Hunt, catalog: Catalog): RunRecord | undefined => {
   const { workload, nodes, schedule } = parent
   const other = drawRun({ ...hunt, workload, nodes }, seed, catalog)
   for (let draw = 1; draw <= MAX_ATTEMPTS; draw++) {
@@ -312,10 +304,7 @@ const varyFaults = (
     const mixed = mixEpisodes(schedule.episodes, other.schedule.episodes, chance)
     const episodes = withoutConflicts(mixed, catalog.faults)
     try {
-      return planRun(
-        { ...parent, seed, schedule: { ...schedule, episodes: [...episodes] } },
-        catalog,
-      )
+      return planRun({ ...parent, seed, schedule: { ...schedule, episodes: [...episodes] } }, catalog)
     } catch (error) {
       if (!(error instanceof UsageError)) throw error
     }

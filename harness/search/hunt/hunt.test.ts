@@ -146,8 +146,7 @@ describe('a parameter that the user gives', () => {
   test('chooses the schedule, if it is a template', () => {
     const { faults: _, ...open } = raft
     const hunt = { ...open, template: 'kill-all-quickly', timeLimitS: 30 }
-    for (let seed = 1; seed <= 5; seed++)
-      expect(drawRun(hunt, seed, catalog).faults).toEqual(['kill'])
+    for (let seed = 1; seed <= 5; seed++) expect(drawRun(hunt, seed, catalog).faults).toEqual(['kill'])
   })
 
   test('keeps faults out of the quiet time', () => {

@@ -8,9 +8,7 @@ import { type RunChooser, Search, type SearchOptions } from './search.ts'
 export interface HuntOptions extends SearchOptions {
   readonly chooser: RunChooser
   /** Executes the runs to the end of the budget, and returns its own reasons why the hunt is not valid. */
-  readonly campaign?:
-    | { readonly search: Search; run(chooser: RunChooser): Promise<readonly Reason[]> }
-    | undefined
+  readonly campaign?: { readonly search: Search; run(chooser: RunChooser): Promise<readonly Reason[]> } | undefined
   readonly expect?: string | undefined
   /** Called after each run. */
   readonly onProgress?: (coverage: Coverage) => void

@@ -14,21 +14,17 @@ import { FailoverTime } from './failover.ts'
 /** What a hunt may do to a program that keeps its state on disk. */
 export const RESTART_ABILITIES = ['processes', 'volume', 'breakpoint', 'disk-rate']
 
-/** Whether a system consists of three or more replicas, as opposed to an application with its services, or a single server. */
-export const isReplicated = (
-  { nodes }: Hunt,
-  { members, sizes, dependencies = [] }: System,
-): boolean => {
+/**
+ * Whether a system consists of three or more replicas, as opposed to an application with its services, or a single
+ * server.
+ */
+export const isReplicated = ({ nodes }: Hunt, { members, sizes, dependencies = [] }: System): boolean => {
   const all = members(nodes ?? sizes.default)
   const replicas = listReplicas(all)
   const isReplica = (group: string): boolean =>
-    all.some(
-      ({ name, role, service }) => replicas.includes(name) && [role, service].includes(group),
-    )
+    all.some(({ name, role, service }) => replicas.includes(name) && [role, service].includes(group))
   // Replicas may wait for each other at their start. The workers of an application wait for a database.
-  return (
-    replicas.length >= 3 && dependencies.every(({ from, to }) => !isReplica(from) || isReplica(to))
-  )
+  return replicas.length >= 3 && dependencies.every(({ from, to }) => !isReplica(from) || isReplica(to))
 }
 
 export class LearnedSystemFacts {
@@ -46,8 +42,7 @@ export class LearnedSystemFacts {
   ) {
     const nodes = given.nodes ?? system.sizes.default
     this.isReplicated = isReplicated(given, system)
-    this.canInferLeader =
-      this.isReplicated && buildRunTopology(system, { ...given, nodes }).canInferLeader === true
+    this.canInferLeader = this.isReplicated && buildRunTopology(system, { ...given, nodes }).canInferLeader === true
   }
 
   /** The hunt with what is known now. Until a run has shown otherwise, replicas are taken to have a leader. */
@@ -63,23 +58,16 @@ export class LearnedSystemFacts {
   }
 
   get needsRecording(): boolean {
-    return (
-      this.files === undefined &&
-      testsProgram(this.given) &&
-      backends[this.given.backend].recordsEvents === true
-    )
+    return this.files === undefined && testsProgram(this.given) && backends[this.given.backend].recordsEvents === true
   }
 
   learn(run: RunRecord, activity: Partial<Activity>, recording?: Recording): void {
     this.failover.add(activity.reactions?.failoversS ?? [])
     if ((activity.operations ?? 0) === 0) return
-    if (aimsAtLeader(run.schedule))
-      this.leaders[activity.leaderChanges === undefined ? 'unseen' : 'seen']++
+    if (aimsAtLeader(run.schedule)) this.leaders[activity.leaderChanges === undefined ? 'unseen' : 'seen']++
     if (recording === undefined || !this.needsRecording) return
     // Files that are never synced may be mere logs. Such a program does not promise to survive a restart.
-    const hasWritten = recording.events.some(
-      (one) => one.type === 'unsynced' && one.changes.length > 0,
-    )
+    const hasWritten = recording.events.some((one) => one.type === 'unsynced' && one.changes.length > 0)
     const hasSynced = recording.events.some(({ type }) => type === 'sync')
     this.files = hasSynced ? 'synced' : hasWritten ? 'unsynced' : 'none'
   }
@@ -92,9 +80,7 @@ export class LearnedSystemFacts {
     const outage = hasLeader ? 'a failover takes' : 'a fault stops the service for'
     return [
       ...(isInferred ? [`the traffic shows ${hasLeader ? 'a' : 'no'} leader`] : []),
-      ...(failover.measuredS.length > 0
-        ? [`${outage} about ${failover.seconds.toFixed(1)} s`]
-        : []),
+      ...(failover.measuredS.length > 0 ? [`${outage} about ${failover.seconds.toFixed(1)} s`] : []),
       ...(files === undefined || this.given.faults !== undefined ? [] : [FILES[files]]),
     ]
   }
@@ -102,7 +88,6 @@ export class LearnedSystemFacts {
 
 const FILES = {
   none: 'the nodes keep no files in $SCHISM_DATA, so they were not restarted',
-  unsynced:
-    'the nodes never sync their files, so they were not restarted (--faults kill does that)',
+  unsynced: 'the nodes never sync their files, so they were not restarted (--faults kill does that)',
   synced: 'the nodes sync files, so they also got restarts and disk faults',
 }

@@ -1,6 +1,7 @@
 /**
- * Finds the rare moments of a replicated system in recorded runs: a sync of a file that it seldom syncs, or a request that its nodes
- * send only around faults. Snapshots, their transfer, compactions and votes all look like that, whatever the system calls them.
+ * Finds the rare moments of a replicated system in recorded runs: a sync of a file that it seldom syncs, or a request
+ * that its nodes send only around faults. Snapshots, their transfer, compactions and votes all look like that, whatever
+ * the system calls them.
  */
 import type { RunRecord } from '../../../results/run.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
@@ -47,7 +48,10 @@ const nameEvent = (event: RecordedEvent, replicas: readonly string[]) => {
   return undefined
 }
 
-/** A node writes a snapshot in the same way whether it has taken or received it. Only the faults around it tell these apart. */
+/**
+ * A node writes a snapshot in the same way whether it has taken or received it. Only the faults around it tell these
+ * apart.
+ */
 const nameContext = (episodes: readonly PlannedEpisode[], time: number): string => {
   const ends = episodes
     .filter(({ at = 0, fault }) => at <= time && fault !== 'slow')
@@ -56,7 +60,10 @@ const nameContext = (episodes: readonly PlannedEpisode[], time: number): string 
   return ends.some((end) => time < end) ? 'during a fault' : CALM
 }
 
-/** Whether a run can be cut at this time. The episodes before it must have known times, and none may still wait for its event. */
+/**
+ * Whether a run can be cut at this time. The episodes before it must have known times, and none may still wait for its
+ * event.
+ */
 const canCut = (episodes: readonly PlannedEpisode[], time: number): boolean =>
   episodes.every(({ at, for: length, aim, until }) => {
     if (at === undefined || until !== undefined) return false
@@ -90,8 +97,8 @@ export class RareEventFinder {
   }
 
   /**
-   * Returns a moment of the rare kind that has been taken least often. Syncs go before requests, which vary far more. Early moments go
-   * before late ones, because each continuation repeats schism's own part of the beginning.
+   * Returns a moment of the rare kind that has been taken least often. Syncs go before requests, which vary far more.
+   * Early moments go before late ones, because each continuation repeats schism's own part of the beginning.
    */
   take(random: Random): RecordedEventPoint | undefined {
     const rank = ({ kind, name, type, at, run }: Candidate): number =>
@@ -104,16 +111,13 @@ export class RareEventFinder {
       .filter((one) => this.isRare(one))
       .toSorted((a, b) => rank(a) - rank(b))
     if (best === undefined) return undefined
-    for (const key of [best.kind, best.name, best.type])
-      this.tries.set(key, (this.tries.get(key) ?? 0) + 1)
+    for (const key of [best.kind, best.name, best.type]) this.tries.set(key, (this.tries.get(key) ?? 0) + 1)
     return best
   }
 
   private isRare({ name, type }: Candidate): boolean {
     if (this.count(name) > RARE_SHARE * this.count(type)) return false
-    return (
-      type === 'sync' || (this.count(name) >= MIN_REQUESTS && this.count(`${name}, ${CALM}`) === 0)
-    )
+    return type === 'sync' || (this.count(name) >= MIN_REQUESTS && this.count(`${name}, ${CALM}`) === 0)
   }
 
   private count(key: string): number {

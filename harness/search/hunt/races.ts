@@ -1,6 +1,7 @@
 /**
- * The runs of a hunt that look for data races. Only a run shows whether a node has threads of native code, so these runs begin
- * after the first one that has seen any. Each has busy clients and one fault, `preempt`, from its start to its end.
+ * The runs of a hunt that look for data races. Only a run shows whether a node has threads of native code, so these
+ * runs begin after the first one that has seen any. Each has busy clients and one fault, `preempt`, from its start to
+ * its end.
  */
 import type { RunRecord } from '../../../results/run.ts'
 import type { ExecutedCodeInfo } from '../../backends/controls.ts'
@@ -14,14 +15,16 @@ import { isReplicated } from './knowledge.ts'
 import type { RunChooser } from './search.ts'
 
 const FAULT = 'preempt'
-/** How many other runs come between two turns. A database or a broker has seen far more tests than the user's own code. */
+/**
+ * How many other runs come between two turns. A database or a broker has seen far more tests than the user's own code.
+ */
 const OTHER_RUNS = { own: 1, installed: 9 }
 /** A race needs a second call to arrive during a pause. */
 const LOAD = { rate: 100, concurrency: 10 }
 
 /**
- * The lengths of the runs of one turn, as shares of the usual length. Code that runs only once, such as a lazy initialization,
- * gets one chance in each run. So every other turn has several short runs.
+ * The lengths of the runs of one turn, as shares of the usual length. Code that runs only once, such as a lazy
+ * initialization, gets one chance in each run. So every other turn has several short runs.
  */
 const TURNS = [[1], [0.1, 0.1, 0.1, 0.1]]
 
@@ -39,11 +42,7 @@ const planRaceRun = (hunt: Hunt, { seed, nodes, share }: RaceRun, catalog: Catal
   const faultS = roundSeconds(share * (hunt.timeLimitS - quietTimeS))
   const chance = random(seed).fork('races')
   const placement = chance.pick(['spread', 'together'] as const)
-  const run = drawRun(
-    { ...LOAD, placement, ...hunt, timeLimitS: faultS + quietTimeS },
-    seed,
-    catalog,
-  )
+  const run = drawRun({ ...LOAD, placement, ...hunt, timeLimitS: faultS + quietTimeS }, seed, catalog)
   const topology = buildTopology(requirePlugIn('system', catalog.systems, hunt.system), run.nodes)
   const drawn = requirePlugIn('fault', catalog.faults, FAULT).plan(topology, chance, 0) as object
   // The run that has shown the threads may have had more nodes.
@@ -54,12 +53,7 @@ const planRaceRun = (hunt: Hunt, { seed, nodes, share }: RaceRun, catalog: Catal
 }
 
 /** Returns a chooser that puts such runs between those of `others`. */
-export const withRaceRuns = (
-  others: RunChooser,
-  hunt: Hunt,
-  takeSeed: () => number,
-  catalog: Catalog,
-): RunChooser => {
+export const withRaceRuns = (others: RunChooser, hunt: Hunt, takeSeed: () => number, catalog: Catalog): RunChooser => {
   if (
     !hunt.abilities?.includes('preemption') ||
     hunt.faults?.includes(FAULT) === false ||
@@ -97,8 +91,7 @@ export const withRaceRuns = (
       return run
     },
     learn: (run, result) => {
-      for (const one of result.code?.threaded ?? [])
-        if (!threaded.get(one.node)?.isOwn) threaded.set(one.node, one)
+      for (const one of result.code?.threaded ?? []) if (!threaded.get(one.node)?.isOwn) threaded.set(one.node, one)
       if (!planned.has(run)) return others.learn(run, result)
       // The supervisor finds no places in some programs, such as those of an old Go.
       if (result.activity && result.activity.faults[FAULT] === undefined) isFutile = true

@@ -31,10 +31,7 @@ const SYNC = { type: 'sync', node: 'n0', call: 'fsync', file: 'log', changes: []
 const WRITE = { type: 'unsynced', node: 'n0', changes: [{}], at: 1 }
 
 /** Plans runs of a program whose first run has shown these things. */
-const plan = (
-  seen: { leaderChanges?: number; events?: readonly object[]; failoverS?: number },
-  count = 200,
-) => {
+const plan = (seen: { leaderChanges?: number; events?: readonly object[]; failoverS?: number }, count = 200) => {
   const guide = new CoverageGuide(hunt, target.catalog, true)
   const { events = [], failoverS = 1.5, ...leaders } = seen
   const activity = {
@@ -53,49 +50,36 @@ const plan = (
   }
 }
 
-const listFaults = (runs: readonly RunRecord[]) => [
-  ...new Set(runs.flatMap(({ faults }) => faults)),
-]
+const listFaults = (runs: readonly RunRecord[]) => [...new Set(runs.flatMap(({ faults }) => faults))]
 
 test('the second run isolates one leader after another, on three nodes and with some latency', () => {
   const { nodes, schedule } = plan({ leaderChanges: 1 }, 1).runs[0]!
   const [latency, ...cuts] = schedule.episodes
   expect([nodes, schedule.load, latency!.fault]).toEqual([3, 'bursts', 'slow'])
   expect(cuts.length).toBeGreaterThanOrEqual(7)
-  for (const cut of cuts)
-    expect([cut.plan, cut.for > 1.5]).toEqual([{ shape: 'isolate', targets: 'leader' }, true])
+  for (const cut of cuts) expect([cut.plan, cut.for > 1.5]).toEqual([{ shape: 'isolate', targets: 'leader' }, true])
 })
 
 test('follow-ups hit the same node, the new leader, and the node that handles a rare message', () => {
   const { rounds } = plan({ leaderChanges: 1, events: [SYNC] })
-  const episodes = rounds
-    .flatMap(({ schedule }) => schedule.episodes)
-    .map((one) => JSON.stringify(one))
-  for (const form of [
-    /"kill".*\$last/,
-    /leader-change.*"pause".*\$node/,
-    /"rare".*"lose-unsynced"/,
-    /"disk-error"/,
-  ])
+  const episodes = rounds.flatMap(({ schedule }) => schedule.episodes).map((one) => JSON.stringify(one))
+  for (const form of [/"kill".*\$last/, /leader-change.*"pause".*\$node/, /"rare".*"lose-unsynced"/, /"disk-error"/])
     expect(
       episodes.some((one) => form.test(one)),
       `${form}`,
     ).toBe(true)
 })
 
-test.each([0.5, 4, 30])(
-  'each seed gives a valid schedule if a failover takes %f s',
-  (failoverS) => {
-    for (const leaders of [{}, { leaderChanges: 1 }]) {
-      // Whole runs are slow to plan, and `guide.test.ts` plans their other kinds of schedule.
-      const { guide } = plan({ ...leaders, events: [SYNC], failoverS }, 40)
-      for (let nth = 0; nth < 200; nth++) {
-        const request = guide.describeRun(nth, nth % 6 === 5 ? 5 : 3)
-        expect(() => checkSchedule('rounds', generateRounds(request, nth), request)).not.toThrow()
-      }
+test.each([0.5, 4, 30])('each seed gives a valid schedule if a failover takes %f s', (failoverS) => {
+  for (const leaders of [{}, { leaderChanges: 1 }]) {
+    // Whole runs are slow to plan, and `guide.test.ts` plans their other kinds of schedule.
+    const { guide } = plan({ ...leaders, events: [SYNC], failoverS }, 40)
+    for (let nth = 0; nth < 200; nth++) {
+      const request = guide.describeRun(nth, nth % 6 === 5 ? 5 : 3)
+      expect(() => checkSchedule('rounds', generateRounds(request, nth), request)).not.toThrow()
     }
-  },
-)
+  }
+})
 
 test('some runs of a program with files restart no node, and deliver a rare message late', () => {
   const { rounds } = plan({ leaderChanges: 1, events: [SYNC] })
@@ -103,8 +87,7 @@ test('some runs of a program with files restart no node, and deliver a rare mess
     faults.every((name) => ['partition', 'pause', 'slow', 'loss'].includes(name)),
   )
   expect(calm.length).toBeGreaterThan(rounds.length / 5)
-  const isLate = ({ aim, plan }: PlannedEpisode) =>
-    aim !== undefined && 'rare' in aim && Object(plan).hold
+  const isLate = ({ aim, plan }: PlannedEpisode) => aim !== undefined && 'rare' in aim && Object(plan).hold
   expect(calm.some(({ schedule }) => schedule.episodes.some(isLate))).toBe(true)
 })
 
@@ -120,31 +103,18 @@ test.each([
   ['has no files', [], false, 'keep no files'],
 ])('a program that %s is restarted only if it syncs', (_, events, isRestarted, phrase) => {
   const { runs, learned } = plan({ leaderChanges: 1, events }, 40)
-  expect(['kill', 'lose-unsynced'].map((fault) => listFaults(runs).includes(fault))).toEqual([
-    isRestarted,
-    isRestarted,
-  ])
+  expect(['kill', 'lose-unsynced'].map((fault) => listFaults(runs).includes(fault))).toEqual([isRestarted, isRestarted])
   expect(learned).toContain(phrase)
 })
 
 test('a hunt with a performance goal keeps its load even, and adds no latency to its rounds', () => {
   const guide = new CoverageGuide({ ...hunt, expectAvailability: 0.5 }, target.catalog)
   const [survey, rounds] = [1, 2].map((seed) => guide.planNext(seed))
-  expect([survey!.schedule.load, rounds!.schedule.load, rounds!.faults]).toEqual([
-    undefined,
-    undefined,
-    ['partition'],
-  ])
+  expect([survey!.schedule.load, rounds!.schedule.load, rounds!.faults]).toEqual([undefined, undefined, ['partition']])
 })
 
 test('workers with a database and a single server are not replicas', async () => {
   const { systems } = await loadCatalog()
-  const judge = (name: string, nodes?: number) =>
-    isReplicated({ ...hunt, ...(nodes && { nodes }) }, systems.get(name)!)
-  expect([judge('etcd'), judge('garage'), judge('etcd', 1), judge('dbos', 3)]).toEqual([
-    true,
-    true,
-    false,
-    false,
-  ])
+  const judge = (name: string, nodes?: number) => isReplicated({ ...hunt, ...(nodes && { nodes }) }, systems.get(name)!)
+  expect([judge('etcd'), judge('garage'), judge('etcd', 1), judge('dbos', 3)]).toEqual([true, true, false, false])
 })

@@ -1,13 +1,13 @@
 /**
- * Runs that change the leader as often as the system allows. Most bugs of replicated systems lie in a failover, and a random run
- * has few of them.
+ * Runs that change the leader as often as the system allows. Most bugs of replicated systems lie in a failover, and a
+ * random run has few of them.
  *
  * A run repeats a few kinds of rounds. Each kind is drawn from one general form, and knows no system:
  *
  * - The *prelude*, if any, weakens the leader or its followers, so that the nodes' data differ.
  * - The *opening* takes the leader, a follower or all nodes away, for about one failover.
- * - The *follow-up*, if any, exploits that: it hits the same node at once, before it returns or during its recovery, the new leader in
- *   its first moment, or the node that handles a rare message, such as a vote or a snapshot.
+ * - The *follow-up*, if any, exploits that: it hits the same node at once, before it returns or during its recovery,
+ *   the new leader in its first moment, or the node that handles a rare message, such as a vote or a snapshot.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
@@ -16,21 +16,14 @@ import { EVENT_NODE, LAST_TARGETS } from '../../run/schedule/aim.ts'
 import { retarget } from '../../run/schedule/targets.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
 import { listReplicas } from '../../run/schedule/topology.ts'
-import {
-  isEpisodePossible,
-  planOneOf,
-  randomBetween,
-  type ScenarioRequest,
-  toEpisodeTimes,
-} from './scenarios.ts'
+import { isEpisodePossible, planOneOf, randomBetween, type ScenarioRequest, toEpisodeTimes } from './scenarios.ts'
 import { withoutConflicts } from './schedules.ts'
 
 type Role = 'leader' | 'follower' | 'followers' | 'all'
 type Strike = { readonly fault: string; readonly role: Role; readonly fields?: object }
 
 const times = <T>(count: number, item: T): readonly T[] => Array<T>(count).fill(item)
-const onEach = (faults: readonly string[], role: Role): readonly Strike[] =>
-  faults.map((fault) => ({ fault, role }))
+const onEach = (faults: readonly string[], role: Role): readonly Strike[] => faults.map((fault) => ({ fault, role }))
 
 const ISOLATION: Strike = { fault: 'partition', role: 'leader' }
 /** These deliver messages late, or lose them in one direction. */
@@ -50,15 +43,7 @@ const PRELUDES: readonly Strike[] = [
   ...onEach(['pause', 'partition', 'disk-stall'], 'follower'),
   ...onEach(['disk-stall', 'disk-slow', 'disk-error'], 'followers'),
 ]
-const FOLLOW_UPS = [
-  ...RESTARTS,
-  'pause',
-  'pause',
-  'partition',
-  'partition',
-  'disk-slow',
-  'disk-stall',
-]
+const FOLLOW_UPS = [...RESTARTS, 'pause', 'pause', 'partition', 'partition', 'disk-slow', 'disk-stall']
 const MOMENTS = [
   'at once',
   'before the return',
@@ -114,9 +99,7 @@ const drawKind = (request: RoundRequest, others: readonly Kind[] = []): Kind | u
   )
   if (openings.length === 0) return undefined
   const moments = MOMENTS.filter((moment) =>
-    moment === 'new leader'
-      ? topology.hasPrimaries
-      : seesMessages || !['election', 'catch-up'].includes(moment),
+    moment === 'new leader' ? topology.hasPrimaries : seesMessages || !['election', 'catch-up'].includes(moment),
   )
   const followUp = { moment: random.pick(moments), faults: random.shuffle(FOLLOW_UPS) }
   return {
@@ -162,9 +145,7 @@ const placeFollowUp = (
   { failoverS, topology, random }: ScenarioRequest,
 ): readonly [Omit<PlannedEpisode, 'fault' | 'plan'>, Json] => {
   const healed = opening.at + opening.for
-  const lasts = roundSeconds(
-    random.pick([0.05 + 0.3 * random.float(), failoverS * randomBetween(random, 1, 1.4)]),
-  )
+  const lasts = roundSeconds(random.pick([0.05 + 0.3 * random.float(), failoverS * randomBetween(random, 1, 1.4)]))
   if (moment === 'at once') {
     const end = Math.max(opening.at + 0.15, healed + random.pick([-0.3, 0.3]))
     return [toEpisodeTimes(opening.at + 0.05, end), LAST_TARGETS]
@@ -219,11 +200,8 @@ const planFollowUp = (
     .slice(0, 1)
 }
 
-const fitsInto = (
-  round: readonly PlannedEpisode[],
-  episode: PlannedEpisode,
-  { faults }: ScenarioRequest,
-): boolean => withoutConflicts([...round, episode], faults).length > round.length
+const fitsInto = (round: readonly PlannedEpisode[], episode: PlannedEpisode, { faults }: ScenarioRequest): boolean =>
+  withoutConflicts([...round, episode], faults).length > round.length
 
 const findOpeningS = ({ role }: Strike, { failoverS, random }: ScenarioRequest): number => {
   if (role === 'all') return randomBetween(random, 0.1, 0.4)
@@ -233,11 +211,7 @@ const findOpeningS = ({ role }: Strike, { failoverS, random }: ScenarioRequest):
 }
 
 /** @returns the episodes, and the time at which the next round may begin */
-const generateRound = (
-  { prelude, opening, followUp, isHurried }: Kind,
-  start: number,
-  request: RoundRequest,
-) => {
+const generateRound = ({ prelude, opening, followUp, isHurried }: Kind, start: number, request: RoundRequest) => {
   const { failoverS, random } = request
   const opened = start + (prelude ? PRELUDE_S : 0)
   const healed = opened + findOpeningS(opening, request)
@@ -256,10 +230,7 @@ const generateRound = (
     .filter((episode) => fitsInto(main, episode, request))
     .slice(0, 1)
   const round = [...before, ...main]
-  const episodes = [
-    ...round,
-    ...(followUp && main.length > 0 ? planFollowUp(followUp, round, request) : []),
-  ]
+  const episodes = [...round, ...(followUp && main.length > 0 ? planFollowUp(followUp, round, request) : [])]
   const end = Math.max(healed, ...episodes.map(({ at = 0, for: length }) => at + length))
   const electionS = opening.role === 'all' ? failoverS + TENURE_S : 0
   return {
@@ -269,17 +240,16 @@ const generateRound = (
 }
 
 /** Generates one round that begins at `startS`, and in which this node takes the part of the leader. */
-export const generateRoundAt = (
-  given: RoundsRequest,
-  focus: string,
-  startS: number,
-): readonly PlannedEpisode[] => {
+export const generateRoundAt = (given: RoundsRequest, focus: string, startS: number): readonly PlannedEpisode[] => {
   const request = { ...given, focus }
   const kind = drawKind(request)
   return kind === undefined ? [] : generateRound(kind, startS, request).episodes
 }
 
-/** A restart clears a node's memory, and with it the harm that an earlier round has done there. So a third of the runs have none. */
+/**
+ * A restart clears a node's memory, and with it the harm that an earlier round has done there. So a third of the runs
+ * have none.
+ */
 const drawFaults = ({ faults, random }: RoundsRequest): RoundsRequest['faults'] => {
   const harmless = [...faults].filter(([name, { acts }]) => acts === 'links' || name === 'pause')
   return harmless.length > 0 && random.int(1, 3) === 1 ? new Map(harmless) : faults
@@ -307,10 +277,7 @@ export const generateRounds = (given: RoundsRequest, nth: number): Schedule => {
   if (kinds.length === 0) return { episodes: [] }
   const episodes: PlannedEpisode[] = []
   // The system elects its first leader meanwhile.
-  for (
-    let start = Math.min(request.failoverS + 1, request.timeLimitS / 4), misses = 0;
-    misses < 3;
-  ) {
+  for (let start = Math.min(request.failoverS + 1, request.timeLimitS / 4), misses = 0; misses < 3; ) {
     const round = generateRound(random.pick(kinds), start, withFocus(request))
     if (
       round.episodes.some(({ at = 0, for: length }) => at + length > request.timeLimitS) ||

@@ -1,6 +1,6 @@
 /**
- * Schedules that lead a real system into situations that random faults rarely produce, because several faults must meet in the
- * right order. They know no system: they use roles, and measure their times in failovers.
+ * Schedules that lead a real system into situations that random faults rarely produce, because several faults must meet
+ * in the right order. They know no system: they use roles, and measure their times in failovers.
  */
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
@@ -55,14 +55,12 @@ export const planOneOf = (
   return planned.filter((episode) => isEpisodePossible(episode, request)).slice(0, 1)
 }
 
-export const randomBetween = (random: Random, from: number, to: number): number =>
-  from + random.float() * (to - from)
+export const randomBetween = (random: Random, from: number, to: number): number => from + random.float() * (to - from)
 
-/** The times of an episode. Its end is rounded, not its length, so that it never overlaps an episode that begins there. */
-export const toEpisodeTimes = (
-  from: number,
-  to: number,
-): { readonly at: number; readonly for: number } => ({
+/**
+ * The times of an episode. Its end is rounded, not its length, so that it never overlaps an episode that begins there.
+ */
+export const toEpisodeTimes = (from: number, to: number): { readonly at: number; readonly for: number } => ({
   at: roundSeconds(from),
   for: roundSeconds(roundSeconds(to) - roundSeconds(from)),
 })
@@ -87,22 +85,20 @@ const repeatRounds = (
 }
 
 /**
- * How long a pause outlasts the failover, s. Clients must write at the new leader meanwhile. A much longer pause would let the
- * connections between the nodes time out, and their old messages with them.
+ * How long a pause outlasts the failover, s. Clients must write at the new leader meanwhile. A much longer pause would
+ * let the connections between the nodes time out, and their old messages with them.
  */
 const NEW_LEADER_S = { from: 0.6, to: 1.8 }
 /** The idle clients of a paused node make their next call this long before it resumes, s. */
 const LAST_CALL_S = 0.3
 
 /**
- * A deposed leader wakes up and hears the past. Its links are slow, so requests and acknowledgements are under way when it
- * stops hearing from the others and is paused. After a failover it resumes. Each of its clients has just made one call, and the
- * old messages arrive: in bursts, or at the pace at which they were sent. They must not convince it that it still leads.
+ * A deposed leader wakes up and hears the past. Its links are slow, so requests and acknowledgements are under way when
+ * it stops hearing from the others and is paused. After a failover it resumes. Each of its clients has just made one
+ * call, and the old messages arrive: in bursts, or at the pace at which they were sent. They must not convince it that
+ * it still leads.
  */
-const generateStaleLeaderRound = (
-  request: ScenarioRequest,
-  start: number,
-): readonly PlannedEpisode[] => {
+const generateStaleLeaderRound = (request: ScenarioRequest, start: number): readonly PlannedEpisode[] => {
   const { topology, failoverS, random } = request
   if (topology.members.length < 3) return []
   const targets = topology.hasPrimaries ? 'primary' : [random.pick(topology.members).name]
@@ -113,7 +109,8 @@ const generateStaleLeaderRound = (
       plan: { links: { of: targets, way }, ms, jitterMs: 0, distribution: 'uniform' },
     }
   }
-  // The lag and the time without news both stay below the election timeout, so that the node still leads when it is paused.
+  // The lag and the time without news both stay below the election timeout, so that the node still leads when it is
+  // paused.
   const lagS = failoverS * randomBetween(random, 0.1, 0.45)
   const deaf = start + 1 + 2 * lagS
   const paused = deaf + 0.2 + failoverS * randomBetween(random, 0, 0.35)
@@ -139,9 +136,9 @@ const generateStaleLeaderRound = (
 const RESTARTS = ['kill', 'kill', 'stop', 'lose-unsynced']
 
 /**
- * One node is away for most of the run, so it returns with an old state, and may need a snapshot. Often the others, or their
- * leader, restart after it has left and again when it returns. Then it takes part in an election, and only what the others have
- * kept on disk stops it from winning.
+ * One node is away for most of the run, so it returns with an old state, and may need a snapshot. Often the others, or
+ * their leader, restart after it has left and again when it returns. Then it takes part in an election, and only what
+ * the others have kept on disk stops it from winning.
  */
 const generateAbsence = (request: ScenarioRequest): readonly PlannedEpisode[] => {
   const { topology, timeLimitS, failoverS, random } = request
@@ -166,13 +163,10 @@ const generateAbsence = (request: ScenarioRequest): readonly PlannedEpisode[] =>
 }
 
 /**
- * All nodes crash while they wait for their disks. A write is normally unsynced for a millisecond. Here it stays so for long
- * enough that a system which acknowledges too early does so.
+ * All nodes crash while they wait for their disks. A write is normally unsynced for a millisecond. Here it stays so for
+ * long enough that a system which acknowledges too early does so.
  */
-const generateStalledCrashRound = (
-  request: ScenarioRequest,
-  start: number,
-): readonly PlannedEpisode[] => {
+const generateStalledCrashRound = (request: ScenarioRequest, start: number): readonly PlannedEpisode[] => {
   const crashed = start + randomBetween(request.random, 0.3, 0.8)
   const hold = { fault: 'syscall:hold', plan: { targets: 'all', call: 'fsync', nth: 1 } }
   // A stalled disk is flushed when it is healed, so a power failure could lose no more than a kill.
@@ -191,18 +185,13 @@ export const scenarios: readonly Scenario[] = [
     dataTypes: ['register'],
     // A deposed leader cannot commit a write, but it can answer a read.
     options: { 'reads-per-write': '4' },
-    generate: (request) =>
-      repeatRounds(request, (start) => generateStaleLeaderRound(request, start)),
+    generate: (request) => repeatRounds(request, (start) => generateStaleLeaderRound(request, start)),
   },
   { dataTypes: ['set', 'watch'], generate: generateAbsence },
   {
     dataTypes: ['set'],
     suitsOneNode: true,
     generate: (request) =>
-      repeatRounds(
-        request,
-        (start) => generateStalledCrashRound(request, start),
-        REST_S + 1.5 * request.failoverS,
-      ),
+      repeatRounds(request, (start) => generateStalledCrashRound(request, start), REST_S + 1.5 * request.failoverS),
   },
 ]

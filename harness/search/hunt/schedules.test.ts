@@ -46,8 +46,7 @@ test('"relays" schedules often stop a node that is in both quorums just as the q
     const episodes = draw('relays', ['partition', 'lose-unsynced'], seed)
     const away = episodes.filter(({ fault }) => fault === 'partition')
     const losses = episodes.filter(({ fault }) => fault === 'lose-unsynced')
-    const targetsOf = ({ plan }: (typeof episodes)[number]) =>
-      (plan as { targets?: readonly string[] }).targets ?? []
+    const targetsOf = ({ plan }: (typeof episodes)[number]) => (plan as { targets?: readonly string[] }).targets ?? []
     for (const [nth, next] of away.entries()) {
       const last = away[nth - 1]
       if (last === undefined) continue

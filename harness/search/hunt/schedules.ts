@@ -1,6 +1,6 @@
 /**
- * Draws random fault schedules for hunts. There are several kinds, because each finds bugs that the others miss: some bugs
- * need one long fault, others need two faults at the right moment.
+ * Draws random fault schedules for hunts. There are several kinds, because each finds bugs that the others miss: some
+ * bugs need one long fault, others need two faults at the right moment.
  *
  * - turns: faults alternate with quiet windows, as in an ordinary test.
  * - storm: short faults of several kinds overlap and follow each other, so that they hit during recovery.
@@ -42,8 +42,7 @@ export const generateHuntSchedule = (request: HuntScheduleRequest): Schedule => 
   const disorder = withoutRefused(drawBackgroundFault(request), request).episodes
   // If there is a background fault, add no similar faults. Their effects could not be told apart, so they could not be
   // verified.
-  const isVerifiable = (name: string): boolean =>
-    disorder.length === 0 || !(name in BACKGROUND_FAULTS)
+  const isVerifiable = (name: string): boolean => disorder.length === 0 || !(name in BACKGROUND_FAULTS)
   const faults = new Map([...request.faults].filter(([name]) => isVerifiable(name)))
   const { episodes } =
     typeof kind === 'string'
@@ -54,16 +53,16 @@ export const generateHuntSchedule = (request: HuntScheduleRequest): Schedule => 
 }
 
 /** Leaves out episodes that this cluster does not allow, such as a partition of a single node. */
-const withoutRefused = (
-  episodes: readonly PlannedEpisode[],
-  request: HuntScheduleRequest,
-): Schedule => {
+const withoutRefused = (episodes: readonly PlannedEpisode[], request: HuntScheduleRequest): Schedule => {
   const isAllowed = ({ fault, plan }: PlannedEpisode): boolean =>
     request.faults.get(fault)!.refuses?.(plan, request.topology) === undefined
   return limitEpisodeCounts({ episodes: episodes.filter(isAllowed) }, request)
 }
 
-/** Plans for mild background faults: on all links, or on one node's disk, so that it persists data later than the others. */
+/**
+ * Plans for mild background faults: on all links, or on one node's disk, so that it persists data later than the
+ * others.
+ */
 const BACKGROUND_FAULTS: Readonly<Record<string, (random: Random) => Json>> = {
   slow: (random) => {
     const ms = random.pick([5, 10, 20])
@@ -81,14 +80,10 @@ const BACKGROUND_FAULTS: Readonly<Record<string, (random: Random) => Json>> = {
 }
 
 /**
- * Gives half of the runs a background fault that lasts throughout: messages are delayed, reordered or lost, or one disk is
- * slow. Many bugs appear only if a delay coincides with another fault.
+ * Gives half of the runs a background fault that lasts throughout: messages are delayed, reordered or lost, or one disk
+ * is slow. Many bugs appear only if a delay coincides with another fault.
  */
-const drawBackgroundFault = ({
-  faults,
-  timeLimitS,
-  random,
-}: HuntScheduleRequest): readonly PlannedEpisode[] => {
+const drawBackgroundFault = ({ faults, timeLimitS, random }: HuntScheduleRequest): readonly PlannedEpisode[] => {
   const chance = random.fork('disorder')
   const names = Object.keys(BACKGROUND_FAULTS).filter((name) => faults.has(name))
   if (names.length === 0 || chance.int(0, 1) === 0) return []
@@ -100,16 +95,11 @@ const drawBackgroundFault = ({
 const KINDS = { from: 2, to: 4 }
 
 /** Chooses some of the faults. */
-const drawFaults = (
-  { faults, areFaultsEven }: HuntScheduleRequest,
-  chance: Random,
-): ReadonlyMap<string, Fault> => {
+const drawFaults = ({ faults, areFaultsEven }: HuntScheduleRequest, chance: Random): ReadonlyMap<string, Fault> => {
   const left = new Map(faults)
   const some = new Map<string, Fault>()
   for (let kinds = chance.int(KINDS.from, KINDS.to); kinds > 0 && left.size > 0; kinds--) {
-    const pool = [...left].flatMap(([name, { weight = 1 }]) =>
-      Array<string>(areFaultsEven ? 1 : weight).fill(name),
-    )
+    const pool = [...left].flatMap(([name, { weight = 1 }]) => Array<string>(areFaultsEven ? 1 : weight).fill(name))
     const name = chance.pick(pool)
     some.set(name, left.get(name)!)
     left.delete(name)
@@ -163,35 +153,33 @@ const drawFromTemplate = (
   { topology, timeLimitS, random }: HuntScheduleRequest,
 ): Schedule => {
   const values = Object.entries(parameters).map(
-    ([name, parameter]) =>
-      [name, drawParameter(parameter, timeLimitS / TEMPLATE_S, random)] as const,
+    ([name, parameter]) => [name, drawParameter(parameter, timeLimitS / TEMPLATE_S, random)] as const,
   )
   const context: TemplateContext = { topology, random: random.fork('template') }
   const { episodes } = schedule(Object.fromEntries(values), context)
   return { episodes: [...endingInTime(episodes, timeLimitS)] }
 }
 
-/** Picks a random value for a template parameter. A number ranges from a third to three times its default, times `scale`. */
+/**
+ * Picks a random value for a template parameter. A number ranges from a third to three times its default, times
+ * `scale`.
+ */
 const drawParameter = (parameter: Option, scale: number, random: Random): OptionValue => {
   if (parameter.type === 'flag') return random.int(0, 1) === 1
   if (parameter.type !== 'integer' && parameter.type !== 'number') return parameter.default
   const value = parameter.default * scale * 3 ** (2 * random.float() - 1)
-  const rounded =
-    parameter.type === 'integer' ? Math.max(1, Math.round(value)) : roundSeconds(value)
+  const rounded = parameter.type === 'integer' ? Math.max(1, Math.round(value)) : roundSeconds(value)
   return Math.min(parameter.max, Math.max(parameter.min, rounded))
 }
 
 /**
- * Cuts the list at the first episode that cannot end in time. Later episodes are dropped too, because they may depend on it.
+ * Cuts the list at the first episode that cannot end in time. Later episodes are dropped too, because they may depend
+ * on it.
  */
-const endingInTime = (
-  episodes: readonly PlannedEpisode[],
-  timeLimitS: number,
-): readonly PlannedEpisode[] => {
+const endingInTime = (episodes: readonly PlannedEpisode[], timeLimitS: number): readonly PlannedEpisode[] => {
   const starts = earliestStarts(episodes)
   const late = episodes.findIndex(
-    ({ for: length, until }, place) =>
-      (starts[place] ?? 0) + (until === undefined ? length : 0) > timeLimitS,
+    ({ for: length, until }, place) => (starts[place] ?? 0) + (until === undefined ? length : 0) > timeLimitS,
   )
   return late === -1 ? episodes : episodes.slice(0, late)
 }
@@ -213,8 +201,9 @@ export const listPossibleTemplates = (
   })
 
 /**
- * Leaves out episodes that conflict with an earlier one in the list: the same fault at the same time, or a stopped node whose
- * disk, clock or resources could not be measured. Schedules with triggers have no known times and stay as they are.
+ * Leaves out episodes that conflict with an earlier one in the list: the same fault at the same time, or a stopped node
+ * whose disk, clock or resources could not be measured. Schedules with triggers have no known times and stay as they
+ * are.
  */
 export const withoutConflicts = (
   episodes: readonly PlannedEpisode[],
@@ -228,8 +217,7 @@ export const withoutConflicts = (
       (other) =>
         other.at! + other.for <= one.at! ||
         one.at! + one.for <= other.at! ||
-        (other.fault !== one.fault &&
-          (actsOnLinks(one) || actsOnLinks(other) || mayOverlap(one, other, faults))),
+        (other.fault !== one.fault && (actsOnLinks(one) || actsOnLinks(other) || mayOverlap(one, other, faults))),
     )
     if (isFree) kept.push(one)
   }

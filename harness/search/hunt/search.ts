@@ -1,6 +1,6 @@
 /**
- * The search loop that hunts and campaigns share: a chooser plans runs, the executor runs several at a time, and the results
- * are counted until the time or run budget is used up.
+ * The search loop that hunts and campaigns share: a chooser plans runs, the executor runs several at a time, and the
+ * results are counted until the time or run budget is used up.
  */
 
 import type { BackendName } from '../../../results/backends.ts'
@@ -107,12 +107,11 @@ export class Search {
     this.isStopped = true
   }
 
-  /** Executes one run and counts its outcome. Undefined if it did not take place, or was interrupted without a violation. */
-  async execute(
-    run: RunRecord,
-    isSystematic = false,
-    isRecorded = false,
-  ): Promise<RunResult | undefined> {
+  /**
+   * Executes one run and counts its outcome. Undefined if it did not take place, or was interrupted without a
+   * violation.
+   */
+  async execute(run: RunRecord, isSystematic = false, isRecorded = false): Promise<RunResult | undefined> {
     const { executor, printLine, signal } = this.options
     const isSlow = !backends[run.backend].isInMemory && !isSystematic
     const name = `seed ${run.seed}`
@@ -127,8 +126,7 @@ export class Search {
     const { verdict } = result
     if (verdict.outcome === 'interrupted' || hasReason(verdict, 'not-run')) return undefined
     // The run without calls only records the background traffic, and has nothing to judge.
-    const isIdle =
-      isSystematic && run.schedule.calls?.length === 0 && run.schedule.episodes.length === 0
+    const isIdle = isSystematic && run.schedule.calls?.length === 0 && run.schedule.episodes.length === 0
     if (!isIdle || verdict.outcome !== 'unknown') this.tally.add(verdict, name)
     if (!isSystematic) this.fullRuns.add(verdict, name)
     for (const fault of Object.keys(result.activity?.faults ?? {})) this.effectiveFaults.add(fault)
@@ -144,22 +142,17 @@ export class Search {
   /** Computes the outcome of the search. @param more additional reasons that make the outcome not valid */
   conclude(more: readonly Reason[], expect: string | undefined): CombinedConclusion {
     const interruption = this.options.signal.aborted ? [INTERRUPTION] : []
-    const reasons = [
-      ...interruption,
-      ...more,
-      ...(this.doubt ? [this.doubt] : []),
-      ...this.findIdleFaults(),
-    ]
+    const reasons = [...interruption, ...more, ...(this.doubt ? [this.doubt] : []), ...this.findIdleFaults()]
     return this.tally.conclude(reasons, expect, this.fullRuns.runs > 0 ? this.fullRuns : undefined)
   }
 
-  /** A branch continues from a snapshot, and keeps no files. A violation or an error counts only if a run from the start has it too. */
+  /**
+   * A branch continues from a snapshot, and keeps no files. A violation or an error counts only if a run from the start
+   * has it too.
+   */
   private async executeBranch(job: Job): Promise<RunResult> {
     const { executor, printLine, signal } = this.options
-    const result = await executor.run(
-      { ...job, keep: 'never', isRecorded: true, startsAnew: false },
-      signal,
-    )
+    const result = await executor.run({ ...job, keep: 'never', isRecorded: true, startsAnew: false }, signal)
     if (!['violation', 'error'].includes(result.verdict.outcome)) return result
     const replay = await executor.run(job, signal)
     if (result.verdict.valid === false && replay.verdict.valid !== false) {
@@ -173,12 +166,7 @@ export class Search {
 
   private findIdleFaults(): readonly Reason[] {
     const { runs, counts } = this.tally
-    if (
-      this.fullRuns.runs === 0 &&
-      this.effectiveFaults.size === 0 &&
-      counts.valid > 0 &&
-      counts.violation === 0
-    )
+    if (this.fullRuns.runs === 0 && this.effectiveFaults.size === 0 && counts.valid > 0 && counts.violation === 0)
       return [
         {
           code: 'fault-without-effect',

@@ -1,6 +1,7 @@
 /**
- * The first runs of a hunt, which try each fault once. Many bugs need only one fault on the right nodes, and random runs can
- * miss a fault for a long time. The first plan of a fault is its most severe one: it hits the leader, or all nodes.
+ * The first runs of a hunt, which try each fault once. Many bugs need only one fault on the right nodes, and random
+ * runs can miss a fault for a long time. The first plan of a fault is its most severe one: it hits the leader, or all
+ * nodes.
  */
 import type { PlannedEpisode } from '../../../results/schedule.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
@@ -38,14 +39,16 @@ export class FaultSurvey {
     }))
   }
 
-  /** A run gets at most one fault that destroys data. Together, two of them could destroy more than the system tolerates. */
+  /**
+   * A run gets at most one fault that destroys data. Together, two of them could destroy more than the system
+   * tolerates.
+   */
   private takeFaults<T extends { readonly fault: string }>(
     untried: readonly T[],
     count: number,
     { faults }: ScenarioRequest,
   ): readonly T[] {
-    const destroys = ({ fault }: T): boolean =>
-      ['damages-data', 'deletes-data'].includes(faults.get(fault)!.harm ?? '')
+    const destroys = ({ fault }: T): boolean => ['damages-data', 'deletes-data'].includes(faults.get(fault)!.harm ?? '')
     const first = untried.find(destroys)
     return untried.filter((one) => one === first || !destroys(one)).slice(0, count)
   }

@@ -1,8 +1,9 @@
 /**
- * The functions of the user's own code that no run of a hunt has reached. They mark gaps in the test, and are no verdict.
+ * The functions of the user's own code that no run of a hunt has reached. They mark gaps in the test, and are no
+ * verdict.
  *
- * Every run measures Go, because that changes none of its steps. Measuring Node does, and could hide a violation. So the hunt
- * repeats some of its runs afterwards, only to measure them.
+ * Every run measures Go, because that changes none of its steps. Measuring Node does, and could hide a violation. So
+ * the hunt repeats some of its runs afterwards, only to measure them.
  */
 import { pluralize, printableLine } from '../../../results/report/text.ts'
 import type { RunRecord } from '../../../results/run.ts'
@@ -36,11 +37,7 @@ export class FunctionCoverage {
    * @param huntMs how long the hunt has taken
    * @returns the violation that one of these runs has shown, if any
    */
-  async measureNode(
-    executor: Pick<Executor, 'run'>,
-    huntMs: number,
-    signal: AbortSignal,
-  ): Promise<string | undefined> {
+  async measureNode(executor: Pick<Executor, 'run'>, huntMs: number, signal: AbortSignal): Promise<string | undefined> {
     const end = monotonicMs() + REPEATING_SHARE * huntMs
     for (const { run } of this.candidates) {
       const job = {
@@ -63,8 +60,7 @@ export class FunctionCoverage {
     const json = this.toJson()
     if (json === undefined) return []
     const { total, unreached, nodeRuns } = json
-    const sample =
-      nodeRuns > 0 ? `; those of Node were measured in ${pluralize(nodeRuns, 'run')}` : ''
+    const sample = nodeRuns > 0 ? `; those of Node were measured in ${pluralize(nodeRuns, 'run')}` : ''
     const more = unreached.length - MAX_LINES
     return [
       `functions: ${total - unreached.length} of ${total} reached${sample}`,

@@ -1,6 +1,7 @@
 /**
- * Spreads the few runs of a hunt of a real system over its workloads and options. Random draws would need many runs to try a given
- * workload with a given option, or two options together. This is greedy pairwise testing (Cohen et al., AETG, 1997).
+ * Spreads the few runs of a hunt of a real system over its workloads and options. Random draws would need many runs to
+ * try a given workload with a given option, or two options together. This is greedy pairwise testing (Cohen et al.,
+ * AETG, 1997).
  */
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { random } from '../../base/random.ts'
@@ -43,10 +44,7 @@ export class PairwiseSampler {
       chooseRandomOptions(this.hunt, workload, random(seed).fork(`options ${nth}`), this.catalog),
     )
     const scoreNovelty = (options: OptionTexts): number =>
-      listPairs({ workload, options }).reduce(
-        (sum, pair) => sum + 1 / (1 + this.countRuns(pair)),
-        0,
-      )
+      listPairs({ workload, options }).reduce((sum, pair) => sum + 1 / (1 + this.countRuns(pair)), 0)
     return findLeast(candidates, (options) => -scoreNovelty(options))
   }
 

@@ -3,7 +3,10 @@ import type { RunParameters } from '../../../results/run-parameters.ts'
 import { compareVersions, readVersions } from '../../backends/shared/versions.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 
-/** Whether every node starts with this version or a later one. The version in a user's image is unknown, so it does not count. */
+/**
+ * Whether every node starts with this version or a later one. The version in a user's image is unknown, so it does not
+ * count.
+ */
 export const isVersionAtLeast = (
   hunt: Partial<RunParameters> & { readonly system: string },
   oldest: string | undefined,

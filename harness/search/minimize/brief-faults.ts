@@ -19,8 +19,8 @@ export const BRIEF_S = 0.01
 const MAX_SUSPECTS = 12
 
 /**
- * Tries the calls of the proof with each brief fault that has acted after the first of them. Such a fault waits for its request, and
- * the later ones wait for it. So a whole series of them does not work with fewer calls.
+ * Tries the calls of the proof with each brief fault that has acted after the first of them. Such a fault waits for its
+ * request, and the later ones wait for it. So a whole series of them does not work with fewer calls.
  */
 export const keepOneBriefFault: CandidateGenerator = (found) => {
   const { run, calls, executed } = found
@@ -45,8 +45,8 @@ export const keepOneBriefFault: CandidateGenerator = (found) => {
 }
 
 /**
- * A crash has no proof, but it has a time. This tries the last brief fault that acted before it alone, first with few calls.
- * Then it tries the series up to that fault.
+ * A crash has no proof, but it has a time. This tries the last brief fault that acted before it alone, first with few
+ * calls. Then it tries the series up to that fault.
  */
 export const keepBriefFaultsBeforeCrash: CandidateGenerator = (found) => {
   const { run, calls, executed } = found
@@ -55,9 +55,7 @@ export const keepBriefFaultsBeforeCrash: CandidateGenerator = (found) => {
   // The executed schedule rounds its times, so a fault can seem to act just after the crash that it caused.
   const last = executed.executed
     .flatMap((one) => ('skipped' in one || one.planned.for > BRIEF_S ? [] : one))
-    .findLast(
-      ({ at, installMs, evidence }) => evidence.held && at + installMs / 1000 <= crashS + BRIEF_S,
-    )
+    .findLast(({ at, installMs, evidence }) => evidence.held && at + installMs / 1000 <= crashS + BRIEF_S)
   if (last === undefined) return []
   const earlier = calls.filter(({ at }) => at <= crashS)
   const alone = withEpisodes(run, [{ ...last.planned, at: roundToTenthMs(last.at) }])

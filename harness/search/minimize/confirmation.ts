@@ -31,22 +31,19 @@ const TRIAL_MS = 30_000
 const REAL_RUNS = 3
 const EXT4_RUNS = 8
 
-/** Runs seeds until one shows the anomaly. Returns that run's number, or how many runs did not, or why none had a verdict. */
+/**
+ * Runs seeds until one shows the anomaly. Returns that run's number, or how many runs did not, or why none had a
+ * verdict.
+ */
 const repeat = async (
   spec: RunRecord,
-  {
-    anomaly,
-    count,
-    runner,
-    signal,
-  }: { anomaly: string; count: number; runner: Runner; signal: AbortSignal },
+  { anomaly, count, runner, signal }: { anomaly: string; count: number; runner: Runner; signal: AbortSignal },
 ): Promise<{ readonly isShown: boolean; readonly runs: number } | string> => {
   const end = monotonicMs() + TRIAL_MS
   let runs = 0
   for (const job of withSeeds({ spec, keep: 'never' }, count)) {
     const { verdict } = await runner.run(job, signal)
-    if (verdict.anomalies.some(({ type }) => type === anomaly))
-      return { isShown: true, runs: runs + 1 }
+    if (verdict.anomalies.some(({ type }) => type === anomaly)) return { isShown: true, runs: runs + 1 }
     const problem = signal.aborted ? 'interrupted' : listErrorReasons(verdict)[0]?.message
     if (problem !== undefined) return runs > 0 ? { isShown: false, runs } : problem.split('\n')[0]!
     runs++
@@ -57,9 +54,7 @@ const repeat = async (
 
 const listAsExecuted = ({ executed }: ExecutedSchedule): PlannedEpisode[] =>
   executed.flatMap((one) =>
-    'skipped' in one || one.for <= 0
-      ? []
-      : { at: one.at, for: one.for, fault: one.fault, plan: one.plan },
+    'skipped' in one || one.for <= 0 ? [] : { at: one.at, for: one.for, fault: one.fault, plan: one.plan },
   )
 
 /** The user has not chosen the backend of this trial, so a refusal should not read like a mistake in the command. */
@@ -73,17 +68,16 @@ const tryInRealTime = async (
 ): Promise<ConfirmationResult> => {
   const isProgram = testsProgram(run)
   const place = isProgram ? 'in real time' : 'in containers'
-  // In containers, schism cannot infer the leader. The faults hit the nodes that they have hit before, which may not lead this time.
-  const episodes =
-    !isProgram && activity?.isLeaderInferred ? listAsExecuted(executed) : run.schedule.episodes
+  // In containers, schism cannot infer the leader. The faults hit the nodes that they have hit before, which may not
+  // lead this time.
+  const episodes = !isProgram && activity?.isLeaderInferred ? listAsExecuted(executed) : run.schedule.episodes
   const spec = {
     ...run,
     schedule: { ...run.schedule, episodes },
     backend: isProgram ? 'programs' : 'docker',
   } as const
   const result = await repeat(spec, { anomaly: anomaly.type, count: REAL_RUNS, runner, signal })
-  if (typeof result === 'string')
-    return { message: `not tried ${place}: ${withoutBackendAdvice(result)}` }
+  if (typeof result === 'string') return { message: `not tried ${place}: ${withoutBackendAdvice(result)}` }
   const { isShown, runs } = result
   const message = isShown
     ? `confirmed ${place}: run ${runs} showed it too`

@@ -16,15 +16,15 @@ export const readHistoryLines = (folder: string): readonly string[] => {
 const isStopMark = (line: string): boolean =>
   line.includes('"process":"nemesis","f":"observe","value":{"kind":"stopped"')
 
-/** Describes where a replay first diverges from the history in the folder `from`. Returns undefined if it never does. */
+/**
+ * Describes where a replay first diverges from the history in the folder `from`. Returns undefined if it never does.
+ */
 export const describeDivergence = (from: string, { folder }: RunResult): string | undefined => {
   const lines = readHistoryLines(from)
   // If `--stop-on-violation` ended the recorded run, the replay continues past that point, so compare only up to it.
   const stop = lines.findIndex(isStopMark)
   const end = stop === -1 ? undefined : stop
   const [before, now] = [lines.slice(0, end), readHistoryLines(folder!).slice(0, end)]
-  const at = (before.length > now.length ? before : now).findIndex(
-    (_, nth) => before[nth] !== now[nth],
-  )
+  const at = (before.length > now.length ? before : now).findIndex((_, nth) => before[nth] !== now[nth])
   return at === -1 ? undefined : `the history differs from the recorded one from event ${at} on`
 }

@@ -1,16 +1,16 @@
 /**
- * Minimizes a violation that depends on lucky timing. Delta debugging fails on these, because nearly every change loses the
- * violation.
+ * Minimizes a violation that depends on lucky timing. Delta debugging fails on these, because nearly every change loses
+ * the violation.
  *
- * The search keeps a population of up to eight runs that show the anomaly, and executes random mutations of them. A mutation
- * that also shows the anomaly joins the population and replaces the oldest run. Runs that depend less on luck have more
- * surviving mutations, so they take over, and then operations and faults can be removed from them.
+ * The search keeps a population of up to eight runs that show the anomaly, and executes random mutations of them. A
+ * mutation that also shows the anomaly joins the population and replaces the oldest run. Runs that depend less on luck
+ * have more surviving mutations, so they take over, and then operations and faults can be removed from them.
  *
- * For example, a kill must land in a narrow window during a partition. A mutation that lengthens the partition may widen the
- * window, so that its descendants still fail after calls are removed.
+ * For example, a kill must land in a narrow window during a partition. A mutation that lengthens the partition may
+ * widen the window, so that its descendants still fail after calls are removed.
  *
- * The search ends when a run is small or time runs out. It is modelled on the Moran process (Moran, "Random processes in
- * genetics", 1958).
+ * The search ends when a run is small or time runs out. It is modelled on the Moran process (Moran, "Random processes
+ * in genetics", 1958).
  */
 import type { RunRecord } from '../../../results/run.ts'
 import { MAX_SEED } from '../../../results/run-parameters.ts'
@@ -48,17 +48,16 @@ export interface EvolveOptions {
 
 const POPULATION = 8
 
-/** Mutates a failing run until it is small enough or time runs out. Returns the smallest run that still shows the anomaly. */
-export const minimizeByMutation = async (
-  found: Violation,
-  options: EvolveOptions,
-): Promise<Violation> => {
+/**
+ * Mutates a failing run until it is small enough or time runs out. Returns the smallest run that still shows the
+ * anomaly.
+ */
+export const minimizeByMutation = async (found: Violation, options: EvolveOptions): Promise<Violation> => {
   const chance = random(found.run.seed).fork('evolve')
   const population = [found]
   let best = found
   const drawVariants = function* (): Generator<RunRecord> {
-    for (;;)
-      yield drawVariant(chance.int(1, 3) === 1 ? best : chance.pick(population), chance, options)
+    for (;;) yield drawVariant(chance.int(1, 3) === 1 ? best : chance.pick(population), chance, options)
   }
   while (!isSmallEnough(best)) {
     const next = await options.findViolation(drawVariants())
@@ -78,16 +77,10 @@ type Change = (run: RunRecord, variation: Variation) => RunRecord
 
 /** Turns a run into a script: fixed times replace triggers, and the recorded calls replace the workload. */
 const fixTimes = (parent: Violation, chance: Random): RunRecord =>
-  ranOnSchedule(parent)
-    ? withCalls(parent.run, parent.calls)
-    : toTimeline(parent, chance.pick(['planned', 'actual']))
+  ranOnSchedule(parent) ? withCalls(parent.run, parent.calls) : toTimeline(parent, chance.pick(['planned', 'actual']))
 
 /** Yields random mutations of a run forever. Each has the same size and a new seed. */
-export const generateMutations = function* (
-  parent: Violation,
-  system: System,
-  chance: Random,
-): Generator<RunRecord> {
+export const generateMutations = function* (parent: Violation, system: System, chance: Random): Generator<RunRecord> {
   for (;;) {
     const changes = Array.from({ length: chance.int(1, 2) }, () => chance.pick(CHANGES))
     const apply = (run: RunRecord, change: Change) => change(run, { parent, system, chance })
@@ -110,8 +103,8 @@ const drawVariant = (parent: Violation, chance: Random, options: EvolveOptions):
     ...Array.from({ length: chance.int(isCut ? 0 : 1, 2) }, () => chance.pick(CHANGES)),
   ]
   const run = changes.reduce((changed, change) => change(changed, variation), same)
-  // Sometimes keep the seed, so that the run stays identical up to the first change, lucky timing included. Otherwise use a
-  // new seed, which favours runs that need less luck.
+  // Sometimes keep the seed, so that the run stays identical up to the first change, lucky timing included. Otherwise
+  // use a new seed, which favours runs that need less luck.
   const complete = withSetupCall(run, options.setUp)
   return isCut && chance.int(0, 1) === 0 ? complete : reseed(complete, chance.int(0, MAX_SEED))
 }
@@ -131,12 +124,7 @@ const dropCalls: Change = (run, { parent, chance }) => {
 }
 
 const gatherCalls: Change = (run, { parent, chance }) =>
-  keepCallsNearFaults(
-    run,
-    findProofCalls(parent),
-    chance.int(TARGET_SIZE.operations - 1, 20),
-    chance,
-  )
+  keepCallsNearFaults(run, findProofCalls(parent), chance.int(TARGET_SIZE.operations - 1, 20), chance)
 
 const dropEpisode: Change = (run, { chance }) => {
   const { episodes } = run.schedule
@@ -155,9 +143,7 @@ const mergeEpisodes: Change = (run, { chance }) => {
 }
 
 const dropBeginning: Change = (run, { chance }) =>
-  withoutInitialDelay(
-    keepTimeSpan(run, roundToTenthMs(run.timeLimitS * chance.float() ** 2), Infinity),
-  )
+  withoutInitialDelay(keepTimeSpan(run, roundToTenthMs(run.timeLimitS * chance.float() ** 2), Infinity))
 
 /** A log-uniform shift of 1 ms to 0.5 s in either direction; s. */
 const drawShift = (chance: Random): number => chance.pick([-0.001, 0.001]) * 500 ** chance.float()

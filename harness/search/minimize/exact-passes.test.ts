@@ -8,10 +8,7 @@ import { withCalls, withEpisodes } from './reductions.ts'
 import type { Violation } from './violation.ts'
 
 const catalog = await loadCatalog()
-const planned = planRun(
-  { system: 'etcd', workload: 'register', options: {}, seed: 1, nodes: 3, faults: [] },
-  catalog,
-)
+const planned = planRun({ system: 'etcd', workload: 'register', options: {}, seed: 1, nodes: 3, faults: [] }, catalog)
 
 /**
  * Minimizes a run of 200 writes, `gapS` seconds apart. The writes of 40 and 41 form the proof. Returns the values that
@@ -44,9 +41,7 @@ const minimize = async (
     maxRuns,
     show: (one) => {
       const values = valuesOf(one)
-      return values.includes(40) && values.includes(41) && shows(values, one.seed)
-        ? toViolation(one)
-        : undefined
+      return values.includes(40) && values.includes(41) && shows(values, one.seed) ? toViolation(one) : undefined
     },
   })
   return valuesOf(smallest.run)
@@ -75,16 +70,12 @@ test('cuts off the end of a long run with one fault if only a final read shows t
       executed: { executed: [] },
       anomaly: { ops: [] },
     }) as unknown as Violation
-  const slowed = withEpisodes(withCalls(planned, calls), [
-    { at: 0, for: 96, fault: 'pause', plan: { targets: 'all' } },
-  ])
+  const slowed = withEpisodes(withCalls(planned, calls), [{ at: 0, for: 96, fault: 'pause', plan: { targets: 'all' } }])
   const { smallest } = await minimizeWith(exactStrategy, toViolation(slowed), {
     catalog,
     maxRuns: 3,
     show: (run) =>
-      run.schedule.episodes.length > 0 && run.schedule.calls![32]?.value === 32
-        ? toViolation(run)
-        : undefined,
+      run.schedule.episodes.length > 0 && run.schedule.calls![32]?.value === 32 ? toViolation(run) : undefined,
   })
   expect(smallest.run.schedule.calls).toHaveLength(60)
 })
@@ -126,9 +117,7 @@ test.each([
       } as unknown as Violation
     }
     const shows = ({ schedule: { episodes, calls } }: RunRecord) =>
-      calls!.length >= values.length &&
-      episodes.length === 1 &&
-      Object(episodes[0]!.plan).request === 'request 23'
+      calls!.length >= values.length && episodes.length === 1 && Object(episodes[0]!.plan).request === 'request 23'
     const found = toViolation(withEpisodes(withCalls(planned, calls), series))
     const { smallest } = await minimizeWith(exactStrategy, found, {
       catalog,
@@ -143,11 +132,7 @@ test.each([
 )
 
 /** A run of 20 s with ten partitions. It shows the anomaly if `shows` says so; `ops` are the calls of its proof. */
-const minimizeRounds = (
-  ops: readonly number[],
-  maxRuns: number,
-  shows: (run: RunRecord) => boolean,
-) => {
+const minimizeRounds = (ops: readonly number[], maxRuns: number, shows: (run: RunRecord) => boolean) => {
   const calls = Array.from({ length: 100 }, (_, value) => ({
     at: value / 5,
     thread: 0,
@@ -181,8 +166,7 @@ const minimizeRounds = (
 
 /** The luck of this run ends if anything in its first 7 s changes. */
 const hasBeginning = ({ schedule: { calls, episodes } }: RunRecord): boolean =>
-  calls!.filter(({ at }) => at <= 7).length === 36 &&
-  episodes.filter(({ at }) => at! <= 7).length === 4
+  calls!.filter(({ at }) => at <= 7).length === 36 && episodes.filter(({ at }) => at! <= 7).length === 4
 
 test.each([
   ['the proof', [30, 35], 1],
@@ -194,11 +178,7 @@ test.each([
 })
 
 test('tries all calls without faults early', async () => {
-  const { smallest } = await minimizeRounds(
-    [30, 35],
-    5,
-    ({ schedule }) => schedule.calls!.length >= 36,
-  )
+  const { smallest } = await minimizeRounds([30, 35], 5, ({ schedule }) => schedule.calls!.length >= 36)
   expect(smallest.run.schedule.episodes).toEqual([])
 })
 

@@ -5,18 +5,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { RunRecord } from '../../../results/run.ts'
 import type { PlannedCall } from '../../../results/schedule.ts'
-import {
-  BRIEF_S,
-  keepBriefFaultsBeforeCrash,
-  keepOneBriefFault,
-  MOST_EPISODES,
-} from './brief-faults.ts'
-import type {
-  CandidateGenerator,
-  Minimizer,
-  MinimizerPass,
-  MinimizerStrategy,
-} from './minimizer.ts'
+import { BRIEF_S, keepBriefFaultsBeforeCrash, keepOneBriefFault, MOST_EPISODES } from './brief-faults.ts'
+import type { CandidateGenerator, Minimizer, MinimizerPass, MinimizerStrategy } from './minimizer.ts'
 import {
   findProofCalls,
   findSetupCalls,
@@ -32,7 +22,10 @@ import {
 import { measureRunSize, sizeScore, TARGET_SIZE } from './size.ts'
 import { findCrashTime, type Violation } from './violation.ts'
 
-/** If the run stays large, candidates are tried with up to this many seeds, each of which perturbs the timing differently. */
+/**
+ * If the run stays large, candidates are tried with up to this many seeds, each of which perturbs the timing
+ * differently.
+ */
 const MAX_SEEDS = 16
 const RACE_SEEDS = 8
 const NARROWING_ROUNDS = 5
@@ -43,11 +36,7 @@ const BEGINNING_S = 4
  * Runs the candidates that `steps` generate, and keeps the first smaller one that reproduces the anomaly.
  * @param seedOffset is added to the seed, to change the timing
  */
-const keepFirstOf = (
-  minimizer: Minimizer,
-  steps: readonly CandidateGenerator[],
-  seedOffset: number,
-) => {
+const keepFirstOf = (minimizer: Minimizer, steps: readonly CandidateGenerator[], seedOffset: number) => {
   const scripted = toScript(minimizer.best)
   const seeded = { ...scripted, run: { ...scripted.run, seed: scripted.run.seed + seedOffset } }
   const runs = steps.flatMap((step) => step(seeded))
@@ -60,8 +49,9 @@ const END_STEPS = 4
 const MANY_CALLS = 128
 
 /**
- * Finds the shortest beginning of a run that shows the anomaly. This keeps a lucky run's luck, because nothing before the cut
- * changes. All candidates continue from one snapshot. A crash or a final read does not say when the harm was done, so this bisects.
+ * Finds the shortest beginning of a run that shows the anomaly. This keeps a lucky run's luck, because nothing before
+ * the cut changes. All candidates continue from one snapshot. A crash or a final read does not say when the harm was
+ * done, so this bisects.
  */
 const shortenEnd: MinimizerPass = async (minimizer) => {
   const { run, calls } = minimizer.best
@@ -70,8 +60,7 @@ const shortenEnd: MinimizerPass = async (minimizer) => {
   // With few faults, the later passes are faster, but they need a proof that points at some calls.
   const isUnguided = calls.length > MANY_CALLS && findProofCalls(minimizer.best).length === 0
   if (lasting.length <= (isUnguided ? 0 : MOST_EPISODES)) return
-  const tryEnd = (endS: number) =>
-    keepFirstOf(minimizer, [(found) => [truncateRun(found.run, endS)]], 0)
+  const tryEnd = (endS: number) => keepFirstOf(minimizer, [(found) => [truncateRun(found.run, endS)]], 0)
   let tooEarly = findProofCalls(minimizer.best).at(-1)?.at
   if (tooEarly !== undefined && (await tryEnd(tooEarly))) return
   let enough = Math.max(calls.at(-1)?.at ?? 0, ...run.schedule.episodes.map(({ at = 0 }) => at))
@@ -154,7 +143,10 @@ const shorten: MinimizerPass = async (minimizer) => {
 /** The numbers of words to which the name of a request is cut, if the fault still hits the right one. */
 const REQUEST_WORDS = [3, 6]
 
-/** A fix often changes the request that a finding names, as by a new header. With a shorter name, the finding still tests that fix. */
+/**
+ * A fix often changes the request that a finding names, as by a new header. With a shorter name, the finding still
+ * tests that fix.
+ */
 const shortenRequests: MinimizerPass = async (minimizer) => {
   for (const count of REQUEST_WORDS) {
     const { run } = minimizer.best
@@ -178,8 +170,7 @@ const tryEachFault: MinimizerPass = async (minimizer) => {
     isSmaller = await keepFirstOf(minimizer, [removeOneEpisode], 0)
     const { episodes, calls } = minimizer.best.run.schedule
     // A run that has never shown the anomaly with listed calls may lose it for that reason alone.
-    minimizer.needsAllFaults =
-      !isSmaller && calls !== undefined && minimizer.refutations - before >= episodes.length
+    minimizer.needsAllFaults = !isSmaller && calls !== undefined && minimizer.refutations - before >= episodes.length
   }
 }
 
@@ -196,10 +187,11 @@ export const exactStrategy: MinimizerStrategy = {
   isSmaller: (found, best) => sizeScore(found) < sizeScore(best),
 }
 
-/** Whether a run has the same faults as `other` and a subset of its calls. Such a run is skipped if `other` was valid. */
+/**
+ * Whether a run has the same faults as `other` and a subset of its calls. Such a run is skipped if `other` was valid.
+ */
 const isPartOf = ({ seed, schedule }: RunRecord, other: RunRecord): boolean => {
-  if (seed !== other.seed || !isDeepStrictEqual(schedule.episodes, other.schedule.episodes))
-    return false
+  if (seed !== other.seed || !isDeepStrictEqual(schedule.episodes, other.schedule.episodes)) return false
   // While faults are narrowed, the workload still generates the calls.
   if (!schedule.calls || !other.schedule.calls) return schedule.calls === other.schedule.calls
   const calls = new Set(other.schedule.calls.map((call) => JSON.stringify(call)))
@@ -209,7 +201,8 @@ const isPartOf = ({ seed, schedule }: RunRecord, other: RunRecord): boolean => {
 /** The same run with the recorded calls instead of the workload, and with times instead of triggers. */
 const toScript = (found: Violation): Violation => {
   const [timed = found.run] = replaceTriggers(found.run, found.executed)
-  // Use each call's planned time. Calls start slightly late, so recorded times would drift further with every candidate.
+  // Use each call's planned time. Calls start slightly late, so recorded times would drift further with every
+  // candidate.
   const planned = [...(timed.schedule.calls ?? [])]
   const calls = found.calls.map((call) => {
     const place = planned.findIndex(({ thread }) => thread === call.thread)
@@ -219,16 +212,15 @@ const toScript = (found: Violation): Violation => {
 }
 
 /**
- * Keeps the calls of the proof, and adds the nearest other calls up to each size. Tries each size first with only the faults
- * that are active around that time, then with all faults.
+ * Keeps the calls of the proof, and adds the nearest other calls up to each size. Tries each size first with only the
+ * faults that are active around that time, then with all faults.
  */
 const keepProof =
   (...sizes: readonly number[]): CandidateGenerator =>
   (found) => {
     const { run, calls } = found
     const all = findProofCalls(found)
-    const proving =
-      all.length > TARGET_SIZE.operations ? all.slice(-TARGET_SIZE.operations / 2) : all
+    const proving = all.length > TARGET_SIZE.operations ? all.slice(-TARGET_SIZE.operations / 2) : all
     const distance = ({ at, key }: PlannedCall): number =>
       Math.min(...proving.map((one) => Math.abs(one.at - at) * (one.key === key ? 1 : 10)))
     const nearest = calls.toSorted((a, b) => distance(a) - distance(b))
@@ -251,14 +243,14 @@ const RACE_S = 0.02
 const APART_S = 0.1
 
 /**
- * In a busy run, two calls of the proof race by chance. These variants make each such pair race on purpose, and move the
- * other calls out of the way. Both clients read first, so that opening a connection does not delay the racing calls.
+ * In a busy run, two calls of the proof race by chance. These variants make each such pair race on purpose, and move
+ * the other calls out of the way. Both clients read first, so that opening a connection does not delay the racing
+ * calls.
  */
 const isolateRace: CandidateGenerator = (found) => {
   const { run, calls } = found
   const proving = findProofCalls(found)
-  if (calls.length <= TARGET_SIZE.operations || proving.length > TARGET_SIZE.operations - 2)
-    return []
+  if (calls.length <= TARGET_SIZE.operations || proving.length > TARGET_SIZE.operations - 2) return []
   const read = calls.find(({ f }) => f === 'read')
   return [0, 1].flatMap((kept) =>
     proving
@@ -284,7 +276,10 @@ const isolateRace: CandidateGenerator = (found) => {
   )
 }
 
-/** Retries the small race candidates with other seeds, and so other delays. They run faster than large ones, and gain more. */
+/**
+ * Retries the small race candidates with other seeds, and so other delays. They run faster than large ones, and gain
+ * more.
+ */
 const reseedRace: CandidateGenerator = (found) => {
   const isolated = isolateRace(found)
   // Skip this step for runs with faults, where calls that are close together are probably a coincidence.
@@ -299,9 +294,7 @@ const reseedRace: CandidateGenerator = (found) => {
 const removeLaterCalls: CandidateGenerator = (found) => {
   const lastS = Math.max(...findProofCalls(found).map(({ at }) => at))
   const earlier = found.calls.filter(({ at }) => at <= lastS)
-  return earlier.length > 0 && earlier.length < found.calls.length
-    ? [withCalls(found.run, earlier)]
-    : []
+  return earlier.length > 0 && earlier.length < found.calls.length ? [withCalls(found.run, earlier)] : []
 }
 
 /** Ends the run at its crash, first with only the last calls before it. */
@@ -324,8 +317,7 @@ const withoutParts = <T>(list: readonly T[], maxParts: number): readonly (readon
       return list.flatMap((_, at) => (at % size === 0 ? [list.toSpliced(at, size)] : []))
     })
 
-const withoutFaults: CandidateGenerator = ({ run }) =>
-  run.schedule.episodes.length > 0 ? [withEpisodes(run, [])] : []
+const withoutFaults: CandidateGenerator = ({ run }) => (run.schedule.episodes.length > 0 ? [withEpisodes(run, [])] : [])
 
 const keepKeysOfProof: CandidateGenerator = (found) => {
   const keys = new Set(findProofCalls(found).map(({ key }) => key))
@@ -344,9 +336,7 @@ const keepLastFaults: CandidateGenerator = ({ run }) => {
 
 /** The last episode goes first, so that the run continues from a late snapshot. */
 const removeOneEpisode: CandidateGenerator = ({ run }) =>
-  run.schedule.episodes
-    .map((_, nth) => withEpisodes(run, run.schedule.episodes.toSpliced(nth, 1)))
-    .reverse()
+  run.schedule.episodes.map((_, nth) => withEpisodes(run, run.schedule.episodes.toSpliced(nth, 1))).reverse()
 
 const removeEpisodes: CandidateGenerator = ({ run }) =>
   withoutParts(run.schedule.episodes, 16).map((episodes) => withEpisodes(run, episodes))

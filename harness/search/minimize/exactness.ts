@@ -1,6 +1,6 @@
 /**
- * Checks that a finding on virtual time replays exactly. The supervisor runs programs that it has never seen, and any of them
- * may read something that it does not control.
+ * Checks that a finding on virtual time replays exactly. The supervisor runs programs that it has never seen, and any
+ * of them may read something that it does not control.
  */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -20,8 +20,8 @@ export interface DeterminismResult {
 }
 
 /**
- * Replays a violation twice, with traces, to check that it repeats byte for byte. If it does, the result includes one of the replays,
- * because the original run did not capture the nodes' messages.
+ * Replays a violation twice, with traces, to check that it repeats byte for byte. If it does, the result includes one
+ * of the replays, because the original run did not capture the nodes' messages.
  */
 export const checkReplayDeterminism = async (
   violation: Violation,
@@ -39,10 +39,7 @@ export const checkReplayDeterminism = async (
   return { isExact: true, message, replay: replays[0] }
 }
 
-const findDifference = (
-  { result }: Violation,
-  replays: readonly RunResult[],
-): string | undefined => {
+const findDifference = ({ result }: Violation, replays: readonly RunResult[]): string | undefined => {
   const failed = replays.find(({ folder, verdict }) => !folder || listErrorReasons(verdict)[0])
   if (failed !== undefined) return `a replay failed: ${describeResult(failed)}`
   return (

@@ -1,9 +1,9 @@
 /**
  * Guesses the few moments of a run that cause its violation, and joins them into a short run.
  *
- * Removing one episode at a time fails if the episodes only carry a state from the cause to the symptom. For example, a leader
- * is cut off with an uncommitted write, five other faults happen to keep it from catching up, and then it restarts. Each of
- * the five is needed, yet none matters: a partition that lasts until the restart has the same effect.
+ * Removing one episode at a time fails if the episodes only carry a state from the cause to the symptom. For example, a
+ * leader is cut off with an uncommitted write, five other faults happen to keep it from catching up, and then it
+ * restarts. Each of the five is needed, yet none matters: a partition that lasts until the restart has the same effect.
  */
 import type { RunRecord } from '../../../results/run.ts'
 import { MAX_SEED } from '../../../results/run-parameters.ts'
@@ -27,7 +27,9 @@ import type { Violation } from './violation.ts'
 
 /** Calls are kept within a distance from each chosen moment. This is the range of that distance, s. */
 const RADIUS_S = [0.005, 1] as const
-/** The range of the longest idle time in an excerpt, s. The upper end leaves time for a failover or the end of a lease. */
+/**
+ * The range of the longest idle time in an excerpt, s. The upper end leaves time for a failover or the end of a lease.
+ */
 const GAP_S = [0.2, 5] as const
 /** The range of the time for which clients work before the first episode of a tail, s. */
 const LEAD_S = [0.03, 0.5] as const
@@ -61,8 +63,7 @@ export const sampleSmallerRun = (
   const run = withSetupCall(withoutInitialDelay(cut), setUp)
   const moved = chance.int(0, 1) === 0 ? run : permuteNodes(run, chance)
   // Fewer calls may need smaller options, for example to reach a snapshot.
-  const tuned =
-    chance.int(1, 3) === 1 ? chance.pick([moved, ...smallerOptions(moved, system)]) : moved
+  const tuned = chance.int(1, 3) === 1 ? chance.pick([moved, ...smallerOptions(moved, system)]) : moved
   return reseed(tuned, chance.int(0, MAX_SEED))
 }
 
@@ -93,16 +94,16 @@ const keepTail = ({ whole, proving, chance }: Draft): RunRecord => {
   return withCalls(tail, [...earlier, ...tail.schedule.calls!])
 }
 
-/** Keeps some episodes, and the calls near their starts, their ends and the proof. Shortens the idle time in between. */
+/**
+ * Keeps some episodes, and the calls near their starts, their ends and the proof. Shortens the idle time in between.
+ */
 const keepMoments = (draft: Draft): RunRecord => {
   const { found, whole, proving, chance } = draft
   const places = drawPlaces(draft)
   const episodes = bridgeGaps(whole.schedule.episodes, places, chance)
   const moments = [
     // An aimed episode begins later than its planned time.
-    ...listEffectiveEpisodes(found).flatMap(({ at }, place) =>
-      places.includes(place) ? [at] : [],
-    ),
+    ...listEffectiveEpisodes(found).flatMap(({ at }, place) => (places.includes(place) ? [at] : [])),
     ...episodes.flatMap(({ at = 0, for: length }) => [at, at + length]),
     ...proving.map(({ at }) => at),
     found.calls.at(-1)?.at ?? 0,
@@ -113,8 +114,9 @@ const keepMoments = (draft: Draft): RunRecord => {
 }
 
 /**
- * Draws the indexes of the episodes to keep. The minimizer has removed the later episodes, so the last one is needed. The others
- * are those just before it, or suspects: episodes that hit the same node as the last one, or that are near the proof.
+ * Draws the indexes of the episodes to keep. The minimizer has removed the later episodes, so the last one is needed.
+ * The others are those just before it, or suspects: episodes that hit the same node as the last one, or that are near
+ * the proof.
  */
 const drawPlaces = ({ found, proving, chance }: Draft): readonly number[] => {
   const episodes = listEffectiveEpisodes(found)
@@ -138,7 +140,10 @@ const drawPlaces = ({ found, proving, chance }: Draft): readonly number[] => {
     .sort((a, b) => a - b)
 }
 
-/** Keeps the episodes at these indexes. Sometimes an episode takes over from removed ones, and lasts until or beyond the next. */
+/**
+ * Keeps the episodes at these indexes. Sometimes an episode takes over from removed ones, and lasts until or beyond the
+ * next.
+ */
 const bridgeGaps = (
   all: readonly PlannedEpisode[],
   places: readonly number[],

@@ -3,23 +3,12 @@
 import { cpSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { backendTraits } from '../../../results/backends.ts'
-import {
-  type FindingPlan,
-  findingFiles,
-  findingSpec,
-  type HuntRecord,
-} from '../../../results/finding.ts'
+import { type FindingPlan, findingFiles, findingSpec, type HuntRecord } from '../../../results/finding.ts'
 import { machine } from '../../../results/machine.ts'
 import { formatReplayCommand } from '../../../results/replay-command.ts'
 import { PASSING_LOG } from '../../../results/report/message-lines.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../../../results/run.ts'
-import {
-  files,
-  withFileError,
-  writeAtomically,
-  writeRun,
-  writeVerdict,
-} from '../../../results/store.ts'
+import { files, withFileError, writeAtomically, writeRun, writeVerdict } from '../../../results/store.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import { version } from '../../base/version.ts'
 import { describeResult, type Executor, type RunResult } from '../../executor/executor.ts'
@@ -35,8 +24,7 @@ export interface SearchEffort {
 }
 
 /** A minimized run in the store. */
-export interface Finding
-  extends Required<Pick<RunResult, 'run' | 'verdict' | 'folder' | 'report'>> {
+export interface Finding extends Required<Pick<RunResult, 'run' | 'verdict' | 'folder' | 'report'>> {
   readonly plan: FindingPlan
   readonly record: HuntRecord
   /** The path of the copy in the findings folder, if there is one. */
@@ -58,8 +46,8 @@ interface StoreOptions {
 }
 
 /**
- * Writes the finding into its run's folder, and copies it to the findings folder, if any. An in-memory run has no files, so
- * it is executed again, even after an interrupt.
+ * Writes the finding into its run's folder, and copies it to the findings folder, if any. An in-memory run has no
+ * files, so it is executed again, even after an interrupt.
  * @throws StoreError, EnvironmentError if it cannot be stored
  */
 export const storeFinding = async (
@@ -86,8 +74,7 @@ export const storeFinding = async (
   }
   writeAtomically(folder, findingFiles.plan, formatPlan(plan))
   writeAtomically(folder, findingFiles.hunt, `${JSON.stringify(record, null, 2)}\n`)
-  const compared =
-    passingLog === undefined ? report : await addPassingLog(folder, verdict, passingLog)
+  const compared = passingLog === undefined ? report : await addPassingLog(folder, verdict, passingLog)
   const finding = { run, verdict, folder, report: compared, plan, record }
   if (findings === undefined) return finding
   const savedTo = join(findings, plan.system, findingFolderName(plan))
@@ -122,8 +109,7 @@ export const makeFinding = (
 }
 
 /** Whether the finding is from a build with a seeded bug, and not from a correct build that was fixed later. */
-export const hasSeededBug = ({ options }: FindingPlan): boolean =>
-  options.bug !== undefined && options.bug !== 'none'
+export const hasSeededBug = ({ options }: FindingPlan): boolean => options.bug !== undefined && options.bug !== 'none'
 
 /** The folder name of a finding: the seeded bug, or its workload, anomaly and seed. */
 export const findingFolderName = (plan: FindingPlan): string =>
@@ -147,8 +133,7 @@ export const copyFinding = (
 ): void => {
   withFileError(to, 'cannot be written', () => {
     mkdirSync(to, { recursive: true })
-    for (const name of [findingFiles.plan, findingFiles.hunt, files.history])
-      cpSync(join(folder, name), join(to, name))
+    for (const name of [findingFiles.plan, findingFiles.hunt, files.history]) cpSync(join(folder, name), join(to, name))
   })
   // The values of variables may be secret, and a finding is meant for version control.
   const { variables: _, ...shared } = run

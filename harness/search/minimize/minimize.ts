@@ -70,11 +70,11 @@ const MAX_FAILURES = 3
 /** On a nondeterministic backend, this share of the time is reserved for repeating the smallest run. */
 const REPETITIONS = { runs: 5, share: 0.3 }
 
-/** Minimizes a violation, and stores the smallest run as a finding. @throws StoreError, EnvironmentError if storing fails */
-export const minimize = async (
-  found: Violation,
-  options: MinimizeOptions,
-): Promise<MinimizedFinding> => {
+/**
+ * Minimizes a violation, and stores the smallest run as a finding.
+ * @throws StoreError, EnvironmentError if storing fails
+ */
+export const minimize = async (found: Violation, options: MinimizeOptions): Promise<MinimizedFinding> => {
   const { executor, catalog, maxRuns, similarRuns, printLine, signal } = options
   const { isInMemory, isDeterministic, dependsOnMachine } = backends[found.run.backend]
   const candidates = new ExecutorCandidateRunner(found.anomaly.type, options)
@@ -126,27 +126,23 @@ export const minimize = async (
   const { replay: result = smallest.result, ...exactness } = checked ?? { message: '' }
   candidates.removeFoldersExcept(result.folder)
   const shrinkMs = monotonicMs() - begunMs
-  const finding = await storeFinding(
-    { first, smallest: { ...smallest, result }, shrinkMs, passingLog },
-    options,
-  )
-  const confirmation = dependsOnMachine
-    ? await confirmFinding(smallest, executor, signal)
-    : undefined
-  if (isLate && !isInMemory)
-    printLine(`minimizing ran out of time; to continue: schism shrink ${finding.folder}`)
+  const finding = await storeFinding({ first, smallest: { ...smallest, result }, shrinkMs, passingLog }, options)
+  const confirmation = dependsOnMachine ? await confirmFinding(smallest, executor, signal) : undefined
+  if (isLate && !isInMemory) printLine(`minimizing ran out of time; to continue: schism shrink ${finding.folder}`)
   return {
     ...finding,
     candidates: candidates.count,
-    mayHaveNeedlessFaults:
-      !isInMemory && !minimizer.needsAllFaults && smallest.run.schedule.episodes.length > 0,
+    mayHaveNeedlessFaults: !isInMemory && !minimizer.needsAllFaults && smallest.run.schedule.episodes.length > 0,
     ...(checked && { exactness }),
     ...(confirmation && { confirmation }),
     ...(repeated?.runs && { repeated: withConfidenceInterval(repeated) }),
   }
 }
 
-/** A clock on which each run takes 1 ms. Each reading takes a little too, or a pass without any valid candidate would never end. */
+/**
+ * A clock on which each run takes 1 ms. Each reading takes a little too, or a pass without any valid candidate would
+ * never end.
+ */
 const createRunClock = (candidates: ExecutorCandidateRunner): (() => number) => {
   let readings = 0
   return () => candidates.count + readings++ / 10_000
@@ -167,19 +163,14 @@ export class ExecutorCandidateRunner implements CandidateRunner {
 
   constructor(
     private readonly anomaly: string,
-    private readonly options: Pick<
-      MinimizeOptions,
-      'executor' | 'catalog' | 'printLine' | 'signal'
-    >,
+    private readonly options: Pick<MinimizeOptions, 'executor' | 'catalog' | 'printLine' | 'signal'>,
   ) {}
 
   get hasFailed(): boolean {
     return this.failures >= MAX_FAILURES
   }
 
-  async execute(
-    ...[runs, isEnough, onResult]: Parameters<CandidateRunner['execute']>
-  ): Promise<void> {
+  async execute(...[runs, isEnough, onResult]: Parameters<CandidateRunner['execute']>): Promise<void> {
     const { executor, signal } = this.options
     const { anomaly } = this
     const jobs = function* (): Generator<Job> {
@@ -221,8 +212,7 @@ export class ExecutorCandidateRunner implements CandidateRunner {
   /** Removes the stored candidates except `kept`, and marks `kept` as the latest run. */
   removeFoldersExcept(kept: string | undefined): void {
     const folders = this.folders.splice(0)
-    for (const folder of folders)
-      if (folder !== kept) rmSync(folder, { recursive: true, force: true })
+    for (const folder of folders) if (folder !== kept) rmSync(folder, { recursive: true, force: true })
     if (kept === undefined || !existsSync(kept)) return
     // Update `latest` only inside the store. A run from someone else lies in a folder that schism must not write to.
     const isInStore = folders.some((folder) => resolve(folder, '..') === resolve(kept, '..'))
@@ -231,9 +221,7 @@ export class ExecutorCandidateRunner implements CandidateRunner {
 
   private report(spec: Job['spec'], result: RunResult, isShown: boolean | undefined): void {
     const known = `${isShown ? '' : 'no '}${this.anomaly}`
-    this.options.printLine(
-      `${describeRun(spec)}: ${isShown === undefined ? describeResult(result) : known}`,
-    )
+    this.options.printLine(`${describeRun(spec)}: ${isShown === undefined ? describeResult(result) : known}`)
     // A failed fault is specific to this candidate, so it does not count as an infrastructure failure.
     const isBroken = listErrorReasons(result.verdict).some(({ code }) => code !== 'fault-failed')
     this.failures = isBroken && !isShown ? this.failures + 1 : 0

@@ -2,8 +2,8 @@
  * Shrinks a failing run to a smaller run with the same type of anomaly. The search is greedy: passes propose smaller
  * candidates, and the minimizer executes them until one reproduces the anomaly, then continues from that candidate.
  *
- * The passes depend on what a run costs and on whether it is deterministic: see `simulation-passes.ts`, `exact-passes.ts`
- * and `real-time-passes.ts`.
+ * The passes depend on what a run costs and on whether it is deterministic: see `simulation-passes.ts`,
+ * `exact-passes.ts` and `real-time-passes.ts`.
  */
 import type { RunRecord } from '../../../results/run.ts'
 import { MAX_SEED } from '../../../results/run-parameters.ts'
@@ -149,8 +149,8 @@ export class Minimizer {
   }
 
   /**
-   * Runs a candidate, and keeps it if it reproduces the anomaly. Tries several seeds, because removing anything changes the
-   * random choices in the rest of the run.
+   * Runs a candidate, and keeps it if it reproduces the anomaly. Tries several seeds, because removing anything changes
+   * the random choices in the rest of the run.
    */
   tryCandidate(run: RunRecord, seeds = this.seeds): Promise<boolean> {
     if (!this.options.candidates.isPossible(run)) return Promise.resolve(false)
@@ -170,11 +170,11 @@ export class Minimizer {
   }
 
   /**
-   * Removes the elements of a list that the anomaly does not need. Tries removing each half, then each quarter, and finally
-   * each single element, and keeps every removal that still reproduces the anomaly.
+   * Removes the elements of a list that the anomaly does not need. Tries removing each half, then each quarter, and
+   * finally each single element, and keeps every removal that still reproduces the anomaly.
    *
-   * For example, if only c of [a, b, c, d] is needed: removing [a, b] works, removing [c, d] fails, removing c fails, and
-   * removing d works. A list of n elements takes O(n) candidates, because each chunk size gets only one sweep.
+   * For example, if only c of [a, b, c, d] is needed: removing [a, b] works, removing [c, d] fails, removing c fails,
+   * and removing d works. A list of n elements takes O(n) candidates, because each chunk size gets only one sweep.
    *
    * This is a simplified form of delta debugging (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing
    * Input", 2002).

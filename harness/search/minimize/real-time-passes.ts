@@ -24,9 +24,7 @@ const halve =
   (name: 'timeLimitS' | 'concurrency', least: number): Reduction =>
   (run) => {
     const half = Math.ceil(run[name] / 2)
-    return !run.schedule.calls && half >= least && half < run[name]
-      ? [{ ...run, [name]: half }]
-      : []
+    return !run.schedule.calls && half >= least && half < run[name] ? [{ ...run, [name]: half }] : []
   }
 
 /** Moves all faults to the beginning, and ends the run soon after them. */
@@ -42,7 +40,10 @@ const withoutDelays = (run: RunRecord): RunRecord | undefined => {
   return { ...run, schedule: { episodes: moved }, timeLimitS: Math.ceil(end) }
 }
 
-/** Tries every reduction once. Retries wait for the next round, because an early success makes the other candidates shorter. */
+/**
+ * Tries every reduction once. Retries wait for the next round, because an early success makes the other candidates
+ * shorter.
+ */
 const reduceOnce: MinimizerPass = async (minimizer) => {
   minimizer.forgetFailures()
   const { run } = minimizer.best
@@ -55,11 +56,7 @@ const reduceOnce: MinimizerPass = async (minimizer) => {
   await minimizer.removeParts(({ schedule }) => schedule.calls ?? [], withCalls)
 }
 
-const describe = ({ schedule, timeLimitS, concurrency }: RunRecord) => [
-  schedule,
-  timeLimitS,
-  concurrency,
-]
+const describe = ({ schedule, timeLimitS, concurrency }: RunRecord) => [schedule, timeLimitS, concurrency]
 
 export const realTimeStrategy: MinimizerStrategy = {
   passes: Array(TRIES_PER_CANDIDATE).fill(reduceOnce),

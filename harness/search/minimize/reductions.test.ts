@@ -71,9 +71,7 @@ test('simpler targets have fewer names, or a keyword that selects fewer nodes', 
   expect(plans(simplerTargets(run))).toEqual([{ targets: ['n2'] }, { targets: ['n1'] }])
   const all = withEpisodes(run, [{ ...kill, plan: { targets: { role: 'server', pick: 'all' } } }])
   const picks = ['one', 'minority', 'majority']
-  expect(plans(simplerTargets(all))).toEqual(
-    picks.map((pick) => ({ targets: { role: 'server', pick } })),
-  )
+  expect(plans(simplerTargets(all))).toEqual(picks.map((pick) => ({ targets: { role: 'server', pick } })))
   expect(simplerTargets(withEpisodes(run, [{ ...kill, plan: { targets: 'primary' } }]))).toEqual([])
 })
 
@@ -93,8 +91,7 @@ test('a numeric system option is tried with smaller values, the smallest first',
 describe('when times are reduced', () => {
   test('faults are halved down to a minimum length', () => {
     let lengths = 0
-    for (let [next] = shorterFaults(run); next !== undefined; [next] = shorterFaults(next))
-      lengths++
+    for (let [next] = shorterFaults(run); next !== undefined; [next] = shorterFaults(next)) lengths++
     expect(lengths).toBe(5)
   })
 

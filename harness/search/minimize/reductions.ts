@@ -58,7 +58,9 @@ export const withCalls = (
     },
   })
 
-/** A simulated run with another seed. Its luck is new anyway, so it gets the kind of randomness that survives removals. */
+/**
+ * A simulated run with another seed. Its luck is new anyway, so it gets the kind of randomness that survives removals.
+ */
 export const reseed = (run: RunRecord, seed: number): RunRecord => ({
   ...run,
   seed,
@@ -86,8 +88,8 @@ export const withSetupCall = (run: RunRecord, setUp: readonly PlannedCall[]): Ru
 }
 
 /**
- * A variant that keeps only a few random calls near the start or end of a fault, or near a call of the proof. It may also
- * move them closer to those moments.
+ * A variant that keeps only a few random calls near the start or end of a fault, or near a call of the proof. It may
+ * also move them closer to those moments.
  */
 export const keepCallsNearFaults = (
   run: RunRecord,
@@ -97,8 +99,7 @@ export const keepCallsNearFaults = (
 ): RunRecord => {
   const { episodes, calls = [] } = run.schedule
   const edges = episodes.flatMap(({ at = 0, for: length }) => [at, at + length])
-  const moments =
-    edges.length > 0 && chance.int(0, 1) === 0 ? edges : [...edges, ...proving.map(({ at }) => at)]
+  const moments = edges.length > 0 && chance.int(0, 1) === 0 ? edges : [...edges, ...proving.map(({ at }) => at)]
   const keys = new Set(proving.map(({ key }) => key))
   const scale = chance.pick([1, 0.3, 0.1, 0.03])
   const nearest = calls
@@ -135,15 +136,16 @@ export const keepTimeSpan = (run: RunRecord, from: number, to: number): RunRecor
   )
 }
 
-/** Removes what begins after a time, s. The faults of that moment last until its calls have ended. Nothing before it changes. */
+/**
+ * Removes what begins after a time, s. The faults of that moment last until its calls have ended. Nothing before it
+ * changes.
+ */
 export const truncateRun = (run: RunRecord, endS: number): RunRecord => {
   const { episodes, calls = [] } = run.schedule
   const lastS = endS + run.operationTimeoutMs / 1000
   const kept = episodes.filter(({ at = 0 }) => at <= endS)
   const shorter = withEpisodes(run, kept).schedule.episodes.map((one) =>
-    one.at === undefined || one.at + one.for <= lastS
-      ? one
-      : { ...one, for: roundToTenthMs(lastS - one.at) },
+    one.at === undefined || one.at + one.for <= lastS ? one : { ...one, for: roundToTenthMs(lastS - one.at) },
   )
   const earlier = withCalls(
     run,
@@ -195,7 +197,10 @@ export const fewerClients = (run: RunRecord): readonly RunRecord[] => {
   return [...idle, ...merges, ...lower]
 }
 
-/** Returns the run with the default placement, which spreads clients over the nodes. Empty if it already has that placement. */
+/**
+ * Returns the run with the default placement, which spreads clients over the nodes. Empty if it already has that
+ * placement.
+ */
 export const withDefaultPlacement = (run: RunRecord): readonly RunRecord[] =>
   run.placement === 'spread' ? [] : [{ ...run, placement: 'spread' }]
 
@@ -226,26 +231,20 @@ export const smallerOptions = (run: RunRecord, system: System): readonly RunReco
 }
 
 /**
- * Returns variants in which each trigger is replaced by the time at which it fired, with the planned or the actual targets.
- * Otherwise a trigger that counts operations would stop the minimizer from removing them.
+ * Returns variants in which each trigger is replaced by the time at which it fired, with the planned or the actual
+ * targets. Otherwise a trigger that counts operations would stop the minimizer from removing them.
  */
-export const replaceTriggers = (
-  run: RunRecord,
-  { executed }: ExecutedSchedule,
-): readonly RunRecord[] => {
+export const replaceTriggers = (run: RunRecord, { executed }: ExecutedSchedule): readonly RunRecord[] => {
   const { episodes } = run.schedule
   if (!episodes.some(({ when, until }) => when !== undefined || until !== undefined)) return []
-  const done = executed.flatMap((episode) =>
-    'skipped' in episode || episode.for <= 0 ? [] : [episode],
-  )
+  const done = executed.flatMap((episode) => ('skipped' in episode || episode.for <= 0 ? [] : [episode]))
   const variant = (planOf: (episode: (typeof done)[number]) => Json) =>
     withEpisodes(
       run,
       fitAimedEpisodes(
         done.map((episode) => {
           // A rounded time would miss the event of an aimed episode.
-          if (episode.planned.aim !== undefined && episode.planned.until === undefined)
-            return episode.planned
+          if (episode.planned.aim !== undefined && episode.planned.until === undefined) return episode.planned
           return {
             at: roundToTenthMs(episode.at),
             for: roundToTenthMs(Math.min(episode.for, run.timeLimitS - episode.at)),
@@ -275,10 +274,7 @@ const simplerTargetsOf = (plan: Json): readonly Json[] => {
   if (Array.isArray(plan)) {
     const list = plan as readonly Json[]
     const shorter = list.length > 1 ? list.map((_, place) => list.toSpliced(place, 1)) : []
-    return [
-      ...shorter,
-      ...list.flatMap((one, at) => simplerTargetsOf(one).map((less) => list.with(at, less))),
-    ]
+    return [...shorter, ...list.flatMap((one, at) => simplerTargetsOf(one).map((less) => list.with(at, less)))]
   }
   if (typeof plan !== 'object' || plan === null) return []
   return Object.entries(plan).flatMap(([name, value]) =>
@@ -286,7 +282,9 @@ const simplerTargetsOf = (plan: Json): readonly Json[] => {
   )
 }
 
-/** Variants in which one fault affects all packets instead of a percentage, so that the violation depends less on luck. */
+/**
+ * Variants in which one fault affects all packets instead of a percentage, so that the violation depends less on luck.
+ */
 export const faultsOnAllPackets = (run: RunRecord): readonly RunRecord[] =>
   run.schedule.episodes.flatMap((episode, place) => {
     const { plan } = episode
@@ -320,18 +318,13 @@ export const shorterGaps = (run: RunRecord): readonly RunRecord[] =>
   listGaps(run)
     .filter(({ length }) => length > 4 * SHORTEST_S)
     .toSorted((a, b) => b.length - a.length)
-    .flatMap(({ from, length }) =>
-      [length - SHORTEST_S, length / 2].map((by) => startSooner(run, from, by)),
-    )
+    .flatMap(({ from, length }) => [length - SHORTEST_S, length / 2].map((by) => startSooner(run, from, by)))
 
 /** Shortens each idle gap to at most `maxS` seconds. */
 export const limitGaps = (run: RunRecord, maxS: number): RunRecord =>
   listGaps(run)
     .filter(({ length }) => length > maxS)
-    .reduceRight(
-      (later, { from, length }) => startSooner(later, from + maxS / 2, length - maxS),
-      run,
-    )
+    .reduceRight((later, { from, length }) => startSooner(later, from + maxS / 2, length - maxS), run)
 
 /** Removes the time before the first call or fault. */
 export const withoutInitialDelay = (run: RunRecord): RunRecord => {

@@ -41,8 +41,7 @@ export const minimizeSeveralRuns = async (
   for (let nth = 1; first !== undefined; nth++) {
     progress(first)
     const smallest = await shrink(first, begun + shareMs * Math.min(nth, MAX_VIOLATIONS))
-    if (best === undefined || measureExcessSize(smallest) < measureExcessSize(best.smallest))
-      best = { first, smallest }
+    if (best === undefined || measureExcessSize(smallest) < measureExcessSize(best.smallest)) best = { first, smallest }
     if (isSmallEnough(best.smallest) || now() >= begun + limitMs) break
     // Stop searching early enough to leave one share of the time for minimizing the smallest run further.
     const searchEnd = Math.min(now() + shareMs / 2, begun + limitMs - shareMs)

@@ -42,7 +42,10 @@ const CUTTING_SHARE = 2 / 3
 const EXCERPTS_TIME_SHARE = 0.5
 /** Delta debugging gets this share of the remaining time, and random variants the rest. */
 const SYSTEMATIC_SHARE = 1 / 3
-/** The second round of delta debugging gets this share of the remaining time. The rest is for choosing a reliable variant. */
+/**
+ * The second round of delta debugging gets this share of the remaining time. The rest is for choosing a reliable
+ * variant.
+ */
 const POLISH_SHARE = 0.5
 /** No candidate gets more than this share of the time, so that one slow or hopeless candidate cannot use it all. */
 const MAX_CANDIDATE_SHARE = 1 / 12
@@ -78,8 +81,7 @@ const useRecordedCalls: MinimizerPass = async (minimizer) => {
 /** Plans the episodes at the times at which they happened, and drops those without effect. */
 const useActualTimes: MinimizerPass = async (minimizer) => {
   for (const targets of ['planned', 'actual'] as const)
-    if (!ranOnSchedule(minimizer.best))
-      await minimizer.tryCandidate(toTimeline(minimizer.best, targets))
+    if (!ranOnSchedule(minimizer.best)) await minimizer.tryCandidate(toTimeline(minimizer.best, targets))
 }
 
 const setUpOf = ({ first }: Minimizer): readonly PlannedCall[] => findSetupCalls(first.calls)
@@ -106,19 +108,15 @@ const cutEnd: MinimizerPass = async (minimizer) => {
 }
 
 /**
- * Cuts the run down to the time around the cause, so that all later candidates are fast. After `cutEnd`, the last episode
- * is part of the cause, however late the symptom appears. The beginning cannot be removed without changing all that follows,
- * so this tries many short excerpts, each with its own seed.
+ * Cuts the run down to the time around the cause, so that all later candidates are fast. After `cutEnd`, the last
+ * episode is part of the cause, however late the symptom appears. The beginning cannot be removed without changing all
+ * that follows, so this tries many short excerpts, each with its own seed.
  */
 const isolateCause: MinimizerPass = async (minimizer) => {
   const chance = random(minimizer.best.run.seed).fork('excerpts')
   const generateExcerpts = function* (found: Violation): Generator<RunRecord> {
     for (let nth = 0; nth < Math.max(MIN_EXCERPTS, sizeScore(found)); nth++) {
-      const run = sampleSmallerRun(
-        found,
-        { system: minimizer.system, setUp: setUpOf(minimizer) },
-        chance,
-      )
+      const run = sampleSmallerRun(found, { system: minimizer.system, setUp: setUpOf(minimizer) }, chance)
       if (sizeScore({ ...found, run }) <= EXCERPT_SHARE * sizeScore(found)) yield run
     }
   }
@@ -135,8 +133,7 @@ const isolateCause: MinimizerPass = async (minimizer) => {
  */
 const removeWithSameLuck: MinimizerPass = async (minimizer) => {
   const { run } = minimizer.best
-  if (run.schedule.randomness === undefined)
-    await minimizer.tryCandidate(reseed(run, run.seed), MAX_SEEDS)
+  if (run.schedule.randomness === undefined) await minimizer.tryCandidate(reseed(run, run.seed), MAX_SEEDS)
   const { seeds } = minimizer
   minimizer.seeds = 1
   await minimizer.removeParts(({ schedule }) => schedule.calls ?? [], withCalls)
@@ -144,7 +141,9 @@ const removeWithSameLuck: MinimizerPass = async (minimizer) => {
   minimizer.seeds = seeds
 }
 
-/** Alternates between guessing and removing, because each makes the other's candidates cheaper and more likely to work. */
+/**
+ * Alternates between guessing and removing, because each makes the other's candidates cheaper and more likely to work.
+ */
 const cutDown: MinimizerPass = async (minimizer) => {
   for (let before = -1; before < minimizer.improvements && !isSmallEnough(minimizer.best); ) {
     await minimizer.withinShare(EXCERPTS_TIME_SHARE, isolateCause)
@@ -180,9 +179,7 @@ const keepRelevantCalls: MinimizerPass = async (minimizer) => {
   const isLess = (some: readonly PlannedCall[]) => some.length > 0 && some.length < calls.length
   const near = related.filter(({ at }) => proving.some((one) => Math.abs(one.at - at) < NEAR_S))
   const recent = TAIL_CALL_COUNTS.flatMap((most) => [related.slice(-most), calls.slice(-most)])
-  const thinned = THINNING_FACTORS.map((one) =>
-    calls.filter((call, nth) => nth % one === 0 || proving.includes(call)),
-  )
+  const thinned = THINNING_FACTORS.map((one) => calls.filter((call, nth) => nth % one === 0 || proving.includes(call)))
   for (const some of [proving, near, ...recent, ...thinned, related].filter(isLess)) {
     const candidate = withSetupCall(withoutInitialDelay(withCalls(run, some)), setUpOf(minimizer))
     if (candidate.schedule.calls!.length >= calls.length) continue
@@ -238,8 +235,7 @@ const chooseMostReliable: MinimizerPass = async (minimizer) => {
     minimizer.best = showing[0]!
   }
   for (const stay of STRETCHES)
-    for (const pace of STRETCHES)
-      if (most < SEEDS_PER_VARIANT) await measure(slowDownRun(run, pace, stay))
+    for (const pace of STRETCHES) if (most < SEEDS_PER_VARIANT) await measure(slowDownRun(run, pace, stay))
   const chance = random(run.seed).fork('neighbours')
   while (most < RELIABLE_SEEDS && isSmallEnough(minimizer.best)) {
     const next = await minimizer.find(generateMutations(minimizer.best, minimizer.system, chance))

@@ -27,21 +27,19 @@ export const isSmallEnough = (violation: Violation): boolean => {
   return operations <= TARGET_SIZE.operations && episodes <= TARGET_SIZE.episodes
 }
 
-/** Measures by how many operations a run exceeds `TARGET_SIZE`. An extra fault episode counts as about three operations. */
+/**
+ * Measures by how many operations a run exceeds `TARGET_SIZE`. An extra fault episode counts as about three operations.
+ */
 export const measureExcessSize = (violation: Violation): number => {
   const { operations, episodes } = measureRunSize(violation)
-  const faults =
-    (Math.max(0, episodes - TARGET_SIZE.episodes) * TARGET_SIZE.operations) / TARGET_SIZE.episodes
+  const faults = (Math.max(0, episodes - TARGET_SIZE.episodes) * TARGET_SIZE.operations) / TARGET_SIZE.episodes
   return Math.max(0, operations - TARGET_SIZE.operations) + faults
 }
 
 /** A size for ranking runs. A fault episode counts as five operations, and earlier calls and faults break ties. */
 export const sizeScore = ({ run: { schedule }, calls }: Violation): number => {
   const { episodes, calls: planned = calls } = schedule
-  const times = [
-    ...planned.map(({ at }) => at),
-    ...episodes.map(({ at = 0, for: length }) => at + length),
-  ]
+  const times = [...planned.map(({ at }) => at), ...episodes.map(({ at = 0, for: length }) => at + length)]
   const total = times.reduce((sum, at) => sum + at, 0)
   return planned.length + 5 * episodes.length + total / (total + 1)
 }

@@ -20,7 +20,8 @@ const hit = (fault: string, at: number, length: number, node = 'n1'): PlannedEpi
 })
 
 test('the timeline has the actual time of a late episode, and no episode without effect', async () => {
-  // The node is already dead when it is paused. schism waits in vain for the pause to take effect, so the last episode starts late.
+  // The node is already dead when it is paused. schism waits in vain for the pause to take effect, so the last episode
+  // starts late.
   const episodes = [hit('kill', 0.1, 0.2), hit('pause', 0.2, 0.1), hit('pause', 0.31, 0.2, 'n2')]
   const run = withCalls(withEpisodes(base, episodes), [read(0), read(6)])
   const { executed } = (await simulateRun(run)).simulated
@@ -60,9 +61,7 @@ test('numbers that are drawn by time are distinct and uniform, also at one momen
 })
 
 test('after nodes are permuted, a client still uses the node that the fault hits', () => {
-  const run = withCalls(withEpisodes({ ...base, placement: 'pairs' }, [hit('kill', 1, 1, 'n2')]), [
-    read(0, 3),
-  ])
+  const run = withCalls(withEpisodes({ ...base, placement: 'pairs' }, [hit('kill', 1, 1, 'n2')]), [read(0, 3)])
   const nodes = Array.from({ length: 20 }, (_, seed) => {
     const { schedule, placement } = permuteNodes(run, random(seed))
     const node = `n${1 + chooseClientNode(schedule.calls![0]!.thread, placement, 3)}`

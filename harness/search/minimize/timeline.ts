@@ -1,7 +1,7 @@
 /**
- * Cuts a run by the times at which things happened, which often differ from the plan. For example, a pause of a node that is
- * down waits five seconds for evidence, and delays all later episodes. Calls are not delayed, so a cut by planned times would
- * separate the faults from the calls that raced with them.
+ * Cuts a run by the times at which things happened, which often differ from the plan. For example, a pause of a node
+ * that is down waits five seconds for evidence, and delays all later episodes. Calls are not delayed, so a cut by
+ * planned times would separate the faults from the calls that raced with them.
  */
 import type { RunRecord } from '../../../results/run.ts'
 import { chooseClientNode } from '../../../results/run-parameters.ts'
@@ -31,7 +31,10 @@ export const listEffectiveEpisodes = ({ executed, result }: Violation) => {
   })
 }
 
-/** An aimed episode waits for an event within its planned span. A fixed time would miss that event in any variant of the run. */
+/**
+ * An aimed episode waits for an event within its planned span. A fixed time would miss that event in any variant of the
+ * run.
+ */
 const isAimed = (episode: PlannedEpisode): boolean => 'aim' in episode
 
 /** Whether each episode took effect, at its planned time. */
@@ -65,9 +68,7 @@ export const toTimeline = (found: Violation, targets: 'planned' | 'actual'): Run
 
 /** The planned episodes in the order in which they began. Those that never began come last. */
 export const sortByActualStart = ({ run, executed }: Violation): readonly PlannedEpisode[] => {
-  const starts = new Map(
-    executed.executed.flatMap((one) => ('skipped' in one ? [] : [[one.episode, one.at]])),
-  )
+  const starts = new Map(executed.executed.flatMap((one) => ('skipped' in one ? [] : [[one.episode, one.at]])))
   const startOf = (place: number): number => starts.get(place) ?? Number.MAX_VALUE
   const { episodes } = run.schedule
   return [...episodes.keys()].sort((a, b) => startOf(a) - startOf(b)).map((nth) => episodes[nth]!)

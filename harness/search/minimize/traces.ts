@@ -26,7 +26,10 @@ export const describeFirstDifference = (first: Buffer, second: Buffer): string |
     : `system call ${number} is ${one} in one replay, and ${other} in another`
 }
 
-/** Compares the traces in the folders of some runs. Returns undefined if all are equal. Folders without a trace are ignored. */
+/**
+ * Compares the traces in the folders of some runs. Returns undefined if all are equal. Folders without a trace are
+ * ignored.
+ */
 export const compareTraces = (folders: readonly string[]): string | undefined => {
   const [first, ...others] = folders.map((one) => join(one, TRACE_FILE)).filter(existsSync)
   if (first === undefined) return undefined

@@ -26,6 +26,4 @@ export const findViolation = (result: RunResult, type?: string): Violation | und
 
 /** The time of an anomaly that no call proves, such as a crash; s from the start of the main phase. */
 export const findCrashTime = ({ anomaly: { time, ops }, result }: Violation): number | undefined =>
-  time === undefined || ops.length > 0
-    ? undefined
-    : (time - (result.activity?.mainStartNs ?? 0)) / 1e9
+  time === undefined || ops.length > 0 ? undefined : (time - (result.activity?.mainStartNs ?? 0)) / 1e9

@@ -1,13 +1,13 @@
 /**
  * Finds the moment at which a violation became inevitable.
  *
- * A branch replays the run exactly up to a given moment, then continues with different timing. Branches that start before
- * the decisive race can escape the anomaly; branches that start after it cannot. The search bisects the interval between the
- * last moment from which a branch escaped and the next moment tried. Once that interval is narrow enough, it runs more
- * branches from the later moments, in case they all showed the anomaly by chance.
+ * A branch replays the run exactly up to a given moment, then continues with different timing. Branches that start
+ * before the decisive race can escape the anomaly; branches that start after it cannot. The search bisects the interval
+ * between the last moment from which a branch escaped and the next moment tried. Once that interval is narrow enough,
+ * it runs more branches from the later moments, in case they all showed the anomaly by chance.
  *
- * Example: a run lasts 8 s and the race is decided at 3.2 s. A branch from 0 s escapes, so the search tries 4 s (no escape),
- * 2 s (escape), 3 s (escape), 3.5 s (no escape), and so on.
+ * Example: a run lasts 8 s and the race is decided at 3.2 s. A branch from 0 s escapes, so the search tries 4 s (no
+ * escape), 2 s (escape), 3 s (escape), 3.5 s (no escape), and so on.
  *
  * Cost: about log2(run length / `PRECISION_S`) batches to bisect, and at most `MAX_BATCHES` batches in total.
  */
@@ -26,8 +26,8 @@ export interface BranchOptions {
 const BATCH = 4
 const MAX_BRANCHES = 12
 /**
- * The precision of the search, s. A branch starts up to 30 ms late, when the CPU next pauses, so a finer search would not
- * help.
+ * The precision of the search, s. A branch starts up to 30 ms late, when the CPU next pauses, so a finer search would
+ * not help.
  */
 const PRECISION_S = 0.06
 const MAX_BATCHES = 50

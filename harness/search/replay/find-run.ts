@@ -12,13 +12,14 @@ import { pathInPackage } from '../../base/version.ts'
 
 export type FoundRun =
   /** `planFile` is set if the run is a finding. */
-  | { readonly folder: string; readonly planFile?: string }
-  | { readonly name: string; readonly knownBug: KnownBug }
+  { readonly folder: string; readonly planFile?: string } | { readonly name: string; readonly knownBug: KnownBug }
 
-export const listKnownBugs = (): ReadonlyMap<string, KnownBug> =>
-  readKnownBugs(pathInPackage('corpus/known-bugs'))
+export const listKnownBugs = (): ReadonlyMap<string, KnownBug> => readKnownBugs(pathInPackage('corpus/known-bugs'))
 
-/** Resolves a RUN argument to a folder or a known bug. @throws UsageError, StoreError if it matches no run, or several */
+/**
+ * Resolves a RUN argument to a folder or a known bug.
+ * @throws UsageError, StoreError if it matches no run, or several
+ */
 export const findRunArgument = (store: string, text: string): FoundRun => {
   if (statSync(text, { throwIfNoEntry: false })?.isFile()) {
     const folder = resolve(dirname(text))
@@ -35,9 +36,7 @@ export const findRunArgument = (store: string, text: string): FoundRun => {
     const system = text.split('-')[0]
     const similar = [...known.keys()].filter((name) => name.startsWith(`${system}-`))
     if (similar.length === 0) throw error
-    throw new UsageError(
-      `unknown run or bug ${JSON.stringify(text)}${formatDidYouMean(text, similar)}`,
-    )
+    throw new UsageError(`unknown run or bug ${JSON.stringify(text)}${formatDidYouMean(text, similar)}`)
   }
 }
 
@@ -45,9 +44,7 @@ export const findRunArgument = (store: string, text: string): FoundRun => {
 export const findRunFolder = (store: string, text: string): string => {
   const found = findRunArgument(store, text)
   if ('folder' in found) return found.folder
-  throw new UsageError(
-    `${text}: a known bug has no recorded history; "schism replay ${text}" records one`,
-  )
+  throw new UsageError(`${text}: a known bug has no recorded history; "schism replay ${text}" records one`)
 }
 
 const withPlan = (folder: string): FoundRun => {
@@ -65,7 +62,5 @@ const findCampaignRun = (store: string, text: string): string | undefined => {
     .flatMap(({ findings }) => findings.filter((finding) => finding.id === id))
   if (found.length === 1) return found[0]!.run
   if (found.length === 0) throw new UsageError(`${text}: no campaign in ${store} has this finding`)
-  throw new UsageError(
-    `${text}: ${found.length} campaigns have this finding; expected one, as CAMPAIGN/${id}`,
-  )
+  throw new UsageError(`${text}: ${found.length} campaigns have this finding; expected one, as CAMPAIGN/${id}`)
 }

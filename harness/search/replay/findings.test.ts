@@ -1,7 +1,7 @@
 /**
- * Regression tests for the simulated findings under corpus/findings/. The plan of a seeded bug must still reproduce it, and
- * must pass on the correct build. A bug that was found in the correct build must stay fixed.
- * If a plan no longer reproduces its bug, `node scripts/measure/findings.mjs --again SYSTEM:BUG` hunts for a new one.
+ * Regression tests for the simulated findings under corpus/findings/. The plan of a seeded bug must still reproduce it,
+ * and must pass on the correct build. A bug that was found in the correct build must stay fixed. If a plan no longer
+ * reproduces its bug, `node scripts/measure/findings.mjs --again SYSTEM:BUG` hunts for a new one.
  */
 import { basename, dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
@@ -48,10 +48,7 @@ describe.each(folders.map((folder) => folder.slice(root.length + 1)))('%s', (nam
 
   test('the recorded history still shows the same anomaly', () => {
     const run = planRun(request, catalog)
-    const { checkers } = planWorkload(
-      run,
-      requirePlugIn('workload', catalog.workloads, plan.workload),
-    )
+    const { checkers } = planWorkload(run, requirePlugIn('workload', catalog.workloads, plan.workload))
     const { history } = readHistory(join(folder, files.history))
     const verdict = checkers[plan.violates.checker]!(history, unlimited)
     expect(verdict.valid === false ? verdict.anomalies : []).toContainEqual(

@@ -24,9 +24,7 @@ const finding = join(import.meta.dirname, '../../../corpus/findings/raft/RA3')
 const STORE = JSON.stringify(join(import.meta.dirname, '../../testing/simulated-store.mjs'))
 const stored = join(root, 'results/runs/latest')
 
-await commandIn({ cwd: root })(
-  ...split('test raft --backend sim --time-limit 3 --rate 30 --seed 1'),
-)
+await commandIn({ cwd: root })(...split('test raft --backend sim --time-limit 3 --rate 30 --seed 1'))
 
 /** Creates a project with a module `evil.mjs`, which creates the file `ran` if it is ever loaded. */
 const makeProject = ({ isIsolated = true } = {}) => {
@@ -41,8 +39,7 @@ const makeProject = ({ isIsolated = true } = {}) => {
     read,
     write,
     schism: (line: string) => commandIn({ cwd, isIsolated })(...split(line)),
-    receive: (from: string, to = 'got') =>
-      cpSync(from, at(to), { recursive: true, dereference: true }),
+    receive: (from: string, to = 'got') => cpSync(from, at(to), { recursive: true, dereference: true }),
     edit: (path: string, fields: object) => write(path, { ...JSON.parse(read(path)), ...fields }),
     hasRun: () => existsSync(at('ran')),
   }
@@ -59,10 +56,7 @@ describe('code named in an untrusted run or finding', () => {
     [{ workloadFile: './evil.mjs' }, '--workload ./evil.mjs'],
     [{ plugIns: ['./evil.mjs'] }, '--plug-in ./evil.mjs'],
     [{ userSystem: { program: 'node evil.mjs', workload: 'echo' } }, "--program 'node evil.mjs'"],
-    [
-      { userSystem: { ...hosts, client: 'stdio:node evil.mjs' } },
-      "--hosts a:1 --client 'stdio:node evil.mjs'",
-    ],
+    [{ userSystem: { ...hosts, client: 'stdio:node evil.mjs' } }, "--hosts a:1 --client 'stdio:node evil.mjs'"],
     [
       { userSystem: { ...hosts, faultCommand: ['kill=touch ran'] } },
       "--hosts a:1 --client redis --fault-command 'kill=touch ran'",
@@ -72,36 +66,23 @@ describe('code named in an untrusted run or finding', () => {
       '--compose c.yml --service a --client redis',
     ],
     [image, '--image evil:1'],
-    [
-      { ...image, system: 'etcd', backend: 'virtual-time', options: {} },
-      '--image evil:1 --backend virtual-time',
-    ],
+    [{ ...image, system: 'etcd', backend: 'virtual-time', options: {} }, '--image evil:1 --backend virtual-time'],
     [commands, '--workload commands'],
     [{ image: 'evil\r--image good' }, '--image (not shown, because it has invisible characters)'],
-  ])(
-    '%j is refused, and the error gives the command to run if it is trusted',
-    async (fields, argv) => {
-      // All commands share one check, so bisect needs only some of the cases.
-      const lines = [
-        'replay forged',
-        'shrink got/plan.json',
-        ...('system' in fields ? ['bisect got'] : []),
-      ]
-      const { schism, receive, edit, hasRun } = makeProject()
-      receive(stored, 'results/runs/forged')
-      edit('results/runs/forged/run.json', fields)
-      receive(finding)
-      edit('got/plan.json', fields)
-      for (const line of lines) {
-        const { exitCode, stderr } = await schism(line)
-        expect([exitCode, stderr.split('If you trust it, run: ')[1]]).toEqual([
-          254,
-          `npx schism ${line} ${argv}`,
-        ])
-      }
-      expect(hasRun()).toBe(false)
-    },
-  )
+  ])('%j is refused, and the error gives the command to run if it is trusted', async (fields, argv) => {
+    // All commands share one check, so bisect needs only some of the cases.
+    const lines = ['replay forged', 'shrink got/plan.json', ...('system' in fields ? ['bisect got'] : [])]
+    const { schism, receive, edit, hasRun } = makeProject()
+    receive(stored, 'results/runs/forged')
+    edit('results/runs/forged/run.json', fields)
+    receive(finding)
+    edit('got/plan.json', fields)
+    for (const line of lines) {
+      const { exitCode, stderr } = await schism(line)
+      expect([exitCode, stderr.split('If you trust it, run: ')[1]]).toEqual([254, `npx schism ${line} ${argv}`])
+    }
+    expect(hasRun()).toBe(false)
+  })
 
   test('is not loaded by check and show', async () => {
     const { schism, receive, edit, hasRun } = makeProject()
@@ -149,10 +130,7 @@ describe('code named in an untrusted run or finding', () => {
   test.each([
     [{ system: './evil.mjs' }, /add an entry with that name/],
     [image, /does not name \(--image evil:1\)/],
-    [
-      { ...commands, systemVersion: undefined, schedule: { episodes: [] } },
-      /does not name \(--workload commands\)/,
-    ],
+    [{ ...commands, systemVersion: undefined, schedule: { episodes: [] } }, /does not name \(--workload commands\)/],
   ])('%j is refused by ci', async (fields, message) => {
     const { schism, receive, edit, write, hasRun } = makeProject()
     receive(finding, 'findings/raft/one')

@@ -12,27 +12,12 @@ import { readRun } from '../../../results/read-run.ts'
 import type { RunRecord, SystemSpec } from '../../../results/run.ts'
 import { files } from '../../../results/store.ts'
 import type { UserSystem } from '../../../results/user-system.ts'
-import {
-  chooseBackend,
-  requireCompatibleBackend,
-  toRunRequirements,
-} from '../../backends/choose.ts'
+import { chooseBackend, requireCompatibleBackend, toRunRequirements } from '../../backends/choose.ts'
 import { UsageError } from '../../base/errors.ts'
 import { looksLikeFile } from '../../judge/user-file.ts'
 import { planRun, resolveWorkloadName } from '../../run/plan.ts'
-import {
-  findingToRequest,
-  listChangesSinceFinding,
-  type RunRequest,
-  readFinding,
-} from '../../run/request.ts'
-import {
-  type CodeSpec,
-  hasTrustedVariables,
-  listExternalCode,
-  listTextOptions,
-  requireTrust,
-} from '../../run/trust.ts'
+import { findingToRequest, listChangesSinceFinding, type RunRequest, readFinding } from '../../run/request.ts'
+import { type CodeSpec, hasTrustedVariables, listExternalCode, listTextOptions, requireTrust } from '../../run/trust.ts'
 import { loadSystem, type ResolvedSystem } from '../../targets/resolve.ts'
 import type { FoundRun } from './find-run.ts'
 
@@ -48,7 +33,10 @@ export interface ReplayOverrides {
 
 /** Code that the user names on the command line. It replaces the code named in the recorded run. */
 export interface UserNamedCode {
-  /** The command line without the code arguments, for the message that asks the user to add them. Absent outside the CLI. */
+  /**
+   * The command line without the code arguments, for the message that asks the user to add them. Absent outside the
+   * CLI.
+   */
   readonly command?: string
   /**
    * Returns the user's system. It takes the run's workload, because a `--program` system is described together with its
@@ -72,7 +60,9 @@ export interface RecordedRun {
   readonly folder?: string
   /** The type of the recorded run's anomaly; absent if that run had no violation. */
   readonly anomaly?: string
-  /** The machine on which the run had its violation. It has no fields if that is unknown, and is absent for a control. */
+  /**
+   * The machine on which the run had its violation. It has no fields if that is unknown, and is absent for a control.
+   */
   readonly machine?: Machine
   /** Differences from the recorded run, one per line, such as changes to schism since the finding was saved. */
   readonly differences: readonly string[]
@@ -88,14 +78,10 @@ export const loadRecordedRun = async (
   named: UserNamedCode,
 ): Promise<RecordedRun> => {
   const { options = {}, isControl = false, backend: asked, ...parameters } = changes
-  if (isControl && !('knownBug' in stored))
-    throw new UsageError('--control: only works with a known bug')
+  if (isControl && !('knownBug' in stored)) throw new UsageError('--control: only works with a known bug')
   if (isControl && 'knownBug' in stored && stored.knownBug.control === undefined)
-    throw new UsageError(
-      `--control: ${stored.name} has none, because no version or option avoids it`,
-    )
-  const source =
-    'knownBug' in stored ? readKnownBug(stored.knownBug, isControl, asked) : readFolder(stored)
+    throw new UsageError(`--control: ${stored.name} has none, because no version or option avoids it`)
+  const source = 'knownBug' in stored ? readKnownBug(stored.knownBug, isControl, asked) : readFolder(stored)
   requireTrust(
     source.place,
     listExternalCode({ ...source.code, ...omitUndefined({ backend: asked }) }),
@@ -104,8 +90,7 @@ export const loadRecordedRun = async (
   )
   const chosen = chooseSystem(source.code, named)
   const found = await loadSystem(chosen)
-  const { userSystem, variables, workloadFile, plugIns, expect, ...recorded } =
-    source.specify(found)
+  const { userSystem, variables, workloadFile, plugIns, expect, ...recorded } = source.specify(found)
   const request = {
     ...recorded,
     ...omitUndefined({ image: named.image, workload: chosen.workloadFile }),
@@ -116,8 +101,7 @@ export const loadRecordedRun = async (
   const texts = listTextOptions(code, found.catalog, options)
   requireTrust(source.place, texts, {})
   // Early findings name no backend.
-  const backend =
-    request.backend ?? (await chooseBackend({ target: found }, { prefersSimulation: () => true }))
+  const backend = request.backend ?? (await chooseBackend({ target: found }, { prefersSimulation: () => true }))
   const run = planRun(
     {
       ...request,
@@ -138,35 +122,23 @@ export const loadRecordedRun = async (
     backend,
     isChanged:
       run.backend !== backend ||
-      !isDeepStrictEqual(
-        listExternalCode(run),
-        listExternalCode({ ...recorded, ...source.code }),
-      ) ||
+      !isDeepStrictEqual(listExternalCode(run), listExternalCode({ ...recorded, ...source.code })) ||
       Object.keys({ ...omitUndefined(parameters), ...options }).length > 0,
     ...('folder' in stored && { folder: stored.folder }),
     ...omitUndefined({ anomaly: source.anomaly, machine: source.machine }),
-    differences: [
-      ...(source.findDifferences?.(found) ?? []),
-      ...noteIgnoredVariables(source.code, chosen),
-    ],
+    differences: [...(source.findDifferences?.(found) ?? []), ...noteIgnoredVariables(source.code, chosen)],
   }
 }
 
 /** Chooses the system and the plug-in files. Those that the user names override those of the run. @throws UsageError */
 const chooseSystem = (code: Source['code'], named: UserNamedCode): SystemSpec => {
   const { system, workload = '' } = code
-  if (
-    named.workload !== undefined &&
-    named.workload !== workload &&
-    code.workloadFile === undefined
-  )
+  if (named.workload !== undefined && named.workload !== workload && code.workloadFile === undefined)
     throw new UsageError(`--workload ${named.workload}: the run has no workload of your own`)
   if (code.workloadFile !== undefined && !looksLikeFile(named.workload ?? code.workloadFile))
     throw new UsageError(`--workload ${named.workload ?? code.workloadFile}: expected a file`)
   if (named.system !== undefined && !listExternalCode(code).some(({ kind }) => kind === 'system'))
-    throw new UsageError(
-      `the run tests ${system}, which comes with schism: expected no system of your own`,
-    )
+    throw new UsageError(`the run tests ${system}, which comes with schism: expected no system of your own`)
   const userSystem = named.system?.(workload) ?? code.userSystem
   const workloadFile = code.workloadFile && (named.workload ?? code.workloadFile)
   const plugIns = named.plugIns?.slice() ?? code.plugIns
@@ -216,8 +188,7 @@ const readFolder = ({ folder, planFile }: Extract<FoundRun, { folder: string }>)
       specify: () => ({ ...run, planFile: runFile }),
     }
   const plan = planFile === undefined ? undefined : readFinding(planFile, { followsLinks: false })
-  if (plan === undefined)
-    throw new UsageError(`${planFile ?? folder}: expected a run (${files.run}) or a finding`)
+  if (plan === undefined) throw new UsageError(`${planFile ?? folder}: expected a run (${files.run}) or a finding`)
   // A finding omits the compose file's environment variables, so read them from the saved run, if this folder is one.
   const { variables, environment } = readStoredRun(folder).run ?? {}
   // The user may have given the system another name.

@@ -63,12 +63,10 @@ describe('the branch search', () => {
 
   test('ends early if every branch from the start fails, or if no branch has a verdict', async () => {
     const moments = await explore(() => true)
-    expect(describeBranches({ version: 1, anomaly: 'lost', moments })).toMatch(
-      /^All 12 branches from the start/,
+    expect(describeBranches({ version: 1, anomaly: 'lost', moments })).toMatch(/^All 12 branches from the start/)
+    expect(describeBranches({ version: 1, anomaly: 'lost', moments: await explore(() => undefined) })).toMatch(
+      /no step yet/,
     )
-    expect(
-      describeBranches({ version: 1, anomaly: 'lost', moments: await explore(() => undefined) }),
-    ).toMatch(/no step yet/)
   })
 })
 
@@ -99,16 +97,10 @@ test.each([
 })
 
 test('shrink minimizes a simulated run', async () => {
-  const run =
-    'test raft --backend sim --option bug=RA4 -w set -f partition --time-limit 4 --rate 30 --seed 1'
+  const run = 'test raft --backend sim --option bug=RA4 -w set -f partition --time-limit 4 --rate 30 --seed 1'
   expect((await schism(...run.split(' '))).exitCode).toBe(1)
   const { exitCode, stdout } = await schism('shrink', 'latest', '--jobs', '1', '--json')
   const { before, after } = JSON.parse(stdout).hunt
   jsonOutputSchemas.shrink!.parse(JSON.parse(stdout))
-  expect([exitCode, before.operations > 50, after.operations <= 3, after.episodes]).toEqual([
-    1,
-    true,
-    true,
-    1,
-  ])
+  expect([exitCode, before.operations > 50, after.operations <= 3, after.episodes]).toEqual([1, true, true, 1])
 })

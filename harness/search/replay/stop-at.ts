@@ -18,19 +18,13 @@ export const parseStopAt = (text: string): StopAt => {
   const [wrong] = collectErrorMessages(() => new RegExp(pattern ?? ''))
   if (wrong !== undefined) throw new UsageError(`--stop-at ${text}: ${wrong}`)
   if (pattern !== undefined) return { log: new RegExp(pattern) }
-  const time = parseOption(
-    { type: 'duration', unit: 'ms', min: 0, max: 86_400_000, summary: '' },
-    text,
-  )
+  const time = parseOption({ type: 'duration', unit: 'ms', min: 0, max: 86_400_000, summary: '' }, text)
   const ms = 'value' in time ? time.value : undefined
   if (ms !== undefined) return { ns: Math.round(ms * 1e6) }
-  throw new UsageError(
-    `--stop-at ${text}: expected a time such as 8.06s, event:NUMBER or log:PATTERN`,
-  )
+  throw new UsageError(`--stop-at ${text}: expected a time such as 8.06s, event:NUMBER or log:PATTERN`)
 }
 
-const readText = (file: string): string =>
-  withFileError(file, 'cannot be read', () => readRegularFile(file).toString())
+const readText = (file: string): string => withFileError(file, 'cannot be read', () => readRegularFile(file).toString())
 
 /** Log times match the history only to a millisecond. This margin ensures that the line is printed before the stop. */
 const LOG_MARGIN_NS = 1e6
@@ -41,19 +35,14 @@ const inSeconds = (ns: number): string => `${(ns / 1e9).toFixed(6)} s`
  * @param folder contains the history and, for a `log:` stop, the nodes' logs
  * @throws UsageError if the run has no such instant
  */
-export const findStop = (
-  stop: StopAt,
-  folder: string,
-): { readonly says: string; readonly atNs: number } => {
+export const findStop = (stop: StopAt, folder: string): { readonly says: string; readonly atNs: number } => {
   const lines = readHistoryLines(folder)
   const parse = (line: string) =>
     withFileError(join(folder, files.history), 'is damaged', () => ({ ...JSON.parse(line) }))
   if ('event' in stop) {
     const line = lines[stop.event]
     if (line === undefined)
-      throw new UsageError(
-        `--stop-at event:${stop.event}: the history has the events 0 to ${lines.length - 1}`,
-      )
+      throw new UsageError(`--stop-at event:${stop.event}: the history has the events 0 to ${lines.length - 1}`)
     const { time, process, type, f } = parse(line)
     return {
       // Just after the event.
@@ -63,8 +52,7 @@ export const findStop = (
   }
   if ('ns' in stop) {
     const { time: endNs = 0 } = parse(lines.at(-1) ?? '{}')
-    if (stop.ns > endNs)
-      throw new UsageError(`--stop-at ${stop.ns / 1e9}s: the run ends at ${inSeconds(endNs)}`)
+    if (stop.ns > endNs) throw new UsageError(`--stop-at ${stop.ns / 1e9}s: the run ends at ${inSeconds(endNs)}`)
     return { atNs: stop.ns, says: inSeconds(stop.ns) }
   }
   const logs = join(folder, files.logs)

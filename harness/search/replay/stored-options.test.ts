@@ -1,6 +1,6 @@
 /**
- * A stored plan or run names every option of its system and workload. Otherwise its replay warns that an option is new, and
- * a change of that default would silently change the run. If this test fails, add the listed options to the files.
+ * A stored plan or run names every option of its system and workload. Otherwise its replay warns that an option is new,
+ * and a change of that default would silently change the run. If this test fails, add the listed options to the files.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -14,9 +14,7 @@ const catalog = await loadCatalog()
 
 const stored = ['corpus', 'examples', 'systems']
   .flatMap((folder) =>
-    readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((path) =>
-      join(folder, path),
-    ),
+    readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((path) => join(folder, path)),
   )
   .filter((path) => /\b(plan|run)\.json$/.test(path) && !/node_modules|\/runs\//.test(path))
   .map((path) => ({ path, ...(JSON.parse(readFileSync(join(root, path), 'utf8')) as RunSpec) }))

@@ -6,19 +6,21 @@ import type { FaultPoint } from '../../plugin/recording.ts'
 /** What a run covers, if its fault takes effect. */
 export type CoverageGoal = Pick<FaultPoint, 'unit' | 'place' | 'way'>
 
-/** Tasks of one kind, such as the single faults of one set of calls. Each of them puts the others back, by its length. */
+/**
+ * Tasks of one kind, such as the single faults of one set of calls. Each of them puts the others back, by its length.
+ */
 export class TaskGroup {
   spentS = 0
 }
 
-/** What a second of virtual time adds to the ranks in a lane. So all lanes get a share, and long runs do not crowd out short ones. */
+/**
+ * What a second of virtual time adds to the ranks in a lane. So all lanes get a share, and long runs do not crowd out
+ * short ones.
+ */
 const RANK_PER_SECOND = 0.004
 
 const rankOf = (task: Task | undefined): number =>
-  (task?.lanes ?? []).reduce(
-    (rank, { spentS }) => rank + RANK_PER_SECOND * spentS,
-    task?.rank ?? Infinity,
-  )
+  (task?.lanes ?? []).reduce((rank, { spentS }) => rank + RANK_PER_SECOND * spentS, task?.rank ?? Infinity)
 
 export interface Task {
   /** Tasks with a lower rank come first, and of equal ones the oldest. */
@@ -86,8 +88,7 @@ export class SweepQueue {
     return [...new Set(all.map(({ unit }) => unit))].map((unit) => {
       const own = all.filter((goal) => goal.unit === unit)
       const tried: Record<string, number> = {}
-      for (const { way = 'tried', isCovered } of own)
-        if (isCovered) tried[way] = (tried[way] ?? 0) + 1
+      for (const { way = 'tried', isCovered } of own) if (isCovered) tried[way] = (tried[way] ?? 0) + 1
       const places = new Set(own.map(({ place }) => place)).size
       return { unit, places, tried, left: own.filter(({ isCovered }) => !isCovered).length }
     })
@@ -100,5 +101,4 @@ export class SweepQueue {
   }
 }
 
-export const toGoalKey = ({ unit, place, way = '' }: CoverageGoal): string =>
-  `${unit}\n${place}\n${way}`
+export const toGoalKey = ({ unit, place, way = '' }: CoverageGoal): string => `${unit}\n${place}\n${way}`

@@ -1,6 +1,7 @@
 /**
- * Busy runs: the workload goes on, and many calls meet a fault in one run. They promise nothing about a single place, but they cost
- * far less for each place than small runs do. So they find many bugs long before a small run would get there.
+ * Busy runs: the workload goes on, and many calls meet a fault in one run. They promise nothing about a single place,
+ * but they cost far less for each place than small runs do. So they find many bugs long before a small run would get
+ * there.
  */
 
 import { testsProgram } from '../../../results/backends.ts'
@@ -40,9 +41,9 @@ export interface BusyRun {
 }
 
 /**
- * Lists runs with slow links and disks. Calls take almost no virtual time, so they seldom overlap otherwise. These runs also meet
- * races that need more state than a small set has, and races within one statement of a database, which holds its locks while it
- * waits for the disk.
+ * Lists runs with slow links and disks. Calls take almost no virtual time, so they seldom overlap otherwise. These runs
+ * also meet races that need more state than a small set has, and races within one statement of a database, which holds
+ * its locks while it waits for the disk.
  * @param recording that of the sample
  * @param faults those of `SLOWING_FAULTS` that the hunt may use
  */

@@ -54,11 +54,7 @@ test('a call is prepared, raced and looked at by calls that touch the same thing
     ['set', { product: 1, price: 13 }],
   ])
   const { before, rivals, after } = find(sets, 3)
-  expect([times(before), times(rivals.map(({ call }) => call)), times(after)]).toEqual([
-    [1],
-    [5],
-    [3],
-  ])
+  expect([times(before), times(rivals.map(({ call }) => call)), times(after)]).toEqual([[1], [5], [3]])
 })
 
 test('a call with a key gets all earlier writes of that key, and no others', () => {
@@ -91,13 +87,7 @@ test('a call is prepared by the calls that its input came from, and by theirs', 
     ['create', 'c'],
     ['cancel', 7],
   ])
-  const origins: readonly Omit<CallChoices, 'id'>[] = [
-    {},
-    {},
-    { after: 1 },
-    {},
-    { random: [[0, 3]] },
-  ]
+  const origins: readonly Omit<CallChoices, 'id'>[] = [{}, {}, { after: 1 }, {}, { random: [[0, 3]] }]
   const sample = calls.map((call, at) => ({ ...call, choices: { id: at + 1, ...origins[at] } }))
   expect(times(find(new SampledRun(sample, ['get']).chooseSets(), 4).before)).toEqual([0, 2])
 })
@@ -107,56 +97,39 @@ const simulated = [...catalog.systems].filter(([, { program }]) => program !== u
 /** One correct system for each workload. */
 const workloads = new Map(
   simulated.flatMap(([system, declared]) =>
-    supportedWorkloads(declared, catalog, { options: {} }).map(
-      (workload) => [workload, system] as const,
-    ),
+    supportedWorkloads(declared, catalog, { options: {} }).map((workload) => [workload, system] as const),
   ),
 )
 
-test.each([...workloads])(
-  'the small runs of %s raise no false alarm for %s',
-  async (workload, system) => {
-    // Idle nodes only send heartbeats, so the smallest cluster will do.
-    const nodes = catalog.systems.get(system)!.sizes.allowed.find((size) => size > 1) ?? 1
-    const hunt = {
-      system,
-      workload,
-      nodes,
-      backend: 'sim',
-      timeLimitS: 3,
-      rate: 40,
-      options: {},
-    } as const
-    const sample = planRun(
-      { ...drawRun(hunt, 1, catalog), timeLimitS: 3, schedule: { episodes: [] } },
-      catalog,
+test.each([...workloads])('the small runs of %s raise no false alarm for %s', async (workload, system) => {
+  // Idle nodes only send heartbeats, so the smallest cluster will do.
+  const nodes = catalog.systems.get(system)!.sizes.allowed.find((size) => size > 1) ?? 1
+  const hunt = {
+    system,
+    workload,
+    nodes,
+    backend: 'sim',
+    timeLimitS: 3,
+    rate: 40,
+    options: {},
+  } as const
+  const sample = planRun({ ...drawRun(hunt, 1, catalog), timeLimitS: 3, schedule: { episodes: [] } }, catalog)
+  const recorder = new RunRecorder(sample.concurrency)
+  const follower = recorder.follow(new Progress('quiet'))
+  for (const event of (await runInMemory(sample, catalog)).history) follower.handleEvent(event)
+  const sets = new SampledRun(recorder.finish().calls, catalog.workloads.get(workload)!.safe).chooseSets()
+  expect(sets).not.toEqual([])
+  for (const set of sets) {
+    const script = toScript(set)
+    // A rival may also overtake the call, when that is held at its first request.
+    const orders = set.rivals.flatMap(({ call }) =>
+      [-0.005, 0.015].map((offset) => [toPlannedCall(call, script.fromS + offset)]),
     )
-    const recorder = new RunRecorder(sample.concurrency)
-    const follower = recorder.follow(new Progress('quiet'))
-    for (const event of (await runInMemory(sample, catalog)).history) follower.handleEvent(event)
-    const sets = new SampledRun(
-      recorder.finish().calls,
-      catalog.workloads.get(workload)!.safe,
-    ).chooseSets()
-    expect(sets).not.toEqual([])
-    for (const set of sets) {
-      const script = toScript(set)
-      // A rival may also overtake the call, when that is held at its first request.
-      const orders = set.rivals.flatMap(({ call }) =>
-        [-0.005, 0.015].map((offset) => [toPlannedCall(call, script.fromS + offset)]),
-      )
-      for (const rival of [[], ...orders]) {
-        const calls = [...script.calls, ...rival].toSorted((a, b) => a.at - b.at)
-        const run = planRun(
-          { ...sample, ...toSchedule({ ...script, calls }, script.fromS + 0.1) },
-          catalog,
-        )
-        const { verdict } = await runInMemory(run, catalog)
-        expect(
-          [verdict.anomalies, verdict.outcome === 'error'],
-          JSON.stringify(run.schedule),
-        ).toEqual([[], false])
-      }
+    for (const rival of [[], ...orders]) {
+      const calls = [...script.calls, ...rival].toSorted((a, b) => a.at - b.at)
+      const run = planRun({ ...sample, ...toSchedule({ ...script, calls }, script.fromS + 0.1) }, catalog)
+      const { verdict } = await runInMemory(run, catalog)
+      expect([verdict.anomalies, verdict.outcome === 'error'], JSON.stringify(run.schedule)).toEqual([[], false])
     }
-  },
-)
+  }
+})

@@ -1,17 +1,11 @@
 /**
- * Chooses the small sets of calls of a systematic search. They come from a sample: a short run of the workload without faults. Each
- * set has one call under test, with the calls that prepare its state, those that may race with it, and those that look at the
- * result. No call is invented, and each stays with its client.
+ * Chooses the small sets of calls of a systematic search. They come from a sample: a short run of the workload without
+ * faults. Each set has one call under test, with the calls that prepare its state, those that may race with it, and
+ * those that look at the result. No call is invented, and each stays with its client.
  */
 import type { RecordedOperation } from '../../plugin/recording.ts'
 import { findSetupCalls } from '../minimize/reductions.ts'
-import {
-  isOrigin,
-  isRepeat,
-  listValueFeatures,
-  MIN_RELATED_SCORE,
-  scoreRelation,
-} from './relations.ts'
+import { isOrigin, isRepeat, listValueFeatures, MIN_RELATED_SCORE, scoreRelation } from './relations.ts'
 
 type Call = RecordedOperation
 
@@ -42,8 +36,7 @@ const groupByF = (calls: readonly Call[]): readonly (readonly Call[])[] =>
   [...new Set(calls.map(({ f }) => f))].map((name) => calls.filter(({ f }) => f === name))
 
 /** The first set with a request gets its faults, and a lost answer matters most to a call that is then retried. */
-const countRetries = ({ call, after }: CallSet): number =>
-  after.filter(({ f }) => f === call.f).length
+const countRetries = ({ call, after }: CallSet): number => after.filter(({ f }) => f === call.f).length
 
 /** Whether the call under test follows a different call with the same `f` and key. */
 export const isOverwrite = ({ before, call }: CallSet): boolean => {
@@ -62,9 +55,7 @@ export class SampledRun {
     private readonly safe: readonly string[],
   ) {
     const firstOk = recorded.find(({ outcome }) => outcome === 'ok')
-    const wasRefused = recorded.some(
-      ({ outcome, endS }) => outcome !== 'ok' && endS <= (firstOk?.at ?? 0),
-    )
+    const wasRefused = recorded.some(({ outcome, endS }) => outcome !== 'ok' && endS <= (firstOk?.at ?? 0))
     this.readyS = wasRefused ? firstOk!.at : 0
     const calls = recorded.filter(({ at }) => at >= this.readyS)
     this.calls = calls
@@ -107,8 +98,7 @@ export class SampledRun {
     const before = this.listPrerequisites(call)
     const score = (other: Call): number =>
       // A call that has failed in the sample probably does nothing.
-      scoreRelation(call, other) * (other.outcome === 'ok' ? 1 : 0.5) -
-      Math.abs(other.at - call.at) / 1000
+      scoreRelation(call, other) * (other.outcome === 'ok' ? 1 : 0.5) - Math.abs(other.at - call.at) / 1000
     const others = this.calls.filter(
       (other) => other !== call && !before.includes(other) && !this.setUp.includes(other),
     )
@@ -117,8 +107,7 @@ export class SampledRun {
     )
     // Two equal writes hide their order, so an equal call races only as a retry, or if no other call is related.
     const best = groupByF(possible).map(
-      (group) =>
-        findBest(group, (other) => (isRepeat(call, other) ? MIN_RELATED_SCORE / 3 : score(other)))!,
+      (group) => findBest(group, (other) => (isRepeat(call, other) ? MIN_RELATED_SCORE / 3 : score(other)))!,
     )
     const repeats = this.isRead(call) ? [] : others.filter((other) => isRepeat(call, other))
     const retry = repeats.find((other) => possible.includes(other))
@@ -142,31 +131,27 @@ export class SampledRun {
   }
 
   private listEarlierWrites(call: Call): readonly Call[] {
-    return this.calls.filter(
-      (other) => other.at < call.at && !this.isRead(other) && other.outcome !== 'fail',
-    )
+    return this.calls.filter((other) => other.at < call.at && !this.isRead(other) && other.outcome !== 'fail')
   }
 
-  /** The earlier writes to its key. Without keys, the last related write of each `f`, and the calls that its input came from. */
+  /**
+   * The earlier writes to its key. Without keys, the last related write of each `f`, and the calls that its input came
+   * from.
+   */
   private listPrerequisites(call: Call): readonly Call[] {
     const earlier = this.listEarlierWrites(call)
     const related = earlier.filter((other) => scoreRelation(call, other) >= MIN_RELATED_SCORE)
     const chosen = new Set(
       call.key === undefined
-        ? groupByF(related.toReversed()).map(
-            (group) => findBest(group, (other) => scoreRelation(call, other))!,
-          )
+        ? groupByF(related.toReversed()).map((group) => findBest(group, (other) => scoreRelation(call, other))!)
         : related,
     )
     const origins = new Set([call, ...chosen])
     // An input may also come from a read, or from a call that was refused.
     for (const later of origins)
-      for (const other of this.calls)
-        if (other.endS <= later.at && isOrigin(other, later)) origins.add(other)
+      for (const other of this.calls) if (other.endS <= later.at && isOrigin(other, later)) origins.add(other)
     origins.delete(call)
-    return this.calls.filter(
-      (other) => origins.has(other) || (this.setUp.includes(other) && earlier.includes(other)),
-    )
+    return this.calls.filter((other) => origins.has(other) || (this.setUp.includes(other) && earlier.includes(other)))
   }
 }
 
@@ -187,10 +172,5 @@ const listFeatures = ({ before, call, rivals }: CallSet): Map<string, number> =>
     ...close.map((rival) => [`of ${key} against ${rival}`, 0.4] as const),
     [`of ${key} after ${Math.min(3, before.length)}`, 0.8],
   ]
-  return new Map(
-    features.map(([name, rank]) => [
-      `${f} ${outcome} ${name}`,
-      rank + (outcome === 'ok' ? 0 : 0.5),
-    ]),
-  )
+  return new Map(features.map(([name, rank]) => [`${f} ${outcome} ${name}`, rank + (outcome === 'ok' ? 0 : 0.5)]))
 }

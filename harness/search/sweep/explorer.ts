@@ -1,6 +1,6 @@
 /**
- * The systematic search of one configuration: one seed, workload and set of options. All its runs have the same start, so they
- * continue from one snapshot.
+ * The systematic search of one configuration: one seed, workload and set of options. All its runs have the same start,
+ * so they continue from one snapshot.
  *
  * 1. A sample of the workload gives small sets of calls (`call-sets.ts`).
  * 2. Each set runs without faults, and each fault lists the points at which it could have acted.
@@ -9,8 +9,8 @@
  * 4. If a fault reveals new points, such as those of a retry or a recovery, these get a second fault.
  * 5. Between these, a few busy runs (`busy-runs.ts`) try many places at once.
  *
- * The idea of one fault at each distinct request is that of Filibuster (Meiklejohn et al., "Service-Level Fault Injection
- * Testing", 2021). Unlike Filibuster, this needs no instrumented client library.
+ * The idea of one fault at each distinct request is that of Filibuster (Meiklejohn et al., "Service-Level Fault
+ * Injection Testing", 2021). Unlike Filibuster, this needs no instrumented client library.
  */
 
 import { testsProgram } from '../../../results/backends.ts'
@@ -28,14 +28,7 @@ import { type CoverageGoal, type SweepQueue, TaskGroup, toGoalKey } from './agen
 import { listRepeatedFaultRuns, listSlowedRuns } from './busy-runs.ts'
 import { type CallSet, isOverwrite, SampledRun } from './call-sets.ts'
 import { listRestartRaces, listRivalCallRaces, ORDER, RESTART } from './orders.ts'
-import {
-  findEndOfFaults,
-  type NamedFaultPoint,
-  type Script,
-  toEpisode,
-  toSchedule,
-  toScript,
-} from './script.ts'
+import { findEndOfFaults, type NamedFaultPoint, type Script, toEpisode, toSchedule, toScript } from './script.ts'
 import { BudgetAllocator, isSample } from './shares.ts'
 
 /** A run watches the system for this long after its call, and longer while new requests appear; s. */
@@ -48,7 +41,9 @@ const WARM_UP_SHARE = 0.2
 const LIKELY_NEW_RANK = 0.2
 /** A probe without a new family of places counts as a run of this length, s. */
 const VAIN_PROBE_S = 25
-/** Multiplies the configuration's rank for its small runs. Those of a further configuration mostly repeat known places. */
+/**
+ * Multiplies the configuration's rank for its small runs. Those of a further configuration mostly repeat known places.
+ */
 const LATER_PROBES = 3
 /** The run without calls comes before all sets. */
 const IDLE_RANK = -0.05
@@ -128,7 +123,8 @@ export class Explorer {
     const { sample: run, catalog } = this.options
     // Faults prove nothing about a system that does not work without them.
     if (!recording.calls.some(({ outcome }) => outcome === 'ok')) return
-    // A program offers no place for a fault unless it syncs. Otherwise its files may be mere logs, and it promises no restart.
+    // A program offers no place for a fault unless it syncs. Otherwise its files may be mere logs, and it promises no
+    // restart.
     if (testsProgram(run) && !recording.events.some(({ type }) => type === 'sync')) return
     this.sample = new SampledRun(recording.calls, catalog.workloads.get(run.workload)!.safe)
     for (const set of this.sample.chooseSets()) this.addSet(set)
@@ -158,8 +154,7 @@ export class Explorer {
       agenda.add({
         rank: this.options.rank + rank,
         goal,
-        plan: () =>
-          planRun({ ...sample, timeLimitS, schedule: { episodes }, lenientFaults: true }, catalog),
+        plan: () => planRun({ ...sample, timeLimitS, schedule: { episodes }, lenientFaults: true }, catalog),
         learn: (result) => countEffects(result) > episodes.length / 2 && agenda.cover(goal),
       })
   }
@@ -209,18 +204,18 @@ export class Explorer {
     for (const point of points) {
       const isBackground = this.background.has(point.place)
       // A run without calls may have no verdict, so a set that has the same point should get it.
-      const rank =
-        Math.abs(probe.rank) + (isBackground ? PENALTY.background : this.findRankInFamily(point))
+      const rank = Math.abs(probe.rank) + (isBackground ? PENALTY.background : this.findRankInFamily(point))
       const isInRead = set !== undefined && !isBackground && this.sample!.isRead(set.call)
       const penalty = isInRead ? PENALTY.read : set && isOverwrite(set) ? PENALTY.overwrite : 0
       this.addBranch(script, point, rank + penalty)
       if (set && point.pairRank !== undefined) this.addOrders(set, point, rank, isBackground)
     }
-    if (probe.rank > LIKELY_NEW_RANK && this.families.size === families)
-      this.probes.spentS += VAIN_PROBE_S
+    if (probe.rank > LIKELY_NEW_RANK && this.families.size === families) this.probes.spentS += VAIN_PROBE_S
   }
 
-  /** A request that is held while the sample goes on meets many rivals in one run, and more state than a small set has. */
+  /**
+   * A request that is held while the sample goes on meets many rivals in one run, and more state than a small set has.
+   */
   private addBusyPoints({ script, untilS }: Probe, recording: Recording): void {
     for (const point of this.listPoints(recording, script, untilS)) {
       const { at, actsAt = at, pairRank } = point
@@ -228,11 +223,11 @@ export class Explorer {
       this.known.add(point.place)
       this.addBranch(script, point, rank + PENALTY.load)
       if (pairRank === undefined) continue
-      // No call may follow the hold, because it could repair what the held one breaks. A client that waits would make its calls then.
+      // No call may follow the hold, because it could repair what the held one breaks. A client that waits would make
+      // its calls then.
       const waiting = recording.calls.filter((call) => call.at < actsAt && actsAt < call.endS)
       const isInTime = (call: PlannedCall): boolean =>
-        call.at <
-        actsAt + (waiting.some(({ thread }) => thread === call.thread) ? 0 : 0.9 * BUSY_HOLD_S)
+        call.at < actsAt + (waiting.some(({ thread }) => thread === call.thread) ? 0 : 0.9 * BUSY_HOLD_S)
       const held = {
         ...script,
         calls: script.calls.filter(isInTime),
@@ -272,9 +267,7 @@ export class Explorer {
 
   /** Probes a run again if its fault has revealed new places. Its main phase has ended too early for a second fault. */
   private followUp(script: Script, recording: Recording, rank: number): void {
-    const fresh = this.listPoints(recording, script, Infinity).filter(
-      ({ place }) => !this.known.has(place),
-    )
+    const fresh = this.listPoints(recording, script, Infinity).filter(({ place }) => !this.known.has(place))
     if (fresh.length === 0) return
     for (const { place } of fresh) this.known.add(place)
     const endS = findEndOfFaults(script)
@@ -283,12 +276,7 @@ export class Explorer {
     this.addProbe({ script, rank: rank + PENALTY.secondFault, untilS })
   }
 
-  private addOrders(
-    set: CallSet,
-    point: NamedFaultPoint,
-    rank: number,
-    isBackground: boolean,
-  ): void {
+  private addOrders(set: CallSet, point: NamedFaultPoint, rank: number, isBackground: boolean): void {
     const { topology, otherFaults } = this.options
     const held = { set, point, isBackground }
     const mayRestart = otherFaults.includes(RESTART) && !isBackground
@@ -328,20 +316,14 @@ export class Explorer {
     )
   }
 
-  private listPoints(
-    recording: Recording,
-    { fromS }: Script,
-    untilS: number,
-  ): readonly NamedFaultPoint[] {
+  private listPoints(recording: Recording, { fromS }: Script, untilS: number): readonly NamedFaultPoint[] {
     const { faults, topology, sample } = this.options
     const mayLoseWrites = sample.userSystem === undefined && sample.claim.model === 'best-effort'
     return [...faults].flatMap(([fault, declared]) =>
-      declared.listPoints!({ ...recording, topology, fromS, untilS, mayLoseWrites }).map(
-        (point) => ({
-          ...point,
-          fault,
-        }),
-      ),
+      declared.listPoints!({ ...recording, topology, fromS, untilS, mayLoseWrites }).map((point) => ({
+        ...point,
+        fault,
+      })),
     )
   }
 
@@ -353,11 +335,11 @@ export class Explorer {
 
 /** How many episodes have taken effect. Those of a run without a verdict do not count. */
 const countEffects = ({ verdict, activity }: RunResult): number =>
-  verdict.valid === 'unknown'
-    ? 0
-    : Object.values(activity?.faults ?? {}).reduce((sum, count) => sum + count, 0)
+  verdict.valid === 'unknown' ? 0 : Object.values(activity?.faults ?? {}).reduce((sum, count) => sum + count, 0)
 
-/** A workload refuses a planned call that lacks the call that its input came from. That order has not been tried then. */
+/**
+ * A workload refuses a planned call that lacks the call that its input came from. That order has not been tried then.
+ */
 const isLastCallUnsent = ({ calls }: Script, { recording }: RunResult): boolean => {
   const last = recording?.calls[calls.length - 1]
   return last?.outcome === 'fail' && last.endS === last.at

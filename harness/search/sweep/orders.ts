@@ -1,4 +1,6 @@
-/** The small runs in which something else happens while a call stands at one of its points: a rival call, or a restart. */
+/**
+ * The small runs in which something else happens while a call stands at one of its points: a rival call, or a restart.
+ */
 import { type PlannedEpisode, toPlannedCall } from '../../../results/schedule.ts'
 import type { RecordedOperation } from '../../plugin/recording.ts'
 import type { Topology } from '../../plugin/topology.ts'
@@ -63,8 +65,7 @@ export const listRivalCallRaces = (
           calls: [...script.calls, toPlannedCall(rival, startS)],
           episodes: [holdFor(point, holdS)],
         },
-        penalty:
-          (isRelated ? 0 : PENALTY.unrelatedRival) + (isRead(rival) ? PENALTY.readingRival : 0),
+        penalty: (isRelated ? 0 : PENALTY.unrelatedRival) + (isRead(rival) ? PENALTY.readingRival : 0),
         wayRank: pairRank + (isLong && !isOfTimer ? PENALTY.longHold : 0),
       }
     }),
@@ -72,8 +73,9 @@ export const listRivalCallRaces = (
 }
 
 /**
- * Restarts the last node of each service meanwhile. What a process does at its start, such as a recovery or a cleanup, then meets work
- * that is half done. A service that others depend on is left out, because its restart would only fail the call.
+ * Restarts the last node of each service meanwhile. What a process does at its start, such as a recovery or a cleanup,
+ * then meets work that is half done. A service that others depend on is left out, because its restart would only fail
+ * the call.
  */
 export const listRestartRaces = (
   { set, point }: HeldCall,

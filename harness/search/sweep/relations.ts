@@ -12,9 +12,7 @@ interface Leaf {
 const findLeaves = (value: Json, field = ''): readonly Leaf[] => {
   if (typeof value === 'string' || typeof value === 'number') return [{ field, value }]
   if (typeof value !== 'object' || value === null) return []
-  return Object.entries(value).flatMap(([name, part]) =>
-    findLeaves(part, Array.isArray(value) ? field : name),
-  )
+  return Object.entries(value).flatMap(([name, part]) => findLeaves(part, Array.isArray(value) ? field : name))
 }
 
 /** Each call is compared with each other, so a large value counts only with its beginning. */
@@ -28,13 +26,13 @@ const listLeaves = (value: Json): readonly Leaf[] => {
 }
 
 /**
- * Lists what may send a value down another path in the code: its fields, flags and words, and whether a number is zero. IDs and
- * amounts are left out.
- * @example listValueFeatures({ job: 7, delayMs: 0, stages: ['child', 'step'] }) // ['job', 'delayMs=0', 'stages=child', 'stages=step']
+ * Lists what may send a value down another path in the code: its fields, flags and words, and whether a number is zero.
+ * IDs and amounts are left out.
+ * @example listValueFeatures({ job: 7, delayMs: 0, stages: ['child', 'step'] }) // ['job', 'delayMs=0', 'stages=child',
+ * 'stages=step']
  */
 export const listValueFeatures = (value: Json, field = ''): readonly string[] => {
-  if (Array.isArray(value))
-    return [...new Set(value.flatMap((part) => listValueFeatures(part, field)))]
+  if (Array.isArray(value)) return [...new Set(value.flatMap((part) => listValueFeatures(part, field)))]
   if (typeof value === 'object' && value !== null)
     return Object.entries(value).flatMap(([name, part]) => listValueFeatures(part, name))
   const isId = typeof value === 'number' ? value !== 0 : /\d|.{25}/.test(`${value}`)
@@ -56,8 +54,8 @@ export const isOrigin = (earlier: PlannedCall, later: PlannedCall): boolean => {
 export const MIN_RELATED_SCORE = 1
 
 /**
- * Scores how likely two calls touch the same thing: 0 if nothing says so. Calls with keys do if their keys are equal. Equal values
- * add to the score, most of all in fields with the same name.
+ * Scores how likely two calls touch the same thing: 0 if nothing says so. Calls with keys do if their keys are equal.
+ * Equal values add to the score, most of all in fields with the same name.
  */
 export const scoreRelation = (one: PlannedCall, other: PlannedCall): number => {
   if (one.key !== other.key && one.key !== undefined && other.key !== undefined) return 0
@@ -66,9 +64,7 @@ export const scoreRelation = (one: PlannedCall, other: PlannedCall): number => {
     const equal = theirs.filter((leaf) => leaf.value === value)
     if (equal.length === 0) return 0
     // Small numbers are often equal by chance.
-    return typeof value === 'string' || equal.some((leaf) => leaf.field === field)
-      ? MIN_RELATED_SCORE
-      : 0.3
+    return typeof value === 'string' || equal.some((leaf) => leaf.field === field) ? MIN_RELATED_SCORE : 0.3
   })
   const origin = isOrigin(one, other) || isOrigin(other, one) ? MIN_RELATED_SCORE : 0
   const base = one.key !== undefined && one.key === other.key ? MIN_RELATED_SCORE : 0

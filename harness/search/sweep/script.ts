@@ -1,10 +1,5 @@
 /** Turns a set of calls and some episodes into the schedule of a small run. */
-import {
-  type PlannedCall,
-  type PlannedEpisode,
-  type Schedule,
-  toPlannedCall,
-} from '../../../results/schedule.ts'
+import { type PlannedCall, type PlannedEpisode, type Schedule, toPlannedCall } from '../../../results/schedule.ts'
 import type { FaultPoint } from '../../plugin/recording.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import type { CallSet } from './call-sets.ts'
@@ -46,15 +41,13 @@ export const toScript = ({ readyS, before, call, after }: CallSet): Script => {
 export const findEndOfFaults = ({ episodes }: Pick<Script, 'episodes'>): number =>
   Math.max(0, ...episodes.map(({ at = 0, for: length }) => at + length))
 
-/** @param endS the main phase lasts until then, so that faults can act until then. Later calls of the script are left out */
-export const toSchedule = (
-  script: Script,
-  endS: number,
-): { schedule: Schedule; timeLimitS: number } => {
+/**
+ * @param endS the main phase lasts until then, so that faults can act until then. Later calls of the script are left
+ * out
+ */
+export const toSchedule = (script: Script, endS: number): { schedule: Schedule; timeLimitS: number } => {
   const end = roundToTenthMs(endS + REACTION_S)
-  const after = script.after.map((call, place) =>
-    toPlannedCall(call, roundToTenthMs(end + place * GAP_S)),
-  )
+  const after = script.after.map((call, place) => toPlannedCall(call, roundToTenthMs(end + place * GAP_S)))
   const calls = [...script.calls.filter(({ at }) => at <= end), ...after]
   const isIdle = after.length === 0 && findEndOfFaults(script) < endS
   return {

@@ -1,7 +1,7 @@
 /**
- * Divides the time of one configuration, because few budgets are enough for all its runs. Each set of calls and each way to fail
- * finds other bugs. So each is a lane of the agenda, and a run puts the other runs of its two lanes back. An unlikely way begins later
- * and gets a smaller share, but it does not wait until the likely ones are used up.
+ * Divides the time of one configuration, because few budgets are enough for all its runs. Each set of calls and each
+ * way to fail finds other bugs. So each is a lane of the agenda, and a run puts the other runs of its two lanes back.
+ * An unlikely way begins later and gets a smaller share, but it does not wait until the likely ones are used up.
  */
 import type { Recording } from '../../plugin/recording.ts'
 import { type CoverageGoal, TaskGroup } from './agenda.ts'
@@ -21,7 +21,10 @@ const WAY_DELAY = 0.5
 
 export const isSample = ({ calls }: Script): boolean => calls.length > MAX_SMALL_CALLS
 
-/** Estimates the cost of a run in seconds of idle virtual time. With measured times, the order of runs would differ between machines. */
+/**
+ * Estimates the cost of a run in seconds of idle virtual time. With measured times, the order of runs would differ
+ * between machines.
+ */
 const estimateCostS = (recording: Recording | undefined): number => {
   const requests = recording?.events.filter(({ type, at }) => type === 'request' && at > 0) ?? []
   return Math.max(1, requests.at(-1)?.at ?? 0) + REQUEST_S * requests.length

@@ -67,11 +67,7 @@ const search = (faults: readonly string[], takesEffect = (_: RunRecord) => true,
 
 test('each distinct request is lost once, the last one of a call first, and background work last', () => {
   const { runs, lines } = search(['request:lose'])
-  expect(runs.map(describeFaults)).toEqual([
-    'request:lose WRITE',
-    'request:lose READ',
-    'request:lose POLL',
-  ])
+  expect(runs.map(describeFaults)).toEqual(['request:lose WRITE', 'request:lose READ', 'request:lose POLL'])
   // The second call replaces the first, so it has more to lose.
   expect(runs.map(({ schedule }) => schedule.calls!.length).slice(0, 2)).toEqual([2, 2])
   expect(lines).toEqual(['  3 kinds of requests: 3 lost; none left'])
@@ -79,9 +75,7 @@ test('each distinct request is lost once, the last one of a call first, and back
 
 test('a request that only a fault reveals gets a second fault', () => {
   const faults = search(['request:lose-answer']).runs.map(describeFaults)
-  expect(faults.filter((one) => one.includes('+'))).toEqual([
-    'request:lose-answer WRITE + request:lose-answer RETRY',
-  ])
+  expect(faults.filter((one) => one.includes('+'))).toEqual(['request:lose-answer WRITE + request:lose-answer RETRY'])
 })
 
 test('a second call runs while the first one waits for each of its answers', () => {
@@ -141,9 +135,7 @@ test('an order whose second call the workload refuses does not count as tried', 
     return { events, calls: [calls[0]!, { ...calls[1]!, outcome: 'fail', endS: calls[1]!.at }] }
   }
   expect(search(['request:delay-answer']).lines.join()).toContain('start and start')
-  expect(search(['request:delay-answer'], undefined, refuseRival).lines.join()).not.toContain(
-    'start and start',
-  )
+  expect(search(['request:delay-answer'], undefined, refuseRival).lines.join()).not.toContain('start and start')
 })
 
 test('slowed runs draw their calls from the workload, and slow only the disks that are synced', () => {
@@ -173,16 +165,12 @@ test('an unlikely way to fail begins before the likeliest one is used up', () =>
     const { calls, events } = record(run)
     const copies = [...'abcdefghij'].flatMap((letter, nth) =>
       events.map((event) =>
-        'words' in event
-          ? { ...event, words: `${event.words} ${letter}`, number: 100 * nth + event.number }
-          : event,
+        'words' in event ? { ...event, words: `${event.words} ${letter}`, number: 100 * nth + event.number } : event,
       ),
     )
     return { calls, events: copies }
   }
-  const faults = search(['request:lose-answer', 'request:hang-up'], undefined, see).runs.map(
-    describeFaults,
-  )
+  const faults = search(['request:lose-answer', 'request:hang-up'], undefined, see).runs.map(describeFaults)
   const first = faults.findIndex((one) => one.startsWith('request:hang-up'))
   expect(first).toBeGreaterThan(3)
   expect(faults.slice(first).join()).toContain('request:lose-answer READ')
@@ -194,10 +182,6 @@ test('the sample of a high rate lasts long enough to be planned', () => {
 
 test('there is no systematic search in containers, with a schedule, or with other faults', () => {
   expect([...listSweptFaults(hunt, catalog).keys()]).toContain('request:lose-answer')
-  for (const other of [
-    { backend: 'docker' },
-    { faultIntervalS: 2 },
-    { faults: ['partition'] },
-  ] as const)
+  for (const other of [{ backend: 'docker' }, { faultIntervalS: 2 }, { faults: ['partition'] }] as const)
     expect(listSweptFaults({ ...hunt, ...other }, catalog).size).toBe(0)
 })

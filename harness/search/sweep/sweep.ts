@@ -1,6 +1,6 @@
 /**
- * The systematic search of a hunt on virtual time. It chooses configurations, and lets an `Explorer` search each. All their runs
- * wait in one agenda, so that the likeliest come first whatever the budget.
+ * The systematic search of a hunt on virtual time. It chooses configurations, and lets an `Explorer` search each. All
+ * their runs wait in one agenda, so that the likeliest come first whatever the budget.
  */
 
 import { pluralize } from '../../../results/report/text.ts'
@@ -28,23 +28,20 @@ const MAX_CONFIGURATIONS = 12
 /** Is added to the ranks of each further configuration. */
 const CONFIGURATION_RANK = 0.3
 
-/** Returns the faults that a hunt can search systematically; none if it has a schedule of its own, or another backend. */
+/**
+ * Returns the faults that a hunt can search systematically; none if it has a schedule of its own, or another backend.
+ */
 export const listSweptFaults = (hunt: Hunt, catalog: Catalog): ReadonlyMap<string, Fault> => {
   if (!backends[hunt.backend].recordsEvents || hasUserSchedule(hunt)) return new Map()
   const names = [...catalog.faults].flatMap(([name, { listPoints }]) => (listPoints ? [name] : []))
-  return new Map(
-    keepPossible(names, hunt, catalog).map((name) => [name, catalog.faults.get(name)!]),
-  )
+  return new Map(keepPossible(names, hunt, catalog).map((name) => [name, catalog.faults.get(name)!]))
 }
 
-const keepPossible = (
-  names: readonly string[],
-  hunt: Hunt,
-  catalog: Catalog,
-): readonly string[] => {
+const keepPossible = (names: readonly string[], hunt: Hunt, catalog: Catalog): readonly string[] => {
   const system = requirePlugIn('system', catalog.systems, hunt.system)
   const faults = names.filter((name) => hunt.faults?.includes(name) ?? true)
-  // Random runs spare the disks of programs, and of clusters in which a node has none. A recording shows which nodes use theirs.
+  // Random runs spare the disks of programs, and of clusters in which a node has none. A recording shows which nodes
+  // use theirs.
   const abilities = [...(hunt.abilities ?? []), ...RESTART_ABILITIES]
   const possible = possibleFaults({ ...hunt, abilities, faults }, system, catalog)
   return faults.filter((name) => possible.includes(name))
@@ -68,7 +65,10 @@ export class Sweep {
     this.variety = new PairwiseSampler(hunt, catalog)
   }
 
-  /** The rank of the next run: 0 for the likeliest faults, 2 for those that seldom find a bug, and infinite if there is none. */
+  /**
+   * The rank of the next run: 0 for the likeliest faults, 2 for those that seldom find a bug, and infinite if there is
+   * none.
+   */
   get rank(): number {
     const { configurations, agenda, running } = this
     const isDue =
@@ -76,8 +76,7 @@ export class Sweep {
       // A run that is under way may add better ones.
       (running.size === 0 || Number.isFinite(agenda.rank))
     // If the first configuration offers no place for a fault, the others will not either.
-    if (this.hasNewConfigurations && isDue && (configurations.size === 0 || agenda.hasGoals))
-      this.addConfiguration()
+    if (this.hasNewConfigurations && isDue && (configurations.size === 0 || agenda.hasGoals)) this.addConfiguration()
     return this.agenda.rank
   }
 
@@ -137,15 +136,8 @@ export class Sweep {
       placement: 'spread',
       concurrency: Math.max(MIN_CLIENTS, nodes),
     } as const
-    const { quietTimeS: _, ...drawn } = drawRun(
-      { ...usual, ...hunt, nodes, workload, options },
-      seed,
-      catalog,
-    )
-    const timeLimitS = Math.max(
-      1,
-      (SAMPLE.timeLimitS * SAMPLE.rate) / Math.max(drawn.rate, SAMPLE.rate / 10),
-    )
+    const { quietTimeS: _, ...drawn } = drawRun({ ...usual, ...hunt, nodes, workload, options }, seed, catalog)
+    const timeLimitS = Math.max(1, (SAMPLE.timeLimitS * SAMPLE.rate) / Math.max(drawn.rate, SAMPLE.rate / 10))
     const sample = planRun({ ...drawn, timeLimitS, schedule: { episodes: [] } }, catalog)
     const topology = buildTopology(system, nodes, hunt.systemVersion)
     new Explorer({

@@ -1,4 +1,7 @@
-/** Gives a container the files and variables that programs find at Antithesis. `systems/protocols/antithesis/` uses them. */
+/**
+ * Gives a container the files and variables that programs find at Antithesis. `systems/protocols/antithesis/` uses
+ * them.
+ */
 import { posix } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import type { RunParameters } from '../../../results/run-parameters.ts'
@@ -16,7 +19,10 @@ export const hasSeededRandomness = process.arch === 'x64'
 /** A command may run this long after the time limit, s. It is also the least time that a final check gets. */
 const OVERTIME_S = 60
 
-/** Each call starts a process, and may take as long as the run. Antithesis does not kill containers unless a customer asks for it. */
+/**
+ * Each call starts a process, and may take as long as the run. Antithesis does not kill containers unless a customer
+ * asks for it.
+ */
 export const describeTemplateDefaults = ({ timeLimitS = 30 }: Partial<RunParameters>) =>
   ({
     timeLimitS,

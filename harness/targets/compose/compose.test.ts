@@ -13,10 +13,7 @@ const folder = mkdtempSync(join(tmpdir(), 'schism-compose-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
 let files = 0
-const compose = (
-  text: string,
-  environment: Readonly<Record<string, string>> = {},
-): ComposeProject => {
+const compose = (text: string, environment: Readonly<Record<string, string>> = {}): ComposeProject => {
   const path = join(folder, `compose-${++files}.yml`)
   writeFileSync(path, text)
   return new ComposeProject([path], { shell: environment })
@@ -114,11 +111,7 @@ describe('a compose file', () => {
   })
 
   test('gives each node its own data folder, and shares volumes that several services mount', () => {
-    const spec = buildNodeSpec(
-      file,
-      { service: 'node1', node: 'n', participants: ['node1', 'web'] },
-      () => [],
-    )
+    const spec = buildNodeSpec(file, { service: 'node1', node: 'n', participants: ['node1', 'web'] }, () => [])
     expect(spec.dataFolder).toBe('/var/lib/node')
     expect(spec.settings?.volumes).toEqual([
       { name: 'certs', to: '/certs' },
@@ -153,10 +146,7 @@ describe('a compose file', () => {
       serving: ['node1', 'node2'],
     })
     expect(file.remarks.at(-1)).toMatch(/not started, .*: web$/)
-    expect(listContainers(file, 'node2', found).map(({ name }) => name)).toEqual([
-      'node2-1',
-      'node2-2',
-    ])
+    expect(listContainers(file, 'node2', found).map(({ name }) => name)).toEqual(['node2-1', 'node2-2'])
     expect(listContainers(file, 'node1', found).map(({ name }) => name)).toEqual(['node1'])
   })
 
@@ -175,9 +165,7 @@ describe('a compose file', () => {
   })
 
   test("the engine's socket and kernel files are left out, even if this machine lacks them", () => {
-    const one = compose(
-      'services: {a: {image: a, volumes: ["/run/none.sock:/s", "/sys:/sys:ro", "a:/data"]}}',
-    )
+    const one = compose('services: {a: {image: a, volumes: ["/run/none.sock:/s", "/sys:/sys:ro", "a:/data"]}}')
     expect(start(one, 'a')).toMatchObject({
       dataFolder: '/data',
       settings: { binds: [], copies: [], volumes: [] },
@@ -197,15 +185,11 @@ secrets: {s: {file: ./secret.txt}}
       { to: '/c', text: 'hello', mode: 0o444, uid: 0, gid: 0 },
       { to: '/etc/c', text: 'hello', mode: 0o400, uid: 100, gid: 0 },
     ])
-    expect(spec.settings?.binds).toEqual([
-      { from: join(folder, 'secret.txt'), to: '/run/secrets/s' },
-    ])
+    expect(spec.settings?.binds).toEqual([{ from: join(folder, 'secret.txt'), to: '/run/secrets/s' }])
   })
 
   test('ignored keys are reported once, with the reason', () => {
-    const one = compose(
-      'services: {a: {image: a, privileged: true, restart: "no", labels: [x], x-own: 1, gpu: all}}',
-    )
+    const one = compose('services: {a: {image: a, privileged: true, restart: "no", labels: [x], x-own: 1, gpu: all}}')
     one.service('a')
     one.service('a')
     expect(one.remarks.map((line) => line.replace(/^.*yml: /, ''))).toEqual([
@@ -257,10 +241,7 @@ describe('an invalid compose file is rejected with a precise message', () => {
     ['services: [a]', /^file:1:1: services: expected a map from names to services/],
     ['version: "3"\n', /^file: services: expected at least one service/],
     ['', /^file: .*expected object/],
-    [
-      `services:\n  a:\n    image: "\${NONE:?say which}"\n`,
-      /^file:3:5: services\.a\.image: .*say which/,
-    ],
+    [`services:\n  a:\n    image: "\${NONE:?say which}"\n`, /^file:3:5: services\.a\.image: .*say which/],
   ])('the file %j is rejected', (text, message) => {
     expect(refusal(() => compose(text))).toMatch(message)
   })
@@ -301,9 +282,7 @@ describe('an invalid compose file is rejected with a precise message', () => {
   })
 
   test('a dependency cycle is reported with its path', () => {
-    const file = compose(
-      'services: {a: {image: a, depends_on: [b]}, b: {image: b, depends_on: [a]}}',
-    )
+    const file = compose('services: {a: {image: a, depends_on: [b]}, b: {image: b, depends_on: [a]}}')
     expect(refusal(() => selectServices(file, { services: ['a'], helpers: [] }))).toMatch(
       /services\.b\.depends_on: a depends on itself: a -> b -> a/,
     )
@@ -311,17 +290,12 @@ describe('an invalid compose file is rejected with a precise message', () => {
 
   test('a service needs an image, or a build folder with a Dockerfile', () => {
     const file = compose('services:\n  a: {command: x}\n  b: {build: ./none}\n')
-    expect(refusal(() => resolveImage(file, 'a'))).toMatch(
-      /^file:2:3: services\.a: expected image or build/,
-    )
-    expect(refusal(() => resolveImage(file, 'b'))).toMatch(
-      /^file:3:7: services\.b\.build: .*no Dockerfile/,
-    )
+    expect(refusal(() => resolveImage(file, 'a'))).toMatch(/^file:2:3: services\.a: expected image or build/)
+    expect(refusal(() => resolveImage(file, 'b'))).toMatch(/^file:3:7: services\.b\.build: .*no Dockerfile/)
   })
 
   test('a file whose YAML aliases expand exponentially is rejected', () => {
-    const level = (n: number): string =>
-      `l${n}: &l${n} [${Array.from({ length: 9 }, () => `*l${n - 1}`).join(', ')}]`
+    const level = (n: number): string => `l${n}: &l${n} [${Array.from({ length: 9 }, () => `*l${n - 1}`).join(', ')}]`
     const text = ['l0: &l0 [x]', ...[1, 2, 3, 4, 5, 6].map(level), 'services: {}'].join('\n')
     expect(refusal(() => compose(text))).toMatch(/^file: .*alias/i)
   })

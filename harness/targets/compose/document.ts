@@ -38,7 +38,10 @@ const MAX_VALUES = 1_000_000
 /** The maximum nesting depth. The limit stops the endless recursion of a YAML alias inside its own anchor. */
 const MAX_DEPTH = 32
 
-/** Counts the values of a node as if its aliases were expanded, in O(size of the text). @param anchors the counts so far */
+/**
+ * Counts the values of a node as if its aliases were expanded, in O(size of the text).
+ * @param anchors the counts so far
+ */
 const countValues = (node: unknown, anchors = new Map<string, number>()): number => {
   if (isAlias(node)) return anchors.get(node.source) ?? 1
   if (isPair(node)) return countValues(node.key, anchors) + countValues(node.value, anchors)
@@ -70,9 +73,7 @@ export class ComposeDocument {
     const [first] = this.document.errors
     if (first !== undefined) {
       const isSecond = first.code === 'MULTIPLE_DOCS'
-      const what = isSecond
-        ? 'expected one YAML document, found several: put each into its own file'
-        : first.message
+      const what = isSecond ? 'expected one YAML document, found several: put each into its own file' : first.message
       throw new UsageError(`${this.positionAt(first.pos[0])}: ${messageOf(what)}`)
     }
     try {
@@ -106,9 +107,7 @@ export class ComposeDocument {
       // Reject `__proto__`. JavaScript treats this key specially, so merging and validation would silently drop it.
       if (Object.hasOwn(value, '__proto__'))
         throw this.errorAt([...path, '__proto__'], 'this name is reserved: expected another one')
-      return Object.fromEntries(
-        Object.entries(value).map(([key, item]) => [key, fill(item, [...path, key])]),
-      )
+      return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, fill(item, [...path, key])]))
     }
     return fill(this.value, [])
   }

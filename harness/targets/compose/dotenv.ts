@@ -1,7 +1,8 @@
 /**
- * Parses env files (`.env`, `env_file`) as docker compose does: `NAME=value`, `NAME: value` and `export NAME=value`. A bare
- * name inherits its value from the environment. An unquoted value ends before ` #`. Except in single quotes, variables are
- * interpolated from the environment, then the lines above, then earlier files. A `$` that starts no variable is kept.
+ * Parses env files (`.env`, `env_file`) as docker compose does: `NAME=value`, `NAME: value` and `export NAME=value`. A
+ * bare name inherits its value from the environment. An unquoted value ends before ` #`. Except in single quotes,
+ * variables are interpolated from the environment, then the lines above, then earlier files. A `$` that starts no
+ * variable is kept.
  */
 import { getOwnValue } from '../../../checkers/core/maps.ts'
 import { messageOf } from '../../base/errors.ts'
@@ -14,8 +15,7 @@ type LookUp = (name: string) => string | undefined
 /** Parses an env file. `earlier` has the variables of earlier files. @throws Error that begins with the line number */
 export const readVariables = (text: string, lookUp: LookUp, earlier: EnvValues = {}): EnvValues => {
   const found = new Map<string, string>()
-  const value = (name: string): string | undefined =>
-    lookUp(name) ?? found.get(name) ?? getOwnValue(earlier, name)
+  const value = (name: string): string | undefined => lookUp(name) ?? found.get(name) ?? getOwnValue(earlier, name)
   const fill = (raw: string): string => interpolate(raw, { value, unset: () => {} })
   let rest = text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n')
   const lineOf = (end: string): number => text.split('\n').length - end.split('\n').length + 1
@@ -24,10 +24,8 @@ export const readVariables = (text: string, lookUp: LookUp, earlier: EnvValues =
     if (rest === '') return Object.fromEntries(found)
     const start = rest
     try {
-      const [head, name, sign] =
-        /^(?:export[^\S\n]+)?([\w.[\]-]+)[^\S\n]*(?:([=:])[^\S\n]*|(?=\n|$))/.exec(rest) ?? []
-      if (name === undefined)
-        throw new Error(`expected NAME=value, found ${quoteWithoutValue(rest)}`)
+      const [head, name, sign] = /^(?:export[^\S\n]+)?([\w.[\]-]+)[^\S\n]*(?:([=:])[^\S\n]*|(?=\n|$))/.exec(rest) ?? []
+      if (name === undefined) throw new Error(`expected NAME=value, found ${quoteWithoutValue(rest)}`)
       rest = rest.slice(head!.length)
       if (sign === undefined) {
         const inherited = value(name)
@@ -44,28 +42,19 @@ export const readVariables = (text: string, lookUp: LookUp, earlier: EnvValues =
 }
 
 /** Reads a file whose values are taken literally (`format: raw`). */
-export const readRawVariables = (
-  text: string,
-  lookUp: LookUp,
-  earlier: EnvValues = {},
-): EnvValues =>
+export const readRawVariables = (text: string, lookUp: LookUp, earlier: EnvValues = {}): EnvValues =>
   Object.fromEntries(
     text.split(/\r?\n/).flatMap((line) => {
       if (line.trim() === '' || line.startsWith('#')) return []
       const at = line.indexOf('=')
       const [name, value] =
-        at < 0
-          ? [line, lookUp(line) ?? getOwnValue(earlier, line)]
-          : [line.slice(0, at), line.slice(at + 1)]
+        at < 0 ? [line, lookUp(line) ?? getOwnValue(earlier, line)] : [line.slice(0, at), line.slice(at + 1)]
       return value === undefined ? [] : [[name, value] as const]
     }),
   )
 
 /** Reads the value at the beginning of a text. */
-const readValue = (
-  text: string,
-  fill: (raw: string) => string,
-): readonly [length: number, value: string] => {
+const readValue = (text: string, fill: (raw: string) => string): readonly [length: number, value: string] => {
   const quote = text[0]
   if (quote !== '"' && quote !== "'") {
     const [line = ''] = text.split('\n', 1)
@@ -99,5 +88,4 @@ const unescaped = (text: string): string =>
   )
 
 /** Quotes a line for an error message. Omits the value, which may be secret. */
-const quoteWithoutValue = (text: string): string =>
-  JSON.stringify(text.split('\n', 1)[0]!.replace(/([=:]).+/, '$1…'))
+const quoteWithoutValue = (text: string): string => JSON.stringify(text.split('\n', 1)[0]!.replace(/([=:]).+/, '$1…'))

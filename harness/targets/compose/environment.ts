@@ -51,12 +51,7 @@ export class ComposeEnvironment {
   }
 
   /** Reads env files; a later file wins. @throws UsageError that names the file and the line */
-  read(
-    paths: readonly string[],
-    need: Need,
-    parse = readVariables,
-    earlier: EnvValues = {},
-  ): EnvValues {
+  read(paths: readonly string[], need: Need, parse = readVariables, earlier: EnvValues = {}): EnvValues {
     let found: EnvValues = {}
     for (const path of paths) {
       const text = readProjectFile(path, need)
@@ -99,8 +94,6 @@ export const readProjectFile = (path: string, need: Need): string | undefined =>
     const other = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml']
       .map((name) => join(dirname(path), name))
       .find((file) => /\.ya?ml$/.test(path) && !existsSync(path) && existsSync(file))
-    throw new UsageError(
-      `${describeUnreadable(path, error)}${other ? `; did you mean "${other}"?` : ''}`,
-    )
+    throw new UsageError(`${describeUnreadable(path, error)}${other ? `; did you mean "${other}"?` : ''}`)
   }
 }

@@ -6,8 +6,7 @@ import { interpolate } from './interpolate.ts'
 
 const variables: Readonly<Record<string, string>> = { A: 'a', EMPTY: '', PORT: '6379' }
 
-const filled = (text: string): string =>
-  interpolate(text, { value: (name) => variables[name], unset: () => {} })
+const filled = (text: string): string => interpolate(text, { value: (name) => variables[name], unset: () => {} })
 
 /** The cases use % for $, so that they do not look like template literals. */
 const dollars = (text: string): string => text.replaceAll('%', '$')

@@ -1,7 +1,8 @@
 /**
  * Fills in variables as the Compose specification says: `$NAME`, `${NAME}`, `${NAME:-default}`, `${NAME-default}`,
  * `${NAME:?message}`, `${NAME?message}`, `${NAME:+other}`, `${NAME+other}`, also nested, and `$$` for a dollar.
- * Where the specification is silent, it follows `docker compose`: a `$` that starts no variable stays, and a default may have braces.
+ * Where the specification is silent, it follows `docker compose`: a `$` that starts no variable stays, and a default
+ * may have braces.
  */
 
 export interface VariableLookup {
@@ -33,8 +34,7 @@ const expand = (
     const sign = text[at]!
     if (sign === '{') openBraces++
     // The last `}` of the text closes the variable even if a `{` is still open.
-    if (sign === '}' && within === 'braces' && (openBraces-- === 0 || !text.includes('}', at + 1)))
-      return [value, at]
+    if (sign === '}' && within === 'braces' && (openBraces-- === 0 || !text.includes('}', at + 1))) return [value, at]
     if (sign !== '$') {
       value += sign
       at++
@@ -47,19 +47,14 @@ const expand = (
   return [value, at]
 }
 
-const variable = (
-  text: string,
-  at: number,
-  variables: VariableLookup,
-): readonly [value: string, next: number] => {
+const variable = (text: string, at: number, variables: VariableLookup): readonly [value: string, next: number] => {
   const rest = text.slice(at)
   if (rest.startsWith('$$')) return ['$', at + 2]
   const [plain, bare] = /^\$([A-Za-z_]\w*)/.exec(rest) ?? []
   if (bare !== undefined) return [plainValue(bare, variables), at + plain!.length]
   const [head, name, sign = ''] = /^\$\{([A-Za-z_]\w*)(:?[-?+])?/.exec(rest) ?? []
   if (name === undefined && !rest.startsWith('${')) return ['$', at + 1]
-  if (name === undefined)
-    throw new Error(`${JSON.stringify(text)}: expected \${NAME} or $$ at ${JSON.stringify(rest)}`)
+  if (name === undefined) throw new Error(`${JSON.stringify(text)}: expected \${NAME} or $$ at ${JSON.stringify(rest)}`)
   // As in a shell, the text after an operator such as `:-` may cause an error or a warning only if the text is used.
   // So unused text is expanded as if every variable were set.
   const isUsed = isSet(variables.value(name), sign) === sign.endsWith('+')
@@ -75,12 +70,7 @@ const variable = (
 const isSet = (value: string | undefined, sign: string): value is string =>
   value !== undefined && (value !== '' || !sign.startsWith(':'))
 
-const chooseValue = (
-  name: string,
-  sign: string,
-  other: string,
-  variables: VariableLookup,
-): string => {
+const chooseValue = (name: string, sign: string, other: string, variables: VariableLookup): string => {
   const value = variables.value(name)
   const isThere = isSet(value, sign)
   switch (sign.at(-1)) {

@@ -14,30 +14,24 @@ const specification = {
     storage_opt sysctls tmpfs tty ulimits use_api_socket user userns_mode uts volumes volumes_from working_dir`,
   build: `additional_contexts args cache_from cache_to context dockerfile dockerfile_inline entitlements extra_hosts isolation
     labels network no_cache platforms privileged provenance pull sbom secrets shm_size ssh tags target ulimits`,
-  deploy:
-    'endpoint_mode labels mode placement replicas resources restart_policy rollback_config update_config',
+  deploy: 'endpoint_mode labels mode placement replicas resources restart_policy rollback_config update_config',
   healthcheck: 'disable interval retries start_interval start_period test timeout',
   membership: `aliases driver_opts gw_priority interface_name ipv4_address ipv6_address link_local_ips mac_address priority`,
   mount: 'bind consistency image read_only source target tmpfs type volume',
-  network:
-    'attachable driver driver_opts enable_ipv4 enable_ipv6 external internal ipam labels name',
+  network: 'attachable driver driver_opts enable_ipv4 enable_ipv6 external internal ipam labels name',
   volume: 'driver driver_opts external labels name',
 } as const
 
-test.each(Object.entries(specification))(
-  'schism knows every %s key of the Compose specification',
-  (part, keys) => {
-    const raw = Object.fromEntries(keys.split(/\s+/).map((key) => [key, 'something']))
-    const found = findIgnoredKeys(part as keyof typeof specification, raw)
-    expect(found.filter(({ reason }) => reason === 'unknown key')).toEqual([])
-  },
-)
+test.each(Object.entries(specification))('schism knows every %s key of the Compose specification', (part, keys) => {
+  const raw = Object.fromEntries(keys.split(/\s+/).map((key) => [key, 'something']))
+  const found = findIgnoredKeys(part as keyof typeof specification, raw)
+  expect(found.filter(({ reason }) => reason === 'unknown key')).toEqual([])
+})
 
 test('an ignored key is not reported if it has its default value', () => {
-  expect(
-    findIgnoredKeys('service', { ipc: null, privileged: false, network_mode: 'bridge' }),
-  ).toEqual([])
-  expect(
-    findIgnoredKeys('service', { ipc: 'host', privlieged: true }).map(({ key }) => key),
-  ).toEqual(['ipc', 'privlieged'])
+  expect(findIgnoredKeys('service', { ipc: null, privileged: false, network_mode: 'bridge' })).toEqual([])
+  expect(findIgnoredKeys('service', { ipc: 'host', privlieged: true }).map(({ key }) => key)).toEqual([
+    'ipc',
+    'privlieged',
+  ])
 })

@@ -30,8 +30,7 @@ const parts = {
         cpu_quota cpu_period cpu_rt_period cpu_rt_runtime pids_limit blkio_config storage_opt`,
       'containers are isolated from this machine': `devices device_cgroup_rules gpus ipc pid uts userns_mode cgroup
         cgroup_parent use_api_socket credential_spec`,
-      'the Docker engine’s default applies':
-        'security_opt runtime isolation oom_kill_disable oom_score_adj',
+      'the Docker engine’s default applies': 'security_opt runtime isolation oom_kill_disable oom_score_adj',
       'move the command to the entry point, or to a service that you start with --helper':
         'post_start pre_start pre_stop',
       'the network has no access to other DNS servers': 'dns dns_opt',

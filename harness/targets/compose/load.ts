@@ -30,9 +30,7 @@ const named = (what: string) =>
 const emptyOrNamed = (what: string) =>
   z.preprocess(
     (found) =>
-      isRecord(found)
-        ? Object.fromEntries(Object.entries(found).map(([name, one]) => [name, one ?? {}]))
-        : found,
+      isRecord(found) ? Object.fromEntries(Object.entries(found).map(([name, one]) => [name, one ?? {}])) : found,
     named(what),
   )
 const paths = z
@@ -61,9 +59,7 @@ const schema = z.looseObject({
 })
 
 const sections = ['services', 'networks', 'volumes', 'configs', 'secrets'] as const
-export type ProjectSections = Readonly<
-  Record<(typeof sections)[number], Readonly<Record<string, YamlMap>>>
->
+export type ProjectSections = Readonly<Record<(typeof sections)[number], Readonly<Record<string, YamlMap>>>>
 
 const emptySections: ProjectSections = {
   services: {},
@@ -90,10 +86,7 @@ export const loadProject = (files: readonly string[], context: LoadContext): Pro
   files.reduce((before, file) => mergeFile(file, before, context), emptySections)
 
 /** Returns the project's `name` from the last file that sets it. */
-export const findProjectName = (
-  files: readonly string[],
-  environment: ComposeEnvironment,
-): string | undefined =>
+export const findProjectName = (files: readonly string[], environment: ComposeEnvironment): string | undefined =>
   files
     .map((file) => {
       const document = new ComposeDocument(file, readProjectFile(file, 'required')!)
@@ -105,11 +98,7 @@ export const findProjectName = (
     })
     .findLast((name) => name !== undefined)
 
-const mergeFile = (
-  file: string,
-  before: ProjectSections,
-  context: LoadContext,
-): ProjectSections => {
+const mergeFile = (file: string, before: ProjectSections, context: LoadContext): ProjectSections => {
   const { document, found, own } = read(file, context)
   const services = Object.fromEntries(
     Object.keys(own.services).map((name) => [
@@ -170,8 +159,7 @@ const MAX_EXTENDS = 100
 
 const describeType = (value: unknown): string => {
   if (value === undefined || value === null) return 'nothing'
-  if (typeof value !== 'object')
-    return `the ${typeof value === 'boolean' ? 'value' : 'number'} ${value}`
+  if (typeof value !== 'object') return `the ${typeof value === 'boolean' ? 'value' : 'number'} ${value}`
   return Array.isArray(value) ? 'a list' : 'a map'
 }
 
@@ -181,19 +169,15 @@ const extendService = (name: string, place: ExtendsContext, chain: readonly stri
   if (base === undefined || base === null) return own
   const refuse = (message: string) => place.document.errorAt(['services', name, 'extends'], message)
   const { service: from, file } = isRecord(base) ? base : { service: base, file: undefined }
-  if (typeof from !== 'string')
-    throw refuse(`expected the name of a service, found ${describeType(from)}`)
+  if (typeof from !== 'string') throw refuse(`expected the name of a service, found ${describeType(from)}`)
   if (file !== undefined && file !== null && typeof file !== 'string')
     throw refuse(`expected the path of a file, found ${describeType(file)}`)
   const there = typeof file === 'string' ? readServicesFrom(file, place, refuse) : place
   if (!Object.hasOwn(there.services, from))
-    throw refuse(
-      `unknown service ${JSON.stringify(from)}${formatDidYouMean(from, Object.keys(there.services))}`,
-    )
+    throw refuse(`unknown service ${JSON.stringify(from)}${formatDidYouMean(from, Object.keys(there.services))}`)
   const step = `${resolve(there.file)} ${from}`
   if (chain.includes(step)) throw refuse(`${from} extends itself`)
-  if (chain.length === MAX_EXTENDS)
-    throw refuse(`expected a chain of at most ${MAX_EXTENDS} services`)
+  if (chain.length === MAX_EXTENDS) throw refuse(`expected a chain of at most ${MAX_EXTENDS} services`)
   const below = extendService(from, there, [...chain, step])
   const cleared = place.document.cleared.reduce(withoutPath, {
     ...emptySections,

@@ -97,9 +97,7 @@ describe('a second compose file', () => {
       'a.yml': 'services: {kv: {image: a, command: x}}',
       'b.yml': 'services:\n  kv:\n    command: {a: 1}\n',
     })
-    expect(() => read(['a.yml', 'b.yml']).service('kv')).toThrow(
-      /b\.yml:3:5: services\.kv\.command/,
-    )
+    expect(() => read(['a.yml', 'b.yml']).service('kv')).toThrow(/b\.yml:3:5: services\.kv\.command/)
   })
 })
 
@@ -126,8 +124,7 @@ describe('other compose files', () => {
   test('provide services for extends, with paths relative to their own folder', () => {
     write({
       'a.yml': 'services: {kv: {extends: {file: common/b.yml, service: base}, user: "7"}}',
-      'common/b.yml':
-        'services: {deep: {image: x, user: "1"}, base: {extends: deep, volumes: ["./conf:/conf"]}}',
+      'common/b.yml': 'services: {deep: {image: x, user: "1"}, base: {extends: deep, volumes: ["./conf:/conf"]}}',
     })
     expect(read(['a.yml']).service('kv')).toMatchObject({
       image: 'x',

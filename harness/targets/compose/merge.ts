@@ -1,6 +1,7 @@
 /**
- * Merges one compose file over another, or a service over its `extends` base, as docker compose does: maps are merged by
- * key, lists are concatenated, and commands are replaced. Fields that may be a list or a map are converted to maps first.
+ * Merges one compose file over another, or a service over its `extends` base, as docker compose does: maps are merged
+ * by key, lists are concatenated, and commands are replaced. Fields that may be a list or a map are converted to maps
+ * first.
  */
 import { getOwnValue } from '../../../checkers/core/maps.ts'
 import { splitAtColons } from '../../../results/platform.ts'
@@ -17,9 +18,7 @@ const isScalarList = (value: unknown): value is readonly Scalar[] =>
   Array.isArray(value) && value.every((item) => typeof item !== 'object')
 
 /** Converts a list of `NAME=value` entries to a map. */
-export const parseAssignments = (
-  list: readonly Scalar[],
-): Readonly<Record<string, string | null>> =>
+export const parseAssignments = (list: readonly Scalar[]): Readonly<Record<string, string | null>> =>
   Object.fromEntries(
     list.map(String).map((entry) => {
       const at = entry.indexOf('=')
@@ -27,10 +26,8 @@ export const parseAssignments = (
     }),
   )
 
-const asAssignments = (value: unknown): unknown =>
-  isScalarList(value) ? parseAssignments(value) : value
-const asList = (value: unknown): unknown =>
-  typeof value === 'string' || typeof value === 'number' ? [value] : value
+const asAssignments = (value: unknown): unknown => (isScalarList(value) ? parseAssignments(value) : value)
+const asList = (value: unknown): unknown => (typeof value === 'string' || typeof value === 'number' ? [value] : value)
 const byName =
   (of: () => unknown) =>
   (value: unknown): unknown =>
@@ -50,18 +47,13 @@ const normalize: Readonly<Record<string, (value: unknown) => unknown>> = {
   depends_on: byName(() => ({ condition: 'service_started' })),
   build: (value) => {
     const build = typeof value === 'string' ? { context: value } : value
-    return isRecord(build) && 'args' in build
-      ? { ...build, args: asAssignments(build.args) }
-      : build
+    return isRecord(build) && 'args' in build ? { ...build, args: asAssignments(build.args) } : build
   },
 }
 
 export const normalizeService = (service: YamlMap): YamlMap =>
   Object.fromEntries(
-    Object.entries(service).map(([key, value]) => [
-      key,
-      getOwnValue(normalize, key)?.(value) ?? value,
-    ]),
+    Object.entries(service).map(([key, value]) => [key, getOwnValue(normalize, key)?.(value) ?? value]),
   )
 
 /** A later file replaces these fields instead of merging with them. */
@@ -76,14 +68,11 @@ export const mergeYamlMaps = (before: YamlMap, later: YamlMap, within = ''): Yam
   const both: Record<string, unknown> = { ...before }
   for (const [key, value] of Object.entries(later)) {
     const [earlierValue, path] = [getOwnValue(both, key), `${within}${key}`]
-    if (earlierValue === undefined || earlierValue === null || replacedFields.has(path))
-      both[key] = value
+    if (earlierValue === undefined || earlierValue === null || replacedFields.has(path)) both[key] = value
     // A key without a value changes nothing.
     else if (value === null) continue
     else if (Array.isArray(earlierValue) && Array.isArray(value))
-      both[key] = listsByTarget.has(path)
-        ? joinByTarget(earlierValue, value)
-        : [...earlierValue, ...value]
+      both[key] = listsByTarget.has(path) ? joinByTarget(earlierValue, value) : [...earlierValue, ...value]
     else if (isRecord(earlierValue) && isRecord(value))
       both[key] = assignmentFields.has(path)
         ? { ...earlierValue, ...value }
@@ -93,10 +82,7 @@ export const mergeYamlMaps = (before: YamlMap, later: YamlMap, within = ''): Yam
   return both
 }
 
-const joinByTarget = (
-  before: readonly unknown[],
-  later: readonly unknown[],
-): readonly unknown[] => [
+const joinByTarget = (before: readonly unknown[], later: readonly unknown[]): readonly unknown[] => [
   ...new Map([...before, ...later].map((entry) => [targetOf(entry), entry])).values(),
 ]
 

@@ -1,6 +1,7 @@
 /**
- * Chooses one of the compose file's networks for the run, with its subnet and the services' fixed addresses. A node is on
- * only one network, so if there are several, schism takes the network in which the most services have a fixed address.
+ * Chooses one of the compose file's networks for the run, with its subnet and the services' fixed addresses. A node is
+ * on only one network, so if there are several, schism takes the network in which the most services have a fixed
+ * address.
  */
 import { omitUndefined } from '../../../results/defined.ts'
 import { parseCidr, rangesOverlap } from '../../base/addresses.ts'
@@ -12,7 +13,10 @@ interface Participant {
   readonly name: string
 }
 
-/** Plans the run's subnet and fixed addresses. `services` must be the list whose subnets were checked with `listSubnets`. */
+/**
+ * Plans the run's subnet and fixed addresses. `services` must be the list whose subnets were checked with
+ * `listSubnets`.
+ */
 export const planNetwork = (
   file: ComposeProject,
   participants: readonly Participant[],
@@ -31,9 +35,7 @@ export const planNetwork = (
     }),
     // A fixed address can go to only one container, so the service's first replica gets it.
     fixed: Object.fromEntries(
-      participants
-        .filter(isFirst)
-        .map(({ service, name }) => [name, addressesIn(file, service, main)]),
+      participants.filter(isFirst).map(({ service, name }) => [name, addressesIn(file, service, main)]),
     ),
   }
 }
@@ -51,10 +53,7 @@ export const listSubnets = (
 }
 
 /** Tells the user how the run's network differs from the file. @throws UsageError for an invalid subnet or address */
-export const reportNetworkDifferences = (
-  file: ComposeProject,
-  services: readonly string[],
-): void => {
+export const reportNetworkDifferences = (file: ComposeProject, services: readonly string[]): void => {
   const { main, all } = networksOf(file, services)
   const { ipv4 } = subnetsOf(file, services, main)
   if (services.some((service) => addressesIn(file, service, main).ipv4 !== undefined))
@@ -62,16 +61,11 @@ export const reportNetworkDifferences = (
       `networks.${main}: containers get the addresses in ipv4_address, so no other network may use ${ipv4!.subnet} during the run`,
     )
   if (all.length === 1) return
-  file.remark(
-    `networks ${all.join(', ')}: all containers share one network, with the addresses of ${main}`,
-  )
+  file.remark(`networks ${all.join(', ')}: all containers share one network, with the addresses of ${main}`)
   for (const service of services)
     for (const name of all.filter((one) => one !== main))
       for (const address of Object.values(addressesIn(file, service, name)))
-        file.remark(
-          `address ${address} is ignored: each container only has its address in network ${main}`,
-          service,
-        )
+        file.remark(`address ${address} is ignored: each container only has its address in network ${main}`, service)
 }
 
 interface Subnet {

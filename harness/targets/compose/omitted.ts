@@ -5,10 +5,7 @@ import { listMountedSockets, listSubpaths } from './volumes.ts'
 /** The ignored keys that run a command, or let two containers exchange data. */
 const ACTIVE_KEYS = ['pre_start', 'post_start', 'volumes_from', 'network_mode']
 
-export const listOmittedParts = (
-  file: ComposeProject,
-  services: readonly string[],
-): readonly string[] =>
+export const listOmittedParts = (file: ComposeProject, services: readonly string[]): readonly string[] =>
   file.manifests?.omitted ??
   services.flatMap((service) => {
     const keys = file.listIgnoredKeys(service).filter((key) => ACTIVE_KEYS.includes(key))

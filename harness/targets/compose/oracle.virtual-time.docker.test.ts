@@ -1,4 +1,7 @@
-/** Docker Compose is the oracle: the services of a project must observe the same there, in schism's containers and on virtual time. */
+/**
+ * Docker Compose is the oracle: the services of a project must observe the same there, in schism's containers and on
+ * virtual time.
+ */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -9,7 +12,10 @@ import { requireToolchain } from '../../testing/toolchains.ts'
 
 const root = join(import.meta.dirname, '../../..')
 
-/** A service that runs a script. `say` notes a line under the name of a row, and `count` prints how often the service has started. */
+/**
+ * A service that runs a script. `say` notes a line under the name of a row, and `count` prints how often the service
+ * has started.
+ */
 const service = (row: string, script: string, more: object = {}) => {
   const say = `say() { echo "${row}: $*" >> /shared/log; }`
   const count = `count() { echo >> /shared/${row}.starts; wc -l < /shared/${row}.starts; }`
@@ -28,17 +34,11 @@ const FIND_TERMINALS =
 const waitFor = (name: string, condition: string) => ({ depends_on: { [name]: { condition } } })
 
 const mount = (volume: string) => ({ volumes: ['shared:/shared', volume] })
-const awaitFiles = (path: string, count: number) =>
-  `until [ $(ls ${path} | wc -l) = ${count} ]; do sleep 0.2; done`
+const awaitFiles = (path: string, count: number) => `until [ $(ls ${path} | wc -l) = ${count} ]; do sleep 0.2; done`
 
 /** For each row: its services, and what they say. */
-const rows = (
-  image: string,
-): Record<string, readonly [services: object, said: readonly string[]]> => ({
-  always: [
-    { always: service('always', endTwice(0), { restart: 'always' }) },
-    ['start 1', 'start 2', 'start 3'],
-  ],
+const rows = (image: string): Record<string, readonly [services: object, said: readonly string[]]> => ({
+  always: [{ always: service('always', endTwice(0), { restart: 'always' }) }, ['start 1', 'start 2', 'start 3']],
   policy: [
     {
       policy: service('policy', endTwice(0), { deploy: { restart_policy: { condition: 'any' } } }),
@@ -66,11 +66,7 @@ const rows = (
   ],
   inner: [
     {
-      outer: service(
-        'inner',
-        `${awaitFiles('/all/part', 1)}; say $(ls /all/part); ${STAY}`,
-        mount('./tree:/all'),
-      ),
+      outer: service('inner', `${awaitFiles('/all/part', 1)}; say $(ls /all/part); ${STAY}`, mount('./tree:/all')),
       inner: service('inner', `touch /part/new; ${STAY}`, mount('./tree/part:/part')),
     },
     ['new'],
@@ -116,11 +112,9 @@ const rows = (
   ],
   terminal: [
     {
-      terminal: service(
-        'terminal',
-        `${FIND_TERMINALS}; timeout --foreground 1 cat; say input $? $TERM; ${STAY}`,
-        { tty: true },
-      ),
+      terminal: service('terminal', `${FIND_TERMINALS}; timeout --foreground 1 cat; say input $? $TERM; ${STAY}`, {
+        tty: true,
+      }),
       plain: service('terminal', `${FIND_TERMINALS}; ${STAY}`),
     },
     ['0', '1', '2', 'controlling', 'input 124 xterm'],
@@ -136,16 +130,12 @@ const rows = (
   ],
   names: [
     {
-      names: service(
-        'names',
-        `say $(cat /etc/hostname) $A $PWD $(getent hosts other | wc -l); ${STAY}`,
-        {
-          hostname: 'own',
-          environment: { A: 'a' },
-          working_dir: '/tmp',
-          networks: { default: { aliases: ['other'] } },
-        },
-      ),
+      names: service('names', `say $(cat /etc/hostname) $A $PWD $(getent hosts other | wc -l); ${STAY}`, {
+        hostname: 'own',
+        environment: { A: 'a' },
+        working_dir: '/tmp',
+        networks: { default: { aliases: ['other'] } },
+      }),
     },
     ['own a /tmp 1'],
   ],
@@ -181,8 +171,7 @@ test('the services of a project observe the same under Docker Compose, in contai
   await requireToolchain(context, 'docker-compose config --help | grep -- --format')
   const cwd = mkdtempSync(join(tmpdir(), 'schism-oracle-'))
   const name = basename(cwd).toLowerCase()
-  const compose = (...words: string[]) =>
-    execa('docker-compose', words, { cwd, env: { DOCKER_BUILDKIT: '0' } })
+  const compose = (...words: string[]) => execa('docker-compose', words, { cwd, env: { DOCKER_BUILDKIT: '0' } })
   onTestFinished(async () => {
     await compose('down', '--volumes', '--timeout', '0').catch(() => {})
     await execa('docker', ['rmi', name], { reject: false })
@@ -214,8 +203,7 @@ test('the services of a project observe the same under Docker Compose, in contai
     const lines = log.match(new RegExp(`(?<=^${row}: ).*`, 'gm')) ?? []
     return row === 'order' ? lines : lines.toSorted()
   }
-  const byRow = (log: string) =>
-    Object.fromEntries(table.map(([row]) => [row, listLines(log, row)]))
+  const byRow = (log: string) => Object.fromEntries(table.map(([row]) => [row, listLines(log, row)]))
   const expected = Object.fromEntries(table.map(([row, [, said]]) => [row, said]))
   for (const [backend, seconds] of [
     ['virtual-time', 5],
@@ -237,7 +225,6 @@ test('the services of a project observe the same under Docker Compose, in contai
   await execa('docker', ['build', '--tag', name, '.'], { cwd })
   await compose('up', '--detach', '--no-build')
   await compose('exec', '-T', 'observer', 'touch', '/shared/begun')
-  const observe = async () =>
-    byRow((await compose('exec', '-T', 'observer', 'cat', '/shared/log')).stdout)
+  const observe = async () => byRow((await compose('exec', '-T', 'observer', 'cat', '/shared/log')).stdout)
   await expect.poll(observe, { interval: 1000, timeout: 60_000 }).toEqual(expected)
 })

@@ -15,16 +15,13 @@ const absolute = (folder: string, path: string): string =>
 export const withAbsolutePaths = (service: YamlMap, folder: string): YamlMap => {
   const at = (path: unknown): unknown => (typeof path === 'string' ? absolute(folder, path) : path)
   const { build, env_file: files, volumes } = service
-  const isHere =
-    isRecord(build) && !(typeof build.context === 'string' && isRemoteBuildContext(build.context))
+  const isHere = isRecord(build) && !(typeof build.context === 'string' && isRemoteBuildContext(build.context))
   return {
     ...service,
     ...(isHere ? { build: { ...build, context: at(build.context ?? '.') } } : {}),
     ...(Array.isArray(files)
       ? {
-          env_file: files.map((file) =>
-            isRecord(file) ? { ...file, path: at(file.path) } : at(file),
-          ),
+          env_file: files.map((file) => (isRecord(file) ? { ...file, path: at(file.path) } : at(file))),
         }
       : {}),
     ...(Array.isArray(volumes) ? { volumes: volumes.map((volume) => mountOf(volume, at)) } : {}),
@@ -33,8 +30,7 @@ export const withAbsolutePaths = (service: YamlMap, folder: string): YamlMap => 
 
 /** Resolves the source of a bind mount. A named volume's source is a name, so it is left alone. */
 const mountOf = (volume: unknown, at: (path: unknown) => unknown): unknown => {
-  if (isRecord(volume))
-    return volume.type === 'bind' ? { ...volume, source: at(volume.source) } : volume
+  if (isRecord(volume)) return volume.type === 'bind' ? { ...volume, source: at(volume.source) } : volume
   if (typeof volume !== 'string') return volume
   const [from = '', ...rest] = splitAtColons(volume)
   if (!/^[./~]/.test(from) || rest.length === 0) return volume

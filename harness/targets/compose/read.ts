@@ -61,9 +61,7 @@ export class ComposeProject {
     )
     const unset = new Set<string>()
     const name =
-      around.value('COMPOSE_PROJECT_NAME') ??
-      findProjectName(this.manifests ? [] : files, around) ??
-      basename(folder)
+      around.value('COMPOSE_PROJECT_NAME') ?? findProjectName(this.manifests ? [] : files, around) ?? basename(folder)
     this.name = name.toLowerCase().replaceAll(/[^a-z0-9_-]/g, '') || 'own'
     this.environment = around.withValues({ COMPOSE_PROJECT_NAME: this.name })
     this.sections =
@@ -78,11 +76,8 @@ export class ComposeProject {
     if (this.names.length === 0) throw this.errorAt(['services'], 'expected at least one service')
     const unknown = jobs.find((job) => !this.names.includes(job))
     if (unknown !== undefined)
-      throw new UsageError(
-        `jobs: ${this.file} has no service "${unknown}"${formatDidYouMean(unknown, this.names)}`,
-      )
-    for (const one of unset)
-      this.remark(`variable ${one} is not set, so it is replaced by an empty string`)
+      throw new UsageError(`jobs: ${this.file} has no service "${unknown}"${formatDidYouMean(unknown, this.names)}`)
+    for (const one of unset) this.remark(`variable ${one} is not set, so it is replaced by an empty string`)
   }
 
   /** The names of all services, in file order. */
@@ -118,8 +113,7 @@ export class ComposeProject {
 
   /** The service that builds an image and gives it this name. */
   findBuilder(image: string): string | undefined {
-    const withTag = (name: unknown): string =>
-      /:[^/]*$/.test(`${name}`) ? `${name}` : `${name}:latest`
+    const withTag = (name: unknown): string => (/:[^/]*$/.test(`${name}`) ? `${name}` : `${name}:latest`)
     return this.names.find((name) => {
       const { build, image: built } = this.sections.services[name]!
       return (build ?? undefined) !== undefined && withTag(built) === withTag(image)
@@ -139,8 +133,7 @@ export class ComposeProject {
     const raw = this.sections.services[name]!
     const service = this.parsed(serviceSchema, raw, ['services', name])
     this.remarkKeys('', 'service', raw, name)
-    for (const part of ['build', 'deploy', 'healthcheck'] as const)
-      this.remarkKeys(`${part}.`, part, raw[part], name)
+    for (const part of ['build', 'deploy', 'healthcheck'] as const) this.remarkKeys(`${part}.`, part, raw[part], name)
     for (const [network, membership] of Object.entries(service.networks ?? {}))
       this.remarkKeys(`networks.${network}.`, 'membership', membership, name)
     for (const mount of Array.isArray(raw.volumes) ? raw.volumes : [])
@@ -176,9 +169,7 @@ export class ComposeProject {
     const used = (kind: 'networks' | 'volumes', name: string): boolean =>
       services.some((service) => {
         const { networks = {}, volumes = [] } = this.service(service)
-        return kind === 'networks'
-          ? Object.hasOwn(networks, name)
-          : volumes.some((one) => sourceOf(one) === name)
+        return kind === 'networks' ? Object.hasOwn(networks, name) : volumes.some((one) => sourceOf(one) === name)
       })
     for (const [kind, part] of [
       ['networks', 'network'],
@@ -192,9 +183,7 @@ export class ComposeProject {
   errorAt(path: YamlPath, message: string): UsageError {
     if (this.manifests) return this.manifests.errorAt(path, message)
     // Blame the file that contains the longest prefix of the path. On a tie, the later file wins.
-    const [nearest] = this.documents
-      .toReversed()
-      .toSorted((a, b) => b.matchedDepth(path) - a.matchedDepth(path))
+    const [nearest] = this.documents.toReversed().toSorted((a, b) => b.matchedDepth(path) - a.matchedDepth(path))
     return nearest!.errorAt(path, message)
   }
 
@@ -244,12 +233,7 @@ export class ComposeProject {
   }
 
   /** Tells the user which keys schism ignores in one section of the file. */
-  private remarkKeys(
-    place: string,
-    part: Parameters<typeof findIgnoredKeys>[0],
-    raw: unknown,
-    service?: string,
-  ): void {
+  private remarkKeys(place: string, part: Parameters<typeof findIgnoredKeys>[0], raw: unknown, service?: string): void {
     if (!isRecord(raw)) return
     for (const { key, reason } of findIgnoredKeys(part, raw))
       this.remark(`${place}${key} is ignored: ${reason}`, service)

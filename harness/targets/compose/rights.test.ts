@@ -10,8 +10,7 @@ import { commandIn } from '../../testing/command.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'rights-'))
 const cwd = join(root, 'p')
-for (const folder of ['p/sockets/deep', 'p/conf', 'p-outside/inner'])
-  mkdirSync(join(root, folder), { recursive: true })
+for (const folder of ['p/sockets/deep', 'p/conf', 'p-outside/inner']) mkdirSync(join(root, folder), { recursive: true })
 const server = createServer().listen(join(cwd, 'sockets/deep/s'))
 await once(server, 'listening')
 symlinkSync('../p-outside', join(cwd, 'link'))
@@ -25,10 +24,7 @@ afterAll(() => {
 })
 
 /** Exit code 253 means that the file was accepted, and the run then failed because Docker is unreachable. */
-const testService = (
-  { ipam, ...service }: Record<string, unknown>,
-  ...options: readonly string[]
-) => {
+const testService = ({ ipam, ...service }: Record<string, unknown>, ...options: readonly string[]) => {
   const services = { a: { image: 'a', ...service } }
   const secrets = { socket: { file: 'sockets/deep/s' } }
   const networks = { default: { enable_ipv6: true, ipam } }
@@ -48,16 +44,13 @@ test.each([
   [{ volumes: ['../p-outside:/s:ro'] }, /outside the project/],
   [{ volumes: ['./link:/s:ro'] }, /outside the project/],
   [{ volumes: ['./above:/s:ro'] }, /outside the project/],
-])(
-  'the service %j is rejected until the user passes the options that the error suggests',
-  async (service, message) => {
-    const { exitCode, stderr } = await testService(service)
-    expect([exitCode, stderr]).toEqual([254, expect.stringMatching(message)])
-    const options = split(stderr.split(', add ')[1]!)
-    expect((await testService(service, ...options.slice(2))).exitCode).toBe(254)
-    expect((await testService(service, ...options)).exitCode).toBe(253)
-  },
-)
+])('the service %j is rejected until the user passes the options that the error suggests', async (service, message) => {
+  const { exitCode, stderr } = await testService(service)
+  expect([exitCode, stderr]).toEqual([254, expect.stringMatching(message)])
+  const options = split(stderr.split(', add ')[1]!)
+  expect((await testService(service, ...options.slice(2))).exitCode).toBe(254)
+  expect((await testService(service, ...options)).exitCode).toBe(253)
+})
 
 test.each([
   { cap_drop: ['ALL'], cap_add: ['CHOWN', 'CAP_SETUID'] },
@@ -89,10 +82,7 @@ test.each([
 })
 
 test.each([
-  [
-    { volumes: [{ type: 'volume', source: 'v/../../etc', target: '/v' }] },
-    'volumes: found the name',
-  ],
+  [{ volumes: [{ type: 'volume', source: 'v/../../etc', target: '/v' }] }, 'volumes: found the name'],
   [{ volumes: ['data/db:/v'] }, 'volumes: found the name "data/db"'],
   [{ volumes: ['data:v'] }, 'volumes: found "v", expected an absolute path'],
   [{ volumes: ['./conf:/v/..:ro'] }, 'volumes: cannot mount anything over the root folder'],
@@ -104,14 +94,11 @@ test.each([
   [{ environment: { A: 'a\0B=b' } }, 'environment: found a zero byte'],
   [{ image: '../containers/x' }, 'image: found "../containers/x"'],
   [{ secrets: [{ source: 'socket', mode: 'rw' }] }, 'mode: expected a file mode'],
-])(
-  'the service %j is rejected before any backend sees it, as Docker would',
-  async (service, message) => {
-    const { exitCode, stderr } = await testService(service)
-    expect([exitCode, stderr]).toEqual([254, expect.stringContaining(message)])
-    expect(stderr).toMatch(/^schism: c.yml:1:\d+: [^\n]*$/)
-  },
-)
+])('the service %j is rejected before any backend sees it, as Docker would', async (service, message) => {
+  const { exitCode, stderr } = await testService(service)
+  expect([exitCode, stderr]).toEqual([254, expect.stringContaining(message)])
+  expect(stderr).toMatch(/^schism: c.yml:1:\d+: [^\n]*$/)
+})
 
 test.each([
   ['x/../../kept', 'found the name "x/../../kept"'],
@@ -121,8 +108,6 @@ test.each([
 ])('a helper named %s is rejected', async (name, message) => {
   const services = { a: { image: 'a', scale: 2, depends_on: [name] }, [name]: { image: 'a' } }
   writeFileSync(join(cwd, 'c.yml'), JSON.stringify({ services }))
-  const result = await commandIn({ cwd })(
-    ...split('test --compose c.yml --service a --client redis'),
-  )
+  const result = await commandIn({ cwd })(...split('test --compose c.yml --service a --client redis'))
   expect(result).toMatchObject({ exitCode: 254, stderr: expect.stringContaining(message) })
 })

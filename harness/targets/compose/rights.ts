@@ -1,6 +1,6 @@
 /**
- * Finds the privileges that a compose file requests beyond those of an ordinary container, and requires the user's consent.
- * Keys that schism never grants, such as `privileged` and `devices`, are in `keys.ts`.
+ * Finds the privileges that a compose file requests beyond those of an ordinary container, and requires the user's
+ * consent. Keys that schism never grants, such as `privileged` and `devices`, are in `keys.ts`.
  */
 import { realpathSync, statSync } from 'node:fs'
 import { dirname, resolve, sep } from 'node:path'
@@ -11,7 +11,10 @@ import type { YamlPath } from './document.ts'
 import { listSubnets } from './networks.ts'
 import type { ComposeProject } from './read.ts'
 
-/** The privileges that the user grants to containers, on the command line or in the config. A compose file cannot grant any. */
+/**
+ * The privileges that the user grants to containers, on the command line or in the config. A compose file cannot grant
+ * any.
+ */
 export interface GrantedPrivileges {
   readonly allowCapabilities?: readonly string[]
   readonly allowMounts?: readonly string[]
@@ -25,8 +28,7 @@ interface Privilege {
 }
 
 /** Docker's default capabilities. They need no consent; compose files often add them back after `cap_drop: [ALL]`. */
-const DEFAULT_CAPABILITIES =
-  `AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE NET_RAW
+const DEFAULT_CAPABILITIES = `AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE NET_RAW
   SETFCAP SETGID SETPCAP SETUID SYS_CHROOT`.split(/\s+/)
 
 /**
@@ -89,13 +91,15 @@ const listPriorities = (
   )
 }
 
-/** Lists subnets that still need the user's consent. Granting NET_ADMIN is not enough, since it affects only the container. */
+/**
+ * Lists subnets that still need the user's consent. Granting NET_ADMIN is not enough, since it affects only the
+ * container.
+ */
 export const listUnconfirmedSubnets = (
   file: ComposeProject,
   services: readonly string[],
   { allowCapabilities = [] }: GrantedPrivileges,
-) =>
-  listSubnets(file, services).filter(({ subnet }) => !allowCapabilities.includes(`route:${subnet}`))
+) => listSubnets(file, services).filter(({ subnet }) => !allowCapabilities.includes(`route:${subnet}`))
 
 /**
  * Lists subnets that conflict with this machine's routes and lack consent. The check applies even if Docker is remote,
@@ -119,7 +123,9 @@ const listRoutes = (
     ]
   })
 
-/** Lists mounts from outside the project that lack consent. Such a mount could expose the user's home to the containers. */
+/**
+ * Lists mounts from outside the project that lack consent. Such a mount could expose the user's home to the containers.
+ */
 const listMounts = (
   file: ComposeProject,
   specs: ReadonlyMap<string, NodeSpec>,
@@ -129,9 +135,7 @@ const listMounts = (
   const projects = [process.cwd(), dirname(file.file)].map(findRealPath)
   const services = new Map(
     [...specs].flatMap(([service, { settings }]) =>
-      [...(settings?.binds ?? []), ...(settings?.copies ?? [])].map(
-        ({ from }) => [from, service] as const,
-      ),
+      [...(settings?.binds ?? []), ...(settings?.copies ?? [])].map(({ from }) => [from, service] as const),
     ),
   )
   return [...services].flatMap(([from, service]) => {

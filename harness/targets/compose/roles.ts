@@ -5,12 +5,12 @@ import type { ComposeProject } from './read.ts'
 import { countReplicas, isJob, matchServices, type WantedServices } from './select.ts'
 import { findHealthCommand, listTcpPorts, readRestartPolicy } from './spec.ts'
 
-/** `job`: it ends when its work is done. `idle`: it only holds commands. `optional`: it has a profile, or no replicas. */
+/**
+ * `job`: it ends when its work is done. `idle`: it only holds commands. `optional`: it has a profile, or no replicas.
+ */
 export type ServiceRole = 'application' | 'database' | 'job' | 'idle' | 'optional'
 
-const DATABASE_PORTS = [
-  1433, 2181, 2379, 3306, 4222, 5432, 5672, 6379, 9042, 9092, 11211, 26257, 27017,
-]
+const DATABASE_PORTS = [1433, 2181, 2379, 3306, 4222, 5432, 5672, 6379, 9042, 9092, 11211, 26257, 27017]
 
 const IDLE = /\b(sleep (inf(inity)?|\d{4,})|tail -[fF] \/dev\/null)$/
 
@@ -20,9 +20,7 @@ export const findRole = (file: ComposeProject, name: string): ServiceRole => {
   const { entrypoint = [], command = [] } = file.service(name)
   const argv = [...entrypoint, ...command]
   if (IDLE.test(argv.join(' ').trim())) return 'idle'
-  const isDatabase =
-    namesDatabase(file, name) ||
-    listTcpPorts(file, name).some((port) => DATABASE_PORTS.includes(port))
+  const isDatabase = namesDatabase(file, name) || listTcpPorts(file, name).some((port) => DATABASE_PORTS.includes(port))
   return isDatabase ? 'database' : 'application'
 }
 
@@ -33,9 +31,9 @@ const firstFilled = (...lists: readonly (readonly string[])[]): readonly string[
   lists.find(({ length }) => length > 0) ?? []
 
 /**
- * Guesses the application that the outside world calls. It prefers one with a published port, then one that the project builds,
- * then one that no other application depends on, and then the first that is not called a worker.
- * `schism init` writes the guess into the test.
+ * Guesses the application that the outside world calls. It prefers one with a published port, then one that the project
+ * builds, then one that no other application depends on, and then the first that is not called a worker. `schism init`
+ * writes the guess into the test.
  */
 export const findEntryService = (file: ComposeProject, preferred: readonly string[] = []) => {
   const withPort = [...preferred, ...listByRole(file, 'application', 'database')].filter(
@@ -47,12 +45,7 @@ export const findEntryService = (file: ComposeProject, preferred: readonly strin
     const isBuilt = build !== undefined || file.findBuilder(image) !== undefined
     const isNeeded = applications.some((other) => file.service(other).depends_on?.[name])
     const isWorker = /worker|scheduler|consumer/.test(name)
-    return (
-      4 * Number(ports.length > 0) +
-      2 * Number(isBuilt) +
-      Number(!isNeeded) +
-      0.5 * Number(!isWorker)
-    )
+    return 4 * Number(ports.length > 0) + 2 * Number(isBuilt) + Number(!isNeeded) + 0.5 * Number(!isWorker)
   }
   const chosen = applications.filter((name) => preferred.includes(name))
   return firstFilled(
@@ -64,7 +57,10 @@ export const findEntryService = (file: ComposeProject, preferred: readonly strin
     .at(0)
 }
 
-/** Templates often have a container that waits for the others, says that they are ready, and ends. Nobody calls such a service. */
+/**
+ * Templates often have a container that waits for the others, says that they are ready, and ends. Nobody calls such a
+ * service.
+ */
 const mayBeOneShot = (file: ComposeProject, name: string): boolean => {
   const { depends_on, healthcheck } = file.service(name)
   const isCalled = listTcpPorts(file, name).length > 0 || healthcheck !== undefined
@@ -74,26 +70,18 @@ const mayBeOneShot = (file: ComposeProject, name: string): boolean => {
   return !file.manifests && isWaiting && !isCalled && !file.names.some(isNeeded)
 }
 
-/** Fills in the services that the user has not chosen. A client of the whole project starts all, as `docker compose up` does. */
-export const completeSelection = (
-  file: ComposeProject,
-  asked: WantedServices,
-  { runs }: Protocol,
-): WantedServices => {
+/**
+ * Fills in the services that the user has not chosen. A client of the whole project starts all, as `docker compose up`
+ * does.
+ */
+export const completeSelection = (file: ComposeProject, asked: WantedServices, { runs }: Protocol): WantedServices => {
   if (runs === undefined) return asked
   const servers = listByRole(file, 'application', 'database')
   const usual =
-    runs === 'commands'
-      ? servers.filter((name) => !mayBeOneShot(file, name))
-      : listByRole(file, 'application')
+    runs === 'commands' ? servers.filter((name) => !mayBeOneShot(file, name)) : listByRole(file, 'application')
   const services = firstFilled(asked.services, usual, servers, file.names)
   const front = findEntryService(file, matchServices(file, services))
-  const usualClients =
-    runs === 'commands'
-      ? listByRole(file, 'idle')
-      : front === undefined
-        ? []
-        : [file.groupOf(front)]
+  const usualClients = runs === 'commands' ? listByRole(file, 'idle') : front === undefined ? [] : [file.groupOf(front)]
   const helpers = listByRole(file, 'application', 'database', 'job', 'idle').filter((name) =>
     file.selectable.includes(name),
   )
@@ -108,8 +96,7 @@ export const completeSelection = (
 export const mayFinish = (file: ComposeProject, name: string): boolean =>
   listTcpPorts(file, name).length === 0 && findHealthCommand(file.service(name)) === undefined
 
-const JOB_WORDS =
-  /(^|[^a-z])(migrat\w*|seed\w*|init|setup|bootstrap|create\w*|fixtures?)([^a-z]|$)/i
+const JOB_WORDS = /(^|[^a-z])(migrat\w*|seed\w*|init|setup|bootstrap|create\w*|fixtures?)([^a-z]|$)/i
 
 /** Guesses the jobs of a project, for `schism init`. Manifests declare theirs. */
 export const guessJobs = (file: ComposeProject): readonly string[] =>
@@ -117,7 +104,5 @@ export const guessJobs = (file: ComposeProject): readonly string[] =>
     (name) =>
       !file.manifests &&
       (isJob(file, name) ||
-        (JOB_WORDS.test(name) &&
-          mayFinish(file, name) &&
-          readRestartPolicy(file.service(name)) !== 'always')),
+        (JOB_WORDS.test(name) && mayFinish(file, name) && readRestartPolicy(file.service(name)) !== 'always')),
   )

@@ -1,6 +1,6 @@
 /**
- * Schemas for the compose fields that schism uses. Where the Compose specification allows several syntaxes for a field, the
- * schema converts them to one.
+ * Schemas for the compose fields that schism uses. Where the Compose specification allows several syntaxes for a field,
+ * the schema converts them to one.
  */
 
 import { split } from 'shlex'
@@ -14,16 +14,12 @@ const scalar = z.union([z.string(), z.number(), z.bigint(), z.boolean()], {
 const text = scalar.transform(String)
 
 /** A boolean field. It also accepts "true" and "false", because an interpolated variable is always a string. */
-const flag = z.union(
-  [z.boolean(), z.enum(['true', 'false']).transform((found) => found === 'true')],
-  {
-    error: 'expected true or false',
-  },
-)
+const flag = z.union([z.boolean(), z.enum(['true', 'false']).transform((found) => found === 'true')], {
+  error: 'expected true or false',
+})
 
 /** Makes a field optional. A key without a value (YAML null) counts as absent. */
-const optional = <T extends z.ZodType>(type: T) =>
-  type.nullish().transform((value) => value ?? undefined)
+const optional = <T extends z.ZodType>(type: T) => type.nullish().transform((value) => value ?? undefined)
 
 const oneOrMore = z
   .union([text.transform((one) => [one]), z.array(text)], { error: 'expected text or a list' })
@@ -52,9 +48,7 @@ const assignments = z
     error: 'expected NAME: value or a list of NAME=value',
   })
   .transform((found) =>
-    Object.fromEntries(
-      Object.entries(found).map(([name, value]) => [name, value === null ? null : String(value)]),
-    ),
+    Object.fromEntries(Object.entries(found).map(([name, value]) => [name, value === null ? null : String(value)])),
   )
 
 /** `NAME:ADDRESS` lines for a hosts file. */
@@ -62,17 +56,12 @@ const hosts = z.union([
   z.array(z.string()).transform((lines) => lines.map((line) => line.replace('=', ':'))),
   z
     .record(z.string(), z.union([z.string(), z.array(z.string())]))
-    .transform((found) =>
-      Object.entries(found).flatMap(([name, at]) => [at].flat().map((one) => `${name}:${one}`)),
-    ),
+    .transform((found) => Object.entries(found).flatMap(([name, at]) => [at].flat().map((one) => `${name}:${one}`))),
 ])
 
 /** A file mode. YAML parses a bare `0440` as octal; a quoted one is parsed as octal here. */
 const octal = z
-  .union([
-    z.number(),
-    z.string().transform((digits) => Number.parseInt(digits.replace(/^0o/, ''), 8)),
-  ])
+  .union([z.number(), z.string().transform((digits) => Number.parseInt(digits.replace(/^0o/, ''), 8))])
   .refine((mode) => Number.isInteger(mode) && mode >= 0 && mode <= 0o7777, {
     error: 'expected a file mode such as 0440',
   })
@@ -130,19 +119,16 @@ const dependencies = z.record(
   z.string(),
   z
     .object({
-      condition: z
-        .enum(Object.keys(conditions) as (keyof typeof conditions)[])
-        .default('service_started'),
+      condition: z.enum(Object.keys(conditions) as (keyof typeof conditions)[]).default('service_started'),
       required: flag.default(true),
     })
     .transform(({ condition, required }) => ({ until: conditions[condition], required })),
   { error: 'expected a list of services, or a condition for each' },
 )
 
-const healthTest = z.union(
-  [z.string().transform((line) => ['CMD-SHELL', line]), z.array(z.string()).min(1)],
-  { error: 'expected text or a list that begins with CMD, CMD-SHELL or NONE' },
-)
+const healthTest = z.union([z.string().transform((line) => ['CMD-SHELL', line]), z.array(z.string()).min(1)], {
+  error: 'expected text or a list that begins with CMD, CMD-SHELL or NONE',
+})
 
 const membership = z.object({
   aliases: optional(z.array(text)),
@@ -175,10 +161,7 @@ const durationMs = text
   })
   .transform((found) =>
     Math.ceil(
-      [...found.matchAll(DURATION_PART)].reduce(
-        (sum, [, count, unit]) => sum + Number(count) * UNITS_MS[unit!]!,
-        0,
-      ),
+      [...found.matchAll(DURATION_PART)].reduce((sum, [, count, unit]) => sum + Number(count) * UNITS_MS[unit!]!, 0),
     ),
   )
 
@@ -235,9 +218,7 @@ export const serviceSchema = z.object({
   deploy: optional(
     z.object({
       replicas: optional(replicas),
-      restart_policy: optional(
-        z.object({ condition: optional(z.string()), max_attempts: optional(text) }),
-      ),
+      restart_policy: optional(z.object({ condition: optional(z.string()), max_attempts: optional(text) })),
     }),
   ),
   scale: optional(replicas),

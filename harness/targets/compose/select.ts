@@ -1,6 +1,6 @@
 /**
- * Selects the services under test (the fault targets), the services that clients connect to, and the helpers they depend on.
- * A container is named after its service; replicas are named `service-1`, `service-2`, …
+ * Selects the services under test (the fault targets), the services that clients connect to, and the helpers they
+ * depend on. A container is named after its service; replicas are named `service-1`, `service-2`, …
  */
 import picomatch from 'picomatch'
 import { UsageError } from '../../base/errors.ts'
@@ -39,40 +39,33 @@ export const selectServices = (
     )
   const chosen = services.length === 0 ? file.selectable : matchServices(file, services)
   const tested = chosen.filter((name) => countReplicas(file, name) > 0)
-  if (tested.length === 0)
-    throw file.errorAt(['services', chosen[0]!], 'expected at least one replica, found 0')
+  if (tested.length === 0) throw file.errorAt(['services', chosen[0]!], 'expected at least one replica, found 0')
   // Kubernetes starts everything, and its manifests declare no dependencies.
   const beside = file.manifests ? file.names : [...matchServices(file, helpers), ...file.jobs]
   const serving = clientServices.length > 0 ? matchServices(file, clientServices) : tested
   const needed = new Set([...tested, ...serving, ...beside])
-  for (const name of needed)
-    for (const other of listDirectDependencies(file, name)) needed.add(other)
+  for (const name of needed) for (const other of listDirectDependencies(file, name)) needed.add(other)
   for (const name of needed) refuseCycle(file, [name], new Set())
   const rest = file.names.filter(
     (name) => !needed.has(name) && (file.hasProfile(name) || countReplicas(file, name) > 0),
   )
   if (rest.length > 0)
-    file.remark(
-      `not started, because no tested service depends on them (start them with --helper): ${rest.join(', ')}`,
-    )
+    file.remark(`not started, because no tested service depends on them (start them with --helper): ${rest.join(', ')}`)
   return { tested, serving, helpers: [...needed].filter((name) => !tested.includes(name)) }
 }
 
 /**
- * Whether a service ends when its work is done: a Job, an init container, or one whose end another service waits for. A sidecar counts
- * too, because it has no links of its own.
+ * Whether a service ends when its work is done: a Job, an init container, or one whose end another service waits for. A
+ * sidecar counts too, because it has no links of its own.
  */
 export const isJob = (file: ComposeProject, name: string, among = file.names): boolean =>
   !file.selectable.includes(name) ||
-  among.some(
-    (other) =>
-      !file.hasProfile(other) && file.service(other).depends_on?.[name]?.until === 'completed',
-  )
+  among.some((other) => !file.hasProfile(other) && file.service(other).depends_on?.[name]?.until === 'completed')
 
 /**
- * The containers of a service. Nodes with the same role count as replicas of each other, so they can restore a wiped disk.
- * All services that get both faults and clients (say `node1`, `node2`, `node3`) share the role `server`. Any other tested
- * service has its own role.
+ * The containers of a service. Nodes with the same role count as replicas of each other, so they can restore a wiped
+ * disk. All services that get both faults and clients (say `node1`, `node2`, `node3`) share the role `server`. Any
+ * other tested service has its own role.
  */
 export const listContainers = (
   file: ComposeProject,
@@ -80,8 +73,7 @@ export const listContainers = (
   { tested, serving, helpers }: ServiceSelection,
   size = countReplicas(file, service),
 ): readonly Member[] => {
-  const names =
-    size === 1 ? [service] : Array.from({ length: size }, (_, n) => `${service}-${n + 1}`)
+  const names = size === 1 ? [service] : Array.from({ length: size }, (_, n) => `${service}-${n + 1}`)
   const serves = serving.includes(service)
   const ownRole = serves ? 'server' : file.groupOf(service)
   const helperRole = isJob(file, service, [...tested, ...helpers]) ? JOB_ROLE : 'helper'
@@ -94,10 +86,7 @@ export const listDependencies = (
   file: ComposeProject,
   { tested, helpers }: ServiceSelection,
 ): readonly Dependency[] => {
-  if (file.manifests)
-    return file.manifests.calls.filter(({ from }) =>
-      tested.some((pod) => file.groupOf(pod) === from),
-    )
+  if (file.manifests) return file.manifests.calls.filter(({ from }) => tested.some((pod) => file.groupOf(pod) === from))
   const started = [...tested, ...helpers]
   const isOneShot = (name: string): boolean => isJob(file, name, started)
   return started
@@ -123,9 +112,11 @@ export const parseLinks = (
 
 /** A service's direct dependencies, from `depends_on` and `links`. */
 const listDirectDependencies = (file: ComposeProject, name: string): readonly string[] => {
-  const waited = Object.entries(file.service(name).depends_on ?? {}).map(
-    ([service, { required }]) => ({ service, required, key: 'depends_on' }),
-  )
+  const waited = Object.entries(file.service(name).depends_on ?? {}).map(([service, { required }]) => ({
+    service,
+    required,
+    key: 'depends_on',
+  }))
   const linked = parseLinks(file, name).map(({ service }) => ({
     service,
     required: true,
@@ -146,11 +137,7 @@ const listDirectDependencies = (file: ComposeProject, name: string): readonly st
  * @param visited services already searched; without it, the search could follow exponentially many paths
  * @throws UsageError if there is such a cycle
  */
-const refuseCycle = (
-  file: ComposeProject,
-  chain: readonly string[],
-  visited: Set<string>,
-): void => {
+const refuseCycle = (file: ComposeProject, chain: readonly string[], visited: Set<string>): void => {
   const last = chain.at(-1)!
   visited.add(last)
   for (const other of listDirectDependencies(file, last)) {
@@ -167,10 +154,7 @@ const listGroups = (file: ComposeProject): readonly string[] => [
   ...new Set(file.selectable.map((name) => file.groupOf(name))),
 ]
 
-export const matchServices = (
-  file: ComposeProject,
-  globs: readonly string[],
-): readonly string[] => {
+export const matchServices = (file: ComposeProject, globs: readonly string[]): readonly string[] => {
   const found = globs.map((glob) => {
     const matches = picomatch(glob)
     const matched = file.selectable.filter((name) => matches(name) || matches(file.groupOf(name)))

@@ -8,14 +8,7 @@ import { READY_MS } from '../../backends/cluster.ts'
 import { collectErrorMessages } from '../../base/errors.ts'
 import { addSecret } from '../../base/secrets.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'
-import type {
-  BindMount,
-  ContainerSettings,
-  Image,
-  NodeSpec,
-  OwnedText,
-  StartsAfter,
-} from '../../plugin/container.ts'
+import type { BindMount, ContainerSettings, Image, NodeSpec, OwnedText, StartsAfter } from '../../plugin/container.ts'
 import { whyImageInvalid } from '../container-rules.ts'
 import { readProjectFile } from './environment.ts'
 import { isRemoteBuildContext } from './paths.ts'
@@ -27,11 +20,7 @@ import { planStorage, type ServiceContainer } from './volumes.ts'
 /** Returns the names of a service's containers. */
 type ContainersOf = (service: string) => readonly string[]
 
-export const buildNodeSpec = (
-  file: ComposeProject,
-  place: ServiceContainer,
-  containersOf: ContainersOf,
-): NodeSpec => {
+export const buildNodeSpec = (file: ComposeProject, place: ServiceContainer, containersOf: ContainersOf): NodeSpec => {
   const service = file.service(place.service)
   const { entrypoint, command } = service
   const { dataFolder, ...storage } = planStorage(file, place)
@@ -82,9 +71,7 @@ export const resolveImage = (file: ComposeProject, name: string): Image => {
 }
 
 /** The command of a service's health check; undefined if there is none. */
-export const findHealthCommand = ({
-  healthcheck,
-}: ComposeService): readonly string[] | undefined => {
+export const findHealthCommand = ({ healthcheck }: ComposeService): readonly string[] | undefined => {
   if (healthcheck?.test === undefined || healthcheck.disable === true) return undefined
   const [kind, ...words] = healthcheck.test
   if (kind === 'NONE') return undefined
@@ -103,8 +90,7 @@ export const listTcpPorts = (file: ComposeProject, name: string): readonly numbe
   ]
   const numbers = found.flatMap(({ port, at, key }) => {
     const entry = typeof port === 'string' ? port : `${port.target}/${port.protocol ?? 'tcp'}`
-    const [, first, last, protocol] =
-      /(?:^|:)(\d+)(?:-(\d+))?(?:\/(tcp|udp|sctp))?$/.exec(entry) ?? []
+    const [, first, last, protocol] = /(?:^|:)(\d+)(?:-(\d+))?(?:\/(tcp|udp|sctp))?$/.exec(entry) ?? []
     const [from, to] = [Number(first), Number(last ?? first)]
     if (first === undefined || from > to || to > MAX_PORT)
       throw file.errorAt(
@@ -153,8 +139,8 @@ const settingsOf = (service: ComposeService): ContainerSettings => {
 const HEALTH = { retries: 3, startIntervalMs: 5000 }
 
 /**
- * A check that comes sooner than its interval can pass too early, as for the temporary server with which PostgreSQL sets itself up.
- * Without a declared interval, schism does not wait for Docker's 30 s.
+ * A check that comes sooner than its interval can pass too early, as for the temporary server with which PostgreSQL
+ * sets itself up. Without a declared interval, schism does not wait for Docker's 30 s.
  */
 export const readHealthTimes = ({
   healthcheck,
@@ -169,12 +155,8 @@ export const readHealthTimes = ({
   }
 }
 
-export const readRestartPolicy = ({
-  restart,
-  deploy,
-}: ComposeService): NonNullable<ContainerSettings['restart']> => {
-  const policy =
-    (deploy?.restart_policy && (deploy.restart_policy.condition ?? 'any')) ?? restart ?? 'no'
+export const readRestartPolicy = ({ restart, deploy }: ComposeService): NonNullable<ContainerSettings['restart']> => {
+  const policy = (deploy?.restart_policy && (deploy.restart_policy.condition ?? 'any')) ?? restart ?? 'no'
   if (['no', 'none', 'false'].includes(policy)) return 'no'
   return policy.startsWith('on-failure') ? 'on-failure' : 'always'
 }
@@ -186,10 +168,7 @@ const readMaxRestarts = ({ restart, deploy }: ComposeService): number | undefine
 }
 
 /** A container's network aliases, including the name that docker compose would give it. */
-const aliasesOf = (
-  file: ComposeProject,
-  { service, node, participants }: ServiceContainer,
-): readonly string[] => {
+const aliasesOf = (file: ComposeProject, { service, node, participants }: ServiceContainer): readonly string[] => {
   const { container_name, hostname, networks = {} } = file.service(service)
   const number = /^-(\d+)$/.exec(node.slice(service.length))?.[1] ?? '1'
   const links = participants.flatMap((other) =>
@@ -205,11 +184,7 @@ const aliasesOf = (
   return [...new Set(names.filter((name) => name !== undefined && name !== node) as string[])]
 }
 
-const afterOf = (
-  file: ComposeProject,
-  name: string,
-  containersOf: ContainersOf,
-): readonly StartsAfter[] => {
+const afterOf = (file: ComposeProject, name: string, containersOf: ContainersOf): readonly StartsAfter[] => {
   const linked = parseLinks(file, name).map(({ service }) => [service, 'started'] as const)
   const waited = Object.entries(file.service(name).depends_on ?? {}).map(
     ([service, { until }]) => [service, until] as const,
@@ -284,10 +259,7 @@ const sourceOf = (
   const { content, environment } = from
   const text = content ?? (environment === undefined ? undefined : file.variable(environment))
   if (text !== undefined) return { text }
-  throw file.errorAt(
-    [kind, source],
-    'expected file, content or the name of an environment variable that is set',
-  )
+  throw file.errorAt([kind, source], 'expected file, content or the name of an environment variable that is set')
 }
 
 /** Returns the secrets that are passed to a service's image build, keyed by ID. */

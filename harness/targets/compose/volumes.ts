@@ -1,7 +1,7 @@
 /**
- * Decides where the services store their data. Containers that the file gives one volume, or one writable folder or file, share it.
- * Any other is a container's own, so that a disk fault can affect it. Writable bind mounts are copies, because a test must not change the
- * user's files.
+ * Decides where the services store their data. Containers that the file gives one volume, or one writable folder or
+ * file, share it. Any other is a container's own, so that a disk fault can affect it. Writable bind mounts are copies,
+ * because a test must not change the user's files.
  */
 
 import { createHash } from 'node:crypto'
@@ -38,8 +38,7 @@ export const planStorage = (file: ComposeProject, place: ServiceContainer) => {
   const mounts = listMounts(file, place.service, place)
   const kept = mounts.map((mount) => planMount(file, mount, place))
   // A copied folder more often holds the code than the data, unless its path says otherwise.
-  const rank = ({ copy }: MountPlan) =>
-    Number(copy !== undefined && !/data|^\/var\/lib\//.test(copy.to))
+  const rank = ({ copy }: MountPlan) => Number(copy !== undefined && !/data|^\/var\/lib\//.test(copy.to))
   const own = kept.toSorted((a, b) => rank(a) - rank(b)).flatMap((one) => one.own ?? [])
   // A disk fault would also undo what other containers have written there.
   const common = mounts.filter(({ isImplied }, at) => isImplied || kept[at]!.bind?.isShared)
@@ -60,10 +59,7 @@ export const planStorage = (file: ComposeProject, place: ServiceContainer) => {
     copies: kept.flatMap(({ copy }) => copy ?? []),
     /** Maps each tmpfs path to its mount options. */
     memoryFolders: Object.fromEntries(
-      [...kept.flatMap((one) => one.memory ?? []), ...memory].map(({ to, options }) => [
-        to,
-        options,
-      ]),
+      [...kept.flatMap((one) => one.memory ?? []), ...memory].map(({ to, options }) => [to, options]),
     ),
   }
 }
@@ -82,7 +78,9 @@ interface MountPlan {
   readonly isMissing?: boolean
 }
 
-/** Matches kernel files, devices and sockets of the Docker host. These are never mounted, even if they exist locally. */
+/**
+ * Matches kernel files, devices and sockets of the Docker host. These are never mounted, even if they exist locally.
+ */
 const HOST_SYSTEM_PATH = /^\/(proc|sys|dev(?!\/shm\/.))(\/|$)|^\/(var\/)?run\/.*\.sock$/
 /** Matches the time zone files. If this machine has them, containers get its time zone. */
 const TIME_ZONE = /^\/etc\/(localtime|timezone)$/
@@ -91,28 +89,26 @@ const planMount = (file: ComposeProject, mount: Mount, place: ServiceContainer):
   const { kind, from, to, readOnly, options = '' } = mount
   if (kind === 'tmpfs') return { memory: { to, options } }
   if (kind === 'volume')
-    return isShared(file, listSharers(file, mount, place))
-      ? { shared: { name: from!, to } }
-      : { own: to }
+    return isShared(file, listSharers(file, mount, place)) ? { shared: { name: from!, to } } : { own: to }
   // Recover the path as it was written: on Windows, path resolution has turned `/proc` into `C:\proc`.
   const written = from!.replace(/^[a-z]:/i, '').replaceAll('\\', '/')
   if (HOST_SYSTEM_PATH.test(written))
     return { leftOut: 'containers get no sockets, devices or kernel files of the host' }
   const found = findSource(file, from!, place)
-  if (found === undefined && TIME_ZONE.test(written))
-    return { leftOut: 'this machine has no such file' }
+  if (found === undefined && TIME_ZONE.test(written)) return { leftOut: 'this machine has no such file' }
   const shared = found?.isDirectory() === false ? undefined : shareFolder(file, mount, place)
   if (shared !== undefined) return found ? shared : { shared: shared.shared, isMissing: true }
   if (found === undefined) return { own: to, isMissing: true }
-  if (!found.isDirectory() && !found.isFile())
-    return { leftOut: 'it is neither a file nor a folder' }
+  if (!found.isDirectory() && !found.isFile()) return { leftOut: 'it is neither a file nor a folder' }
   if (found.isFile() && isWrittenAndShared(file, listSharers(file, mount, place)))
     return { bind: { from: from!, to, isShared: true, ...(!readOnly && { isWritable: true }) } }
   if (readOnly) return { bind: { from: from!, to } }
   return { ...(found.isDirectory() ? { own: to } : {}), copy: { from: from!, to } }
 }
 
-/** Makes one volume of a local folder that several containers mount, if one may write to it. The first of them fills it. */
+/**
+ * Makes one volume of a local folder that several containers mount, if one may write to it. The first of them fills it.
+ */
 const shareFolder = (file: ComposeProject, mount: Mount, place: ServiceContainer) => {
   const sharers = listSharers(file, mount, place)
   if (!isWrittenAndShared(file, sharers)) return undefined
@@ -136,26 +132,17 @@ const shareFolder = (file: ComposeProject, mount: Mount, place: ServiceContainer
 }
 
 /** The local file or folder of a bind mount; undefined if it does not exist. */
-const findSource = (
-  file: ComposeProject,
-  path: string,
-  { service }: ServiceContainer,
-): Stats | undefined => {
+const findSource = (file: ComposeProject, path: string, { service }: ServiceContainer): Stats | undefined => {
   try {
     return statSync(path, { throwIfNoEntry: false })
   } catch (error) {
-    throw file.errorAt(
-      ['services', service, 'volumes'],
-      `expected a file or folder to mount: ${messageOf(error)}`,
-    )
+    throw file.errorAt(['services', service, 'volumes'], `expected a file or folder to mount: ${messageOf(error)}`)
   }
 }
 
 /** A service gets none of these. It may use one to start other containers, as a scheduler does. */
 export const listMountedSockets = (file: ComposeProject, service: string): readonly string[] =>
-  mountsOf(file, service).flatMap(({ kind, from, to }) =>
-    kind === 'bind' && from!.endsWith('.sock') ? [to] : [],
-  )
+  mountsOf(file, service).flatMap(({ kind, from, to }) => (kind === 'bind' && from!.endsWith('.sock') ? [to] : []))
 
 /** A service gets the whole volume instead. */
 export const listSubpaths = (file: ComposeProject, service: string): readonly string[] =>
@@ -168,24 +155,16 @@ export const reportVolumeDifferences = (file: ComposeProject, place: ServiceCont
   const { service } = place
   const { dataFolder, volumes, copies } = planStorage(file, place)
   for (const { from, to } of copies)
-    file.remark(
-      `containers use a copy of ${from}, so changes to ${to} are lost after the run`,
-      service,
-    )
+    file.remark(`containers use a copy of ${from}, so changes to ${to} are lost after the run`, service)
   for (const { to } of volumes)
-    file.remark(
-      `disk faults do not affect ${to}${dataFolder === undefined ? '' : `, only ${dataFolder}`}`,
-      service,
-    )
+    file.remark(`disk faults do not affect ${to}${dataFolder === undefined ? '' : `, only ${dataFolder}`}`, service)
   for (const { kind, to, readOnly } of mountsOf(file, service))
     if (kind === 'volume' && readOnly)
       file.remark(`containers can write to ${to}, although the file makes it read-only`, service)
   for (const mount of mountsOf(file, service)) {
     const { leftOut, isMissing } = planMount(file, mount, place)
-    if (isMissing)
-      file.remark(`${mount.from} does not exist, so ${mount.to} is an empty folder`, service)
-    if (leftOut !== undefined)
-      file.remark(`${mount.from} is not mounted, because ${leftOut}`, service)
+    if (isMissing) file.remark(`${mount.from} does not exist, so ${mount.to} is an empty folder`, service)
+    if (leftOut !== undefined) file.remark(`${mount.from} is not mounted, because ${leftOut}`, service)
   }
 }
 
@@ -197,28 +176,20 @@ const listSharers = (file: ComposeProject, { kind, from }: Mount, place: Service
       .map((other) => ({ ...other, service })),
   )
 
-const isShared = (
-  file: ComposeProject,
-  sharers: readonly { readonly service: string }[],
-): boolean =>
+const isShared = (file: ComposeProject, sharers: readonly { readonly service: string }[]): boolean =>
   sharers.some(({ service }) => service !== sharers[0]!.service || countReplicas(file, service) > 1)
 
-const isWrittenAndShared = (
-  file: ComposeProject,
-  sharers: ReturnType<typeof listSharers>,
-): boolean => isShared(file, sharers) && sharers.some(({ readOnly }) => !readOnly)
+const isWrittenAndShared = (file: ComposeProject, sharers: ReturnType<typeof listSharers>): boolean =>
+  isShared(file, sharers) && sharers.some(({ readOnly }) => !readOnly)
 
 const isBelow = (folder: string, path: string): boolean => path.startsWith(posix.join(folder, '/'))
 
 /**
- * Lists the mounts of a service, and the parts of its local folders that other services mount. With `.:/app` here and `./data:/data`
- * there, it also has `./data:/app/data`. A database keeps its folder to itself, because it would otherwise lose its disk faults.
+ * Lists the mounts of a service, and the parts of its local folders that other services mount. With `.:/app` here and
+ * `./data:/data` there, it also has `./data:/app/data`. A database keeps its folder to itself, because it would
+ * otherwise lose its disk faults.
  */
-const listMounts = (
-  file: ComposeProject,
-  service: string,
-  place: ServiceContainer,
-): readonly Mount[] => {
+const listMounts = (file: ComposeProject, service: string, place: ServiceContainer): readonly Mount[] => {
   const declared = mountsOf(file, service)
   const others = place.participants
     .filter((other) => other !== service && !namesDatabase(file, other))
@@ -229,9 +200,7 @@ const listMounts = (
       // A read-only folder has no place for a mount that it lacks.
       if (outer.readOnly && (readOnly || !findSource(file, from!, place))) return []
       const to = posix.join(outer.to, relativePath(outer.from!, from!))
-      const isHidden = declared.some(
-        (one) => isBelow(outer.to, one.to) && isBelow(one.to, `${to}/`),
-      )
+      const isHidden = declared.some((one) => isBelow(outer.to, one.to) && isBelow(one.to, `${to}/`))
       return isHidden ? [] : [{ ...outer, from, to, isImplied: true }]
     }),
   )
@@ -239,9 +208,7 @@ const listMounts = (
 }
 
 const listLocalMounts = (file: ComposeProject, service: string): readonly Mount[] =>
-  mountsOf(file, service).filter(
-    ({ kind, from }) => kind === 'bind' && !HOST_SYSTEM_PATH.test(from!),
-  )
+  mountsOf(file, service).filter(({ kind, from }) => kind === 'bind' && !HOST_SYSTEM_PATH.test(from!))
 
 const mountsOf = (file: ComposeProject, service: string): readonly Mount[] =>
   (file.service(service).volumes ?? []).map((volume, at) => {

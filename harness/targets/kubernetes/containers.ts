@@ -30,8 +30,7 @@ export const translateContainer = (
   const { pod, container } = context
   const { spec, isJob } = pod.workload
   const given = new Map(listServiceVariables(pod, services))
-  if (pod.completionIndex !== undefined)
-    given.set('JOB_COMPLETION_INDEX', String(pod.completionIndex))
+  if (pod.completionIndex !== undefined) given.set('JOB_COMPLETION_INDEX', String(pod.completionIndex))
   const variables = readEnvironment(context, given)
   const command = container.command.map((word) => expand(word, variables))
   const args = container.args.map((word) => expand(word, variables))
@@ -46,41 +45,25 @@ export const translateContainer = (
     environment: Object.fromEntries(variables),
     working_dir: container.workingDir || undefined,
     ...describeRights(context),
-    sysctls: Object.fromEntries(
-      spec.securityContext.sysctls.map(({ name, value }) => [name, value]),
-    ),
-    extra_hosts: spec.hostAliases.flatMap(({ ip, hostnames }) =>
-      hostnames.map((name) => `${name}:${ip}`),
-    ),
-    shm_size: container.volumeMounts.some(({ mountPath }) => mountPath === SHARED_MEMORY)
-      ? '1g'
-      : undefined,
+    sysctls: Object.fromEntries(spec.securityContext.sysctls.map(({ name, value }) => [name, value])),
+    extra_hosts: spec.hostAliases.flatMap(({ ip, hostnames }) => hostnames.map((name) => `${name}:${ip}`)),
+    shm_size: container.volumeMounts.some(({ mountPath }) => mountPath === SHARED_MEMORY) ? '1g' : undefined,
     stdin_open: container.stdin,
     tty: container.tty,
     healthcheck: probe?.kind === 'exec' ? { test: ['CMD', ...probe.argv] } : undefined,
   })
   const own = [...variables].flatMap(([name, value]) => (given.has(name) ? [] : value))
-  const configuration = [...command, ...args, ...own, ...mounts.texts.map(({ text }) => text)].join(
-    '\n',
-  )
-  const name =
-    pod.name + { main: '', sidecar: `-${container.name}`, init: `-init${initNumber}` }[kind]
+  const configuration = [...command, ...args, ...own, ...mounts.texts.map(({ text }) => text)].join('\n')
+  const name = pod.name + { main: '', sidecar: `-${container.name}`, init: `-init${initNumber}` }[kind]
   return { ...context, ...mounts, name, kind, fields, configuration, probe }
 }
 
 const describeRights = ({ pod, container }: ContainerContext): YamlMap => {
   const shared = pod.workload.spec.securityContext
-  const {
-    runAsUser = shared.runAsUser,
-    runAsGroup = shared.runAsGroup,
-    capabilities,
-  } = container.securityContext
-  // Docker cannot set the primary group without the user. If only `runAsGroup` is given, it becomes a supplementary group.
-  const groups = [
-    shared.fsGroup,
-    ...shared.supplementalGroups,
-    runAsUser === undefined ? runAsGroup : undefined,
-  ]
+  const { runAsUser = shared.runAsUser, runAsGroup = shared.runAsGroup, capabilities } = container.securityContext
+  // Docker cannot set the primary group without the user. If only `runAsGroup` is given, it becomes a supplementary
+  // group.
+  const groups = [shared.fsGroup, ...shared.supplementalGroups, runAsUser === undefined ? runAsGroup : undefined]
   return {
     ...(runAsUser !== undefined && {
       user: runAsGroup === undefined ? `${runAsUser}` : `${runAsUser}:${runAsGroup}`,
@@ -92,10 +75,7 @@ const describeRights = ({ pod, container }: ContainerContext): YamlMap => {
 }
 
 /** Reads the readiness probe, or else the startup probe. Of a gRPC probe, schism checks only that the port is open. */
-const readProbe = (
-  { pod, container, place }: ContainerContext,
-  variables: Variables,
-): Probe | undefined => {
+const readProbe = ({ pod, container, place }: ContainerContext, variables: Variables): Probe | undefined => {
   const key = container.readinessProbe ? 'readinessProbe' : 'startupProbe'
   const { exec, httpGet, tcpSocket, grpc } = container[key] ?? {}
   if (exec !== undefined) {
@@ -109,9 +89,7 @@ const readProbe = (
   if (port === undefined)
     throw place
       .at(key)
-      .error(
-        `the container has no port ${JSON.stringify(target.port)}; expected a number, or a name from "ports"`,
-      )
+      .error(`the container has no port ${JSON.stringify(target.port)}; expected a number, or a name from "ports"`)
   if (httpGet === undefined) return { kind: 'tcp', port }
   return {
     kind: httpGet.scheme === 'HTTPS' ? 'https' : 'http',

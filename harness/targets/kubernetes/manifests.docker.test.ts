@@ -15,8 +15,7 @@ const signal = new AbortController().signal
 const runId = `manifests-${process.pid}`
 let cluster: RunningCluster
 
-const inPod = async (pod: string, command: string) =>
-  (await cluster.exec(pod, ['bash', '-c', command])).trim()
+const inPod = async (pod: string, command: string) => (await cluster.exec(pod, ['bash', '-c', command])).trim()
 const readLog = async (pod: string) => (await cluster.access!.readLog(pod, 50)).join('\n')
 const addressOf = (pod: string) => cluster.nodes.find(({ name }) => name === pod)!.address
 
@@ -42,8 +41,7 @@ test('a Job has completed when the cluster is ready, and a pod that crashed at f
 })
 
 test('a Service resolves to its pods and to no init container, and each pod has its own name', async () => {
-  const resolve = (name: string) =>
-    inPod('caller', `getent ahostsv4 ${name} | cut -d' ' -f1 | sort -u`)
+  const resolve = (name: string) => inPod('caller', `getent ahostsv4 ${name} | cut -d' ' -f1 | sort -u`)
   const both = [addressOf('web-0'), addressOf('web-1')].toSorted().join('\n')
   for (const name of ['web', 'web.default.svc', 'peers.default.svc.cluster.local'])
     expect(await resolve(name)).toBe(both)
@@ -66,10 +64,7 @@ test("a ConfigMap hides the image's files in its folder", async () => {
 test("a Service's port leads to the target port, also from the pod itself", async () => {
   for (const pod of ['caller', 'web-0'])
     expect(
-      await inPod(
-        pod,
-        String.raw`exec 3<>/dev/tcp/web-0.peers/80; printf 'GET /set\r\n\r\n' >&3; head -1 <&3`,
-      ),
+      await inPod(pod, String.raw`exec 3<>/dev/tcp/web-0.peers/80; printf 'GET /set\r\n\r\n' >&3; head -1 <&3`),
     ).toBe('HTTP/1.1 200 OK')
 })
 
@@ -78,10 +73,7 @@ test('each pod has its own claim, which survives a kill and is the target of a w
   await inPod('web-0', 'echo 7 > /data/own/set')
   await kill(['web-0'])
   await start(['web-0'])
-  expect([
-    await inPod('web-0', 'cat /data/own/set'),
-    await inPod('web-1', 'cat /data/own/set'),
-  ]).toEqual(['7', ''])
+  expect([await inPod('web-0', 'cat /data/own/set'), await inPod('web-1', 'cat /data/own/set')]).toEqual(['7', ''])
   await kill(['web-0'])
   expect(await isWiped('web-0')).toBe(false)
   await wipe(['web-0'])

@@ -30,9 +30,12 @@ describe('workloads', () => {
 
   test('a workload selects all its pods, which share a role, and all other pods are helpers', () => {
     const { system } = planObjects(all, { services: ['db', 'web'], clientServices: ['web'] })
-    expect(
-      system.members(4).map(({ name, role, service }) => `${name} ${role} ${service}`),
-    ).toEqual(['db-0 db db', 'db-1 db db', 'web-0 server web', 'web-1 server web'])
+    expect(system.members(4).map(({ name, role, service }) => `${name} ${role} ${service}`)).toEqual([
+      'db-0 db db',
+      'db-1 db db',
+      'web-0 server web',
+      'web-1 server web',
+    ])
     expect(system.helpers!.map(({ name }) => name)).toEqual(['agent', 'seed'])
   })
 
@@ -73,13 +76,7 @@ describe('workloads', () => {
   test('ignored objects and fields get a few remarks', () => {
     const monitor = { ...object('ServiceMonitor', 'web'), apiVersion: 'monitoring.coreos.com/v1' }
     const container = { livenessProbe: {}, resources: { limits: { cpu: 1 } } }
-    const objects = [
-      web({ container }),
-      object('Ingress', 'a'),
-      object('Ingress', 'b'),
-      monitor,
-      hook('smoke', 'test'),
-    ]
+    const objects = [web({ container }), object('Ingress', 'a'), object('Ingress', 'b'), monitor, hook('smoke', 'test')]
     expect(planObjects(objects).remarks).toEqual([
       'ignored: Ingress, ServiceMonitor, Job/smoke (Helm hook test)',
       'service web: ignored: livenessProbe, resources',
@@ -145,11 +142,7 @@ describe('the start order', () => {
 
   test('init containers run one by one, once the previous pod of a StatefulSet is ready', () => {
     const pod = { initContainers: ['a', 'b'].map((name) => ({ name, image: 'own' })) }
-    expect(
-      listWaits([
-        workload('StatefulSet', 'db', { spec: { replicas: 2 }, pod, container }),
-      ]).toSorted(),
-    ).toEqual([
+    expect(listWaits([workload('StatefulSet', 'db', { spec: { replicas: 2 }, pod, container })]).toSorted()).toEqual([
       'db-0 after db-0-init2 completed',
       'db-0-init2 after db-0-init1 completed',
       'db-1 after db-1-init2 completed',
@@ -165,16 +158,8 @@ describe('the start order', () => {
 
   test("Helm's pre-install hooks complete first, by weight", () => {
     expect(
-      listWaits([
-        web(),
-        hook('late', 'pre-install', '1'),
-        hook('early', 'pre-upgrade, pre-install', '-1'),
-      ]),
-    ).toEqual([
-      'web after late completed',
-      'web after early completed',
-      'late after early completed',
-    ])
+      listWaits([web(), hook('late', 'pre-install', '1'), hook('early', 'pre-upgrade, pre-install', '-1')]),
+    ).toEqual(['web after late completed', 'web after early completed', 'late after early completed'])
   })
 
   test('the probes of helpers count too, with named ports', () => {
@@ -182,10 +167,9 @@ describe('the start order', () => {
       ports: [{ name: 'admin', containerPort: 81 }],
       startupProbe: { httpGet: { port: 'admin', path: 'up' } },
     }
-    const { probes } = planObjects(
-      [web({ container: probed }), workload('Deployment', 'db', { container })],
-      { services: ['web'] },
-    )
+    const { probes } = planObjects([web({ container: probed }), workload('Deployment', 'db', { container })], {
+      services: ['web'],
+    })
     expect(probes).toEqual({
       web: { kind: 'http', port: 81, path: '/up', headers: {} },
       db: { kind: 'exec', argv: ['true'] },
@@ -199,10 +183,7 @@ describe('Services', () => {
       ...service('peers', 'db', { clusterIP: 'None' }),
       metadata: { name: 'peers', namespace: 'shop' },
     }
-    const { specs } = planObjects([
-      workload('StatefulSet', 'db', { spec: { serviceName: 'peers' } }),
-      headless,
-    ])
+    const { specs } = planObjects([workload('StatefulSet', 'db', { spec: { serviceName: 'peers' } }), headless])
     expect(specs['db-0']!.settings!.aliases).toEqual(
       expect.arrayContaining([
         'peers',
@@ -219,11 +200,7 @@ describe('Services', () => {
       clusterIP: 'None',
       ports: [{ port: 81, targetPort: 8080 }],
     })
-    const { specs } = planObjects([
-      web(),
-      direct,
-      service('web', 'web', { ports: [{ port: 80, targetPort: 8080 }] }),
-    ])
+    const { specs } = planObjects([web(), direct, service('web', 'web', { ports: [{ port: 80, targetPort: 8080 }] })])
     expect(specs.web!.settings!.portRedirects).toEqual([{ protocol: 'tcp', from: 80, to: 8080 }])
     expect(specs.web!.env).toEqual({ WEB_SERVICE_HOST: 'web', WEB_SERVICE_PORT: '80' })
   })
@@ -346,19 +323,10 @@ describe('refusals', () => {
     ['the manifests have no Secret "tls"', [web(mounting({ secret: { secretName: 'tls' } }))]],
     [
       'k of Secret/tls is binary',
-      [
-        web(mounting({ secret: { secretName: 'tls' } })),
-        object('Secret', 'tls', { data: { k: '/w==' } }),
-      ],
+      [web(mounting({ secret: { secretName: 'tls' } })), object('Secret', 'tls', { data: { k: '/w==' } })],
     ],
-    [
-      'cannot mount part of the volume one while /all',
-      [web({ ...parts, pod: { ...parts.pod, initContainers } })],
-    ],
-    [
-      'expected a relative path without ".."',
-      [web(mounting({ emptyDir: {} }, { subPath: '../up' }))],
-    ],
+    ['cannot mount part of the volume one while /all', [web({ ...parts, pod: { ...parts.pod, initContainers } })]],
+    ['expected a relative path without ".."', [web(mounting({ emptyDir: {} }, { subPath: '../up' }))]],
     ['found "../up", expected lower-case letters', [workload('Deployment', '../up')]],
     ['port 81 leads to port 82 of web, which uses 81', [web(), service('web', 'web', { ports })]],
     ['Deployment/web also has a container called web', [web(), workload('DaemonSet', 'web')]],
@@ -369,16 +337,13 @@ describe('refusals', () => {
 
   test('spare a pod that cannot call the API server', () => {
     expect(findRefusal(format([web(), ...role('use')]))).toBe('accepted')
-    expect(
-      findRefusal(format([web({ pod: { automountServiceAccountToken: false } }), ...role('list')])),
-    ).toBe('accepted')
+    expect(findRefusal(format([web({ pod: { automountServiceAccountToken: false } }), ...role('list')]))).toBe(
+      'accepted',
+    )
   })
 
   test('name the file, line, column, object and field', () => {
-    const text = format([
-      object('ConfigMap', 'first'),
-      web({ container: { ports: [{ containerPort: 'http' }] } }),
-    ])
+    const text = format([object('ConfigMap', 'first'), web({ container: { ports: [{ containerPort: 'http' }] } })])
     const line = text.split('\n').findIndex((one) => one.includes('containerPort')) + 1
     expect(findRefusal(text)).toBe(
       `0.yaml:${line}:15: Deployment/web: spec.template.spec.containers.0.ports.0.containerPort: ` +

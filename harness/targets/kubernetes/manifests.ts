@@ -1,6 +1,6 @@
 /**
- * Reads Kubernetes manifests as a compose project, so that they run on the existing backends without a cluster. Each pod
- * becomes a service, and its init containers and sidecars become services that share its network.
+ * Reads Kubernetes manifests as a compose project, so that they run on the existing backends without a cluster. Each
+ * pod becomes a service, and its init containers and sidecars become services that share its network.
  */
 import { measurePeriodMs } from '../../base/cron.ts'
 import { UsageError } from '../../base/errors.ts'
@@ -10,22 +10,9 @@ import type { ProjectSections } from '../compose/load.ts'
 import type { YamlMap } from '../compose/merge.ts'
 import { type TranslatedContainer, translateContainer } from './containers.ts'
 import { type ManifestObject, readObjects } from './objects.ts'
-import {
-  findDomain,
-  listDnsNames,
-  listPorts,
-  listRedirects,
-  readServices,
-  type Service,
-} from './services.ts'
+import { findDomain, listDnsNames, listPorts, listRedirects, readServices, type Service } from './services.ts'
 import type { PodContainer } from './spec.ts'
-import {
-  type AddNotice,
-  checkWorkload,
-  listHooks,
-  selectObjects,
-  warnIgnoredFields,
-} from './support.ts'
+import { type AddNotice, checkWorkload, listHooks, selectObjects, warnIgnoredFields } from './support.ts'
 import { chooseDataFolder, rejectNestedSubPaths, toVolumeMount } from './volumes.ts'
 import { isWorkload, listPods, type Pod } from './workloads.ts'
 
@@ -33,7 +20,10 @@ export interface Manifests {
   readonly sections: ProjectSections
   /** By the names of the services. */
   readonly containers: ReadonlyMap<string, PodContainer>
-  /** The workloads whose configuration names a Service or a pod of another workload. Partitions prefer to cut these links. */
+  /**
+   * The workloads whose configuration names a Service or a pod of another workload. Partitions prefer to cut these
+   * links.
+   */
   readonly calls: readonly Dependency[]
   /** The parts that schism does not run, although an effect may depend on them. */
   readonly omitted: readonly string[]
@@ -44,10 +34,7 @@ export interface Manifests {
 }
 
 /** @returns undefined if the files are not manifests @throws UsageError that names the file, the line and the object */
-export const readManifests = (
-  files: readonly string[],
-  remark: AddNotice,
-): Manifests | undefined => {
+export const readManifests = (files: readonly string[], remark: AddNotice): Manifests | undefined => {
   const found = readObjects(files)
   if (found === undefined) return undefined
   const objects = selectObjects(found, remark)
@@ -74,22 +61,15 @@ export const readManifests = (
     omitted: listOmitted(found, all),
     jobPeriodMs: findJobPeriodMs(pods, remark),
     errorAt: ([, service], message) =>
-      all.find(({ name }) => name === service)?.place.error(message) ??
-      new UsageError(`${files[0]}: ${message}`),
+      all.find(({ name }) => name === service)?.place.error(message) ?? new UsageError(`${files[0]}: ${message}`),
   }
 }
 
 /** KEDA starts jobs, and the workloads that have no replicas while they are idle. */
-const listOmitted = (
-  objects: readonly ManifestObject[],
-  all: readonly TranslatedContainer[],
-): readonly string[] => {
+const listOmitted = (objects: readonly ManifestObject[], all: readonly TranslatedContainer[]): readonly string[] => {
   const scalers = objects.filter(({ kind, value }) => {
     const target = Object(value).spec?.scaleTargetRef?.name
-    return (
-      kind === 'ScaledJob' ||
-      (kind === 'ScaledObject' && all.every(({ pod }) => pod.workload.name !== target))
-    )
+    return kind === 'ScaledJob' || (kind === 'ScaledObject' && all.every(({ pod }) => pod.workload.name !== target))
   })
   const hooked = all.filter(({ container }) => container.lifecycle.postStart)
   const once = all.filter(({ kind, pod }) => kind === 'init' && pod.workload.cron)
@@ -104,23 +84,17 @@ const listOmitted = (
 const MAX_AWAITED_PERIOD_MS = 120_000
 
 const findJobPeriodMs = (pods: readonly Pod[], remark: AddNotice): number | undefined => {
-  const periods = [...new Set(pods.map(({ workload }) => workload))].flatMap(
-    ({ name, cron, spec }) => {
-      if (cron === undefined) return []
-      const periodMs = measurePeriodMs(cron.schedule)
-      if (periodMs <= MAX_AWAITED_PERIOD_MS) return spec.containers.map(() => periodMs)
-      remark(`runs only at "${cron.schedule.cron}", which a short run may not reach`, name)
-      return []
-    },
-  )
+  const periods = [...new Set(pods.map(({ workload }) => workload))].flatMap(({ name, cron, spec }) => {
+    if (cron === undefined) return []
+    const periodMs = measurePeriodMs(cron.schedule)
+    if (periodMs <= MAX_AWAITED_PERIOD_MS) return spec.containers.map(() => periodMs)
+    remark(`runs only at "${cron.schedule.cron}", which a short run may not reach`, name)
+    return []
+  })
   return periods.length === 0 ? undefined : periods.length * Math.max(...periods)
 }
 
-const readPods = (
-  object: ManifestObject,
-  objects: readonly ManifestObject[],
-  remark: AddNotice,
-): readonly Pod[] => {
+const readPods = (object: ManifestObject, objects: readonly ManifestObject[], remark: AddNotice): readonly Pod[] => {
   const pods = listPods(object)
   const workload = pods[0]?.workload
   if (workload === undefined) remark('not started, because it asks for no pods', object.name)
@@ -140,11 +114,7 @@ const translatePod = (
   const { spec, place } = pod.workload
   return [
     ...spec.initContainers.map((container, at) =>
-      translateContainer(
-        { objects, pod, container, place: place.at('initContainers', at) },
-        services,
-        at + 1,
-      ),
+      translateContainer({ objects, pod, container, place: place.at('initContainers', at) }, services, at + 1),
     ),
     ...spec.containers.map((container, at) =>
       translateContainer({ objects, pod, container, place: place.at('containers', at) }, services),
@@ -170,10 +140,7 @@ const describeService = (
   remark: AddNotice,
 ): YamlMap => {
   const { pod, kind, fields } = one
-  const waits = listWaits(one, all, remark).map(([{ name }, state]) => [
-    name,
-    { condition: `service_${state}` },
-  ])
+  const waits = listWaits(one, all, remark).map(([{ name }, state]) => [name, { condition: `service_${state}` }])
   return {
     ...fields,
     depends_on: Object.fromEntries(waits),
@@ -188,7 +155,10 @@ const describeService = (
 
 type Wait = readonly [TranslatedContainer, 'started' | 'healthy' | 'completed_successfully']
 
-/** A container waits for the previous one of its pod. The first one waits for Helm's earlier hooks, and for the previous pod. */
+/**
+ * A container waits for the previous one of its pod. The first one waits for Helm's earlier hooks, and for the previous
+ * pod.
+ */
 const listWaits = (
   one: TranslatedContainer,
   all: readonly TranslatedContainer[],
@@ -196,8 +166,7 @@ const listWaits = (
 ): readonly Wait[] => {
   const { workload } = one.pod
   const before = all[all.indexOf(one) - 1]
-  if (before?.pod === one.pod)
-    return [[before, before.kind === 'init' ? 'completed_successfully' : 'started']]
+  if (before?.pod === one.pod) return [[before, before.kind === 'init' ? 'completed_successfully' : 'started']]
   const previous = all.find(({ pod, kind }) => pod === before?.pod && kind === 'main')
   const hooks = all.filter(({ kind, pod }) => kind === 'main' && isEarlierHook(pod, one.pod))
   const waits = hooks.map((hook): Wait => [hook, 'completed_successfully'])
@@ -211,7 +180,10 @@ const listWaits = (
   return [...waits, [previous, 'started']]
 }
 
-/** Helm completes the pre-install hooks before it creates anything else. It runs the hooks of one phase by rising weight. */
+/**
+ * Helm completes the pre-install hooks before it creates anything else. It runs the hooks of one phase by rising
+ * weight.
+ */
 const isEarlierHook = (hook: Pod, pod: Pod): boolean => {
   const [first, second] = [rankInHelm(hook), rankInHelm(pod)]
   if (!hook.workload.isJob || first.phase === 'main') return false
@@ -249,9 +221,7 @@ const describeContainer = (
     probe,
     settings: {
       texts,
-      volumes: folders
-        .filter((folder) => folder !== data)
-        .map((folder) => toVolumeMount(folder, data)),
+      volumes: folders.filter((folder) => folder !== data).map((folder) => toVolumeMount(folder, data)),
       emptyVolumes: fsGroup === undefined ? {} : { gid: fsGroup },
       ...(kind === 'main' ? { portRedirects: listRedirects(pod, services) } : { joins: pod.name }),
       ...(kind === 'init' && { isOneShot: true }),
@@ -260,18 +230,13 @@ const describeContainer = (
   }
 }
 
-const listCalls = (
-  all: readonly TranslatedContainer[],
-  services: readonly Service[],
-): readonly Dependency[] => {
+const listCalls = (all: readonly TranslatedContainer[], services: readonly Service[]): readonly Dependency[] => {
   const calls = new Map<string, Dependency>()
   for (const { pod, configuration } of all.filter(({ kind }) => kind !== 'init')) {
     // A host name follows `//`, `@`, `=`, a comma or a space. So `redis://cache/db` names only `cache`.
     const matches = configuration.matchAll(/(?<=^|\/\/|[@=,\s"'])[a-z\d-]+(?![\w-]|:\/\/)/g)
     const hosts = new Set(Array.from(matches, ([host]) => host))
-    const behindServices = services.flatMap(({ name, pods }) =>
-      hosts.has(name) && !pods.includes(pod) ? pods : [],
-    )
+    const behindServices = services.flatMap(({ name, pods }) => (hosts.has(name) && !pods.includes(pod) ? pods : []))
     const named = services.flatMap(({ pods }) => pods.filter(({ hostname }) => hosts.has(hostname)))
     for (const { workload } of [...behindServices, ...named])
       if (workload !== pod.workload)

@@ -28,9 +28,7 @@ const runExample = async (port: number) => {
 test('pods start with their init containers, names, mapped ports and restarts, and keep their claims through a kill', async () => {
   const { all, exitCode, readLog } = await runExample(80)
   expect(exitCode, all).toBe(0)
-  expect(
-    readLog('web-1').match(/init saw web-1 web-1.peers.default.svc.cluster.local at 10.0.0.2/g),
-  ).toHaveLength(2)
+  expect(readLog('web-1').match(/init saw web-1 web-1.peers.default.svc.cluster.local at 10.0.0.2/g)).toHaveLength(2)
   expect(readLog('caller')).toMatch(/crashed.*connected/s)
   expect(readLog('check')).toMatch(/Connection refused.*checked/s)
 })

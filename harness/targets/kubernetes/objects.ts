@@ -35,10 +35,7 @@ export class ManifestValue {
 
   /** Builds a one-line error: `file:line:column: Kind/name: path: message`. */
   error(message: string): UsageError {
-    const position = formatPosition(
-      this.source,
-      findOffset(this.source, [...this.root, ...this.path]),
-    )
+    const position = formatPosition(this.source, findOffset(this.source, [...this.root, ...this.path]))
     const parts = [position, this.title, this.path.map(String).join('.'), message]
     return new UsageError(parts.filter((part) => part !== '').join(': '))
   }
@@ -88,15 +85,13 @@ export const readObjects = (files: readonly string[]): readonly ManifestObject[]
   for (const file of files) refuseChart(file)
   const sources = files.flatMap(parseFile)
   const isObject = ({ document }: Source) => document.has('apiVersion') && document.has('kind')
-  if (!sources.some((source) => isMap(source.document.contents) && isObject(source)))
-    return undefined
+  if (!sources.some((source) => isMap(source.document.contents) && isObject(source))) return undefined
   const found = sources.flatMap(listObjects)
   // Many charts leave the namespace of some objects to `helm install`, which gives them that of the others.
   const [first = 'default', second] = new Set(found.flatMap(({ namespace }) => namespace ?? []))
   const fallback = second === undefined ? first : 'default'
   const objects = found.map((object) => ({ ...object, namespace: object.namespace ?? fallback }))
-  const identify = ({ group, kind, namespace, name }: ManifestObject) =>
-    [group, kind, namespace, name].join('/')
+  const identify = ({ group, kind, namespace, name }: ManifestObject) => [group, kind, namespace, name].join('/')
   return [...new Map(objects.map((object) => [identify(object), object])).values()]
 }
 
@@ -127,8 +122,7 @@ const parseFile = (file: string): readonly Source[] => {
 
 const readValue = (source: Source): unknown => {
   const [error] = source.document.errors
-  if (error !== undefined)
-    throw new UsageError(`${formatPosition(source, error.pos[0])}: ${messageOf(error.message)}`)
+  if (error !== undefined) throw new UsageError(`${formatPosition(source, error.pos[0])}: ${messageOf(error.message)}`)
   try {
     return source.document.toJS()
   } catch (cause) {
@@ -138,10 +132,7 @@ const readValue = (source: Source): unknown => {
 
 const listObjects = (source: Source) => {
   const describe = (value: unknown, root: YamlPath) => {
-    const { apiVersion, kind, metadata } = new ManifestValue(source, '', root).parse(
-      headerSchema,
-      value,
-    )
+    const { apiVersion, kind, metadata } = new ManifestValue(source, '', root).parse(headerSchema, value)
     const group = apiVersion.includes('/') ? apiVersion.split('/')[0]! : ''
     const place = new ManifestValue(source, `${kind}/${metadata.name}`, root)
     return { group, kind, ...metadata, place, value }

@@ -6,7 +6,9 @@ import { expect, test } from 'vitest'
 import { baseImage } from '../../backends/shared/engine/dockerfile.ts'
 import { startSchism } from '../../testing/queue.ts'
 
-/** Only the sidecar can reach `web`, which listens on localhost. It shows an order only after the CronJob has sent it. */
+/**
+ * Only the sidecar can reach `web`, which listens on localhost. It shows an order only after the CronJob has sent it.
+ */
 const writeManifests = (schedule: string, route: string): string => String.raw`
 apiVersion: v1
 kind: ConfigMap
@@ -107,19 +109,11 @@ test.concurrent.each(['virtual-time', 'docker'])(
 )
 
 test.concurrent('an effect is lost if the CronJob has run, and has not sent it', async () => {
-  const { exitCode, text } = await play(
-    'test --backend virtual-time --faults none',
-    '* * * * *',
-    '/',
-  )
+  const { exitCode, text } = await play('test --backend virtual-time --faults none', '* * * * *', '/')
   expect(exitCode, text).toBe(1)
 })
 
 test.concurrent('an effect that waits for a rare CronJob makes the verdict unknown', async () => {
-  const { exitCode, text } = await play(
-    'test --backend virtual-time --faults none',
-    '0 3 * * *',
-    '/send',
-  )
+  const { exitCode, text } = await play('test --backend virtual-time --faults none', '0 3 * * *', '/send')
   expect([exitCode, text]).toEqual([2, expect.stringContaining('the job send had not run')])
 })

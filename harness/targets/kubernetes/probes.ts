@@ -48,8 +48,7 @@ const probePort = async (
   signal: AbortSignal,
 ): Promise<unknown> => {
   const endpoint = node.endpoint(probe.port)
-  const probing =
-    probe.kind === 'tcp' ? probeTcp(endpoint, signal) : probeHttp(probe, endpoint, signal)
+  const probing = probe.kind === 'tcp' ? probeTcp(endpoint, signal) : probeHttp(probe, endpoint, signal)
   return probing.catch((error: unknown) => {
     throw new Error(`${node.name}: its probe of port ${probe.port} failed: ${messageOf(error)}`)
   })

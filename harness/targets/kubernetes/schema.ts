@@ -1,8 +1,10 @@
-/** Schemas for the fields of Kubernetes objects that schism uses. Templates often leave a key without a value, which counts as absent. */
+/**
+ * Schemas for the fields of Kubernetes objects that schism uses. Templates often leave a key without a value, which
+ * counts as absent.
+ */
 import { z } from 'zod'
 
-const optional = <T extends z.ZodType>(type: T) =>
-  type.nullish().transform((value) => value ?? undefined)
+const optional = <T extends z.ZodType>(type: T) => type.nullish().transform((value) => value ?? undefined)
 const list = <T extends z.ZodType>(type: T) =>
   z
     .array(type)
@@ -11,9 +13,7 @@ const list = <T extends z.ZodType>(type: T) =>
 /** An object all of whose fields are optional. */
 const section = <T extends z.ZodType>(type: T) => z.preprocess((value) => value ?? {}, type)
 
-const text = z
-  .union([z.string(), z.number(), z.bigint(), z.boolean()], { error: 'expected text' })
-  .transform(String)
+const text = z.union([z.string(), z.number(), z.bigint(), z.boolean()], { error: 'expected text' }).transform(String)
 const textMap = section(
   z.record(
     z.string(),
@@ -30,32 +30,25 @@ const present = z
 
 /** These names become part of host names, volume names and paths. */
 export const nameSchema = z.string().regex(/^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/, {
-  error: ({ input }) =>
-    `found ${JSON.stringify(input)}, expected lower-case letters, digits, "-" and "."`,
+  error: ({ input }) => `found ${JSON.stringify(input)}, expected lower-case letters, digits, "-" and "."`,
 })
 const optionalName = z.preprocess((value) => value || undefined, nameSchema.optional())
-const innerPath = z
-  .string()
-  .refine((path) => !path.startsWith('/') && !path.split('/').includes('..'), {
-    error: 'expected a relative path without ".."',
-  })
+const innerPath = z.string().refine((path) => !path.startsWith('/') && !path.split('/').includes('..'), {
+  error: 'expected a relative path without ".."',
+})
 const portNumber = z.number().int().min(1).max(65_535)
 const port = z.union([portNumber, z.string()], {
   error: 'expected the number or the name of a port',
 })
 
-const NOT_AN_OBJECT =
-  'expected a Kubernetes object with apiVersion, kind and metadata.name, as in the other documents'
+const NOT_AN_OBJECT = 'expected a Kubernetes object with apiVersion, kind and metadata.name, as in the other documents'
 const required = z.string({ error: NOT_AN_OBJECT })
 
 export const headerSchema = z.object(
   {
     apiVersion: required,
     kind: required,
-    metadata: z.object(
-      { name: required, namespace: optionalName, annotations: textMap },
-      { error: NOT_AN_OBJECT },
-    ),
+    metadata: z.object({ name: required, namespace: optionalName, annotations: textMap }, { error: NOT_AN_OBJECT }),
   },
   { error: NOT_AN_OBJECT },
 )
@@ -94,9 +87,7 @@ const container = z.object({
     z.object({
       name: z.string(),
       value: optional(text),
-      valueFrom: optional(
-        z.object({ configMapKeyRef: keyReference, secretKeyRef: keyReference, ...downward }),
-      ),
+      valueFrom: optional(z.object({ configMapKeyRef: keyReference, secretKeyRef: keyReference, ...downward })),
     }),
   ),
   envFrom: list(

@@ -1,6 +1,6 @@
 /**
- * Gives pods the names and ports that Services would give them. A Service has no address of its own here: its name resolves
- * to the addresses of its pods, and each pod redirects the Service's ports to their target ports.
+ * Gives pods the names and ports that Services would give them. A Service has no address of its own here: its name
+ * resolves to the addresses of its pods, and each pod redirects the Service's ports to their target ports.
  */
 import type { PortRedirect } from '../../plugin/container.ts'
 import type { ManifestObject } from './objects.ts'
@@ -11,11 +11,7 @@ import { listRunningContainers, type Pod } from './workloads.ts'
 export type Service = ReturnType<typeof readServices>[number]
 
 /** @throws UsageError for an invalid field, or if two namespaces have a Service of the same name */
-export const readServices = (
-  objects: readonly ManifestObject[],
-  pods: readonly Pod[],
-  remark: AddNotice,
-) => {
+export const readServices = (objects: readonly ManifestObject[], pods: readonly Pod[], remark: AddNotice) => {
   const found = objects.filter(({ kind }) => kind === 'Service')
   const services = found.map(({ name, namespace, place, value }, at) => {
     place.at('metadata', 'name').parse(nameSchema, name)
@@ -26,10 +22,9 @@ export const readServices = (
     const { clusterIP, selector, ports } = place.parse(networkServiceSchema, value).spec
     const wanted = Object.entries(selector)
     const selects = ({ labels, workload }: Pod): boolean =>
-      // A Job often has the labels of its chart's servers. Kubernetes drops a finished pod from DNS, which schism cannot do.
-      !workload.isJob &&
-      workload.namespace === namespace &&
-      wanted.every(([key, label]) => labels[key] === label)
+      // A Job often has the labels of its chart's servers. Kubernetes drops a finished pod from DNS, which schism
+      // cannot do.
+      !workload.isJob && workload.namespace === namespace && wanted.every(([key, label]) => labels[key] === label)
     return {
       name,
       namespace,
@@ -40,16 +35,13 @@ export const readServices = (
     }
   })
   const unused = services.filter((service) => service.pods.length === 0).map(({ name }) => name)
-  if (unused.length > 0)
-    remark(`these Services select no pod, so their names do not resolve: ${unused.join(', ')}`)
+  if (unused.length > 0) remark(`these Services select no pod, so their names do not resolve: ${unused.join(', ')}`)
   return services
 }
 
 /** The forms of a name that a pod's DNS search path accepts. The last one is fully qualified. */
 const listForms = (name: string, namespace: string): readonly string[] =>
-  ['', `.${namespace}`, `.${namespace}.svc`, `.${namespace}.svc.cluster.local`].map(
-    (rest) => name + rest,
-  )
+  ['', `.${namespace}`, `.${namespace}.svc`, `.${namespace}.svc.cluster.local`].map((rest) => name + rest)
 
 export const listDnsNames = (pod: Pod, services: readonly Service[]): readonly string[] =>
   services
@@ -63,14 +55,11 @@ export const listDnsNames = (pod: Pod, services: readonly Service[]): readonly s
 export const findDomain = ({ subdomain, workload }: Pod): string | undefined =>
   subdomain && listForms(subdomain, workload.namespace).at(-1)
 
-const listDeclaredPorts = ({ workload }: Pod) =>
-  listRunningContainers(workload).flatMap(({ ports }) => ports)
+const listDeclaredPorts = ({ workload }: Pod) => listRunningContainers(workload).flatMap(({ ports }) => ports)
 
 /** Returns the number of a port, or undefined if the pod has no port of that name. */
 export const findPort = (pod: Pod, port: string | number): number | undefined =>
-  typeof port === 'number'
-    ? port
-    : listDeclaredPorts(pod).find(({ name }) => name === port)?.containerPort
+  typeof port === 'number' ? port : listDeclaredPorts(pod).find(({ name }) => name === port)?.containerPort
 
 const listRoutes = (pod: Pod, services: readonly Service[]) =>
   services
@@ -92,9 +81,7 @@ const listRoutes = (pod: Pod, services: readonly Service[]) =>
 /** The TCP ports on which a pod listens, according to its containers and its Services. */
 export const listPorts = (pod: Pod, services: readonly Service[]): readonly number[] => {
   const declared = listDeclaredPorts(pod).filter(({ protocol = 'TCP' }) => protocol === 'TCP')
-  const targets = listRoutes(pod, services).flatMap(({ route }) =>
-    route.protocol === 'tcp' ? route.to : [],
-  )
+  const targets = listRoutes(pod, services).flatMap(({ route }) => (route.protocol === 'tcp' ? route.to : []))
   return [...new Set([...targets, ...declared.map(({ containerPort }) => containerPort)])]
 }
 

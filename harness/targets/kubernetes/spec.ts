@@ -18,11 +18,7 @@ export interface PodContainer {
   readonly settings: ContainerSettings
 }
 
-export const completeSpec = (
-  spec: NodeSpec,
-  container: PodContainer,
-  peers: readonly Peer[],
-): NodeSpec => {
+export const completeSpec = (spec: NodeSpec, container: PodContainer, peers: readonly Peer[]): NodeSpec => {
   const { pod, isRestarted, dataFolder, settings } = container
   const isJob = settings.isOneShot || settings.schedule !== undefined
   const policy = isJob ? 'on-failure' : 'always'

@@ -16,8 +16,7 @@ const USED =
   ServiceAccount Role ClusterRole RoleBinding ClusterRoleBinding`)
 
 /** The pods run without these. */
-const IGNORED =
-  words(`Ingress IngressClass NetworkPolicy PodDisruptionBudget HorizontalPodAutoscaler Namespace
+const IGNORED = words(`Ingress IngressClass NetworkPolicy PodDisruptionBudget HorizontalPodAutoscaler Namespace
   PersistentVolume StorageClass PriorityClass RuntimeClass PodSecurityPolicy ResourceQuota LimitRange Endpoints EndpointSlice`)
 
 /** Custom resources for monitoring, autoscaling and traffic from outside. */
@@ -25,11 +24,11 @@ const IGNORED_GROUPS =
   words(`monitoring.coreos.com monitoring.googleapis.com operator.victoriametrics.com autoscaling.k8s.io
   keda.sh gateway.networking.k8s.io route.openshift.io security.openshift.io traefik.io cilium.io`)
 
-/** Returns the objects that `helm install` would create and that affect the pods. @throws UsageError for one that needs a cluster */
-export const selectObjects = (
-  all: readonly ManifestObject[],
-  remark: AddNotice,
-): readonly ManifestObject[] => {
+/**
+ * Returns the objects that `helm install` would create and that affect the pods.
+ * @throws UsageError for one that needs a cluster
+ */
+export const selectObjects = (all: readonly ManifestObject[], remark: AddNotice): readonly ManifestObject[] => {
   const ignored = new Set<string>()
   const used = all.filter((object) => {
     const { group, kind, name, place } = object
@@ -38,12 +37,9 @@ export const selectObjects = (
     if (hooks.length > 0 && !hooks.some((hook) => hook.endsWith('-install'))) {
       if (kind === 'Job' || kind === 'Pod') ignored.add(`${kind}/${name} (Helm hook ${hooks[0]})`)
     } else if (isBuiltIn && USED.includes(kind)) return true
-    else if (IGNORED_GROUPS.includes(group) || (isBuiltIn && IGNORED.includes(kind)))
-      ignored.add(kind)
+    else if (IGNORED_GROUPS.includes(group) || (isBuiltIn && IGNORED.includes(kind))) ignored.add(kind)
     else if (isBuiltIn)
-      throw place.error(
-        'needs the Kubernetes API server, which schism does not run; leave it out of the manifests',
-      )
+      throw place.error('needs the Kubernetes API server, which schism does not run; leave it out of the manifests')
     else
       throw place.error(
         `a custom resource of ${group} needs its operator, which schism does not run; expected the workloads themselves`,
@@ -57,25 +53,16 @@ export const selectObjects = (
 export const listHooks = ({ annotations }: ManifestObject): readonly string[] =>
   annotations['helm.sh/hook']?.split(',').map((hook) => hook.trim()) ?? []
 
-export const findObject = (
-  objects: readonly ManifestObject[],
-  kind: string,
-  namespace: string,
-  name: string,
-) =>
+export const findObject = (objects: readonly ManifestObject[], kind: string, namespace: string, name: string) =>
   objects.find(
-    (one) =>
-      one.kind === kind &&
-      one.name === name &&
-      (one.namespace === namespace || kind === 'ClusterRole'),
+    (one) => one.kind === kind && one.name === name && (one.namespace === namespace || kind === 'ClusterRole'),
   )
 
 /** @throws UsageError if the workload's pods would not behave as they do in a cluster */
 export const checkWorkload = (workload: Workload, objects: readonly ManifestObject[]): void => {
   const { spec, place } = workload
   for (const key of ['hostNetwork', 'hostPID', 'hostIPC'] as const)
-    if (spec[key])
-      throw place.at(key).error('containers are isolated from this machine; expected false')
+    if (spec[key]) throw place.at(key).error('containers are isolated from this machine; expected false')
   for (const key of ['initContainers', 'containers'] as const)
     spec[key].forEach(({ securityContext, volumeDevices }, at) => {
       if (securityContext.privileged)
@@ -83,31 +70,21 @@ export const checkWorkload = (workload: Workload, objects: readonly ManifestObje
           .at(key, at, 'securityContext', 'privileged')
           .error('schism starts no privileged containers; expected false')
       if (volumeDevices.length > 0)
-        throw place
-          .at(key, at, 'volumeDevices')
-          .error('containers get no block devices; expected volumeMounts')
+        throw place.at(key, at, 'volumeDevices').error('containers get no block devices; expected volumeMounts')
     })
   refuseApiRights(workload, objects)
 }
 
 /** A role shows that a pod calls the API server, for example to find its peers. Without a token, it cannot. */
-const refuseApiRights = (
-  { spec, place, namespace, account }: Workload,
-  objects: readonly ManifestObject[],
-): void => {
+const refuseApiRights = ({ spec, place, namespace, account }: Workload, objects: readonly ManifestObject[]): void => {
   const declared = findObject(objects, 'ServiceAccount', namespace, account)
-  const byDefault = declared?.place.parse(
-    accountSchema,
-    declared.value,
-  ).automountServiceAccountToken
+  const byDefault = declared?.place.parse(accountSchema, declared.value).automountServiceAccountToken
   if ((spec.automountServiceAccountToken ?? byDefault) === false) return
   for (const binding of objects.filter(({ kind }) => kind.endsWith('RoleBinding'))) {
     const { roleRef, subjects } = binding.place.parse(bindingSchema, binding.value)
     const isBound = subjects.some(
       (one) =>
-        one.kind === 'ServiceAccount' &&
-        one.name === account &&
-        (one.namespace ?? binding.namespace) === namespace,
+        one.kind === 'ServiceAccount' && one.name === account && (one.namespace ?? binding.namespace) === namespace,
     )
     const role = findObject(objects, roleRef.kind, binding.namespace, roleRef.name)
     const rights = isBound ? describeRights(role, roleRef.name) : undefined
@@ -123,18 +100,14 @@ const refuseApiRights = (
 
 /** The verb `use` only admits a pod under a security policy, so it does not count. */
 const describeRights = (role: ManifestObject | undefined, name: string): string | undefined => {
-  if (role === undefined)
-    return name.startsWith('system:openshift:scc:') ? undefined : `act as ${name}`
-  const rule = role.place
-    .parse(roleSchema, role.value)
-    .rules.find(({ verbs }) => verbs.some((verb) => verb !== 'use'))
+  if (role === undefined) return name.startsWith('system:openshift:scc:') ? undefined : `act as ${name}`
+  const rule = role.place.parse(roleSchema, role.value).rules.find(({ verbs }) => verbs.some((verb) => verb !== 'use'))
   return rule && `${rule.verbs.join(', ')} ${rule.resources.join(', ')}`.trim()
 }
 
 const IGNORED_FIELDS: Readonly<Record<string, (container: Container) => boolean>> = {
   livenessProbe: ({ livenessProbe }) => livenessProbe,
-  resources: ({ resources }) =>
-    Object.keys({ ...resources.limits, ...resources.requests }).length > 0,
+  resources: ({ resources }) => Object.keys({ ...resources.limits, ...resources.requests }).length > 0,
   readOnlyRootFilesystem: ({ securityContext }) => securityContext.readOnlyRootFilesystem === true,
   postStart: ({ lifecycle }) => lifecycle.postStart,
   preStop: ({ lifecycle }) => lifecycle.preStop,
@@ -142,8 +115,6 @@ const IGNORED_FIELDS: Readonly<Record<string, (container: Container) => boolean>
 
 export const warnIgnoredFields = ({ spec, name }: Workload, remark: AddNotice): void => {
   const containers = [...spec.initContainers, ...spec.containers]
-  const keys = Object.entries(IGNORED_FIELDS).flatMap(([key, isSet]) =>
-    containers.some(isSet) ? key : [],
-  )
+  const keys = Object.entries(IGNORED_FIELDS).flatMap(([key, isSet]) => (containers.some(isSet) ? key : []))
   if (keys.length > 0) remark(`ignored: ${keys.join(', ')}`, name)
 }

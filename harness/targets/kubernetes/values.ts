@@ -47,13 +47,9 @@ export const readData = (
     const bytes = all.get(key)
     if (bytes === undefined && optional) return []
     if (bytes === undefined)
-      throw place.error(
-        `${kind}/${name} has no key ${JSON.stringify(key)}${formatDidYouMean(key, [...all.keys()])}`,
-      )
+      throw place.error(`${kind}/${name} has no key ${JSON.stringify(key)}${formatDidYouMean(key, [...all.keys()])}`)
     if (!isUtf8(bytes))
-      throw place.error(
-        `${key} of ${kind}/${name} is binary, expected text; put the file into the image`,
-      )
+      throw place.error(`${key} of ${kind}/${name} is binary, expected text; put the file into the image`)
     if (kind === 'Secret') addSecret(bytes.toString())
     return [[key, bytes.toString()] as const]
   })
@@ -74,24 +70,23 @@ export const readDownwardApiValue = (
   { fieldRef, resourceFieldRef }: DownwardValue,
   place: ManifestValue,
 ): string => {
-  if (fieldRef !== undefined)
-    return readField(pod, fieldRef.fieldPath, place.at('fieldRef', 'fieldPath'))
+  if (fieldRef !== undefined) return readField(pod, fieldRef.fieldPath, place.at('fieldRef', 'fieldPath'))
   if (resourceFieldRef === undefined)
     throw place.error('expected configMapKeyRef, secretKeyRef, fieldRef or resourceFieldRef')
   const { resource, divisor = '1' } = resourceFieldRef
   const [bound, name = ''] = resource.split('.')
   const { limits, requests } = container.resources
-  const amount =
-    bound === 'limits' ? (limits[name] ?? MACHINE[name]) : (requests[name] ?? limits[name])
+  const amount = bound === 'limits' ? (limits[name] ?? MACHINE[name]) : (requests[name] ?? limits[name])
   const value = Math.ceil(parseThousandths(amount ?? '0') / (parseThousandths(divisor) || 1000))
   if (Number.isNaN(value))
-    throw place.error(
-      `${resource} is ${JSON.stringify(amount)}, expected a quantity such as 500m or 2Gi`,
-    )
+    throw place.error(`${resource} is ${JSON.stringify(amount)}, expected a quantity such as 500m or 2Gi`)
   return String(value)
 }
 
-/** Without a limit, Kubernetes reports the size of the machine. These are fixed, so that a run repeats on other machines. */
+/**
+ * Without a limit, Kubernetes reports the size of the machine. These are fixed, so that a run repeats on other
+ * machines.
+ */
 const MACHINE: Readonly<Record<string, string>> = {
   cpu: '2',
   memory: '4Gi',
@@ -124,15 +119,11 @@ const readField = (pod: Pod, path: string, place: ManifestValue): string => {
     ['spec.serviceAccountName', pod.workload.account],
     // Each pod fails independently, as if it had a machine of its own.
     ['spec.nodeName', pod.name],
-    ...['podIP', 'podIPs', 'hostIP', 'hostIPs'].map(
-      (name) => [`status.${name}`, POD_ADDRESS] as const,
-    ),
+    ...['podIP', 'podIPs', 'hostIP', 'hostIPs'].map((name) => [`status.${name}`, POD_ADDRESS] as const),
   ])
   const value = fields.get(path)
   if (value === undefined)
-    throw place.error(
-      `unknown field ${JSON.stringify(path)}${formatDidYouMean(path, [...fields.keys()])}`,
-    )
+    throw place.error(`unknown field ${JSON.stringify(path)}${formatDidYouMean(path, [...fields.keys()])}`)
   return value
 }
 
@@ -150,20 +141,12 @@ export const readEnvironment = (context: ContainerContext, given: Variables): Va
   const variables = new Map(given)
   container.envFrom.forEach(({ prefix = '', configMapRef, secretRef }, at) => {
     const reference = configMapRef ?? secretRef
-    if (reference === undefined)
-      throw place.at('envFrom', at).error('expected configMapRef or secretRef')
-    const data = readData(
-      context,
-      configMapRef ? 'ConfigMap' : 'Secret',
-      reference,
-      place.at('envFrom', at),
-    )
+    if (reference === undefined) throw place.at('envFrom', at).error('expected configMapRef or secretRef')
+    const data = readData(context, configMapRef ? 'ConfigMap' : 'Secret', reference, place.at('envFrom', at))
     for (const [name, value] of data) variables.set(prefix + name, value)
   })
   container.env.forEach(({ name, value = '', valueFrom }, at) => {
-    const found = valueFrom
-      ? readValue(context, valueFrom, place.at('env', at, 'valueFrom'))
-      : expand(value, variables)
+    const found = valueFrom ? readValue(context, valueFrom, place.at('env', at, 'valueFrom')) : expand(value, variables)
     if (found !== undefined) variables.set(name, found)
   })
   return variables

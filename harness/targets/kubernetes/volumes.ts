@@ -1,7 +1,7 @@
 /**
- * Translates the volumes of pods. Claims and `emptyDir` become volumes of the run, and ConfigMaps and Secrets become files.
- * Most engines cannot mount a part of a volume, so each `subPath` becomes a volume of its own. That is the same for the
- * containers, unless one of them also mounts a folder that contains the part.
+ * Translates the volumes of pods. Claims and `emptyDir` become volumes of the run, and ConfigMaps and Secrets become
+ * files. Most engines cannot mount a part of a volume, so each `subPath` becomes a volume of its own. That is the same
+ * for the containers, unless one of them also mounts a folder that contains the part.
  */
 import { createHash } from 'node:crypto'
 import { posix } from 'node:path'
@@ -10,13 +10,7 @@ import type { OwnedText, VolumeMount } from '../../plugin/container.ts'
 import type { ManifestValue } from './objects.ts'
 import type { Projection, Volume } from './schema.ts'
 import { findObject } from './support.ts'
-import {
-  type ContainerContext,
-  expand,
-  readData,
-  readDownwardApiValue,
-  type Variables,
-} from './values.ts'
+import { type ContainerContext, expand, readData, readDownwardApiValue, type Variables } from './values.ts'
 import type { Pod } from './workloads.ts'
 
 /** The mount of a folder that containers write to. */
@@ -57,9 +51,7 @@ export const readMounts = (context: ContainerContext, variables: Variables): Mou
       return
     }
     const files = source.files.filter((file) => `${file.to}/`.startsWith(part))
-    texts.push(
-      ...files.map((file) => ({ ...file, to: posix.resolve(to, file.to.slice(part.length)) })),
-    )
+    texts.push(...files.map((file) => ({ ...file, to: posix.resolve(to, file.to.slice(part.length)) })))
     // Put the files into a volume, which hides the image's own files in that folder.
     if (!files.some((file) => `${file.to}/` === part))
       folders.push({ ...folder, kind: 'files', volume: `${pod.name}/${container.name}/${at}` })
@@ -74,8 +66,7 @@ const findSource = (
 ): Pick<Folder, 'kind' | 'volume'> | { readonly files: readonly OwnedText[] } => {
   const { pod, objects } = context
   const { spec, claimTemplates, namespace } = pod.workload
-  if (claimTemplates.includes(name))
-    return { kind: 'claim', volume: `${namespace}/${name}-${pod.name}` }
+  if (claimTemplates.includes(name)) return { kind: 'claim', volume: `${namespace}/${name}-${pod.name}` }
   const volume = spec.volumes.find((one) => one.name === name)
   if (volume === undefined) {
     const known = [...claimTemplates, ...spec.volumes.map((one) => one.name)]
@@ -83,8 +74,7 @@ const findSource = (
   }
   const place = pod.workload.place.at('volumes', spec.volumes.indexOf(volume))
   const { configMap, secret, downwardAPI, projected, persistentVolumeClaim: claim } = volume
-  if (configMap || secret || downwardAPI || projected)
-    return { files: listFiles(context, volume, place) }
+  if (configMap || secret || downwardAPI || projected) return { files: listFiles(context, volume, place) }
   if (claim !== undefined) {
     if (findObject(objects, 'PersistentVolumeClaim', namespace, claim.claimName) === undefined)
       throw place.error(
@@ -96,22 +86,14 @@ const findSource = (
   if (type === 'emptyDir' || type === 'ephemeral')
     return { kind: type === 'emptyDir' ? type : 'claim', volume: `${pod.name}/volumes/${name}` }
   const reason =
-    type === 'hostPath'
-      ? 'containers are isolated from this machine'
-      : 'this type of volume needs a cluster'
+    type === 'hostPath' ? 'containers are isolated from this machine' : 'this type of volume needs a cluster'
   throw place.at(type).error(`${reason}; expected emptyDir, a claim, a ConfigMap or a Secret`)
 }
 
 /** Lists the files of a volume, with paths that are relative to it. */
-const listFiles = (
-  context: ContainerContext,
-  volume: Volume,
-  place: ManifestValue,
-): readonly OwnedText[] => {
+const listFiles = (context: ContainerContext, volume: Volume, place: ManifestValue): readonly OwnedText[] => {
   const { configMap, secret, downwardAPI, projected } = volume
-  const sources = projected?.sources ?? [
-    { configMap, secret, downwardAPI, serviceAccountToken: false },
-  ]
+  const sources = projected?.sources ?? [{ configMap, secret, downwardAPI, serviceAccountToken: false }]
   const { defaultMode = 0o644 } = (projected ?? configMap ?? secret ?? downwardAPI)!
   const { fsGroup } = context.pod.workload.spec.securityContext
   return sources
@@ -136,9 +118,7 @@ const project = (
   readonly mode?: number | undefined
 }[] => {
   if (serviceAccountToken)
-    throw place.error(
-      'a serviceAccountToken needs the Kubernetes API server, which schism does not run',
-    )
+    throw place.error('a serviceAccountToken needs the Kubernetes API server, which schism does not run')
   const source = configMap ?? secret
   if (source === undefined)
     return (downwardAPI?.items ?? []).map((item) => ({
@@ -155,9 +135,7 @@ const project = (
 /** @throws UsageError if a container mounts a part of a folder that is also mounted as a whole */
 export const rejectNestedSubPaths = (all: readonly Folder[]): void => {
   for (const { volume, part, name, place } of all) {
-    const outer = all.find(
-      (other) => other.volume === volume && other.part !== part && part.startsWith(other.part),
-    )
+    const outer = all.find((other) => other.volume === volume && other.part !== part && part.startsWith(other.part))
     if (outer !== undefined)
       throw place
         .at('subPath')
@@ -172,23 +150,16 @@ const isSame = (a: Folder, b: Folder): boolean => a.volume === b.volume && a.par
 
 /**
  * Chooses the folder on which disk faults act: the pod's first claim, or else an `emptyDir` that looks like data, which
- * charts use when persistence is off. A folder that another pod or a sidecar mounts does not qualify, because a fault must affect
- * one node.
+ * charts use when persistence is off. A folder that another pod or a sidecar mounts does not qualify, because a fault
+ * must affect one node.
  * @param own the folders of the pod's main container
  * @param all the folders of all containers, except the pod's init containers
  */
-export const chooseDataFolder = (
-  own: readonly Folder[],
-  all: readonly Folder[],
-): Folder | undefined => {
-  const candidates = own.filter(
-    (folder) => !all.some((other) => other !== folder && isSame(other, folder)),
-  )
+export const chooseDataFolder = (own: readonly Folder[], all: readonly Folder[]): Folder | undefined => {
+  const candidates = own.filter((folder) => !all.some((other) => other !== folder && isSame(other, folder)))
   return (
     candidates.find(({ kind }) => kind === 'claim') ??
-    candidates.find(
-      ({ kind, name, to }) => kind === 'emptyDir' && /data|:\/var\/lib\//.test(`${name}:${to}`),
-    )
+    candidates.find(({ kind, name, to }) => kind === 'emptyDir' && /data|:\/var\/lib\//.test(`${name}:${to}`))
   )
 }
 

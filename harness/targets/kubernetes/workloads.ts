@@ -4,14 +4,7 @@ import { findNextStart } from '../../base/cron.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { CronSchedule } from '../../plugin/container.ts'
 import type { ManifestObject, ManifestValue } from './objects.ts'
-import {
-  type Container,
-  controllerSchema,
-  cronJobSchema,
-  nameSchema,
-  type PodTemplate,
-  podSchema,
-} from './schema.ts'
+import { type Container, controllerSchema, cronJobSchema, nameSchema, type PodTemplate, podSchema } from './schema.ts'
 
 export interface Workload {
   readonly object: ManifestObject
@@ -48,8 +41,7 @@ const CONTROLLERS = ['Deployment', 'StatefulSet', 'ReplicaSet', 'DaemonSet', 'Jo
 /** Kubernetes' default. */
 const BACKOFF_LIMIT = 6
 
-export const isWorkload = ({ kind }: ManifestObject): boolean =>
-  kind === 'Pod' || CONTROLLERS.includes(kind)
+export const isWorkload = ({ kind }: ManifestObject): boolean => kind === 'Pod' || CONTROLLERS.includes(kind)
 
 /** @throws UsageError for an invalid field */
 export const listPods = (object: ManifestObject): readonly Pod[] => {
@@ -59,9 +51,7 @@ export const listPods = (object: ManifestObject): readonly Pod[] => {
     const template = place.parse(podSchema, value)
     const { restartPolicy = 'Always' } = template.spec
     const traits = { isJob: restartPolicy !== 'Always', isRestarted: restartPolicy !== 'Never' }
-    return [
-      describePod(name, template, { ...describeWorkload(object, template, place), ...traits }),
-    ]
+    return [describePod(name, template, { ...describeWorkload(object, template, place), ...traits })]
   }
   if (kind !== 'CronJob') return listControlledPods(object, place, value)
   const { jobTemplate, suspend, ...times } = place.parse(cronJobSchema, value).spec
@@ -72,13 +62,9 @@ export const listPods = (object: ManifestObject): readonly Pod[] => {
     const found = JSON.stringify(Object.values(schedule).join(' '))
     throw place
       .at('spec', 'schedule')
-      .error(
-        `found ${found}, expected five fields of cron and a known time zone: ${messageOf(error)}`,
-      )
+      .error(`found ${found}, expected five fields of cron and a known time zone: ${messageOf(error)}`)
   }
-  return suspend
-    ? []
-    : listControlledPods(object, place.at('spec', 'jobTemplate'), jobTemplate, schedule)
+  return suspend ? [] : listControlledPods(object, place.at('spec', 'jobTemplate'), jobTemplate, schedule)
 }
 
 /** A pod's main container and its sidecars. */
@@ -126,11 +112,7 @@ const listControlledPods = (
   })
 }
 
-const describeWorkload = (
-  object: ManifestObject,
-  { spec }: PodTemplate,
-  template: ManifestValue,
-) => ({
+const describeWorkload = (object: ManifestObject, { spec }: PodTemplate, template: ManifestValue) => ({
   object,
   name: object.name,
   namespace: object.namespace,

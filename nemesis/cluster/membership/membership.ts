@@ -47,18 +47,14 @@ export const keepsMajority = (
 }
 
 /** Generates a plan that targets a single node for removal. */
-export const planRemoval = (
-  topology: Topology,
-  random: Random,
-  nth: number,
-): { readonly targets: Targets } => {
+export const planRemoval = (topology: Topology, random: Random, nth: number): { readonly targets: Targets } => {
   const targets = planTargets(topology, random, nth, 'minority')
   return { targets: Array.isArray(targets) ? targets.slice(0, 1) : targets }
 }
 
 /**
- * The `heal` and `healed` steps of membership faults: restore the original members, and check that every responsive node
- * lists them.
+ * The `heal` and `healed` steps of membership faults: restore the original members, and check that every responsive
+ * node lists them.
  */
 export const membershipHealing = {
   heal: async (cluster: ClusterWith<'membership'>) => cluster.membership.restore(),
@@ -70,9 +66,7 @@ export const membershipHealing = {
       held:
         pending.length === 0 &&
         lists.every(
-          (list) =>
-            list.length === originalNodes.length &&
-            originalNodes.every((name) => list.includes(name)),
+          (list) => list.length === originalNodes.length && originalNodes.every((name) => list.includes(name)),
         ),
       summary: `the system’s members are ${members.join(', ')}`,
     }

@@ -1,7 +1,7 @@
 /**
- * Replaces nodes, one at a time: removes each from the cluster, deletes its data and adds it again under the same address,
- * as operators do with a broken machine. The system must not mistake the new member for the old one, whose votes and data
- * are gone.
+ * Replaces nodes, one at a time: removes each from the cluster, deletes its data and adds it again under the same
+ * address, as operators do with a broken machine. The system must not mistake the new member for the old one, whose
+ * votes and data are gone.
  */
 import { z } from 'zod'
 import { targets } from '../../../harness/index.ts'
@@ -38,13 +38,10 @@ export default defineNodeFault({
     const { identities, views } = await cluster.membership.view()
     const lists = Object.values(views)
     const agree = lists.filter((list) =>
-      targets.every(
-        (name, index) => list.members.includes(name) && list.identities[name] !== before[index],
-      ),
+      targets.every((name, index) => list.members.includes(name) && list.identities[name] !== before[index]),
     )
     const changes = targets.map(
-      (name, index) =>
-        `${name} has the ID ${identities[name] ?? 'unknown'}, before ${before[index]}`,
+      (name, index) => `${name} has the ID ${identities[name] ?? 'unknown'}, before ${before[index]}`,
     )
     return {
       held: agree.length === lists.length,

@@ -1,7 +1,7 @@
 /**
- * Removes nodes from the running system one at a time, using its own reconfiguration procedure. This changes the quorum, and
- * reconfiguration is the least tested part of consensus protocols. If the reply to a removal is lost, schism polls the
- * member list until the outcome is known. Healing adds the nodes back without their data.
+ * Removes nodes from the running system one at a time, using its own reconfiguration procedure. This changes the
+ * quorum, and reconfiguration is the least tested part of consensus protocols. If the reply to a removal is lost,
+ * schism polls the member list until the outcome is known. Healing adds the nodes back without their data.
  */
 import { z } from 'zod'
 import { maxTargetCount, targets } from '../../../harness/index.ts'

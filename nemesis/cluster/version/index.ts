@@ -1,5 +1,6 @@
 /**
- * Changes the version of some nodes under load, as operators do: one at a time, all at once, or only some of them. If that leaves mixed versions, healing upgrades all nodes to the newest version in the cluster.
+ * Changes the version of some nodes under load, as operators do: one at a time, all at once, or only some of them. If
+ * that leaves mixed versions, healing upgrades all nodes to the newest version in the cluster.
  */
 import { z } from 'zod'
 import {
@@ -91,8 +92,7 @@ const defineVersionFault = (direction: 1 | -1, summary: string): Fault<Plan, Ver
 const readVersions = (cluster: ClusterWith<'versions'>): NodeVersions =>
   Object.fromEntries(listNodeNames(cluster).map((name) => [name, cluster.versions.of(name)]))
 
-const isMixed = (cluster: ClusterWith<'versions'>): boolean =>
-  new Set(Object.values(readVersions(cluster))).size > 1
+const isMixed = (cluster: ClusterWith<'versions'>): boolean => new Set(Object.values(readVersions(cluster))).size > 1
 
 /** Lists the versions to pass through: upwards from the oldest running version, or downwards from the newest. */
 const listVersionPath = (
@@ -104,7 +104,10 @@ const listVersionPath = (
   return ordered.slice(ordered.findIndex((step) => running.includes(step)))
 }
 
-/** Upgrades the nodes with the oldest version by one version, or downgrades those with the newest. Returns the changed nodes. */
+/**
+ * Upgrades the nodes with the oldest version by one version, or downgrades those with the newest. Returns the changed
+ * nodes.
+ */
 const moveOneVersion = async (
   cluster: ClusterWith<'processes' | 'versions'>,
   direction: 1 | -1,
@@ -131,7 +134,8 @@ const changeNodes = async (
     await processes.terminate(step, GRACE_MS)
     await Promise.all(step.map((name) => versions.change(name, version)))
     await processes.start(step)
-    // Wait until the system is ready before changing the next node. Ignore a timeout, because another fault may be the cause.
+    // Wait until the system is ready before changing the next node. Ignore a timeout, because another fault may be the
+    // cause.
     await cluster.awaitReady?.(versions.readyMs, new AbortController().signal).catch(() => {})
   }
 }
@@ -139,9 +143,7 @@ const changeNodes = async (
 const formatVersions = (running: NodeVersions): string => {
   const versions = [...new Set(Object.values(running))]
   const count = (version: string) => Object.values(running).filter((one) => one === version).length
-  return versions.length === 1
-    ? versions[0]!
-    : versions.map((version) => `${version} (${count(version)})`).join(', ')
+  return versions.length === 1 ? versions[0]! : versions.map((version) => `${version} (${count(version)})`).join(', ')
 }
 
 export default {

@@ -3,11 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import {
-  readCounter,
-  toySystem,
-  withCluster,
-} from '../../../harness/backends/docker/testing/toy-cluster.ts'
+import { readCounter, toySystem, withCluster } from '../../../harness/backends/docker/testing/toy-cluster.ts'
 import version from './index.ts'
 
 const { upgrade } = version.kinds
@@ -23,9 +19,7 @@ test('an interrupted upgrade leaves two versions, and healing finishes it', asyn
   await withCluster(request, async (cluster) => {
     await cluster.awaitReady(60_000, new AbortController().signal)
     const releases = async () => {
-      const all = cluster.nodes.map(({ name }) =>
-        cluster.exec(name, ['cat', '/etc/debian_version']),
-      )
+      const all = cluster.nodes.map(({ name }) => cluster.exec(name, ['cat', '/etc/debian_version']))
       return (await Promise.all(all)).map((text) => text.split('.')[0])
     }
     expect(await releases()).toEqual(['12', '12'])

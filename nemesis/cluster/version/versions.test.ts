@@ -1,4 +1,6 @@
-/** Tests which versions `upgrade` and `downgrade` choose. `versions.docker.test.ts` tests their effect on containers. */
+/**
+ * Tests which versions `upgrade` and `downgrade` choose. `versions.docker.test.ts` tests their effect on containers.
+ */
 import { expect, test } from 'vitest'
 import { loadCatalog } from '../../../harness/base/catalog.ts'
 import type { Cluster } from '../../../harness/index.ts'

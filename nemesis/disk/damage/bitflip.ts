@@ -1,16 +1,11 @@
 /**
- * Flips single bits in data files, like a decaying disk, a bad cable or bad memory. The bits are chosen uniformly from all
- * bytes of the matching files. A running node may serve the data from its own cache and notice only much later; `killFirst`
- * makes it read the files again.
+ * Flips single bits in data files, like a decaying disk, a bad cable or bad memory. The bits are chosen uniformly from
+ * all bytes of the matching files. A running node may serve the data from its own cache and notice only much later;
+ * `killFirst` makes it read the files again.
  */
 import { z } from 'zod'
 import { type ByteRange, type DataFile, type Random, random } from '../../../harness/index.ts'
-import {
-  damagePlanFields,
-  defineDamageFault,
-  findFilesToDamage,
-  overwriteRanges,
-} from './damage.ts'
+import { damagePlanFields, defineDamageFault, findFilesToDamage, overwriteRanges } from './damage.ts'
 
 export default defineDamageFault({
   summary: 'flips bits in data files',
@@ -29,9 +24,7 @@ export default defineDamageFault({
       mask: 1 << rng.int(0, 7),
     }))
     // Keep one flip per byte: flipping the same bit twice would undo the damage.
-    const ranges = [
-      ...new Map(candidates.map((flip) => [`${flip.path}:${flip.at}`, flip])).values(),
-    ]
+    const ranges = [...new Map(candidates.map((flip) => [`${flip.path}:${flip.at}`, flip])).values()]
     const found = await cluster.disks.read(node, ranges)
     const changes = ranges.flatMap(({ path, at, mask }, index) => {
       const was = found[index]!

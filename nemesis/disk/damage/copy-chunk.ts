@@ -4,15 +4,12 @@
  */
 import { z } from 'zod'
 import { type ClusterWith, type DataFile, type Random, random } from '../../../harness/index.ts'
-import {
-  type DamagedRange,
-  damagePlanFields,
-  defineDamageFault,
-  findFilesToDamage,
-  overwriteRanges,
-} from './damage.ts'
+import { type DamagedRange, damagePlanFields, defineDamageFault, findFilesToDamage, overwriteRanges } from './damage.ts'
 
-/** How often each requested copy is attempted. An attempt fails if its random source and destination hold the same bytes. */
+/**
+ * How often each requested copy is attempted. An attempt fails if its random source and destination hold the same
+ * bytes.
+ */
 const ATTEMPTS_PER_COPY = 50
 
 export default defineDamageFault({
@@ -31,20 +28,17 @@ export default defineDamageFault({
     const files = found.filter((file) => file.bytes >= 2)
     const rng = random(seed).fork(node)
     const damage: DamagedRange[] = []
-    for (
-      let tries = 0;
-      files.length > 0 && damage.length < chunks && tries < chunks * ATTEMPTS_PER_COPY;
-      tries++
-    )
+    for (let tries = 0; files.length > 0 && damage.length < chunks && tries < chunks * ATTEMPTS_PER_COPY; tries++)
       damage.push(...(await copyRandomChunk(cluster, node, rng.pick(files), bytes, rng)))
     if (damage.length > 0) return damage
-    throw new Error(
-      `no file that matches ${JSON.stringify(glob)} in ${node} has two different chunks`,
-    )
+    throw new Error(`no file that matches ${JSON.stringify(glob)} in ${node} has two different chunks`)
   },
 })
 
-/** Copies one random chunk within a file. Returns no damage if both ranges hold the same bytes, or if the file has shrunk. */
+/**
+ * Copies one random chunk within a file. Returns no damage if both ranges hold the same bytes, or if the file has
+ * shrunk.
+ */
 const copyRandomChunk = async (
   cluster: ClusterWith<'disks'>,
   node: string,

@@ -25,8 +25,7 @@ describe('file damage', () => {
   })
   test('is allowed on a minority, and on a single-node cluster', () => {
     expect(refused(['n1', 'n2'])).toBeUndefined()
-    for (const selector of ['one', 'minority', 'primary', 'leader'])
-      expect(refused(selector)).toBeUndefined()
+    for (const selector of ['one', 'minority', 'primary', 'leader']) expect(refused(selector)).toBeUndefined()
     expect(refused({ role: 'server', pick: 'one' })).toBeUndefined()
     expect(refused('all', 1)).toBeUndefined()
   })
@@ -42,8 +41,7 @@ describe('file damage', () => {
 })
 
 test('the error for a glob that matches nothing lists existing files', async () => {
-  const list = async (_: string, glob: string) =>
-    glob === '**/*' ? [{ path: 'wal/0.wal', bytes: 8 }] : []
+  const list = async (_: string, glob: string) => (glob === '**/*' ? [{ path: 'wal/0.wal', bytes: 8 }] : [])
   const cluster = { ...testCluster(3), disks: { list } } as unknown as ClusterWith<'disks'>
   await expect(findFilesToDamage(cluster, 'n1', '*.db')).rejects.toThrow(
     'no file with content matches "*.db" in the data folder of n1: it has 1 files, such as wal/0.wal',
@@ -57,12 +55,7 @@ test('a fingerprint is hex for short content and a hash for long content', () =>
 
 test('a glob that could take minutes to match is refused', () => {
   const globs = ['**/*.{wal,snap}', `${'*?'.repeat(10)}X`, '+(+(?))X', '{?,?}'.repeat(30)]
-  expect(globs.map((glob) => damagePlanFields.glob.safeParse(glob).success)).toEqual([
-    true,
-    false,
-    false,
-    false,
-  ])
+  expect(globs.map((glob) => damagePlanFields.glob.safeParse(glob).success)).toEqual([true, false, false, false])
 })
 
 test.each(['**/{?,?}+X', '[a-z]+[a-z]+X', '*|*X', `{${'?,'.repeat(50)}?}X`, '*'.repeat(40)])(

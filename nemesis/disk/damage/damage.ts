@@ -1,12 +1,12 @@
 /**
- * Shared code for the faults that damage data files. The plan's seed and the existing files determine which bytes are hit.
- * No replicated system promises to survive damage on a majority, so hitting more than a minority requires `force`.
+ * Shared code for the faults that damage data files. The plan's seed and the existing files determine which bytes are
+ * hit. No replicated system promises to survive damage on a majority, so hitting more than a minority requires `force`.
  *
- * Healing does not undo the damage, because the system may have written since, and restoring the old bytes would corrupt the
- * files again. It restarts the nodes that exited. If a node cannot start with its damaged data, and a majority of the nodes
- * with its role is running, it is repaired as an operator would: it restarts with an empty data folder, as a new member if
- * the system tracks membership. Generated plans hit the same node throughout a run, because damage accumulates and because
- * etcd only accepts a new member while all others are healthy.
+ * Healing does not undo the damage, because the system may have written since, and restoring the old bytes would
+ * corrupt the files again. It restarts the nodes that exited. If a node cannot start with its damaged data, and a
+ * majority of the nodes with its role is running, it is repaired as an operator would: it restarts with an empty data
+ * folder, as a new member if the system tracks membership. Generated plans hit the same node throughout a run, because
+ * damage accumulates and because etcd only accepts a new member while all others are healthy.
  */
 import { createHash } from 'node:crypto'
 import { z } from 'zod'
@@ -36,16 +36,18 @@ const GLOB_ERROR =
   'letters, digits, spaces, classes such as [0-9], and * ? { , } / . _ - @ = : ~ # %'
 
 /**
- * The syntax that a glob may use. Other characters, such as `+`, are forbidden because the glob matcher would treat them as
- * regular expression operators.
+ * The syntax that a glob may use. Other characters, such as `+`, are forbidden because the glob matcher would treat
+ * them as regular expression operators.
  */
 const GLOB_SYNTAX = /^(?:[\p{L}\p{N} *?{,}/._@=:~#%-]|\[\^?[\w-]+\])*$/u
 
-/** Whether a glob is safe to match. Plans are untrusted input, and matching time grows exponentially with stars and braces. */
+/**
+ * Whether a glob is safe to match. Plans are untrusted input, and matching time grows exponentially with stars and
+ * braces.
+ */
 const isSimpleGlob = (glob: string): boolean => {
   const count = (pattern: RegExp) => (glob.match(pattern) ?? []).length
-  const isSmall =
-    glob.length <= 200 && count(/\*\*?/g) <= 3 && count(/\{/g) <= 2 && count(/,/g) <= 6
+  const isSmall = glob.length <= 200 && count(/\*\*?/g) <= 3 && count(/\{/g) <= 2 && count(/,/g) <= 6
   return isSmall && GLOB_SYNTAX.test(glob)
 }
 
@@ -70,7 +72,9 @@ export type DamagedRange = {
   readonly path: string
   readonly at: number
   readonly bytes: number
-  /** The content before the damage (`was`) and after it (`is`), in hex or as a hash. `is` is empty after a truncation. */
+  /**
+   * The content before the damage (`was`) and after it (`is`), in hex or as a hash. `is` is empty after a truncation.
+   */
   readonly was: string
   readonly is: string
   /** Whether the damage took effect: reading the range back right away showed the planned change. */
@@ -78,16 +82,11 @@ export type DamagedRange = {
 }
 type DamageRecord = { readonly killed: boolean; readonly damage: readonly DamagedRange[] }
 
-interface DamageFault<P extends DamagePlan>
-  extends Pick<Fault<P>, 'summary' | 'schema' | 'evidence'> {
+interface DamageFault<P extends DamagePlan> extends Pick<Fault<P>, 'summary' | 'schema' | 'evidence'> {
   /** Generates the plan fields that are specific to this fault. */
   generateFields(random: Random): Omit<P, keyof DamagePlan>
   /** Damages files of one node. */
-  damage(
-    cluster: ClusterWith<'disks' | 'processes'>,
-    node: string,
-    plan: P,
-  ): Promise<readonly DamagedRange[]>
+  damage(cluster: ClusterWith<'disks' | 'processes'>, node: string, plan: P): Promise<readonly DamagedRange[]>
 }
 
 export const defineDamageFault = <P extends DamagePlan>({
@@ -126,7 +125,10 @@ export const defineDamageFault = <P extends DamagePlan>({
     healed: checkDamageHealed,
   })
 
-/** Picks the one node that generated plans damage: the last node that serves clients, or the last node if none serves clients. */
+/**
+ * Picks the one node that generated plans damage: the last node that serves clients, or the last node if none serves
+ * clients.
+ */
 export const planDamageTargets = ({ members }: Topology): Targets => [
   (members.findLast(({ serves }) => serves) ?? members.at(-1)!).name,
 ]
@@ -142,10 +144,7 @@ export const rejectMajorityDamage = (
   // Count per role: a minority of all nodes may still be a majority of the servers.
   return [...new Set(members.map(({ role }) => role))]
     .map((role) =>
-      refuseMajority(
-        maxTargetCount(targets, members, role),
-        members.filter((member) => member.role === role).length,
-      ),
+      refuseMajority(maxTargetCount(targets, members, role), members.filter((member) => member.role === role).length),
     )
     .find((refusal) => refusal !== undefined)
 }
@@ -167,10 +166,7 @@ export const resolveDamageTargets = async (
   { targets, killFirst, force }: Pick<DamagePlan, 'targets' | 'killFirst' | 'force'>,
 ): Promise<readonly string[]> => {
   const nodes = await resolveTargets(cluster, targets)
-  const refusal = rejectMajorityDamage(
-    { targets: nodes, ...(force && { force }) },
-    { members: cluster.nodes },
-  )
+  const refusal = rejectMajorityDamage({ targets: nodes, ...(force && { force }) }, { members: cluster.nodes })
   if (refusal !== undefined) throw new Error(refusal)
   // Wait for any repair in progress, because a node that is being repaired has no files to damage.
   await repairs.get(cluster.disks)?.catch(() => {})
@@ -228,7 +224,9 @@ export const overwriteRanges = async (
 
 /** How long a restarted node must stay up to show that it accepted its data. */
 const MIN_UPTIME_MS = 2000
-/** How much longer healing waits for the system to become ready, in case a slow node has not read its damaged data yet. */
+/**
+ * How much longer healing waits for the system to become ready, in case a slow node has not read its damaged data yet.
+ */
 const SLOW_START_MS = 6000
 
 /** A repair is retried because healing another fault may restart the node in the middle of the repair. */
@@ -250,38 +248,25 @@ const startOrRepair = async (cluster: ClusterWith<'disks' | 'processes'>): Promi
   const damaged = await cluster.disks.damaged()
   const started = damaged.filter((name) => ended.includes(name))
   const deadline = cluster.uptimeMs() + MIN_UPTIME_MS
-  while (
-    (await findGone(cluster, started)).length < started.length &&
-    cluster.uptimeMs() < deadline
-  )
+  while ((await findGone(cluster, started)).length < started.length && cluster.uptimeMs() < deadline)
     await cluster.sleep(100)
-  // Also wait until the system is ready or a node exits. A JVM, or a node that another fault has just restarted, may not have
-  // read its damaged data yet.
-  if (damaged.length > 0)
-    await cluster.awaitReady?.(SLOW_START_MS, new AbortController().signal).catch(() => {})
+  // Also wait until the system is ready or a node exits. A JVM, or a node that another fault has just restarted, may
+  // not have read its damaged data yet.
+  if (damaged.length > 0) await cluster.awaitReady?.(SLOW_START_MS, new AbortController().signal).catch(() => {})
   const gone = await findGone(cluster, listNodeNames(cluster))
-  const repairable = damaged.filter(
-    (name) => gone.includes(name) && isMajorityRunning(cluster.nodes, name, gone),
-  )
+  const repairable = damaged.filter((name) => gone.includes(name) && isMajorityRunning(cluster.nodes, name, gone))
   if (repairable.length > 0) await replaceData(cluster, repairable)
 }
 
 /** Whether a majority of the nodes with this node's role is running, so that they can restore its data. */
-const isMajorityRunning = (
-  nodes: readonly Member[],
-  name: string,
-  gone: readonly string[],
-): boolean => {
+const isMajorityRunning = (nodes: readonly Member[], name: string, gone: readonly string[]): boolean => {
   const { role } = nodes.find((node) => node.name === name)!
   const sameRole = nodes.filter((node) => node.role === role)
   return sameRole.filter((node) => !gone.includes(node.name)).length > sameRole.length / 2
 }
 
 /** Repairs broken members as an operator would: deletes their data and lets them rejoin as new members. */
-const replaceData = async (
-  cluster: ClusterWith<'processes'>,
-  nodes: readonly string[],
-): Promise<void> => {
+const replaceData = async (cluster: ClusterWith<'processes'>, nodes: readonly string[]): Promise<void> => {
   for (let round = 1; ; round++) {
     try {
       await cluster.processes.kill(nodes)
@@ -295,10 +280,7 @@ const replaceData = async (
   await cluster.processes.start(nodes)
 }
 
-const findGone = async (
-  cluster: ClusterWith<'processes'>,
-  nodes: readonly string[],
-): Promise<readonly string[]> => {
+const findGone = async (cluster: ClusterWith<'processes'>, nodes: readonly string[]): Promise<readonly string[]> => {
   const states = await readStates(cluster, nodes)
   return nodes.filter((_, index) => states[index]!.state === 'gone')
 }
@@ -315,12 +297,8 @@ export const checkDamageHealed = async (
   ])
   const replaced = targets.filter((name) => !damaged.includes(name))
   const summary = [
-    ...(done.damage.length > 0
-      ? [`${left} of ${done.damage.length} damaged places are unchanged`]
-      : []),
-    ...(replaced.length > 0
-      ? [`${replaced.join(', ')} could not start with the damaged data and started empty`]
-      : []),
+    ...(done.damage.length > 0 ? [`${left} of ${done.damage.length} damaged places are unchanged`] : []),
+    ...(replaced.length > 0 ? [`${replaced.join(', ')} could not start with the damaged data and started empty`] : []),
     dead.length > 0 ? `${dead.join(', ')} cannot run with the damaged data` : 'all nodes run',
   ].join('; ')
   const held = dead.every((name) => damaged.includes(name))

@@ -1,8 +1,8 @@
 /**
- * Rolls the data folders of some nodes back to an earlier state, like restoring a virtual machine from a snapshot. The node
- * forgets votes and log entries that it has acknowledged since. That can break even a correct system, so hitting more than a
- * minority requires `force`. The snapshot is taken while the node is frozen, so it is crash-consistent. Healing restarts the
- * node, and repairs it if it rejects its old data (see `damage.ts`).
+ * Rolls the data folders of some nodes back to an earlier state, like restoring a virtual machine from a snapshot. The
+ * node forgets votes and log entries that it has acknowledged since. That can break even a correct system, so hitting
+ * more than a minority requires `force`. The snapshot is taken while the node is frozen, so it is crash-consistent.
+ * Healing restarts the node, and repairs it if it rejects its old data (see `damage.ts`).
  */
 import { z } from 'zod'
 import { targets } from '../../../harness/index.ts'

@@ -1,6 +1,6 @@
 /**
- * Cuts bytes off the ends of data files, like a file system that kept the file but lost the last writes. A running node that
- * appends goes on at the new end or leaves a hole, depending on how it writes.
+ * Cuts bytes off the ends of data files, like a file system that kept the file but lost the last writes. A running node
+ * that appends goes on at the new end or leaves a hole, depending on how it writes.
  */
 import { z } from 'zod'
 import { random } from '../../../harness/index.ts'

@@ -26,8 +26,7 @@ const defineTrap = (
   fields: Required<Pick<Fault<RequestPlan>, 'summary' | 'listPoints'>>,
 ) => {
   const owner = `${how.action}-${how.part}`
-  const afterwards =
-    how.action === 'hold' ? `the ${how.part} goes on` : 'new connections were never blocked'
+  const afterwards = how.action === 'hold' ? `the ${how.part} goes on` : 'new connections were never blocked'
   return defineFault<RequestPlan, Hit, 'requests'>({
     ...sharedRequestFaultFields,
     ...fields,
@@ -44,28 +43,21 @@ const defineTrap = (
 const lose = defineTrap({ part: 'request', action: 'lose' }, (request) => `lost ${request}`, {
   summary: 'drops the request and resets its connection',
   listPoints: (run) =>
-    listDistinctRequests(run, 'request').map(({ from, toPoint }) =>
-      toPoint('lost', from === CLIENTS ? 2 : 0.15, 0),
-    ),
+    listDistinctRequests(run, 'request').map(({ from, toPoint }) => toPoint('lost', from === CLIENTS ? 2 : 0.15, 0)),
 })
 
 /**
- * The sender gets an error, although the receiver has done the work. This finds code that takes an error for proof that nothing has
- * happened, and retries that are not idempotent.
+ * The sender gets an error, although the receiver has done the work. This finds code that takes an error for proof that
+ * nothing has happened, and retries that are not idempotent.
  */
-const loseAnswer = defineTrap(
-  { part: 'answer', action: 'lose' },
-  (request) => `lost the answer to ${request}`,
-  {
-    summary: 'drops the answer and resets its connection',
-    listPoints: (run) =>
-      listDistinctRequests(run, 'answer').map(({ toPoint }) => toPoint('answered in vain', 0, 0)),
-  },
-)
+const loseAnswer = defineTrap({ part: 'answer', action: 'lose' }, (request) => `lost the answer to ${request}`, {
+  summary: 'drops the answer and resets its connection',
+  listPoints: (run) => listDistinctRequests(run, 'answer').map(({ toPoint }) => toPoint('answered in vain', 0, 0)),
+})
 
 /**
- * Other connections go on, so other work overtakes the request. It still arrives if its sender has given up meanwhile, and may then
- * undo newer work.
+ * Other connections go on, so other work overtakes the request. It still arrives if its sender has given up meanwhile,
+ * and may then undo newer work.
  */
 const delay = defineTrap({ part: 'request', action: 'hold' }, (request) => `held ${request}`, {
   summary: 'holds the request until the episode ends',
@@ -73,28 +65,21 @@ const delay = defineTrap({ part: 'request', action: 'hold' }, (request) => `held
     listDistinctRequests(run, 'request').flatMap(({ from, toPoint }) =>
       from === CLIENTS
         ? [toPoint('delayed past a timeout', 2, DELAYS_S.usual)]
-        : [
-            toPoint('delayed', 0.7, DELAYS_S.brief, 0.3),
-            toPoint('delayed past a timeout', 0.25, DELAYS_S.usual),
-          ],
+        : [toPoint('delayed', 0.7, DELAYS_S.brief, 0.3), toPoint('delayed past a timeout', 0.25, DELAYS_S.usual)],
     ),
 })
 
 /** The sender acts on outdated knowledge: a value that has changed, or a lease that has expired. */
-const delayAnswer = defineTrap(
-  { part: 'answer', action: 'hold' },
-  (request) => `held the answer to ${request}`,
-  {
-    summary: 'holds the answer until the episode ends',
-    listPoints: (run) =>
-      listDistinctRequests(run, 'answer')
-        .filter(({ from }) => from !== CLIENTS)
-        .flatMap(({ toPoint }) => [
-          toPoint('answered after a timeout', 0.5, DELAYS_S.usual, 0.1),
-          toPoint('answered after a long lease', 2, DELAYS_S.long),
-        ]),
-  },
-)
+const delayAnswer = defineTrap({ part: 'answer', action: 'hold' }, (request) => `held the answer to ${request}`, {
+  summary: 'holds the answer until the episode ends',
+  listPoints: (run) =>
+    listDistinctRequests(run, 'answer')
+      .filter(({ from }) => from !== CLIENTS)
+      .flatMap(({ toPoint }) => [
+        toPoint('answered after a timeout', 0.5, DELAYS_S.usual, 0.1),
+        toPoint('answered after a long lease', 2, DELAYS_S.long),
+      ]),
+})
 
 const HANG_UP = 'hang-up'
 
@@ -116,8 +101,7 @@ const hangUp = defineFault<RequestPlan, Hit, 'requests' | 'reset'>({
       throw new Error('the clients had no open connection')
     return injection
   },
-  observe: async (_, { done }) =>
-    describeHit(done, (request) => `the clients hung up at ${request}`),
+  observe: async (_, { done }) => describeHit(done, (request) => `the clients hung up at ${request}`),
   heal: (cluster) => cluster.requests.release(HANG_UP),
   healed: async () => ({ held: true, summary: 'new connections were never blocked' }),
 })

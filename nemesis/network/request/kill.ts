@@ -1,9 +1,10 @@
 /**
- * Kills a node at one chosen request: the sender just after it has sent the request, or the receiver just before its answer
- * leaves. Either way the request takes effect, and its sender never learns of that. This finds two steps that belong together.
+ * Kills a node at one chosen request: the sender just after it has sent the request, or the receiver just before its
+ * answer leaves. Either way the request takes effect, and its sender never learns of that. This finds two steps that
+ * belong together.
  *
- * With `heldMs`, the request never arrives, and the victim dies that much later. This finds a node that acknowledges a write before it
- * has the answer, or that keeps the only copy in its memory meanwhile.
+ * With `heldMs`, the request never arrives, and the victim dies that much later. This finds a node that acknowledges a
+ * write before it has the answer, or that keeps the only copy in its memory meanwhile.
  */
 import { z } from 'zod'
 import { defineFault, type FaultPoint, type RequestTrap } from '../../../harness/index.ts'
@@ -34,9 +35,7 @@ type Plan = z.infer<typeof schema>
 
 const chooseTrap = ({ victim, heldMs }: Plan): Pick<RequestTrap, 'part' | 'action'> => {
   if (heldMs !== undefined) return { part: 'request', action: 'hold' }
-  return victim === 'sender'
-    ? { part: 'request', action: 'pass' }
-    : { part: 'answer', action: 'lose' }
+  return victim === 'sender' ? { part: 'request', action: 'pass' } : { part: 'answer', action: 'lose' }
 }
 
 export default defineFault<Plan, Hit, 'requests' | 'processes' | 'reset'>({
@@ -85,10 +84,7 @@ export default defineFault<Plan, Hit, 'requests' | 'processes' | 'reset'>({
     return { targets, done }
   },
   async observe(cluster, injection) {
-    const hit = describeHit(
-      injection.done,
-      (request) => `killed ${injection.targets} at ${request}`,
-    )
+    const hit = describeHit(injection.done, (request) => `killed ${injection.targets} at ${request}`)
     return { ...hit, held: hit.held && (await checkProcessesGone(cluster, injection)).held }
   },
   async heal(cluster) {

@@ -1,6 +1,7 @@
 /**
- * Shared code for the faults that act at one request between two nodes. Random faults almost never hit the one statement that
- * matters. So random runs do not draw these faults; the systematic search puts them at each distinct request instead.
+ * Shared code for the faults that act at one request between two nodes. Random faults almost never hit the one
+ * statement that matters. So random runs do not draw these faults; the systematic search puts them at each distinct
+ * request instead.
  */
 import { z } from 'zod'
 import {
@@ -30,8 +31,8 @@ const MAX_ANSWERS = 3
 const MIN_REPEATS = 3
 
 /**
- * The last requests on a link come first, because a call has done little before its first ones. So the links also take turns, and
- * the one request to a payment provider does not wait for forty to a database.
+ * The last requests on a link come first, because a call has done little before its first ones. So the links also take
+ * turns, and the one request to a payment provider does not wait for forty to a database.
  */
 const RANK_PER_REQUEST = 0.01
 const MAX_RANK_OF_ORDER = 0.3
@@ -54,9 +55,7 @@ export type RequestPlan = z.infer<typeof requestSchema>
 export type Hit = { readonly hit: SentRequest | null }
 
 const listEnds = (name: string | undefined, members: readonly Member[]): readonly string[] =>
-  name === undefined
-    ? [...members.map((member) => member.name), CLIENTS]
-    : expandNames([name], members)
+  name === undefined ? [...members.map((member) => member.name), CLIENTS] : expandNames([name], members)
 
 /** Waits for the request of a plan, and acts on it or on its answer. */
 export const trapRequest = async (
@@ -97,16 +96,15 @@ export interface DistinctRequest extends SentRequest {
   /** When it or its answer was sent, s. */
   readonly actsAt: number
   /**
-   * Returns the point of an episode that acts there, and ends `lengthS` later. The ranks are those of the way to fail, and
-   * the point adds that of its place.
+   * Returns the point of an episode that acts there, and ends `lengthS` later. The ranks are those of the way to fail,
+   * and the point adds that of its place.
    */
   toPoint(way: string, rank: number, lengthS: number, pairRank?: number): FaultPoint<RequestPlan>
 }
 
 /** The mean time from a random moment to the next of these times. */
 const findMeanWaitS = (times: readonly number[]): number =>
-  times.slice(1).reduce((sum, time, nth) => sum + (time - times[nth]!) ** 2, 0) /
-  (2 * (times.at(-1)! - times[0]!))
+  times.slice(1).reduce((sum, time, nth) => sum + (time - times[nth]!) ** 2, 0) / (2 * (times.at(-1)! - times[0]!))
 
 /** Lists the first request of each kind. Nodes of one service or role count as one. */
 export const listDistinctRequests = (
@@ -115,9 +113,7 @@ export const listDistinctRequests = (
 ): readonly DistinctRequest[] => {
   const members = listEndpoints(topology)
   const groups = new Map(members.map(({ name, service, role }) => [name, service ?? role]))
-  const answers = new Map(
-    events.flatMap((one) => (one.type === 'answer' ? [[one.number, one]] : [])),
-  )
+  const answers = new Map(events.flatMap((one) => (one.type === 'answer' ? [[one.number, one]] : [])))
   // A job, such as a CronJob, is no end of a link, so a plan cannot name it.
   const isEnd = (name: string): boolean => name === CLIENTS || groups.has(name)
   const requests = events
@@ -127,10 +123,7 @@ export const listDistinctRequests = (
   /** For each link, how many distinct requests it has. */
   const totals = new Map<string, number>()
   return requests.flatMap((request, index) => {
-    const [from, to] = [request.from, request.to].map((name) => groups.get(name) ?? name) as [
-      string,
-      string,
-    ]
+    const [from, to] = [request.from, request.to].map((name) => groups.get(name) ?? name) as [string, string]
     const answer = answers.get(request.number)
     const link = `${from} to ${to}`
     const kind = `${link}: ${request.words}`
@@ -138,23 +131,18 @@ export const listDistinctRequests = (
     const places = seen.get(kind) ?? new Set()
     const actsAt = part === 'request' ? request.at : (answer?.at ?? Infinity)
     const at = fromS + LEAD_S * Math.floor((request.at - fromS) / LEAD_S)
-    if (places.has(place) || places.size === MAX_ANSWERS || actsAt >= Math.min(untilS, at + WAIT_S))
-      return []
+    if (places.has(place) || places.size === MAX_ANSWERS || actsAt >= Math.min(untilS, at + WAIT_S)) return []
     seen.set(kind, places.add(place))
     const number = (totals.get(link) ?? 0) + 1
     totals.set(link, number)
     const [senders, receivers] = [listEnds(from, members), listEnds(to, members)]
     const isAlike = (other: typeof request): boolean =>
-      senders.includes(other.from) &&
-      receivers.includes(other.to) &&
-      other.words.startsWith(request.words)
-    const nth =
-      1 + requests.slice(0, index).filter((other) => other.at > at && isAlike(other)).length
+      senders.includes(other.from) && receivers.includes(other.to) && other.words.startsWith(request.words)
+    const nth = 1 + requests.slice(0, index).filter((other) => other.at > at && isAlike(other)).length
     const plan = { from, to, request: request.words, nth }
     const times = requests.filter(isAlike).map((one) => one.at)
     const next = { plan: { ...plan, nth: 1 }, waitS: findMeanWaitS([fromS, ...times, untilS]) }
-    const findRank = (): number =>
-      Math.min(MAX_RANK_OF_ORDER, RANK_PER_REQUEST * (totals.get(link)! - number))
+    const findRank = (): number => Math.min(MAX_RANK_OF_ORDER, RANK_PER_REQUEST * (totals.get(link)! - number))
     const toPoint: DistinctRequest['toPoint'] = (way, rank, lengthS, pairRank) => ({
       unit: 'kind of request',
       place,

@@ -1,4 +1,6 @@
-/** Shared code for the faults that act at a chosen system call. Their evidence is the supervisor's count of those calls. */
+/**
+ * Shared code for the faults that act at a chosen system call. Their evidence is the supervisor's count of those calls.
+ */
 import { z } from 'zod'
 import type { ClusterWith, Evidence, Injection } from '../../../harness/index.ts'
 import { targets } from '../../../harness/index.ts'

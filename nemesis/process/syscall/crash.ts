@@ -1,6 +1,6 @@
 /**
- * Kills nodes just before their n-th write, fsync or send. `kill` almost always hits a node while it is idle. This fault hits
- * it between two steps that belong together: two writes, a write and its sync, or a sync and the reply.
+ * Kills nodes just before their n-th write, fsync or send. `kill` almost always hits a node while it is idle. This
+ * fault hits it between two steps that belong together: two writes, a write and its sync, or a sync and the reply.
  */
 import { z } from 'zod'
 import { type ClusterWith, type Evidence, planTargets } from '../../../harness/index.ts'
@@ -20,9 +20,7 @@ const describePowerFailure = async (
   { breakpoints }: ClusterWith<'breakpoints'>,
   { targets, done: { call, nth, caller } }: BreakpointInjection,
 ): Promise<Evidence | undefined> => {
-  const states = await Promise.all(
-    targets.map(async (node) => ({ node, ...(await breakpoints.read(node)) })),
-  )
+  const states = await Promise.all(targets.map(async (node) => ({ node, ...(await breakpoints.read(node)) })))
   const hit = states.filter(({ thread }) => thread !== undefined)
   const first = hit.find(({ node }) => node === caller) ?? hit[0]
   if (first === undefined) return undefined
@@ -45,7 +43,9 @@ export default defineNodeFault({
     losesUnsynced: z.literal(true).exactOptional(),
     /** The unsynced changes that survive on each node. Default: the seed decides. */
     keeps: crashState.exactOptional(),
-    /** If another episode of this fault ends when this one begins, the breakpoint is set before its nodes start again. */
+    /**
+     * If another episode of this fault ends when this one begins, the breakpoint is set before its nodes start again.
+     */
     duringRecovery: z.literal(true).exactOptional(),
   }),
   refuses: (plan, topology) =>

@@ -1,11 +1,11 @@
 /**
- * Fails one write or one sync of a node, and then lets its disk work again. `disk-full` and `disk-error` fail every call, so they never
- * show what a store does after a single error: it may append behind half a record, or acknowledge what it could not sync. Healing
- * restarts the node, so that the final reads come from its files.
+ * Fails one write or one sync of a node, and then lets its disk work again. `disk-full` and `disk-error` fail every
+ * call, so they never show what a store does after a single error: it may append behind half a record, or acknowledge
+ * what it could not sync. Healing restarts the node, so that the final reads come from its files.
  *
- * SQLite tests its error paths in the same way (https://www.sqlite.org/testing.html, "I/O Error Testing"). Unlike Linux, a failed
- * sync does not drop the dirty pages here, so a store that repeats the sync passes (Rebello et al., "Can Applications Recover from
- * fsync Failures?", 2020).
+ * SQLite tests its error paths in the same way (https://www.sqlite.org/testing.html, "I/O Error Testing"). Unlike
+ * Linux, a failed sync does not drop the dirty pages here, so a store that repeats the sync passes (Rebello et al.,
+ * "Can Applications Recover from fsync Failures?", 2020).
  */
 import { z } from 'zod'
 import { planTargets } from '../../../harness/index.ts'

@@ -1,24 +1,20 @@
 /**
- * Holds one thread of some nodes just before a system call, while their other threads go on. A page fault or an overloaded
- * host can do that. Code that checks a condition and then acts on it, without a lock, now acts on an outdated check.
+ * Holds one thread of some nodes just before a system call, while their other threads go on. A page fault or an
+ * overloaded host can do that. Code that checks a condition and then acts on it, without a lock, now acts on an
+ * outdated check.
  */
 import { z } from 'zod'
 import { type FaultPoint, planTargets, type RecordedRun } from '../../../harness/index.ts'
 import { defineNodeFault } from '../../shared/nodes.ts'
-import {
-  awaitBreakpoints,
-  breakpointPlanFields,
-  checkBreakpoints,
-  findBreakpointWarning,
-} from './breakpoints.ts'
+import { awaitBreakpoints, breakpointPlanFields, checkBreakpoints, findBreakpointWarning } from './breakpoints.ts'
 
 /** A sync belongs to the last request to its node, if that came this recently; s. */
 const RESPONSE_S = 0.01
 const HOLD_S = 1
 
 /**
- * Lists the syncs that a request waits for. A database holds its locks until then, and other transactions still read the old rows.
- * So a rival call meets the races within one statement, which no delay of a request can reach.
+ * Lists the syncs that a request waits for. A database holds its locks until then, and other transactions still read
+ * the old rows. So a rival call meets the races within one statement, which no delay of a request can reach.
  */
 const listHeldSyncs = ({ events, topology, fromS, untilS }: RecordedRun) => {
   const points = new Map<string, FaultPoint<z.infer<typeof schema>>>()
@@ -27,8 +23,7 @@ const listHeldSyncs = ({ events, topology, fromS, untilS }: RecordedRun) => {
   for (const sync of syncs.filter(({ at }) => at > fromS && at < untilS)) {
     const { node } = sync
     const request = requests.findLast(({ to, at }) => to === node && at <= sync.at)
-    if (request === undefined || sync.at - request.at > RESPONSE_S || !sync.call.includes('sync'))
-      continue
+    if (request === undefined || sync.at - request.at > RESPONSE_S || !sync.call.includes('sync')) continue
     const place = `${topology.members.find(({ name }) => name === node)!.role}: ${request.words}`
     const nth = syncs.filter((one) => one.node === node && one.at > fromS).indexOf(sync) + 1
     if (points.has(place)) continue

@@ -50,10 +50,7 @@ export const sampleOutcomes = {
   },
 } satisfies Record<string, Partial<CaseRecord>>
 
-export const makeRecord = (
-  cases: readonly CaseRecord[],
-  given: Partial<CiRecord> = {},
-): CiRecord => ({
+export const makeRecord = (cases: readonly CaseRecord[], given: Partial<CiRecord> = {}): CiRecord => ({
   version: 1,
   schism: '0.1.0',
   startedAt: '2026-11-21T17:05:29.123Z',
@@ -123,9 +120,7 @@ export const anyRecord: fc.Arbitrary<CiRecord> = fc
         }),
       ),
       {
-        problems: cases
-          .slice(0, 1)
-          .map(({ text }) => ({ code: 'infrastructure', message: text[3]! })),
+        problems: cases.slice(0, 1).map(({ text }) => ({ code: 'infrastructure', message: text[3]! })),
         host: cases[0]?.text[1] ?? '',
       },
     ),

@@ -1,7 +1,7 @@
 /**
  * Serializes integer columns as byte planes, which compress better than consecutive numbers. A column is written as the
- * lowest byte of every number, then the second byte of every number, and so on. High bytes are mostly equal, so they form
- * long runs.
+ * lowest byte of every number, then the second byte of every number, and so on. High bytes are mostly equal, so they
+ * form long runs.
  *
  * Example: the 16-bit column [1, 2, 258] becomes 01 02 02 | 00 00 01, instead of 01 00 | 02 00 | 02 01.
  *
@@ -12,9 +12,7 @@ import type { OperationColumns } from './operations.ts'
 /** Packs the first `length` values of each column. The values must be integers. */
 export const packColumns = (columns: OperationColumns, length: number): Uint8Array => {
   const all = Object.values(columns)
-  const packed = new Uint8Array(
-    length * all.reduce((sum, { BYTES_PER_ELEMENT }) => sum + BYTES_PER_ELEMENT, 0),
-  )
+  const packed = new Uint8Array(length * all.reduce((sum, { BYTES_PER_ELEMENT }) => sum + BYTES_PER_ELEMENT, 0))
   let start = 0
   for (const column of all) {
     const end = start + length * column.BYTES_PER_ELEMENT
@@ -31,12 +29,7 @@ export const packColumns = (columns: OperationColumns, length: number): Uint8Arr
 }
 
 /** Unpacks `length` values into each column, starting at row `first`. */
-export const unpackColumns = (
-  packed: Uint8Array,
-  columns: OperationColumns,
-  first: number,
-  length: number,
-): void => {
+export const unpackColumns = (packed: Uint8Array, columns: OperationColumns, first: number, length: number): void => {
   let start = 0
   for (const column of Object.values(columns)) {
     const end = start + length * column.BYTES_PER_ELEMENT

@@ -40,7 +40,10 @@ export interface BlockHeader {
 const BLOCK_OPERATIONS = 32_768
 const BLOCK_CHARACTERS = 2 ** 21
 
-/** Limits on string length, which get tighter as the report grows. Each limit applies until the blocks total `untilBytes`. */
+/**
+ * Limits on string length, which get tighter as the report grows. Each limit applies until the blocks total
+ * `untilBytes`.
+ */
 const TEXT_LIMITS: readonly (readonly [untilBytes: number, characters: number])[] = [
   [18e6, 4096],
   [25e6, 60],
@@ -55,9 +58,7 @@ const REMEMBERED_CHARACTERS = 200
  * Yields the blocks of a history. The consumer passes each block's compressed size to `next`, so that strings can be
  * truncated further as the report grows. O(events).
  */
-export function* operationBlocks(
-  history: History,
-): Generator<Uint8Array, void, number | undefined> {
+export function* operationBlocks(history: History): Generator<Uint8Array, void, number | undefined> {
   const writer = new BlockWriter(history)
   const { type, process } = history.columns
   let bytes = 0
@@ -121,13 +122,10 @@ class BlockWriter {
     columns.key[place] = key[position] === NONE ? NOTHING : this.keyCell(key[position]!)
     const input = this.valueCell(value.at(position), textLimit)
     columns.input[place] = input
-    columns.output[place] =
-      (isOpen ? NOTHING : this.valueCell(value.at(completion), textLimit)) - input
+    columns.output[place] = (isOpen ? NOTHING : this.valueCell(value.at(completion), textLimit)) - input
     const error = isOpen ? undefined : history.error(completion)
     columns.error[place] =
-      error === undefined
-        ? NONE
-        : this.textId(truncateUntrustedText(error, Math.min(textLimit, 500)))
+      error === undefined ? NONE : this.textId(truncateUntrustedText(error, Math.min(textLimit, 500)))
     this.previous = position
   }
 
@@ -147,12 +145,14 @@ class BlockWriter {
   private nodeId(position: number): number {
     const { history, nodeIds } = this
     const completion = history.columns.partner[position]!
-    const name =
-      history.servedBy.at(completion) ?? history.nodeName(position) ?? history.nodeName(completion)
+    const name = history.servedBy.at(completion) ?? history.nodeName(position) ?? history.nodeName(completion)
     return name === undefined ? NONE : nodeIds.get(name)!
   }
 
-  /** Encodes a key. Keys bypass the bounded string cache and are written exactly once, so equal keys always get equal codes. */
+  /**
+   * Encodes a key. Keys bypass the bounded string cache and are written exactly once, so equal keys always get equal
+   * codes.
+   */
   private keyCell(id: number): number {
     const key = this.history.keys[id]!
     this.keyCells[id] ??= isCellNumber(key)

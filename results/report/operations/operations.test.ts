@@ -32,18 +32,7 @@ const facts = (operations: Operations) =>
 
 /** Values of every kind, including edge cases, for the generated histories below. */
 const value = fc.oneof(
-  fc.constantFrom(
-    undefined,
-    null,
-    true,
-    -0,
-    0.5,
-    2 ** 52,
-    -(2 ** 50),
-    '',
-    '\ud800x',
-    'é😀\u202e\0',
-  ),
+  fc.constantFrom(undefined, null, true, -0, 0.5, 2 ** 52, -(2 ** 50), '', '\ud800x', 'é😀\u202e\0'),
   fc.integer(),
   fc.maxSafeInteger(),
   fc.string({ unit: 'binary' }),
@@ -116,8 +105,7 @@ describe('operation encoding', () => {
     const events = Array.from({ length: 200 }, (_, n) => keyed(['a', '1', 1][n % 3]!, n)).flat()
     const { columns } = roundTripOperations(History.from(events))
     expect(new Set(columns.key).size).toBe(3)
-    for (let place = 3; place < 200; place++)
-      expect(columns.key[place]).toBe(columns.key[place - 3])
+    for (let place = 3; place < 200; place++) expect(columns.key[place]).toBe(columns.key[place - 3])
   })
 
   test('truncates values further as the report grows', () => {
@@ -128,8 +116,7 @@ describe('operation encoding', () => {
     const blocks = operationBlocks(History.from(events))
     const read: Uint8Array[] = []
     // Report each block as six times its uncompressed size, to reach the limits quickly.
-    for (let block = blocks.next(); !block.done; block = blocks.next(block.value.length * 6))
-      read.push(block.value)
+    for (let block = blocks.next(); !block.done; block = blocks.next(block.value.length * 6)) read.push(block.value)
     const operations = new Operations(decodeOperations(read))
     expect(operations.length).toBe(4000)
     expect(operations.facts(0).input).toHaveLength(3003)
@@ -156,8 +143,7 @@ describe('operation encoding', () => {
     const [block] = operationBlocks(History.from(events))
     const { value: element } = await encodeAttachments({ operations: [block!] }).next()
     const bytes = Buffer.from(/>(.*)</.exec(element!)![1]!, 'base64')
-    const read = async (changed: Buffer) =>
-      Buffer.from(await inflate(changed.toString('base64')).arrayBuffer())
+    const read = async (changed: Buffer) => Buffer.from(await inflate(changed.toString('base64')).arrayBuffer())
     expect(await read(bytes)).toEqual(block)
     let refused = 0
     for (let at = 0; at < bytes.length; at++) {

@@ -1,7 +1,7 @@
 /**
  * The page's columnar store of client operations: one typed array per field, and all strings concatenated into one. A
- * million operations take tens of megabytes and leave the garbage collector no objects to trace. An operation's row number
- * in the columns is called its `place`.
+ * million operations take tens of megabytes and leave the garbage collector no objects to trace. An operation's row
+ * number in the columns is called its `place`.
  */
 import { lowerBound } from '../numbers.ts'
 
@@ -27,10 +27,11 @@ export const isCellNumber = (value: unknown): value is number =>
 export const numberCell = (n: number): EncodedValue => 2 * n
 export const textCell = (id: number): EncodedValue => 2 * id + 1
 /** Returns the cell's string ID, or NONE if the cell is not a string. */
-export const textIdOf = (cell: EncodedValue): number =>
-  cell > 0 && cell % 2 === 1 ? (cell - 1) / 2 : NONE
+export const textIdOf = (cell: EncodedValue): number => (cell > 0 && cell % 2 === 1 ? (cell - 1) / 2 : NONE)
 
-/** Allocates one array per field, with one row per operation in invocation order. Times are in ns since the run began. */
+/**
+ * Allocates one array per field, with one row per operation in invocation order. Times are in ns since the run began.
+ */
 export const newColumns = (length: number) => ({
   /** The `index` of the invocation's event in the history. */
   index: new Float64Array(length),
@@ -92,7 +93,9 @@ export class Operations {
     return id < 0 ? '' : all.slice(starts[id], starts[id + 1])
   }
 
-  /** Decodes one operation; absent strings are empty. The strings come from the tested system and are not yet escaped. */
+  /**
+   * Decodes one operation; absent strings are empty. The strings come from the tested system and are not yet escaped.
+   */
   facts(place: number) {
     const { columns, fs, nodes } = this
     const to = columns.to[place]!

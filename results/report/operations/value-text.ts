@@ -1,6 +1,6 @@
 /**
- * Formats a value for the report as JSON, or as a prefix plus the total length if it is too long. A large value is never
- * serialized in full, even in memory.
+ * Formats a value for the report as JSON, or as a prefix plus the total length if it is too long. A large value is
+ * never serialized in full, even in memory.
  */
 import { formatCount, formatValue } from '../text.ts'
 
@@ -13,9 +13,7 @@ export const formatBoundedJson = (value: unknown, max: number): string => {
 
 /** Truncates an untrusted string, such as an error or a key, and escapes lone surrogates. */
 export const truncateUntrustedText = (text: string, max: number): string => {
-  const part = text
-    .slice(0, max)
-    .replace(/\p{Cs}/gu, (half) => `\\u${half.charCodeAt(0).toString(16)}`)
+  const part = text.slice(0, max).replace(/\p{Cs}/gu, (half) => `\\u${half.charCodeAt(0).toString(16)}`)
   return text.length <= max ? part : `${part}… ${formatCount(text.length)} characters`
 }
 

@@ -13,8 +13,7 @@ const NAMES = [
 /** Cached colours. Calling `getComputedStyle` for each shape would take longer than drawing it. */
 export type Palette = Readonly<Record<(typeof NAMES)[number], string>>
 
-export const palette = (): Palette =>
-  Object.fromEntries(NAMES.map((name) => [name, readThemeColour(name)])) as Palette
+export const palette = (): Palette => Object.fromEntries(NAMES.map((name) => [name, readThemeColour(name)])) as Palette
 
 /** Calls `draw` whenever the element's size or the colour scheme changes, until the returned function is called. */
 export const onResizeOrThemeChange = (element: Element, draw: () => void): (() => void) => {
@@ -29,13 +28,7 @@ export const onResizeOrThemeChange = (element: Element, draw: () => void): (() =
 }
 
 /** Adds an outcome's shape to the path: a disc for ok, a cross for fail (to be stroked), a triangle for info. */
-export const addShape = (
-  path: CanvasPath,
-  outcome: Outcome,
-  x: number,
-  y: number,
-  size: number,
-): void => {
+export const addShape = (path: CanvasPath, outcome: Outcome, x: number, y: number, size: number): void => {
   const r = 3 * size
   if (outcome === 'ok') {
     path.moveTo(x + r / 2, y)

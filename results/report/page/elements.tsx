@@ -19,9 +19,7 @@ interface TableProps {
 
 /** A table that scrolls horizontally. Empty columns are omitted; the other cells get the class `column-NAME`. */
 export const Table = ({ id, heads, rows, rowClass, head }: TableProps) => {
-  const used = heads.flatMap((name, at) =>
-    rows.some((row) => row[at] !== '') ? [{ name, at }] : [],
-  )
+  const used = heads.flatMap((name, at) => (rows.some((row) => row[at] !== '') ? [{ name, at }] : []))
   const plainHead = (name: string) => (
     <th key={name} scope="col">
       {name}
@@ -174,11 +172,7 @@ interface CheckboxProps {
 
 export const Checkbox = ({ label, isChecked, onChange }: CheckboxProps) => (
   <label>
-    <input
-      type="checkbox"
-      checked={isChecked}
-      onChange={({ currentTarget }) => onChange(currentTarget.checked)}
-    />{' '}
+    <input type="checkbox" checked={isChecked} onChange={({ currentTarget }) => onChange(currentTarget.checked)} />{' '}
     {label}
   </label>
 )

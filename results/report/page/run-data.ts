@@ -4,13 +4,14 @@
  * To add a panel, write a Preact component that takes `PanelProps` in `panels/`, and register it in `panels/index.tsx`.
  *
  * - `data.page` (../page-data.ts) is available from the start. Its strings are bounded and printable.
- * - `data.operations` (../operations/operations.ts) is the whole history, undefined until the worker has decoded it. Its
- *   strings come straight from the tested system: pass them through `printableLine` or `formatValue` from ../text.ts.
- * - `view` (view-state.ts) holds the shared time window, selected operation and filter. Panning changes the window on every
- *   frame, so read it with `useSettledWindow`, or draw on a canvas.
+ * - `data.operations` (../operations/operations.ts) is the whole history, undefined until the worker has decoded it.
+ *   Its strings come straight from the tested system: pass them through `printableLine` or `formatValue` from
+ *   ../text.ts.
+ * - `view` (view-state.ts) holds the shared time window, selected operation and filter. Panning changes the window on
+ *   every frame, so read it with `useSettledWindow`, or draw on a canvas.
  * - Larger data, such as logs, is an attachment; see `attachmentText` in data/attachments.ts.
- * - Render strings as JSX children inside `<bdi>`, never with `dangerouslySetInnerHTML`. Put styles in a .css file, because
- *   the Content-Security-Policy forbids style attributes.
+ * - Render strings as JSX children inside `<bdi>`, never with `dangerouslySetInnerHTML`. Put styles in a .css file,
+ *   because the Content-Security-Policy forbids style attributes.
  */
 import type { ComponentType } from 'preact'
 import type { Operations } from '../operations/operations.ts'

@@ -8,15 +8,10 @@ const style = readFileSync(join(import.meta.dirname, 'style.css'), 'utf8')
 /** Extracts the colour variables from a CSS block. */
 const colours = (block: string): Record<string, string> =>
   Object.fromEntries(
-    [...block.matchAll(/--([\w-]+):\s*(#[\da-f]{6}|rgba?\([^)]*\))/g)].map(([, name, value]) => [
-      name,
-      value,
-    ]),
+    [...block.matchAll(/--([\w-]+):\s*(#[\da-f]{6}|rgba?\([^)]*\))/g)].map(([, name, value]) => [name, value]),
   )
 
-const [light = '', dark = ''] = [...style.matchAll(/:root\s*\{([^}]*)\}/g)].map(
-  ([, block]) => block!,
-)
+const [light = '', dark = ''] = [...style.matchAll(/:root\s*\{([^}]*)\}/g)].map(([, block]) => block!)
 const schemes = { light: colours(light), dark: { ...colours(light), ...colours(dark) } }
 
 type Rgb = readonly [number, number, number]
@@ -60,14 +55,11 @@ describe.each(Object.entries(schemes))('%s', (_, names) => {
 
   test.each(texts)('text in the colour “%s” has 4.5:1 contrast on every background', (name) => {
     for (const [on, ground] of Object.entries(grounds))
-      expect({ on, ratio: ratio(rgb(names[name]!), ground) }).toSatisfy(
-        ({ ratio }: { ratio: number }) => ratio >= 4.5,
-      )
+      expect({ on, ratio: ratio(rgb(names[name]!), ground) }).toSatisfy(({ ratio }: { ratio: number }) => ratio >= 4.5)
   })
 
   test.each(signs)('symbols in the colour “%s” have 3:1 contrast on every background', (name) => {
-    for (const ground of Object.values(grounds))
-      expect(ratio(rgb(names[name]!), ground)).toBeGreaterThanOrEqual(3)
+    for (const ground of Object.values(grounds)) expect(ratio(rgb(names[name]!), ground)).toBeGreaterThanOrEqual(3)
   })
 })
 
@@ -80,10 +72,7 @@ test('colours are defined only in :root, where their contrast is tested', () => 
     text
       .replace(/:root\s*\{[^}]*\}/g, '')
       .split('\n')
-      .filter(
-        (line) =>
-          /#[\da-f]{3,8}\b|rgba?\(/i.test(line) && !/background: #fff|box-shadow/.test(line),
-      )
+      .filter((line) => /#[\da-f]{3,8}\b|rgba?\(/i.test(line) && !/background: #fff|box-shadow/.test(line))
       .map((line) => `${name}: ${line.trim()}`),
   )
   expect(bare).toEqual([])
@@ -91,9 +80,7 @@ test('colours are defined only in :root, where their contrast is tested', () => 
 
 test('every style sheet with animation handles prefers-reduced-motion', () => {
   const moving = sheets.filter(
-    ({ text }) =>
-      /\b(animation|transition|scroll-behavior)\b/.test(text) &&
-      !/prefers-reduced-motion/.test(text),
+    ({ text }) => /\b(animation|transition|scroll-behavior)\b/.test(text) && !/prefers-reduced-motion/.test(text),
   )
   expect(moving.map(({ name }) => name)).toEqual([])
 })

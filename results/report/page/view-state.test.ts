@@ -18,9 +18,7 @@ describe('a view', () => {
   test('never leaves the run, however it is moved', () => {
     const number = fc.oneof(fc.double(), fc.double({ min: -1e11, max: 1e11, noNaN: true }))
     const moves = fc.oneof(
-      fc
-        .record({ from: number, to: number })
-        .map((window) => (view: View) => view.setWindow(window)),
+      fc.record({ from: number, to: number }).map((window) => (view: View) => view.setWindow(window)),
       number.map((part) => (view: View) => view.pan(part)),
       fc.tuple(number, number).map(
         ([factor, around]) =>

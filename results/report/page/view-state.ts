@@ -68,7 +68,9 @@ export class View {
     if (Number.isFinite(start + span)) this.set({ window: { from: start, to: start + span } })
   }
 
-  /** Multiplies the window's length by `factor`. The time `around` (by default the middle) keeps its position on screen. */
+  /**
+   * Multiplies the window's length by `factor`. The time `around` (by default the middle) keeps its position on screen.
+   */
   zoom(factor: number, around?: number): void {
     const { from, to } = this.current.window
     const still = around ?? (from + to) / 2
@@ -163,8 +165,7 @@ export const useSettledWindow = (view: View): Window => {
   return settled
 }
 
-const fieldsOf = (address: string): URLSearchParams =>
-  new URLSearchParams(address.replace(/^#/, ''))
+const fieldsOf = (address: string): URLSearchParams => new URLSearchParams(address.replace(/^#/, ''))
 
 const numberIn = (fields: URLSearchParams, name: string): number | undefined => {
   const text = fields.get(name)
@@ -180,7 +181,10 @@ const readWindow = (address: string): { from?: number; to?: number } => {
   return omitUndefined({ from: ns('from'), to: ns('to') })
 }
 
-/** Parses the selected operation and the filter from a URL fragment. Ignores invalid fields, because people edit URLs by hand. */
+/**
+ * Parses the selected operation and the filter from a URL fragment. Ignores invalid fields, because people edit URLs by
+ * hand.
+ */
 const readAddress = (address: string): Pick<ViewState, 'op' | 'filter'> => {
   const fields = fieldsOf(address)
   const process = numberIn(fields, 'process')

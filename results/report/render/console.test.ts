@@ -11,11 +11,7 @@ beforeAll(() => {
   chalk.level = 0
 })
 
-const report = (
-  sample: Sample,
-  change: Partial<VerdictRecord> = {},
-  logs: readonly NodeLog[] = [],
-): string =>
+const report = (sample: Sample, change: Partial<VerdictRecord> = {}, logs: readonly NodeLog[] = []): string =>
   consoleReport({ ...sample, verdict: { ...sample.verdict, ...change }, folder: '/runs/x', logs })
 
 const set = sampleRun('set')
@@ -117,9 +113,7 @@ test('the headline notes when the violated level is stronger than the promised l
     report({ ...set, run }, { placement: { strongest, weakestBroken, anomalies: [] } })
       .split('\n\n')[0]!
       .replaceAll(/\s+/g, ' ')
-  expect(headline('sequential', 'linearizable')).toMatch(
-    /the history is sequential, but not linearizable\)$/,
-  )
+  expect(headline('sequential', 'linearizable')).toMatch(/the history is sequential, but not linearizable\)$/)
   expect(headline('causal', 'sequential')).toMatch(/\(promised: sequential\)$/)
 })
 
@@ -159,9 +153,7 @@ test('a valid run lists the rules that held, and those that it did not test', ()
 })
 
 test('leader changes are unknown if the system does not report its leader', () => {
-  const events = [...register.history].filter(
-    ({ value }) => (value as { kind?: string } | null)?.kind !== 'primaries',
-  )
+  const events = [...register.history].filter(({ value }) => (value as { kind?: string } | null)?.kind !== 'primaries')
   const text = report({ ...register, history: History.from(events) })
   expect(text).toContain('3 of 3 faults installed (partition 3), leader changes unknown')
   expect(report(sampleRun('register', { faults: false }))).toContain('no leader changes')
@@ -328,10 +320,7 @@ describe('the line "next"', () => {
       { type: 'fail', process: 0, f: 'write', value: 1, error },
     ])
     const run = { ...register.run, userSystem: 'app.schism.js' }
-    return report(
-      { ...register, run, history },
-      conclusionFromReason('vacuous', 'no write succeeded'),
-    )
+    return report({ ...register, run, history }, conclusionFromReason('vacuous', 'no write succeeded'))
   }
 
   test.each([
@@ -344,10 +333,7 @@ describe('the line "next"', () => {
   })
 
   test('does not blame the machine for a wrong command', () => {
-    const reason = conclusionFromReason(
-      'infrastructure',
-      'cannot start api: exec: "nod": executable file not found',
-    )
+    const reason = conclusionFromReason('infrastructure', 'cannot start api: exec: "nod": executable file not found')
     expect(report({ ...register, run: { ...register.run, userSystem: 'app.js' } }, reason)).toMatch(
       /^SET-UP ERROR .*^next +The image cannot run this command/ms,
     )

@@ -1,7 +1,7 @@
 /**
  * Prints the verdict on the console: the headline, the proof, the faults around it, statistics, and the command that
- * repeats the run. Lines fit the terminal, or else 100 columns, and need no colour, so they read the same in a CI log. Commands, paths and
- * quoted logs may be longer, so that they can be copied.
+ * repeats the run. Lines fit the terminal, or else 100 columns, and need no colour, so they read the same in a CI log.
+ * Commands, paths and quoted logs may be longer, so that they can be copied.
  */
 
 import { existsSync } from 'node:fs'
@@ -17,13 +17,7 @@ import { files } from '../../store.ts'
 import { tally } from '../../tally.ts'
 import { hasUserTestError, suggestNextSteps } from '../advice.ts'
 import { groupErrors } from '../errors.ts'
-import {
-  buildReportInput,
-  describeSystem,
-  hasFaultRecords,
-  neverStarted,
-  type ReportInput,
-} from '../findings.ts'
+import { buildReportInput, describeSystem, hasFaultRecords, neverStarted, type ReportInput } from '../findings.ts'
 import { collectVerdictNotes, summarizeLevels } from '../first-screen.ts'
 import { findMarkedOperation } from '../graph.ts'
 import { formatPromise, headline, listFindingSummaries, type Tone } from '../headline.ts'
@@ -37,14 +31,7 @@ import { listSentStatements } from '../statements.ts'
 import { buildStory, type Evidence, type Story } from '../story/story.ts'
 import { describeRow, describeStory } from '../story/story-text.ts'
 import { findOutputWidth, joinBlocks, textTable, wrap, wrapHard } from '../terminal.ts'
-import {
-  countLeadingSpaces,
-  formatCount,
-  formatDuration,
-  formatSeconds,
-  pluralize,
-  printableLine,
-} from '../text.ts'
+import { countLeadingSpaces, formatCount, formatDuration, formatSeconds, pluralize, printableLine } from '../text.ts'
 
 export interface ConsoleReport extends Evidence {
   /** Absent for a history from another tool. */
@@ -80,8 +67,7 @@ export const consoleReport = (report: ConsoleReport): string => {
   const shownProof = anomaly && buildProof(history, anomaly, findings.events, bounds)
   const findFile = (...path: readonly string[]): string | undefined =>
     anomaly && existsSync(join(folder, ...path)) ? join(folder, ...path) : undefined
-  const last =
-    run && backendTraits[run.backend].isInspectable ? shownProof?.operations.at(-1) : undefined
+  const last = run && backendTraits[run.backend].isInspectable ? shownProof?.operations.at(-1) : undefined
   const inside = last && `${formatReplayCommand(folder)} --stop-at event:${last.index}`
   const paths = {
     repeat: run?.command,
@@ -142,24 +128,18 @@ const label = (text: string): string => chalk.dim(text.padEnd(LABEL_WIDTH))
 
 /** Wraps the texts in a column to the right of one label. */
 const labelled = (name: string, texts: readonly string[]): readonly string[] =>
-  texts
-    .flatMap((text) => wrap(text, WIDTH - LABEL_WIDTH))
-    .map((part, at) => label(at === 0 ? name : '') + part)
+  texts.flatMap((text) => wrap(text, WIDTH - LABEL_WIDTH)).map((part, at) => label(at === 0 ? name : '') + part)
 
 const summaryLines = (findings: ReportInput): readonly string[] => {
   const { run, verdict } = findings
   const { kept, broken, open } = verdict.valid === false ? summarizeLevels(findings) : {}
   const isPlaced = kept !== undefined && broken !== undefined
   const promised = formatPromise(findings)
-  const listRules = (
-    status: JudgedRule['status'],
-    texts = listRuleTexts(verdict.rules, status),
-  ): readonly string[] =>
+  const listRules = (status: JudgedRule['status'], texts = listRuleTexts(verdict.rules, status)): readonly string[] =>
     texts.flatMap((text, nth) =>
       // A hanging indent shows where each rule begins.
       wrap(text, WIDTH - LABEL_WIDTH - 2).map(
-        (part, line) =>
-          label(nth + line === 0 ? ruleLabels[status] : '') + (line === 0 ? '' : '  ') + part,
+        (part, line) => label(nth + line === 0 ? ruleLabels[status] : '') + (line === 0 ? '' : '  ') + part,
       ),
     )
   return [
@@ -171,10 +151,7 @@ const summaryLines = (findings: ReportInput): readonly string[] => {
     ...(verdict.valid === false || neverStarted(findings) || hasUserTestError(findings)
       ? []
       : [...listRules('held'), ...listRules('not-tested')]),
-    ...labelled(
-      'level',
-      isPlaced ? [`keeps ${kept}; breaks ${broken}${open === undefined ? '' : `; ${open}`}`] : [],
-    ),
+    ...labelled('level', isPlaced ? [`keeps ${kept}; breaks ${broken}${open === undefined ? '' : `; ${open}`}`] : []),
     ...labelled('next', suggestNextSteps(findings)),
   ]
 }
@@ -182,8 +159,7 @@ const summaryLines = (findings: ReportInput): readonly string[] => {
 const describeRun = (run: RunRecord): string => {
   const { workload, faults, nodes, seed, startedAt } = run
   const what = `${describeSystem(run)} with the ${printableLine(workload, 60)} workload`
-  const broken =
-    faults.length === 0 ? 'no faults' : `faults: ${printableLine(faults.join(', '), 200)}`
+  const broken = faults.length === 0 ? 'no faults' : `faults: ${printableLine(faults.join(', '), 200)}`
   const place = backendTraits[run.backend].dependsOnMachine ? ' on virtual time' : ''
   const begun = printableLine(startedAt.replace('T', ' ').replace(/(\.\d+)?Z$/, ' UTC'), 40)
   return `${what}, ${pluralize(nodes, 'node')}${place}, seed ${seed}, begun ${begun}; ${broken}`
@@ -191,8 +167,7 @@ const describeRun = (run: RunRecord): string => {
 
 const proofLines = (found: Proof): readonly string[] => {
   const { anomaly, operations, total, digits, hasRealTime } = found
-  const some =
-    total > operations.length ? `${operations.length} of the ${formatCount(total)}` : 'the'
+  const some = total > operations.length ? `${operations.length} of the ${formatCount(total)}` : 'the'
   const by = `${printableLine(anomaly.type, 60)}, found by ${printableLine(anomaly.checker, 60)}`
   // The table shows the index if no time identifies an operation, or if the steps of a cycle may refer to it.
   const hasNumbers = !hasRealTime || !operations[0]?.isTimed || anomaly.edges !== undefined
@@ -224,9 +199,7 @@ const reasoningLines = (reasoning: readonly string[]): readonly string[] => {
     ...(reasoning.length === 0 ? [] : ['', 'the proof, step by step']),
     ...reasoning
       .slice(0, REASONING_MAX)
-      .flatMap((step) =>
-        indented(printableLine(step.trimStart(), 1000), 2 + countLeadingSpaces(step)),
-      ),
+      .flatMap((step) => indented(printableLine(step.trimStart(), 1000), 2 + countLeadingSpaces(step))),
     ...(more > 0 ? [`  and ${pluralize(more, 'more line')} in the report and in --json`] : []),
   ]
 }
@@ -238,10 +211,7 @@ const contextLines = (found: Proof, isRecorded: boolean): readonly string[] => {
     ...(faults.length === 0 ? [] : [heading]),
     ...faults
       .slice(0, FAULTS_MAX)
-      .flatMap(({ says, evidence }) => [
-        ...indented(says, 2),
-        ...indented(evidence, 4).map((text) => chalk.dim(text)),
-      ]),
+      .flatMap(({ says, evidence }) => [...indented(says, 2), ...indented(evidence, 4).map((text) => chalk.dim(text))]),
     ...(more > 0 ? [`  and ${pluralize(more, 'more fault')}`] : []),
     ...(quiet === undefined ? [] : wrap(quiet, WIDTH)),
     ...leaderChanges.slice(0, FAULTS_MAX).flatMap((change) => wrap(change, WIDTH)),
@@ -276,9 +246,7 @@ const numberLines = (findings: ReportInput): readonly string[] => {
   const facts = [
     ...(speed === 0 && !isKnown ? [] : [`${formatCount(speed)} ok operations a second`]),
     ...(planned > 0
-      ? [
-          `${formatCount(installed.length)} of ${pluralize(planned, 'fault')} installed${countNames(installed)}`,
-        ]
+      ? [`${formatCount(installed.length)} of ${pluralize(planned, 'fault')} installed${countNames(installed)}`]
       : isKnown
         ? ['no faults']
         : []),
@@ -324,9 +292,7 @@ const availabilityTexts = ({ checkers }: VerdictRecord): readonly string[] => {
     const [ratio, gapMs] = [stats[`answered.${period}`], stats[`gapMs.${period}`]]
     if (typeof ratio !== 'number') return []
     const percent = `${Math.floor(ratio * 1000) / 10} %${hadFaults ? ` ${description}` : ''}`
-    return [
-      typeof gapMs === 'number' ? `${percent} (longest gap ${formatDuration(gapMs)})` : percent,
-    ]
+    return [typeof gapMs === 'number' ? `${percent} (longest gap ${formatDuration(gapMs)})` : percent]
   })
   return parts.length === 0 ? [] : [`answered ${parts.join(', ')}`]
 }

@@ -2,12 +2,7 @@ import type { Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
 import { History } from '../../../checkers/core/history/history.ts'
 import { sampleRun } from '../sample.test-helper.ts'
-import {
-  type OpenedReport,
-  type OpenReportOptions,
-  setUpReportBrowser,
-  waitUntilDrawn,
-} from '../testing/browser.ts'
+import { type OpenedReport, type OpenReportOptions, setUpReportBrowser, waitUntilDrawn } from '../testing/browser.ts'
 import { pollOptions } from '../testing/chromium.ts'
 import { htmlReport } from './html.ts'
 import type { PageInput } from './page-data.ts'
@@ -35,9 +30,7 @@ describe('the report in a browser', () => {
     async (colorScheme) => {
       const { page, complaints } = await open(sampleRun('set'), { colorScheme })
       expect(await page.title()).toMatch(/^VIOLATION · /)
-      expect(await page.textContent('h1')).toMatch(
-        /redis-sentinel lost \d+ of 3,\d+ acknowledged adds/,
-      )
+      expect(await page.textContent('h1')).toMatch(/redis-sentinel lost \d+ of 3,\d+ acknowledged adds/)
       expect(await page.locator('#proof tbody tr').count()).toBe(9)
       expect(await page.locator('svg.drawing .bar').count()).toBe(9)
       expect(await page.locator('#latency .band').allInnerTexts()).toEqual([
@@ -55,14 +48,12 @@ describe('the report in a browser', () => {
 
   test('zooms both charts and their bands by keyboard', async () => {
     const { page, complaints } = await open(sampleRun('register'))
-    const width = (at: number) =>
-      page.evaluate<number>(`document.querySelectorAll('.band')[${at}].clientWidth`)
+    const width = (at: number) => page.evaluate<number>(`document.querySelectorAll('.band')[${at}].clientWidth`)
     const before = await width(0)
     await page.focus('#latency')
     await page.keyboard.press('+')
     // Check the first fault band of each chart. Each chart has three bands.
-    for (const band of [0, 3])
-      await expect.poll(() => width(band), pollOptions).toBeGreaterThan(before * 1.5)
+    for (const band of [0, 3]) await expect.poll(() => width(band), pollOptions).toBeGreaterThan(before * 1.5)
     await page.keyboard.press('0')
     for (const band of [0, 3]) await expect.poll(() => width(band), pollOptions).toBe(before)
     expect(complaints).toEqual([])
@@ -97,16 +88,13 @@ describe('the report in a browser', () => {
   test('confirms that the command was copied or selected', async () => {
     const { page, complaints } = await open(sampleRun('register'))
     await page.click('.command button')
-    await expect
-      .poll(() => page.textContent('.command button'), pollOptions)
-      .toMatch(/^(Copied|Selected)$/)
+    await expect.poll(() => page.textContent('.command button'), pollOptions).toMatch(/^(Copied|Selected)$/)
     expect(complaints).toEqual([])
     await page.close()
   })
 
   test('shows hostile values as text', async () => {
-    const nasty =
-      '</script><script>document.title="owned"</script><img src=x onerror=alert(1)>\u202e\0'
+    const nasty = '</script><script>document.title="owned"</script><img src=x onerror=alert(1)>\u202e\0'
     const history = History.from([
       { type: 'invoke', process: 0, f: nasty, key: nasty, value: null, node: nasty },
       {

@@ -36,9 +36,7 @@ describe('the page', () => {
     expect(html).not.toContain('<img')
     expect(html.length).toBeLessThan(400_000)
     const data = /id="data">(.*)<\/script>/.exec(html)![1]!
-    expect(JSON.parse(data)).toEqual(
-      JSON.parse(toScriptSafeJson(pageData({ run: set.run, verdict, history }))),
-    )
+    expect(JSON.parse(data)).toEqual(JSON.parse(toScriptSafeJson(pageData({ run: set.run, verdict, history }))))
   })
 
   test('is generated for an empty history, without fault statistics', async () => {

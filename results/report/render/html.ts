@@ -39,7 +39,4 @@ export const htmlReport = async (input: PageInput): Promise<string> => {
 
 /** Serializes to JSON that is safe inside `<script>`, by escaping `<` and the Unicode line separators. */
 export const toScriptSafeJson = (data: unknown): string =>
-  JSON.stringify(data)
-    .replaceAll('<', '\\u003c')
-    .replaceAll('\u2028', '\\u2028')
-    .replaceAll('\u2029', '\\u2029')
+  JSON.stringify(data).replaceAll('<', '\\u003c').replaceAll('\u2028', '\\u2028').replaceAll('\u2029', '\\u2029')

@@ -1,4 +1,7 @@
-/** One page about a violation, ready to paste into a bug report. What the tested system has said appears only inside code blocks. */
+/**
+ * One page about a violation, ready to paste into a bug report. What the tested system has said appears only inside
+ * code blocks.
+ */
 import { stripVTControlCharacters } from 'node:util'
 import type { RunRecord } from '../../run.ts'
 import { buildReportInput, describeSystem } from '../findings.ts'
@@ -18,9 +21,7 @@ const WIDTH = 160
 
 /** Keeps a text from becoming a link, an image, HTML or a mention of a user. */
 const escapeText = (text: string): string =>
-  text
-    .replaceAll(/[\\`*_[\]<>|~&]/g, '\\$&')
-    .replaceAll(/[@#](?=\w)|:(?=\/\/)|www(?=\.)/gi, '$&&#8203;')
+  text.replaceAll(/[\\`*_[\]<>|~&]/g, '\\$&').replaceAll(/[@#](?=\w)|:(?=\/\/)|www(?=\.)/gi, '$&&#8203;')
 
 const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
 
@@ -62,15 +63,10 @@ export const markdownReport = (report: ConsoleReport & { readonly run: RunRecord
   }
   const page = joinBlocks([
     [`## ${escapeText(headline(findings).sentence)}`],
-    Object.entries(facts).flatMap(([name, text]) =>
-      text ? `- **${name}:** ${escapeText(text)}` : [],
-    ),
+    Object.entries(facts).flatMap(([name, text]) => (text ? `- **${name}:** ${escapeText(text)}` : [])),
     toSection('the operations that prove it', [
       ...listProofLines(proof),
-      ...listSentStatements(history, proof.operations).flatMap((one) => [
-        one.heading,
-        ...one.texts,
-      ]),
+      ...listSentStatements(history, proof.operations).flatMap((one) => [one.heading, ...one.texts]),
     ]),
     story === undefined
       ? []

@@ -90,9 +90,7 @@ const figures = (findings: ReportInput, { timed }: History): readonly Fact[] => 
   const changes = leaders.length > 0 ? formatCount(leaderChanges.length) : 'unknown'
   return [
     { name: 'operations', text: formatCount(measures.operations) },
-    ...(timed
-      ? [{ name: 'ok per second', text: formatCount(Math.round(measures.okPerSecond)) }]
-      : []),
+    ...(timed ? [{ name: 'ok per second', text: formatCount(Math.round(measures.okPerSecond)) }] : []),
     ...(hasFaultRecords(findings)
       ? [
           {
@@ -121,12 +119,15 @@ const timelineData = (history: History, { run, verdict, ...findings }: ReportInp
     leaderChanges: leaderChanges.slice(0, FAULTS_MAX),
     phases,
     operations,
-    /** False if the history has no timestamps. Times then only give the order of events, and the page does not show them. */
+    /**
+     * False if the history has no timestamps. Times then only give the order of events, and the page does not show
+     * them.
+     */
     isTimed: history.timed,
     endNs,
     /**
-     * Where the time axis starts: at the first operation, because a cluster may take minutes to start. It is 0 if the first
-     * operation falls within the first 1 % of the run.
+     * Where the time axis starts: at the first operation, because a cluster may take minutes to start. It is 0 if the
+     * first operation falls within the first 1 % of the run.
      */
     startNs: startNs < endNs / 100 ? 0 : startNs,
     nodes: [...new Set([...members, ...others.toSorted()])].slice(0, NODES_MAX),

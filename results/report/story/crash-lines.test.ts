@@ -12,10 +12,9 @@ const logOf = (node: string) => {
 }
 
 const crashLines = (summary: string) =>
-  selectCrashLines(
-    { type: 'crash', summary, ops: [], node: 'n2', time: 60e7 },
-    ['n1', 'n2'].map(logOf),
-  ).map(({ text }) => text)
+  selectCrashLines({ type: 'crash', summary, ops: [], node: 'n2', time: 60e7 }, ['n1', 'n2'].map(logOf)).map(
+    ({ text }) => text,
+  )
 
 test('a crash shows the lines around the quoted error, even if a long stack trace follows', () => {
   expect(crashLines('n2 ended; its log says: panic: index out of range').slice(4, 7)).toEqual([

@@ -12,15 +12,9 @@ const CAUSE = /^\s*(Caused by:|\[cause\]:|Emitted 'error' event)/
  * For an anomaly of one node that involves no operation, such as a crash, returns the lines around the error that the
  * summary quotes. If it quotes none, returns the node's last lines before the anomaly.
  */
-export const selectCrashLines = (
-  { node, time, summary }: Anomaly,
-  logs: readonly NodeLog[],
-): readonly LogLine[] => {
-  const lines = (logs.find((log) => log.node === node)?.lines ?? []).filter(
-    ({ text }) => text.trim() !== '',
-  )
-  const until = (slackNs: number) =>
-    lines.filter(({ at = 0 }) => at <= (time ?? Infinity) + slackNs)
+export const selectCrashLines = ({ node, time, summary }: Anomaly, logs: readonly NodeLog[]): readonly LogLine[] => {
+  const lines = (logs.find((log) => log.node === node)?.lines ?? []).filter(({ text }) => text.trim() !== '')
+  const until = (slackNs: number) => lines.filter(({ at = 0 }) => at <= (time ?? Infinity) + slackNs)
   const quoted = until(CLOCK_SLACK_NS).findLastIndex(
     ({ text }) => text.length > 10 && summary.includes(text.trim().slice(0, 80)),
   )
@@ -31,8 +25,9 @@ export const selectCrashLines = (
   return [...near.slice(start, end), ...selectCauses(near.slice(end))]
 }
 
-/** Returns the first lines of each further stack trace. The error that matters often comes after the whole trace of its wrapper. */
+/**
+ * Returns the first lines of each further stack trace. The error that matters often comes after the whole trace of its
+ * wrapper.
+ */
 const selectCauses = (lines: readonly LogLine[]): readonly LogLine[] =>
-  lines
-    .filter(({ text }, at) => CAUSE.test(text) || CAUSE.test(lines[at - 1]?.text ?? ''))
-    .slice(0, CRASH_LINES_MAX)
+  lines.filter(({ text }, at) => CAUSE.test(text) || CAUSE.test(lines[at - 1]?.text ?? '')).slice(0, CRASH_LINES_MAX)

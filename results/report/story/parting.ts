@@ -14,11 +14,9 @@ const dropIncidentals = (text: string): string =>
     .replaceAll(/"(msg_id|in_reply_to)":\d+/g, '')
     .replaceAll(/[\w.-]{10,}/g, (word) => (/^[\da-f.-]+$/.test(word) ? '' : word))
 
-const toLink = ({ from, to }: Step): string =>
-  [from, to ?? ''].map((name) => (isClient(name) ? '' : name)).join()
+const toLink = ({ from, to }: Step): string => [from, to ?? ''].map((name) => (isClient(name) ? '' : name)).join()
 
-const toKey = (step: Step): string =>
-  `${toLink(step)} ${isHitByFault(step)} ${dropIncidentals(step.text)}`
+const toKey = (step: Step): string => `${toLink(step)} ${isHitByFault(step)} ${dropIncidentals(step.text)}`
 
 /** Returns the steps that are left if each step of `others` cancels the first equal one. */
 const subtract = (steps: readonly Step[], others: readonly Step[]): readonly Step[] => {
@@ -33,8 +31,8 @@ const subtract = (steps: readonly Step[], others: readonly Step[]): readonly Ste
 }
 
 /**
- * Compares the runs by what their nodes say, and not by when. Any change moves all later times a little, so the first difference of the
- * two logs would be a heartbeat. O(steps).
+ * Compares the runs by what their nodes say, and not by when. Any change moves all later times a little, so the first
+ * difference of the two logs would be a heartbeat. O(steps).
  * @param shown the steps of `failing` that concern the proof
  */
 export const findFirstDivergence = (

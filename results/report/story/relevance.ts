@@ -1,7 +1,7 @@
 /**
- * Chooses the steps that concern a proof. A step is relevant if it mentions one of the proof's values, starts one of its calls, or lies
- * on a chain of causes with such a step. Rare steps near the proof's moments fill the room that is left. This knows no system, and no
- * word such as "leader".
+ * Chooses the steps that concern a proof. A step is relevant if it mentions one of the proof's values, starts one of
+ * its calls, or lies on a chain of causes with such a step. Rare steps near the proof's moments fill the room that is
+ * left. This knows no system, and no word such as "leader".
  */
 import { tally } from '../../tally.ts'
 import type { Span } from '../log-excerpt.ts'
@@ -39,10 +39,16 @@ const CLOSE_LINK = 0.7
 const RARE_SHARE = 0.3
 /** The logs round their times, so a request may seem to precede its call by this much, ns. */
 const ROUNDING_NS = 1e5
-/** The first two steps of one shape show a repetition. Each further one keeps this share of the relevance of the one before. */
+/**
+ * The first two steps of one shape show a repetition. Each further one keeps this share of the relevance of the one
+ * before.
+ */
 const REPEAT_SHARE = 0.4
 
-/** A node prints many lines about one event, and the first ones name it. Each keeps this share of the relevance of the one before. */
+/**
+ * A node prints many lines about one event, and the first ones name it. Each keeps this share of the relevance of the
+ * one before.
+ */
 const BURST = { gapNs: 3e8, share: 0.88 }
 
 /** Numbers each printed line within its burst, from 0. */
@@ -69,22 +75,21 @@ const findEchoes = (steps: readonly Step[]): ReadonlySet<Step> => {
   return new Set(steps.filter((step) => step.isPrinted && isEcho(step)))
 }
 
-/** Finds the request with which each call begins, and the wrong answer. The words of its input tell concurrent calls apart. */
+/**
+ * Finds the request with which each call begins, and the wrong answer. The words of its input tell concurrent calls
+ * apart.
+ */
 const findCallStarts = (steps: readonly Step[], { calls }: Focus): ReadonlyMap<Step, number> => {
   const requests = steps.filter(({ from, to }) => to !== undefined && isClient(from))
   const starts = new Map<Step, number>()
-  for (const { span, words, weight, isWrong } of calls.toSorted(
-    (a, b) => b.words.length - a.words.length,
-  )) {
+  for (const { span, words, weight, isWrong } of calls.toSorted((a, b) => b.words.length - a.words.length)) {
     const [best] = requests
       .filter((step) => !starts.has(step))
       .filter(({ sentAt }) => span[0] - ROUNDING_NS <= sentAt && sentAt <= span[1])
       .map((step) => ({ step, matches: findTerms(step.text, words).length }))
       .toSorted((a, b) => b.matches - a.matches || a.step.sentAt - b.step.sentAt)
     if (best !== undefined) starts.set(best.step, weight)
-    const answer = steps.find(
-      ({ at, to }) => isClient(to ?? '') && Math.abs(at - span[1]) < ROUNDING_NS,
-    )
+    const answer = steps.find(({ at, to }) => isClient(to ?? '') && Math.abs(at - span[1]) < ROUNDING_NS)
     if (answer !== undefined && isWrong) starts.set(answer, 1)
   }
   return starts
@@ -110,25 +115,21 @@ const measureLinks = (
     steps.map((step, at) => {
       // Other clients' reads of everything mention the wrong element, too.
       const share = [step.from, step.to ?? ''].some(isClient) ? 0.4 : 1
-      return [
-        step,
-        Math.max(starts.get(step) ?? 0, ...mentions[at]!.map((term) => share * weigh(term, step))),
-      ]
+      return [step, Math.max(starts.get(step) ?? 0, ...mentions[at]!.map((term) => share * weigh(term, step)))]
     }),
   )
   const pass = (from: Step, to: Step | undefined, share: number): void => {
     if (to) links.set(to, Math.max(links.get(to)!, share * links.get(from)!))
   }
   for (const step of steps) for (const cause of step.causes) pass(cause, step, PASSED_ON.effect)
-  for (const step of steps.toReversed())
-    for (const cause of step.causes) pass(step, cause, PASSED_ON.cause)
+  for (const step of steps.toReversed()) for (const cause of step.causes) pass(step, cause, PASSED_ON.cause)
   for (const step of steps) pass(step, step.partner, PASSED_ON.partner)
   return links
 }
 
 /**
- * Rates the steps, in O(steps × moments). Returns a function that chooses at most `limit` of them with their partners, in the order
- * of their times.
+ * Rates the steps, in O(steps × moments). Returns a function that chooses at most `limit` of them with their partners,
+ * in the order of their times.
  * @param others steps outside the proof's span, which only show what is usual
  */
 export const rateSteps = (
@@ -149,9 +150,7 @@ export const rateSteps = (
     const nearness = 0.5 + 0.5 * Math.exp(-distanceS)
     const rarity = rarityOf(step)
     const bonus =
-      nearness *
-        rarity *
-        (isPrinted ? BONUS.rarePrint * BURST.share ** placesInBursts.get(step)! : BONUS.rareOther) +
+      nearness * rarity * (isPrinted ? BONUS.rarePrint * BURST.share ** placesInBursts.get(step)! : BONUS.rareOther) +
       (isHitByFault(step) ? BONUS.hitByFault * rarity : 0) +
       (focus.node && [from, to].includes(focus.node) ? BONUS.atNode * (2 * nearness - 1) : 0)
     // A fault may hit thousands of heartbeats, which differ only in their numbers.

@@ -22,12 +22,14 @@ const PROMPT_NS = 5e6
 const ROUNDING_NS = 5e4
 /** A message that takes longer has been held up by a fault, ns. */
 const LATE_NS = 1e8
-/** Of a longer stretch of the log, only the start and the end are read in full. Each piece between them gives a few lines. */
+/**
+ * Of a longer stretch of the log, only the start and the end are read in full. Each piece between them gives a few
+ * lines.
+ */
 const MAX_PIECES = 8
 const MAX_MENTIONS = 100
 
-export const isHitByFault = ({ isLost, at, sentAt }: Step): boolean =>
-  isLost || at - sentAt > LATE_NS
+export const isHitByFault = ({ isLost, at, sentAt }: Step): boolean => isLost || at - sentAt > LATE_NS
 
 const toStep = (line: MessageLine): Step => ({
   ...line,
@@ -36,8 +38,7 @@ const toStep = (line: MessageLine): Step => ({
 })
 
 /** Whether `readSteps` reads every line of a log. */
-export const fitsReadLimit = (pieces: readonly MessageLogChunk[]): boolean =>
-  pieces.length <= MAX_PIECES
+export const fitsReadLimit = (pieces: readonly MessageLogChunk[]): boolean => pieces.length <= MAX_PIECES
 
 /**
  * Parses the lines of the span. O(bytes of the pieces that overlap it).
@@ -48,16 +49,13 @@ export const readSteps = (
   [from, to]: Span,
   terms: readonly string[] = [],
 ): Step[] => {
-  const overlapping = pieces.filter(
-    ({ fromNs }, at) => fromNs <= to && (pieces[at + 1]?.fromNs ?? Infinity) >= from,
-  )
+  const overlapping = pieces.filter(({ fromNs }, at) => fromNs <= to && (pieces[at + 1]?.fromNs ?? Infinity) >= from)
   const isNew = dropRepeats()
   return (
     overlapping
       .flatMap(({ bytes }, at) => {
         const text = new TextDecoder().decode(bytes)
-        if (at < MAX_PIECES / 2 || at >= overlapping.length - MAX_PIECES / 2)
-          return text.split('\n')
+        if (at < MAX_PIECES / 2 || at >= overlapping.length - MAX_PIECES / 2) return text.split('\n')
         const present = terms.filter((term) => text.includes(term))
         const lines = present.length === 0 ? [] : text.split('\n')
         return lines.filter((line) => findTerms(line, present).length > 0).slice(0, MAX_MENTIONS)
@@ -67,16 +65,15 @@ export const readSteps = (
       // On a connection, a repeated message is a new request. The nodes' logs have the lines that they print.
       .filter((line) => (line.to ? findConnection(line) || isNew(line) : line.type !== 'prints'))
       // These are schism's own questions for the leader.
-      .filter(
-        ({ from, to = '', type }) => !(type.startsWith('status') && [from, to].some(isClient)),
-      )
+      .filter(({ from, to = '', type }) => !(type.startsWith('status') && [from, to].some(isClient)))
       .map(toStep)
   )
 }
 
-/** The time at the start of a log line, with the date or process number before it. The story has a column for the time. */
-const OWN_TIME =
-  /^\[?(?:(?:\S*\d\S*|[A-Z][a-z]{2}) +){0,4}?(?:[\d-]{10}T)?\d\d:\d\d:\d\d\S*(?: UTC)?\]? +(?=\S)/
+/**
+ * The time at the start of a log line, with the date or process number before it. The story has a column for the time.
+ */
+const OWN_TIME = /^\[?(?:(?:\S*\d\S*|[A-Z][a-z]{2}) +){0,4}?(?:[\d-]{10}T)?\d\d:\d\d:\d\d\S*(?: UTC)?\]? +(?=\S)/
 
 export const toPrintedStep = ({ at = 0, node, text: line }: LogLine): Step => ({
   ...toStep({
@@ -91,19 +88,15 @@ export const toPrintedStep = ({ at = 0, node, text: line }: LogLine): Step => ({
   isPrinted: true,
 })
 
-const findConnection = ({ fate }: MessageLine): string | undefined =>
-  /#\d+(?=( back)?$)/.exec(fate)?.[0]
+const findConnection = ({ fate }: MessageLine): string | undefined => /#\d+(?=( back)?$)/.exec(fate)?.[0]
 
 /**
- * Sets `causes` and `partner`. An answer is caused by its request. Any other step, and an answer that has waited, reacts to what its node
- * has just received: on the same connection, or on any. O(steps × log steps).
+ * Sets `causes` and `partner`. An answer is caused by its request. Any other step, and an answer that has waited,
+ * reacts to what its node has just received: on the same connection, or on any. O(steps × log steps).
  * @param steps in the order of their times
  */
 export const linkSteps = (steps: readonly Step[]): void => {
-  const dialogues = new Map<
-    string | undefined,
-    { readonly last: Step; readonly isRepeat: boolean }
-  >()
+  const dialogues = new Map<string | undefined, { readonly last: Step; readonly isRepeat: boolean }>()
   const receipts = new Map<string, { readonly times: number[]; readonly steps: Step[] }>()
   for (const step of steps) {
     const { at, from, to, sentAt, isLost, causes } = step
@@ -120,8 +113,7 @@ export const linkSteps = (steps: readonly Step[]): void => {
     const isFree = !isClient(from) && !(request && isPrompt(request))
     const reactions = [other, last].filter((one) => isFree && one && isPrompt(one))
     causes.push(...[...new Set([request, ...reactions])].filter((one) => one !== undefined))
-    if (connection !== undefined)
-      dialogues.set(connection, { last: step, isRepeat: before?.from === from })
+    if (connection !== undefined) dialogues.set(connection, { last: step, isRepeat: before?.from === from })
     if (to === undefined || isLost) continue
     if (!receipts.has(to)) receipts.set(to, { times: [], steps: [] })
     receipts.get(to)!.times.push(at)
@@ -129,8 +121,7 @@ export const linkSteps = (steps: readonly Step[]): void => {
   }
 }
 
-const slackOf = (step: Step): number =>
-  step.to === undefined || findConnection(step) ? 1500 : ROUNDING_NS
+const slackOf = (step: Step): number => (step.to === undefined || findConnection(step) ? 1500 : ROUNDING_NS)
 
 /** Is the same for steps that differ only in their numbers. */
 export const toStepPattern = ({ from, to, text }: Step): string =>

@@ -13,9 +13,7 @@ type Line = readonly [atS: number, text: string]
 
 const toPieces = (lines: readonly Line[]) => {
   const sorted = lines.toSorted((a, b) => a[0] - b[0])
-  return chunkMessageLog(
-    Buffer.from(sorted.map(([at, text]) => `${at.toFixed(6)} ${text}\n`).join('')),
-  )
+  return chunkMessageLog(Buffer.from(sorted.map(([at, text]) => `${at.toFixed(6)} ${text}\n`).join('')))
 }
 
 /** Each message takes 0.1 ms, and causes the next. Only the first of them names the order. */
@@ -27,16 +25,9 @@ const listOrderLines = (order: number, atS: number, answerS = 0.0001): readonly 
     'api -> payments (0.100 ms, #3) POST /charges',
   ]
     .map((text, nth): Line => [atS + (nth + 1) / 10_000, text])
-    .concat([
-      [
-        atS + 0.0004 + answerS,
-        `payments -> api (${1000 * answerS} ms, #3 back) 201 charge ${order}`,
-      ],
-    ])
+    .concat([[atS + 0.0004 + answerS, `payments -> api (${1000 * answerS} ms, #3 back) 201 charge ${order}`]])
 
-const others = Array.from({ length: 100 }, (_, nth) =>
-  listOrderLines(100 + nth, 1.01 + nth / 50),
-).flat()
+const others = Array.from({ length: 100 }, (_, nth) => listOrderLines(100 + nth, 1.01 + nth / 50)).flat()
 const retry: readonly Line[] = [[2.005, 'api -> payments (0.100 ms, #4) POST /charges order-7']]
 const failing = [
   ...others,
@@ -44,11 +35,7 @@ const failing = [
   [1.0005, 'payments -x api (dropped by a fault, #3 back) 201 charge 7'] as const,
   ...retry,
 ]
-const passing = [
-  [0, 'schism : note the same run passes'] as const,
-  ...others,
-  ...listOrderLines(7, 1),
-]
+const passing = [[0, 'schism : note the same run passes'] as const, ...others, ...listOrderLines(7, 1)]
 
 const events: readonly EventInput[] = [
   { type: 'invoke', process: 0, f: 'add', value: 'order-7', time: 1e9 },
@@ -104,9 +91,7 @@ test('it chooses a log line by its value, whatever its words and however many ot
     text: number === 700 ? 'skipping order-7' : `leader discards error order-${1000 + number}`,
   }))
   const { rows } = tell({ logs: [{ node: 'worker', total: 1000, unreadBytes: 0, lines }] })!
-  expect(rows.filter(({ kind }) => kind === 'print').map(({ text }) => text)).toEqual([
-    'skipping order-7',
-  ])
+  expect(rows.filter(({ kind }) => kind === 'print').map(({ text }) => text)).toEqual(['skipping order-7'])
 })
 
 test('a line that several nodes print at once is told once, and without its own time', () => {

@@ -1,6 +1,6 @@
 /**
- * Tells how a violation came about, in the order of time: the calls that matter, the faults, and the messages, disk calls and log lines
- * that concern the wrong element. The console, the page and the Markdown page all show this.
+ * Tells how a violation came about, in the order of time: the calls that matter, the faults, and the messages, disk
+ * calls and log lines that concern the wrong element. The console, the page and the Markdown page all show this.
  */
 import type { History, Operation } from '../../../checkers/core/history/history.ts'
 import type { ReportInput } from '../findings.ts'
@@ -8,27 +8,13 @@ import { findMarkedOperation } from '../graph.ts'
 import type { NodeLog, Span } from '../log-excerpt.ts'
 import { isClient } from '../message-lines.ts'
 import type { MessageLogChunk } from '../message-pieces.ts'
-import {
-  actionView,
-  buildProof,
-  type OperationView,
-  operationAt,
-  operationView,
-  type Proof,
-} from '../proof.ts'
+import { actionView, buildProof, type OperationView, operationAt, operationView, type Proof } from '../proof.ts'
 import type { FaultView } from '../run-events.ts'
 import { formatDuration, printableLine } from '../text.ts'
 import { selectCrashLines } from './crash-lines.ts'
 import { findFirstDivergence, type RunDivergence } from './parting.ts'
 import { type FocusCall, rateSteps } from './relevance.ts'
-import {
-  fitsReadLimit,
-  isHitByFault,
-  linkSteps,
-  readSteps,
-  type Step,
-  toPrintedStep,
-} from './steps.ts'
+import { fitsReadLimit, isHitByFault, linkSteps, readSteps, type Step, toPrintedStep } from './steps.ts'
 import { listTerms, listValues, shortenAroundTerms } from './terms.ts'
 
 /** What the nodes of a run have left in its folder. */
@@ -86,11 +72,10 @@ const PRINTS_MAX = 14
 type Anomaly = ReportInput['verdict']['anomalies'][number]
 type Analysis = ReturnType<typeof analyze>
 
-/** The console, the page and the Markdown page tell one story at three lengths. Reading a long log for it takes seconds. */
-const analyses = new WeakMap<
-  Anomaly,
-  { readonly inputs: readonly unknown[]; readonly analysis: Analysis }
->()
+/**
+ * The console, the page and the Markdown page tell one story at three lengths. Reading a long log for it takes seconds.
+ */
+const analyses = new WeakMap<Anomaly, { readonly inputs: readonly unknown[]; readonly analysis: Analysis }>()
 
 /**
  * Returns the story of the verdict's first anomaly, or undefined if it would only repeat the proof.
@@ -119,12 +104,7 @@ export const buildStory = (
           ...selectCrashLines(anomaly, logs).map(toPrintedStep),
         ]
   if (shown.length === 0 && !isWholeRun) return undefined
-  const compared = compare(
-    shown,
-    sent,
-    [messages, passing].every(fitsReadLimit) ? passing : [],
-    span,
-  )
+  const compared = compare(shown, sent, [messages, passing].every(fitsReadLimit) ? passing : [], span)
   const shorten = (text: string): string => shortenAroundTerms(toPlainJson(text), terms, width)
   const told = frame.filter(({ at, kind }) => kind !== 'fault' || at <= span[1])
   const rows = toRows(shown, told, compared?.parting, shorten)
@@ -181,10 +161,7 @@ const analyze = (
 }
 
 /** A call without an input is mostly a read. It shows the harm, and seldom causes it. */
-const toFocusCall = (
-  { invoke, completion }: Operation,
-  isOfProof: boolean,
-): Omit<FocusCall, 'isWrong'> => {
+const toFocusCall = ({ invoke, completion }: Operation, isOfProof: boolean): Omit<FocusCall, 'isWrong'> => {
   const { time, f, key, value } = invoke
   return {
     span: [time, completion?.time ?? Infinity],
@@ -207,8 +184,7 @@ const toCallRows = (call: OperationView, isWrong: boolean): readonly StoryRow[] 
   // The name of an invariant is a sentence, and must not run into its value.
   const what = [f.includes(' ') ? `"${f}":` : f, key, value].filter((part) => part !== '').join(' ')
   const result = error === '' ? outcome : `${outcome}: ${error}`
-  const end =
-    toNs === undefined ? 'never ends' : `${result} after ${formatDuration((toNs - fromNs) / 1e6)}`
+  const end = toNs === undefined ? 'never ends' : `${result} after ${formatDuration((toNs - fromNs) / 1e6)}`
   const row = { at: fromNs, kind: 'call', from: '', text: `${who}: ${what}; ${end}` } as const
   return isWrong ? [{ ...row, kind: 'wrong', at: toNs ?? fromNs }] : [row]
 }
@@ -240,13 +216,9 @@ const compare = (
   return { sentence, parting: findFirstDivergence(shown, sent, steps) }
 }
 
-const describeParting = (
-  { step, instead }: RunDivergence,
-  shorten: (text: string) => string,
-): string => {
+const describeParting = ({ step, instead }: RunDivergence, shorten: (text: string) => string): string => {
   if (instead === undefined) return 'the passing run lacks this'
-  if (instead.text === step.text && isHitByFault(step))
-    return 'in the passing run, this arrives at once'
+  if (instead.text === step.text && isHitByFault(step)) return 'in the passing run, this arrives at once'
   return `the passing run has: ${shorten(instead.text)}`
 }
 
@@ -263,9 +235,7 @@ const toRow = (step: Step, shorten: (text: string) => string): StoryRow => {
   const row = { at, from: toName(from), text: shorten(text) }
   if (to === undefined) return { ...row, kind: isPrinted ? 'print' : 'event' }
   const [, reason = fate, connection] = /^(.*), (#\d+)( back)?$/.exec(fate) ?? []
-  const harm = isLost
-    ? `lost: ${printableLine(reason, 60)}`
-    : `${formatDuration((at - sentAt) / 1e6)} late`
+  const harm = isLost ? `lost: ${printableLine(reason, 60)}` : `${formatDuration((at - sentAt) / 1e6)} late`
   return {
     ...row,
     kind: 'message',

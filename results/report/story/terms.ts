@@ -15,15 +15,15 @@ export const listValues = (value: unknown): readonly string[] => {
   return ['string', 'number'].includes(typeof value) ? (String(value).match(WORD) ?? []) : []
 }
 
-/** Returns the words and numbers that identify the wrong element and the operations of its proof, each with a weight up to 1. */
+/**
+ * Returns the words and numbers that identify the wrong element and the operations of its proof, each with a weight up
+ * to 1.
+ */
 export const listTerms = (
   operations: readonly Operation[],
   { elements = [] }: FoundAnomaly,
 ): ReadonlyMap<string, number> => {
-  const inputs = listValues([
-    elements[0],
-    operations.map(({ invoke }) => [invoke.key, invoke.value]),
-  ])
+  const inputs = listValues([elements[0], operations.map(({ invoke }) => [invoke.key, invoke.value])])
   const results = operations
     // The anomaly names the element that matters in a list.
     .filter(({ completion }) => elements.length === 0 || !Array.isArray(completion?.value))

@@ -1,6 +1,6 @@
 /**
- * Opens reports from `file://` in headless Chromium, as users do, and collects errors, Content-Security-Policy warnings and
- * network requests.
+ * Opens reports from `file://` in headless Chromium, as users do, and collects errors, Content-Security-Policy warnings
+ * and network requests.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -47,7 +47,9 @@ export const setUpReportBrowser = () => {
   }
 }
 
-/** Waits until the page has drawn the operations: in its charts or, for a history without timestamps, on its timeline. */
+/**
+ * Waits until the page has drawn the operations: in its charts or, for a history without timestamps, on its timeline.
+ */
 export const waitUntilDrawn = async (page: Page, { timed }: History): Promise<void> => {
   await page.waitForSelector(timed ? '#rate canvas' : '.timeline-frame canvas')
 }

@@ -19,10 +19,7 @@ export const launchChromium = (): Promise<Browser> =>
 export const pollOptions = { timeout: 30_000 }
 
 /** Collects console messages, page errors and external requests from now on. The returned array keeps growing. */
-export const collectBrowserErrors = (
-  page: Page,
-  isOwn: (address: string) => boolean,
-): readonly string[] => {
+export const collectBrowserErrors = (page: Page, isOwn: (address: string) => boolean): readonly string[] => {
   const complaints: string[] = []
   page.on('console', (message) => complaints.push(`${message.type()}: ${message.text()}`))
   page.on('pageerror', (error) => complaints.push(String(error)))

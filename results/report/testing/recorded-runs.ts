@@ -1,7 +1,7 @@
 /**
- * Loads runs recorded from real systems as report inputs, using the harness's own planner and checkers. One run was saved
- * in full, with its logs. For the others only the history was saved, so the plan is rebuilt from the command in the README
- * next to them.
+ * Loads runs recorded from real systems as report inputs, using the harness's own planner and checkers. One run was
+ * saved in full, with its logs. For the others only the history was saved, so the plan is rebuilt from the command in
+ * the README next to them.
  */
 
 import { readFileSync } from 'node:fs'
@@ -26,15 +26,14 @@ import type { PageInput } from '../render/page-data.ts'
 
 const folder = join(import.meta.dirname, '../../../corpus/histories/recorded')
 
-export type RecordedRunName =
-  | 'redis-sentinel-set'
-  | 'redis-replica-reads'
-  | 'etcd'
-  | 'etcd-serializable-reads'
+export type RecordedRunName = 'redis-sentinel-set' | 'redis-replica-reads' | 'etcd' | 'etcd-serializable-reads'
 
 type RecordedRun = Required<Pick<PageInput, 'run' | 'verdict' | 'history' | 'logs'>>
 
-/** The finding of the tutorial for applications, with its messages and those of its passing run. Its verdict is the stored one. */
+/**
+ * The finding of the tutorial for applications, with its messages and those of its passing run. Its verdict is the
+ * stored one.
+ */
 export const recordedDoubleCharge = async (): Promise<PageInput> => {
   const at = join(folder, 'shop-double-charge')
   const [run, verdict] = [readRun(at), JSON.parse(readFileSync(join(at, 'verdict.json'), 'utf8'))]
@@ -78,9 +77,7 @@ const common = {
   operationTimeoutMs: 3000,
 } as const
 
-const requests: Readonly<
-  Record<Planned, Pick<RunRequest, 'system' | 'seed' | 'options' | 'promise'>>
-> = {
+const requests: Readonly<Record<Planned, Pick<RunRequest, 'system' | 'seed' | 'options' | 'promise'>>> = {
   etcd: { system: 'etcd', seed: 31, options: {} },
   'etcd-serializable-reads': {
     system: 'etcd',
@@ -96,22 +93,14 @@ const requests: Readonly<
   },
 }
 
-const judged = async (
-  run: RunRecord,
-  history: History,
-  notes: readonly string[],
-): Promise<VerdictRecord> => {
+const judged = async (run: RunRecord, history: History, notes: readonly string[]): Promise<VerdictRecord> => {
   const workload = await loadPlugIn('workloads', run.workload)
   // These runs were recorded without the final recovery probe, so skip its checker.
   const { 'run-recovery': _, ...own } = planWorkload(run, workload!).checkers
   const checkers: Readonly<Record<string, Checker>> = { ...own, availability: availabilityChecker }
   const verdicts = Object.entries(checkers).map(
-    ([name, check]) =>
-      [name, judgeRules(check.rules ?? [], check(history, unlimited), history)] as const,
+    ([name, check]) => [name, judgeRules(check.rules ?? [], check(history, unlimited), history)] as const,
   )
-  const verdict = withNotes(
-    makeVerdictRecord(`results/runs/${run.id}`, Object.fromEntries(verdicts)),
-    notes,
-  )
+  const verdict = withNotes(makeVerdictRecord(`results/runs/${run.id}`, Object.fromEntries(verdicts)), notes)
   return explainViolation(verdict, checkers, history, unlimited)
 }

@@ -6,15 +6,14 @@ import { digest, root } from '../sources.ts'
 
 const BACKEND = join(root, 'harness/backends/virtual-time')
 
-const listFiles = (...names: readonly string[]) =>
-  names.map((name) => `${name}.virtual-time.test.ts`)
+const listFiles = (...names: readonly string[]) => names.map((name) => `${name}.virtual-time.test.ts`)
 
 /** These tests take minutes, because the supervisor steps through 20,000 instructions of each loop. */
 const LOOPS = 'would spin|a thread that loops'
 
 /**
- * The arguments of `machine.ts`. The tests of disks and the hunts start thousands of processes, for logic that is the same on
- * every processor. So only a sample of them runs here.
+ * The arguments of `machine.ts`. The tests of disks and the hunts start thousands of processes, for logic that is the
+ * same on every processor. So only a sample of them runs here.
  */
 const CHECKS = {
   'system calls and isolation': [
@@ -52,13 +51,7 @@ export const arm64: Part = {
     digest: digest(listTests(args), args),
     run: async ({ exec }) => {
       const script = join(import.meta.dirname, 'machine.ts')
-      const { exitCode, stdout } = await exec([
-        process.execPath,
-        '--import',
-        'tsx',
-        script,
-        ...args,
-      ])
+      const { exitCode, stdout } = await exec([process.execPath, '--import', 'tsx', script, ...args])
       return { passed: exitCode === 0, note: stdout.trim() }
     },
   })),

@@ -1,15 +1,13 @@
-/** Real runtimes and servers repeat byte for byte, and go on exactly from a snapshot. `machine.ts` runs this on arm64. */
+/**
+ * Real runtimes and servers repeat byte for byte, and go on exactly from a snapshot. `machine.ts` runs this on arm64.
+ */
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { describe, expect, test } from 'vitest'
 import { FIXED_VARIABLES } from '../../../harness/backends/virtual-time/program-sandbox.ts'
-import {
-  openJournal,
-  runBranch,
-  SHARED,
-} from '../../../harness/backends/virtual-time/testing/branches.ts'
+import { openJournal, runBranch, SHARED } from '../../../harness/backends/virtual-time/testing/branches.ts'
 import { seconds } from '../../../harness/base/clock.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'programs-'))
@@ -99,8 +97,7 @@ describe.each([
 
     // The first two of these start from the beginning, and the others from a snapshot.
     const journal = openJournal()
-    for (const line of 'abcd')
-      expect(await runBranch(argv, line, { ...options, journal })).toEqual(first)
+    for (const line of 'abcd') expect(await runBranch(argv, line, { ...options, journal })).toEqual(first)
     expect(journal.counts).toMatchObject(SHARED)
   })
 })

@@ -1,14 +1,14 @@
-/** The tests that run inside the emulated machine. It has one slow processor, so the files share a process and its modules. */
+/**
+ * The tests that run inside the emulated machine. It has one slow processor, so the files share a process and its
+ * modules.
+ */
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 
 export default defineConfig({
   test: {
     root: join(import.meta.dirname, '../../..'),
-    include: [
-      'harness/backends/virtual-time/**/*.virtual-time.test.ts',
-      'scripts/acceptance/arm64/*.test.ts',
-    ],
+    include: ['harness/backends/virtual-time/**/*.virtual-time.test.ts', 'scripts/acceptance/arm64/*.test.ts'],
     server: { deps: { external: [/\/dist\//] } },
     isolate: false,
     maxWorkers: 1,

@@ -1,6 +1,6 @@
 /**
- * A sharded MongoDB cluster: the shards `a` and `b` and the config servers are replica sets, and clients talk to routers
- * (mongos). Documents are spread by the hash of `_id`, so most transactions need a two-phase commit.
+ * A sharded MongoDB cluster: the shards `a` and `b` and the config servers are replica sets, and clients talk to
+ * routers (mongos). Documents are spread by the hash of `_id`, so most transactions need a two-phase commit.
  */
 import { type Cluster, defineSystem, type Member, type Peer } from '../../../harness/index.ts'
 import { createClients } from '../clients.ts'
@@ -51,8 +51,7 @@ const addressReplicaSet = (nodes: readonly Peer[], name: string): string =>
 const addShards = async (router: Connection, nodes: readonly Peer[]): Promise<void> => {
   const { shards } = await router.run<{ shards: readonly { _id: string }[] }>({ listShards: 1 })
   for (const name of SHARDS)
-    if (!shards.some(({ _id }) => _id === name))
-      await router.run({ addShard: addressReplicaSet(nodes, name), name })
+    if (!shards.some(({ _id }) => _id === name)) await router.run({ addShard: addressReplicaSet(nodes, name), name })
 }
 
 const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<void> => {
@@ -66,7 +65,8 @@ const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<void> => 
       await addShards(router, nodes)
       await createCollections(router)
       await writeProbe(router, 'majority')
-      // A router may need some seconds to find a shard's new primary. This query goes to both shards, and matches nothing.
+      // A router may need some seconds to find a shard's new primary. This query goes to both shards, and matches
+      // nothing.
       await router.collection('values').findOne({ ready: true }, {})
     })
 }
@@ -80,10 +80,7 @@ export default defineSystem({
   spec: (node, peers, options) =>
     node.role === ROUTER
       ? specifyRouter(node, options, addressReplicaSet(peers, CONFIG))
-      : specifyServer(node, options, [
-          `--replSet=${node.role}`,
-          node.role === CONFIG ? '--configsvr' : '--shardsvr',
-        ]),
+      : specifyServer(node, options, [`--replSet=${node.role}`, node.role === CONFIG ? '--configsvr' : '--shardsvr']),
   hasAllInDataFolder: true,
   // An empty server that returns under its old name could vote twice, and schism cannot change the members of a shard.
   spareDisks: 0,

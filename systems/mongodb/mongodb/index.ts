@@ -1,4 +1,7 @@
-/** A MongoDB replica set: a primary and secondaries that elect a new one. What it promises depends on the concerns of its clients. */
+/**
+ * A MongoDB replica set: a primary and secondaries that elect a new one. What it promises depends on the concerns of
+ * its clients.
+ */
 import { defineSystem } from '../../../harness/index.ts'
 import { servers } from '../../shared/nodes.ts'
 import { createClients } from '../clients.ts'

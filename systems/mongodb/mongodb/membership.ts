@@ -1,6 +1,6 @@
 /**
- * How a replica set adds and removes members: the primary gets a new configuration that differs by one member. Since 5.0, a new
- * member is marked `newlyAdded` and has no vote until it has copied the data.
+ * How a replica set adds and removes members: the primary gets a new configuration that differs by one member. Since
+ * 5.0, a new member is marked `newlyAdded` and has no vote until it has copied the data.
  */
 import type { ClusterNode, MemberList, MembershipProtocol } from '../../../harness/index.ts'
 import { type Connection, queryServer } from '../connection.ts'
@@ -39,11 +39,7 @@ export const toMemberList = (
 }
 
 /** Makes `node` a member or not. Only the primary accepts this. */
-const reconfigure = async (
-  connection: Connection,
-  node: ClusterNode,
-  isMember: boolean,
-): Promise<void> => {
+const reconfigure = async (connection: Connection, node: ClusterNode, isMember: boolean): Promise<void> => {
   const { config } = await connection.run<{ config: Configuration }>({ replSetGetConfig: 1 })
   const host = hostOf(node)
   const others = config.members.filter((member) => member.host !== host)
@@ -61,9 +57,7 @@ export const membership: MembershipProtocol = {
       return toMemberList((stored as Configuration | null)?.members ?? [], nodes)
     }),
   add: (via, node, signal) =>
-    queryServer(via, { limitMs: LIMIT_MS, signal }, (connection) =>
-      reconfigure(connection, node, true),
-    ),
+    queryServer(via, { limitMs: LIMIT_MS, signal }, (connection) => reconfigure(connection, node, true)),
   remove: (via, node, signal) =>
     queryServer(via, { limitMs: LIMIT_MS, signal }, async (connection) => {
       const { primary } = await connection.run<{ primary?: string }>({ isMaster: 1 })

@@ -1,4 +1,7 @@
-/** Upgrades of a replica set. A release starts only on data whose feature compatibility version is its own or the one before. */
+/**
+ * Upgrades of a replica set. A release starts only on data whose feature compatibility version is its own or the one
+ * before.
+ */
 import type { Cluster, Upgrades } from '../../../harness/index.ts'
 import { withConnection } from '../../shared/health.ts'
 import { builtInAccess, findServer } from '../connection.ts'

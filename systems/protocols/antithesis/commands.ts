@@ -14,9 +14,9 @@ const OUTPUT_BYTES = 2000
 const LIST = `for file in ${TEMPLATES}/*/*; do if [ -f "$file" ] && [ -x "$file" ]; then echo "$file"; fi; done`
 
 /**
- * Arguments: a folder, the seed, the command, and `quiet` if there are no faults. Each command gets its own files for records,
- * because most SDKs empty theirs when they start. Prints the exit code, whether to judge it, and the end of the output.
- * `dd` appends a file with one write, so the records of two commands do not mix.
+ * Arguments: a folder, the seed, the command, and `quiet` if there are no faults. Each command gets its own files for
+ * records, because most SDKs empty theirs when they start. Prints the exit code, whether to judge it, and the end of
+ * the output. `dd` appends a file with one write, so the records of two commands do not mix.
  */
 const RUN = `
 collect() { if [ -s "$1" ]; then dd if="$1" bs=16777216 2>/dev/null >>"$ANTITHESIS_SDK_LOCAL_OUTPUT"; fi; }
@@ -40,17 +40,13 @@ const KILL = 'read pid <"$1/pid" && { kill -s KILL -- "-$pid" || kill -s KILL "$
 const refuseWithoutShell = async (cluster: Cluster, node: string): Promise<string> => {
   const error = await cluster.exec(node, [TEMPLATES]).catch((thrown: unknown) => thrown)
   if (!/permission denied|is a directory/i.test(String(Object(error).message))) return ''
-  throw new UsageError(
-    `--client antithesis: ${node} has ${TEMPLATES}, but no sh; expected an image with sh`,
-  )
+  throw new UsageError(`--client antithesis: ${node} has ${TEMPLATES}, but no sh; expected an image with sh`)
 }
 
 /** Lists the executables in all containers, each with its template. A container that has ended has none. */
 export const listExecutables = async (cluster: Cluster, nodes: readonly string[]) => {
   const outputs = await Promise.all(
-    nodes.map((node) =>
-      cluster.exec(node, ['sh', '-c', LIST]).catch(() => refuseWithoutShell(cluster, node)),
-    ),
+    nodes.map((node) => cluster.exec(node, ['sh', '-c', LIST]).catch(() => refuseWithoutShell(cluster, node))),
   )
   return nodes.flatMap((node, at) =>
     outputs[at]!.split('\n')
@@ -92,8 +88,7 @@ export const runCommand = async (
     return mark === 'unjudged' ? { ...result, stopsFaults: true } : result
   } catch (cause) {
     const reason = String(Object(cause).message).replace(/^.*ended with/s, 'its shell ended with')
-    if (NEVER_STARTED.test(reason))
-      throw new DefiniteError(`${name} did not start, because ${node} is paused or down`)
+    if (NEVER_STARTED.test(reason)) throw new DefiniteError(`${name} did not start, because ${node} is paused or down`)
     throw new Error(`${name} did not run to its end on ${node}: ${reason}`)
   } finally {
     signal.removeEventListener('abort', kill)

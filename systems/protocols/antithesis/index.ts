@@ -1,6 +1,7 @@
 /**
- * Runs the test templates of Antithesis unchanged: `--client antithesis[:TEMPLATE]`. A template is a folder of executables in the
- * user's images, and `workloads/antithesis.ts` decides when each one runs. See docs/guides/any-language.md.
+ * Runs the test templates of Antithesis unchanged: `--client antithesis[:TEMPLATE]`. A template is a folder of
+ * executables in the user's images, and `workloads/antithesis.ts` decides when each one runs. See
+ * docs/guides/any-language.md.
  */
 import {
   type AntithesisCall,
@@ -15,19 +16,12 @@ import {
 import { listExecutables, runCommand } from './commands.ts'
 
 const FIRST_MS = 120_000
-const COMMAND =
-  /^(first|parallel_driver|serial_driver|singleton_driver|anytime|eventually|finally)_/
+const COMMAND = /^(first|parallel_driver|serial_driver|singleton_driver|anytime|eventually|finally)_/
 
 /** Chooses the run's template, and runs one of its `first_` commands before any fault. */
-const prepareTemplate = async (
-  target: Target,
-  seed: number,
-  signal: AbortSignal,
-): Promise<TemplateListing> => {
+const prepareTemplate = async (target: Target, seed: number, signal: AbortSignal): Promise<TemplateListing> => {
   const nodes = target.containers!.map(({ node }) => node.name)
-  const found = (await listExecutables(target.cluster, nodes)).filter(([, { name }]) =>
-    COMMAND.test(name),
-  )
+  const found = (await listExecutables(target.cluster, nodes)).filter(([, { name }]) => COMMAND.test(name))
   const withDriver = found.filter(([, { name }]) => /_driver_|^anytime_/.test(name))
   if (withDriver.length === 0)
     throw new UsageError(
@@ -80,8 +74,7 @@ const open = async (target: Target): Promise<Client<AntithesisCall>> => {
 }
 
 export default {
-  summary:
-    'runs the test template of Antithesis in your images: drivers and checks in any language',
+  summary: 'runs the test template of Antithesis in your images: drivers and checks in any language',
   argument: { name: 'TEMPLATE', required: false },
   runs: 'commands',
   clients: { antithesis: open },

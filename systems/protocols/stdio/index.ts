@@ -1,6 +1,6 @@
 /**
- * Runs the user's own client program: `--client stdio:COMMAND`. docs/guides/stdio-client.md describes the messages. The run fails if
- * the program prints anything else, exits, or takes twice the operation timeout to answer.
+ * Runs the user's own client program: `--client stdio:COMMAND`. docs/guides/stdio-client.md describes the messages. The
+ * run fails if the program prints anything else, exits, or takes twice the operation timeout to answer.
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import {
@@ -22,12 +22,7 @@ import {
   type Target,
   UsageError,
 } from '../../../harness/index.ts'
-import {
-  ClientProgram,
-  ProgramExitedError,
-  type ProgramMessage,
-  quoteTruncated,
-} from './program.ts'
+import { ClientProgram, ProgramExitedError, type ProgramMessage, quoteTruncated } from './program.ts'
 
 /** The protocol version. */
 const VERSION = 1
@@ -94,9 +89,7 @@ const createOpener =
         try {
           const answer = await program.ask(request)
           if (answer.id !== request.id)
-            throw program.break(
-              `answered ${quoteTruncated(JSON.stringify(answer))}: expected id ${id}`,
-            )
+            throw program.break(`answered ${quoteTruncated(JSON.stringify(answer))}: expected id ${id}`)
           servedBy = parseServedBy(answer, target, program)
           return parseCompletion(call, answer, read, program)
         } finally {
@@ -132,12 +125,7 @@ const keyOf = ({ key }: Call): { readonly key?: string | number } =>
   key === undefined ? {} : { key: typeof key === 'number' ? key : String(key) }
 
 /** Returns the value of an `ok` response. For any other response, throws the matching error. */
-const parseCompletion = (
-  call: Call,
-  answer: ProgramMessage,
-  read: ParseValue,
-  program: ClientProgram,
-): unknown => {
+const parseCompletion = (call: Call, answer: ProgramMessage, read: ParseValue, program: ClientProgram): unknown => {
   const { type, value, error } = answer
   const errorMessage = typeof error === 'string' ? error : `${String(type)} without an error`
   switch (type) {
@@ -149,11 +137,8 @@ const parseCompletion = (
     case 'fail':
       if (call.f === 'cas' && 'saw' in answer) {
         const { saw } = answer
-        if (!hasUnconvertedNumber(saw))
-          throw new Refused([...(call.value as readonly number[]), saw])
-        throw program.break(
-          `saw ${quoteTruncated(JSON.stringify(saw))}: expected a whole number or null`,
-        )
+        if (!hasUnconvertedNumber(saw)) throw new Refused([...(call.value as readonly number[]), saw])
+        throw program.break(`saw ${quoteTruncated(JSON.stringify(saw))}: expected a whole number or null`)
       }
       // A failed acquire without an error message means that another client holds the lock. Refused keeps the program
       // running.
@@ -172,15 +157,18 @@ const parseCompletion = (
 
 /** Detects numbers sent as strings. These are a bug in the client program, not in the system under test. */
 const hasUnconvertedNumber = (value: unknown): boolean =>
-  Array.isArray(value)
-    ? value.some(hasUnconvertedNumber)
-    : typeof value === 'string' && /^-?\d+$/.test(value)
+  Array.isArray(value) ? value.some(hasUnconvertedNumber) : typeof value === 'string' && /^-?\d+$/.test(value)
 
-/** Returns the value unchanged, or undefined if it contains a number sent as a string. The harness validates the value later. */
-const rejectNumericStrings = (value: unknown): unknown =>
-  hasUnconvertedNumber(value) ? undefined : value
+/**
+ * Returns the value unchanged, or undefined if it contains a number sent as a string. The harness validates the value
+ * later.
+ */
+const rejectNumericStrings = (value: unknown): unknown => (hasUnconvertedNumber(value) ? undefined : value)
 
-/** Creates a parser that returns the response's value for the operation `reading`, and the invocation's value for all others. */
+/**
+ * Creates a parser that returns the response's value for the operation `reading`, and the invocation's value for all
+ * others.
+ */
 const createParser =
   (reading: string): ParseValue =>
   ({ f, value: asked }, value) =>
@@ -211,9 +199,7 @@ const parseLock: ParseValue = ({ f, value: asked }, token = null) => {
 /** Caches one client per node for leader queries. A client is closed after `IDLE_MS` without a query. */
 const observers = new Map<string, { readonly client: Client; readonly timer: NodeJS.Timeout }>()
 const IDLE_MS = 1500
-const openObserver = createOpener('leader', (_, value) =>
-  typeof value === 'boolean' ? value : undefined,
-)
+const openObserver = createOpener('leader', (_, value) => (typeof value === 'boolean' ? value : undefined))
 
 const isPrimary = async (target: Target): Promise<boolean> => {
   const key = JSON.stringify([target.argument, target.node.endpoint(0)])

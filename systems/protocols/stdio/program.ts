@@ -1,16 +1,10 @@
 /**
  * Runs a user's client program, which may be written in any language. Each client is a process that reads requests from
- * stdin and writes responses to stdout, one JSON object per line (docs/guides/stdio-client.md). If the program violates this
- * protocol, the error message includes the end of its stderr.
+ * stdin and writes responses to stdout, one JSON object per line (docs/guides/stdio-client.md). If the program violates
+ * this protocol, the error message includes the end of its stderr.
  */
 import { execa } from 'execa'
-import {
-  BrokenClient,
-  isNotStarted,
-  type Json,
-  killTree,
-  processGroupOptions,
-} from '../../../harness/index.ts'
+import { BrokenClient, isNotStarted, type Json, killTree, processGroupOptions } from '../../../harness/index.ts'
 
 /** How long a program may take to start and answer `init`, ms. */
 const INIT_MS = 10_000
@@ -30,7 +24,10 @@ const CANNOT_LOAD =
 
 export type ProgramMessage = Readonly<Record<string, unknown>>
 
-/** Thrown when the program exits. While the system is starting, an exit may only mean that the program could not connect. */
+/**
+ * Thrown when the program exits. While the system is starting, an exit may only mean that the program could not
+ * connect.
+ */
 export class ProgramExitedError extends BrokenClient {}
 
 export class ClientProgram {
@@ -74,16 +71,17 @@ export class ClientProgram {
     return isNotStarted(this.child.exitCode, this.errors)
   }
 
-  /** Tells the program where to connect. @throws the program's `init_error`, or BrokenClient if it violates the protocol */
+  /**
+   * Tells the program where to connect.
+   * @throws the program's `init_error`, or BrokenClient if it violates the protocol
+   */
   async init(message: Readonly<Record<string, Json>>): Promise<void> {
     const how = `did not answer init within ${INIT_MS / 1000} s`
     const timer = setTimeout(() => this.break(how), INIT_MS)
     const answer = await this.ask(message).finally(() => clearTimeout(timer))
     if (answer.type === 'init_ok') return
     if (answer.type === 'init_error') throw new Error(String(answer.error ?? 'init_error'))
-    throw this.break(
-      `answered init with ${quoteTruncated(JSON.stringify(answer))}: expected init_ok`,
-    )
+    throw this.break(`answered init with ${quoteTruncated(JSON.stringify(answer))}: expected init_ok`)
   }
 
   /** Sends a request and waits for the response. Only one request may be pending at a time. @throws BrokenClient */

@@ -94,9 +94,7 @@ describe('a client program', () => {
     'for %s has its valid response accepted, and is reported as broken after an invalid one',
     async (type, f, value, right, wrong) => {
       const invoke = async (answer: unknown) => {
-        const client = await stdio.clients[type](
-          targetOf(answering(printJson({ id: 1, type: 'ok', value: answer }))),
-        )
+        const client = await stdio.clients[type](targetOf(answering(printJson({ id: 1, type: 'ok', value: answer }))))
         return client.invoke({ f, value } as never, never).finally(() => client.close())
       }
       expect(await invoke(right)).toEqual(type === 'lock' ? { ttlMs: 5, token: 7 } : right)
@@ -106,9 +104,7 @@ describe('a client program', () => {
 
   test('can return any value that it read, or report the value as malformed', async () => {
     const read = async (answer: object) => {
-      const client = await stdio.clients.register(
-        targetOf(answering(printJson({ id: 1, ...answer }))),
-      )
+      const client = await stdio.clients.register(targetOf(answering(printJson({ id: 1, ...answer }))))
       return client.invoke({ f: 'read', value: null }, never).finally(() => client.close())
     }
     expect(await read({ type: 'ok', value: 'rubbish' })).toBe('rubbish')
@@ -116,9 +112,7 @@ describe('a client program', () => {
   })
 
   test.each([true, false])('can answer a leader query with %s', async (value) => {
-    expect(
-      await stdio.isPrimary(targetOf(answering(printJson({ id: 1, type: 'ok', value })))),
-    ).toBe(value)
+    expect(await stdio.isPrimary(targetOf(answering(printJson({ id: 1, type: 'ok', value }))))).toBe(value)
   })
 
   test('receives the node addresses in its init message', async () => {
@@ -166,21 +160,9 @@ describe('a client program', () => {
   test.each([
     ['prints garbage', 'echo Traceback: boom', /printed "Traceback: boom": expected one JSON/],
     ['answers with the wrong request ID', printJson({ id: 99, type: 'ok' }), /expected id 1/],
-    [
-      'answers with an unknown type',
-      printJson({ id: 1, type: 'done' }),
-      /expected type ok, fail, info or malformed/,
-    ],
-    [
-      'returns a number as a string',
-      printJson({ id: 1, type: 'ok', value: '7' }),
-      /answered read with/,
-    ],
-    [
-      'prints to stderr and exits',
-      'echo out of cheese >&2; exit 3',
-      /ended with exit code 3\n {2}out of cheese/,
-    ],
+    ['answers with an unknown type', printJson({ id: 1, type: 'done' }), /expected type ok, fail, info or malformed/],
+    ['returns a number as a string', printJson({ id: 1, type: 'ok', value: '7' }), /answered read with/],
+    ['prints to stderr and exits', 'echo out of cheese >&2; exit 3', /ended with exit code 3\n {2}out of cheese/],
     ['dies of a signal', 'kill -SEGV $$', /ended with (SIGSEGV|exit code 139)\n/],
     [
       'sends a response without a request',
@@ -190,8 +172,7 @@ describe('a client program', () => {
   ])('that %s is reported as broken', async (_, answer, message) => {
     const client = await stdio.clients.register(targetOf(answering(answer)))
     const first = await client.invoke(read, never).catch((error: unknown) => error)
-    const error =
-      first instanceof Error ? first : await client.invoke(read, never).catch((error) => error)
+    const error = first instanceof Error ? first : await client.invoke(read, never).catch((error) => error)
     await client.close()
     expect(error).toBeInstanceOf(BrokenClient)
     expect((error as Error).message).toMatch(/^the client program read -r init.* \(for n1\) /)

@@ -1,12 +1,6 @@
 /** Reuses the clients of Redis with Sentinel, on keys that are spread across the shards. */
 
-import type {
-  Client,
-  ListAppendCall,
-  LogCall,
-  RegisterCall,
-  SetCall,
-} from '../../../harness/index.ts'
+import type { Client, ListAppendCall, LogCall, RegisterCall, SetCall } from '../../../harness/index.ts'
 import { createRegisterClient, createSetClient, RedisSession } from '../redis-sentinel/clients.ts'
 import { createListAppendClient } from '../redis-sentinel/list-append.ts'
 import { createLogClient } from '../redis-sentinel/log.ts'
@@ -22,9 +16,8 @@ export const openRegister = async (context: RedisClientContext): Promise<Client<
 export const openSet = async (context: RedisClientContext): Promise<Client<SetCall>> =>
   createSetClient(await open(context), SET_KEYS)
 
-export const openListAppend = async (
-  context: RedisClientContext,
-): Promise<Client<ListAppendCall>> => createListAppendClient(await open(context), context)
+export const openListAppend = async (context: RedisClientContext): Promise<Client<ListAppendCall>> =>
+  createListAppendClient(await open(context), context)
 
 export const openLog = async (context: RedisClientContext): Promise<Client<LogCall>> =>
   createLogClient(await open(context))

@@ -28,8 +28,7 @@ const serve = async (
 }> => {
   const owner = await startScriptedServer(loopbacks[1], { cluster: () => {}, set: write })
   const other = await startScriptedServer(loopbacks[0], {
-    cluster: (socket) =>
-      replyWith(`*1\r\n*3\r\n:0\r\n:16383\r\n*2\r\n$9\r\n${HOST}\r\n:${other.port}\r\n`)(socket),
+    cluster: (socket) => replyWith(`*1\r\n*3\r\n:0\r\n:16383\r\n*2\r\n$9\r\n${HOST}\r\n:${other.port}\r\n`)(socket),
     set: replyWith(`-MOVED 1 ${HOST}:${owner.port}\r\n`),
   })
   const node: ClusterNode = {
@@ -45,8 +44,7 @@ const serve = async (
     ownerPort: owner.port,
   }
 }
-const writesTo = (commands: readonly string[]): number =>
-  commands.filter((name) => name === 'set').length
+const writesTo = (commands: readonly string[]): number => commands.filter((name) => name === 'set').length
 
 test('a client follows a redirect to the server that owns the key', async () => {
   const { context, commands } = await serve(replyWith('+OK\r\n'))

@@ -49,8 +49,8 @@ export class StrictCluster extends Cluster {
       return write(socket)
     }
     command.reject = (error) => {
-      // The command was not executed if it was never written, or if its last socket is still open. In the second case, that
-      // server redirected the command and the new server never received it.
+      // The command was not executed if it was never written, or if its last socket is still open. In the second case,
+      // that server redirected the command and the new server never received it.
       const isUnsent = error.message === CLOSED && sentTo?.destroyed !== true
       reject(isUnsent ? new DefiniteError('no connection to the server that has the key') : error)
     }
@@ -68,10 +68,7 @@ export class StrictCluster extends Cluster {
 /** Connects to a cluster that has these nodes. */
 export const openCluster = async (
   nodes: readonly ClusterNode[],
-  {
-    reads,
-    ...login
-  }: Pick<RedisOptions, 'username' | 'password' | 'keyPrefix'> & { readonly reads?: string },
+  { reads, ...login }: Pick<RedisOptions, 'username' | 'password' | 'keyPrefix'> & { readonly reads?: string },
 ): Promise<StrictCluster> => {
   const endpointOf = (place: string) => {
     const at = place.lastIndexOf(':')

@@ -1,6 +1,6 @@
 /**
- * Readiness and primary checks for Redis Cluster. It is ready when all servers reach each other and agree on the primary of
- * every slot, and all replicas are connected to their primaries.
+ * Readiness and primary checks for Redis Cluster. It is ready when all servers reach each other and agree on the
+ * primary of every slot, and all replicas are connected to their primaries.
  */
 import type { Redis } from 'ioredis'
 import type { Cluster, System } from '../../../harness/index.ts'
@@ -20,8 +20,7 @@ export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<vo
         const reason = findUnreadyReason(await readClusterNodes(redis), nodes.length)
         if (reason !== undefined) throw new Error(reason)
         const role = parseRole((await redis.call('ROLE')) as unknown[])
-        if (role.role === 'slave' && role.link !== 'connected')
-          throw new Error(`its link to the primary: ${role.link}`)
+        if (role.role === 'slave' && role.link !== 'connected') throw new Error(`its link to the primary: ${role.link}`)
         // This read fails while the server is loading its data or considers the cluster down.
         await redis.get('ready').catch((error: Error) => {
           if (!error.message.startsWith('MOVED')) throw error
@@ -31,13 +30,12 @@ export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<vo
     ),
   )
   const other = views.findIndex((view) => view !== views[0])
-  if (other !== -1)
-    throw new Error(`${nodes[0]!.name} and ${nodes[other]!.name} name different primaries`)
+  if (other !== -1) throw new Error(`${nodes[0]!.name} and ${nodes[other]!.name} name different primaries`)
 }
 
 /**
- * Returns the primary of the first shard (possibly two during a partition). The other shards' primaries are left out, so that
- * a fault that targets the primary leaves a majority of primaries to elect a replacement.
+ * Returns the primary of the first shard (possibly two during a partition). The other shards' primaries are left out,
+ * so that a fault that targets the primary leaves a majority of primaries to elect a replacement.
  */
 export const primaries: NonNullable<System['primaries']> = ({ nodes }, signal) =>
   findPrimaries(nodes, (node) =>
@@ -68,11 +66,10 @@ export const parseClusterNodes = (text: string): readonly ClusterNodeEntry[] =>
       return { id, flags: flags.split(','), link, slots }
     })
 
-/** Checks a server's CLUSTER NODES output. Returns the reason why the server is not ready, or undefined if it is ready. */
-export const findUnreadyReason = (
-  list: readonly ClusterNodeEntry[],
-  expected: number,
-): string | undefined => {
+/**
+ * Checks a server's CLUSTER NODES output. Returns the reason why the server is not ready, or undefined if it is ready.
+ */
+export const findUnreadyReason = (list: readonly ClusterNodeEntry[], expected: number): string | undefined => {
   if (list.length !== expected) return `knows ${list.length} of ${expected} servers`
   const lost = list.filter(
     ({ flags, link }) =>

@@ -1,6 +1,7 @@
 /**
- * Redis Cluster: three shards, each with a primary and asynchronous replicas. When a shard's primary is unreachable, the
- * other primaries elect one of its replicas. Clients use the driver's cluster client to find the server that owns a key.
+ * Redis Cluster: three shards, each with a primary and asynchronous replicas. When a shard's primary is unreachable,
+ * the other primaries elect one of its replicas. Clients use the driver's cluster client to find the server that owns a
+ * key.
  */
 
 import { type Claim, defineSystem } from '../../../harness/index.ts'
@@ -33,7 +34,8 @@ export default defineSystem({
   members: servers('r'),
   spec,
   hasAllInDataFolder: true,
-  // The cluster tolerates no disk loss: a server without its nodes.conf is a new node, which an operator has to add by hand.
+  // The cluster tolerates no disk loss: a server without its nodes.conf is a new node, which an operator has to add by
+  // hand.
   spareDisks: 0,
   ready,
   primaries,

@@ -43,8 +43,8 @@ const serverConfiguration = ({
   'cluster-enabled yes',
   `cluster-config-file ${OWN_LIST}`,
   `cluster-node-timeout ${nodeTimeoutMs}`,
-  // By default, Redis only takes snapshots, so a kill loses minutes of writes. With the append-only file, writes survive a
-  // kill.
+  // By default, Redis only takes snapshots, so a kill loses minutes of writes. With the append-only file, writes
+  // survive a kill.
   `appendonly ${appendonly}`,
   `appendfsync ${appendfsync}`,
   // Send the snapshot to a new replica at once. By default, a primary first waits five seconds for more replicas.

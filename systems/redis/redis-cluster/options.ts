@@ -6,8 +6,7 @@ export const clusterOptions = {
   ...serverOptions,
   'node-timeout-ms': {
     type: 'integer',
-    summary:
-      'time without an answer after which the other primaries replace a primary (the default of Redis: 15000)',
+    summary: 'time without an answer after which the other primaries replace a primary (the default of Redis: 15000)',
     unit: 'ms',
     min: 100,
     max: 3_600_000,

@@ -67,10 +67,7 @@ describe("Redis' client", () => {
     // The write was executed, even though the server has since become a replica.
     ['the server refuses to wait', '-READONLY You are a replica\r\n'],
   ])('reports a write as indefinite when %s', async (_, reply) => {
-    const { context } = await serve(
-      { set: replyWith('+OK\r\n'), wait: replyWith(reply) },
-      { wait: 2 },
-    )
+    const { context } = await serve({ set: replyWith('+OK\r\n'), wait: replyWith(reply) }, { wait: 2 })
     const client = await openRegister(context)
     expect(await failureOf(client, write)).not.toBeInstanceOf(DefiniteError)
     await client.close()

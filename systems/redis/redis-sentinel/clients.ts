@@ -1,23 +1,11 @@
 /**
- * Register and set clients for Redis. A register is a string, and a set is a Redis set. Compare-and-set is a Lua script,
- * which Redis executes atomically. The script is declared as a write, so a replica rejects it instead of comparing stale
- * data.
+ * Register and set clients for Redis. A register is a string, and a set is a Redis set. Compare-and-set is a Lua
+ * script, which Redis executes atomically. The script is declared as a write, so a replica rejects it instead of
+ * comparing stale data.
  */
 
-import {
-  type Call,
-  type Client,
-  DefiniteError,
-  type RegisterCall,
-  type SetCall,
-} from '../../../harness/index.ts'
-import {
-  adaptRegisters,
-  adaptSet,
-  type PerformCall,
-  parseInteger,
-  parseIntegerOrNull,
-} from '../../shared/clients.ts'
+import { type Call, type Client, DefiniteError, type RegisterCall, type SetCall } from '../../../harness/index.ts'
+import { adaptRegisters, adaptSet, type PerformCall, parseInteger, parseIntegerOrNull } from '../../shared/clients.ts'
 import type { StrictCluster } from '../redis-cluster/connection.ts'
 import { openPrimary, openReplica, type ServerConnection } from './connection.ts'
 import { classifyError } from './errors.ts'
@@ -42,8 +30,7 @@ export const createRegisterClient = (session: RedisSession): Client<RegisterCall
   const keyOf = (key: string): string => `register:${key}`
   const registers = adaptRegisters({
     read: (key) => handleReply(session.reader.get(keyOf(key)), parseIntegerOrNull),
-    write: (key, value) =>
-      handleReply(session.primary.set(keyOf(key), String(value)), () => session.replicated(value)),
+    write: (key, value) => handleReply(session.primary.set(keyOf(key), String(value)), () => session.replicated(value)),
     compareAndSet: (key, from, to) => {
       const script = [COMPARE_AND_SET, 1, keyOf(key), String(from), String(to)] as const
       return handleReply(session.primary.eval(...script), (answer) => {
@@ -57,10 +44,7 @@ export const createRegisterClient = (session: RedisSession): Client<RegisterCall
 }
 
 /** Creates a set client on a session's connections. @param keys the Redis keys across which the elements are spread */
-export const createSetClient = (
-  session: RedisSession,
-  keys: readonly string[] = ['set'],
-): Client<SetCall> => {
+export const createSetClient = (session: RedisSession, keys: readonly string[] = ['set']): Client<SetCall> => {
   const membersOf = (key: string): Promise<readonly number[]> =>
     handleReply(session.reader.smembers(key), (members) => members.map(parseInteger))
   const elements = adaptSet({
@@ -74,19 +58,12 @@ export const createSetClient = (
 }
 
 /** Awaits a command and passes its reply to `read`. @throws DefiniteError if the command certainly was not executed */
-export const handleReply = <R, T>(
-  command: Promise<R>,
-  read: (reply: R) => T | Promise<T>,
-): Promise<T> =>
+export const handleReply = <R, T>(command: Promise<R>, read: (reply: R) => T | Promise<T>): Promise<T> =>
   command.then(read, (error: unknown) => {
     throw classifyError(error)
   })
 
-export const openSession = async ({
-  cluster,
-  node,
-  options,
-}: RedisClientContext): Promise<RedisSession> => {
+export const openSession = async ({ cluster, node, options }: RedisClientContext): Promise<RedisSession> => {
   const primary = await openPrimary(cluster, node)
   if (options.reads !== 'replica') return new RedisSession(primary, primary, Number(options.wait))
   try {
@@ -130,8 +107,8 @@ export class RedisSession {
   }
 
   /**
-   * Creates a client on these connections. A timeout closes them, so that a later operation cannot receive a late response.
-   * It avoids async functions for speed: each one around a command costs about 5% of the operation's time.
+   * Creates a client on these connections. A timeout closes them, so that a later operation cannot receive a late
+   * response. It avoids async functions for speed: each one around a command costs about 5% of the operation's time.
    */
   client<C extends Call>(perform: PerformCall<C>): Client<C> {
     return {
@@ -184,7 +161,10 @@ export class RedisSession {
   }
 }
 
-/** Checks the connection before sending a command. Afterwards, an error would not show whether the command had been sent. */
+/**
+ * Checks the connection before sending a command. Afterwards, an error would not show whether the command had been
+ * sent.
+ */
 const requireConnected = (redis: RedisConnection): RedisConnection => {
   if (redis.status !== 'ready') throw new DefiniteError(`not connected (${redis.status})`)
   return redis

@@ -5,7 +5,10 @@ import { prefixErrorsWithNode, type TimeoutOptions, withTimeout } from '../../sh
 import { connect, noRetryOptions, SERVER_PORT } from '../../shared/redis.ts'
 import { PRIMARY_NAME, SENTINEL_PORT } from './nodes.ts'
 
-/** The timeout for finding the primary, connecting and checking its role. It leaves time to skip Sentinels that do not answer. */
+/**
+ * The timeout for finding the primary, connecting and checking its role. It leaves time to skip Sentinels that do not
+ * answer.
+ */
 const OPEN_LIMIT_MS = 1500
 const CONNECT_LIMIT_MS = 400
 
@@ -18,13 +21,10 @@ export class ServerConnection extends Redis {
 }
 
 /**
- * Connects to the primary that a Sentinel reports, and verifies its role. Clients of different nodes ask different Sentinels
- * first, like applications on different machines.
+ * Connects to the primary that a Sentinel reports, and verifies its role. Clients of different nodes ask different
+ * Sentinels first, like applications on different machines.
  */
-export const openPrimary = async (
-  cluster: Cluster,
-  node: ClusterNode,
-): Promise<ServerConnection> => {
+export const openPrimary = async (cluster: Cluster, node: ClusterNode): Promise<ServerConnection> => {
   const servers = cluster.nodes.filter(({ role }) => role === 'server')
   const sentinels = cluster.nodes.filter(({ role }) => role === 'sentinel')
   const first = servers.findIndex(({ name }) => name === node.name) % sentinels.length
@@ -54,20 +54,14 @@ export const openServer = (
 ): Promise<ServerConnection> => openChecked({ ...strict, ...node.endpoint(SERVER_PORT), ...login })
 
 /** Connects to the first server that is a replica, starting with the client's own node. */
-export const openReplica = async (
-  cluster: Cluster,
-  node: ClusterNode,
-): Promise<ServerConnection> => {
+export const openReplica = async (cluster: Cluster, node: ClusterNode): Promise<ServerConnection> => {
   const servers = cluster.nodes.filter(({ role }) => role === 'server')
   const own = servers.findIndex(({ name }) => name === node.name)
   for (const server of rotated(servers, own)) {
     try {
-      const replica = await openChecked(
-        { ...strict, ...server.endpoint(SERVER_PORT) },
-        async (redis) => {
-          if ((await redis.role())[0] !== 'slave') throw new Error('not a replica')
-        },
-      )
+      const replica = await openChecked({ ...strict, ...server.endpoint(SERVER_PORT) }, async (redis) => {
+        if ((await redis.role())[0] !== 'slave') throw new Error('not a replica')
+      })
       replica.servedBy = server.name
       return replica
     } catch {

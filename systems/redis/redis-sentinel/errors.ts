@@ -1,6 +1,7 @@
 /**
- * Classifies Redis errors. An error is definite if the server rejected the command before executing it, or if the command
- * was never sent. "Connection is closed." is indefinite, because ioredis also reports it for commands in flight.
+ * Classifies Redis errors. An error is definite if the server rejected the command before executing it, or if the
+ * command was never sent. "Connection is closed." is indefinite, because ioredis also reports it for commands in
+ * flight.
  */
 import { ReplyError } from 'ioredis'
 import { DefiniteError, MalformedAnswer } from '../../../harness/index.ts'
@@ -33,7 +34,9 @@ const refusals: ReadonlySet<string> = new Set([
 /** The error of ioredis for a command that it did not send. */
 const neverWritten = "Stream isn't writeable and enableOfflineQueue options is false"
 
-/** Returns a DefiniteError (`fail`) if the command certainly was not executed. Other errors stay indefinite (`info`). */
+/**
+ * Returns a DefiniteError (`fail`) if the command certainly was not executed. Other errors stay indefinite (`info`).
+ */
 export const classifyError = (error: unknown): unknown => {
   if (!(error instanceof Error)) return error
   if (error.name === 'ParserError') return new MalformedAnswer(error.message, "Redis's protocol")

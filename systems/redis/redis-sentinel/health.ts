@@ -1,7 +1,7 @@
 /**
- * Readiness and primary checks for Redis with Sentinel. It is ready when a failover would work: all Sentinels know each other
- * and report the same healthy primary, and all replicas follow it. During a partition, two servers may both claim to be the
- * primary.
+ * Readiness and primary checks for Redis with Sentinel. It is ready when a failover would work: all Sentinels know each
+ * other and report the same healthy primary, and all replicas follow it. During a partition, two servers may both claim
+ * to be the primary.
  */
 import type { Redis } from 'ioredis'
 import type { Cluster, ClusterNode, System } from '../../../harness/index.ts'
@@ -16,12 +16,8 @@ const ROLE_LIMIT_MS = 300
 export const ready = async (cluster: Cluster, signal: AbortSignal): Promise<void> => {
   const limits = { limitMs: READY_LIMIT_MS, signal }
   const [views, roles] = await Promise.all([
-    queryAll(withRole(cluster, 'sentinel'), (node) =>
-      queryNode(node, SENTINEL_PORT, limits, sentinelView),
-    ),
-    queryAll(withRole(cluster, 'server'), (node) =>
-      queryNode(node, SERVER_PORT, limits, servingRole),
-    ),
+    queryAll(withRole(cluster, 'sentinel'), (node) => queryNode(node, SENTINEL_PORT, limits, sentinelView)),
+    queryAll(withRole(cluster, 'server'), (node) => queryNode(node, SERVER_PORT, limits, servingRole)),
   ])
   const reason = findUnreadyReason(views, roles)
   if (reason !== undefined) throw new Error(reason)
@@ -37,9 +33,7 @@ export const primaries = (cluster: Cluster, signal: AbortSignal): Promise<readon
 
 /** Reads a server's clock. Returns undefined for Sentinels, which do not report their time. */
 export const wallTime: NonNullable<System['wallTime']> = async (node, _, signal) =>
-  node.role === 'server'
-    ? queryNode(node, SERVER_PORT, { limitMs: ROLE_LIMIT_MS, signal }, readClock)
-    : undefined
+  node.role === 'server' ? queryNode(node, SERVER_PORT, { limitMs: ROLE_LIMIT_MS, signal }, readClock) : undefined
 
 /** What a Sentinel knows about the primary. */
 export interface SentinelView {
@@ -69,8 +63,7 @@ export const findUnreadyReason = (
   const { address } = views[0]!.said
   const replicas = roles.length - 1
   for (const { name, said } of views) {
-    if (said.address !== address)
-      return `${name} calls ${said.address} the primary, ${views[0]!.name} ${address}`
+    if (said.address !== address) return `${name} calls ${said.address} the primary, ${views[0]!.name} ${address}`
     if (said.flags !== 'master') return `${name} says of the primary: ${said.flags}`
     if (said.replicas !== replicas) return `${name} knows ${said.replicas} of ${replicas} replicas`
     if (said.otherSentinels !== views.length - 1)
@@ -111,8 +104,7 @@ export const parseRole = (reply: readonly unknown[]): ServerRole =>
 const sentinelView = async (redis: Redis): Promise<SentinelView> =>
   parseSentinelView((await redis.call('SENTINEL', 'MASTER', PRIMARY_NAME)) as string[])
 
-const role = async (redis: Redis): Promise<ServerRole> =>
-  parseRole((await redis.call('ROLE')) as unknown[])
+const role = async (redis: Redis): Promise<ServerRole> => parseRole((await redis.call('ROLE')) as unknown[])
 
 /** Returns a server's role. @throws while the server is loading its data, because it then rejects PING */
 const servingRole = async (redis: Redis): Promise<ServerRole> => {

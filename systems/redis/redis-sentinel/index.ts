@@ -19,8 +19,7 @@ const says =
   'Redis uses asynchronous replication" (redis.io, High availability with Redis Sentinel)'
 
 const withWait =
-  'WAIT "does not make Redis a strongly consistent store" but makes losing a write less likely ' +
-  '(redis.io, WAIT)'
+  'WAIT "does not make Redis a strongly consistent store" but makes losing a write less likely ' + '(redis.io, WAIT)'
 
 const packages = ['redis-server', 'redis-sentinel']
 

@@ -1,36 +1,25 @@
 /**
- * Transactions on lists, either with MULTI and EXEC or in a script. Redis does not interleave other commands with them, and
- * cannot roll them back.
+ * Transactions on lists, either with MULTI and EXEC or in a script. Redis does not interleave other commands with them,
+ * and cannot roll them back.
  */
 
-import type {
-  Client,
-  ClientContext,
-  ListAppendCall,
-  ListAppendOperation,
-} from '../../../harness/index.ts'
+import type { Client, ClientContext, ListAppendCall, ListAppendOperation } from '../../../harness/index.ts'
 import { parseInteger } from '../../shared/clients.ts'
 import { handleReply, openSession, type RedisConnection, type RedisSession } from './clients.ts'
 import type { RedisClientContext } from './options.ts'
 
-export const openListAppend = async (
-  context: RedisClientContext,
-): Promise<Client<ListAppendCall>> => createListAppendClient(await openSession(context), context)
+export const openListAppend = async (context: RedisClientContext): Promise<Client<ListAppendCall>> =>
+  createListAppendClient(await openSession(context), context)
 
 /** Creates a list-append client on a session's connections. */
-export const createListAppendClient = (
-  session: RedisSession,
-  { options }: ClientContext,
-): Client<ListAppendCall> => {
+export const createListAppendClient = (session: RedisSession, { options }: ClientContext): Client<ListAppendCall> => {
   const execute = options.transactions === 'lua' ? script : multi
   return session.client(({ value }) => {
     const isRead = value.every(([kind]) => kind === 'r')
     return handleReply(execute(isRead ? session.reader : session.primary, value), (answers) => {
       const seen = value.map(
         (operation, at): ListAppendOperation =>
-          operation[0] === 'r'
-            ? ['r', operation[1], (answers[at] as readonly string[]).map(parseInteger)]
-            : operation,
+          operation[0] === 'r' ? ['r', operation[1], (answers[at] as readonly string[]).map(parseInteger)] : operation,
       )
       return isRead ? seen : session.replicated(seen)
     })
@@ -38,10 +27,7 @@ export const createListAppendClient = (
 }
 
 /** Executes operations as one transaction. @returns one reply per operation; for a read, the list */
-type Execute = (
-  redis: RedisConnection,
-  operations: ListAppendCall['value'],
-) => Promise<readonly unknown[]>
+type Execute = (redis: RedisConnection, operations: ListAppendCall['value']) => Promise<readonly unknown[]>
 
 /** In a cluster, all keys of a transaction must be in one slot. The hash tag in braces ensures that. */
 const keyOf = (list: number): string => `{lists}:${list}`

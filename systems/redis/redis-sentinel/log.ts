@@ -1,4 +1,7 @@
-/** A log whose partitions are Redis streams. An entry's ID (milliseconds and a sequence number) is packed into one offset. */
+/**
+ * A log whose partitions are Redis streams. An entry's ID (milliseconds and a sequence number) is packed into one
+ * offset.
+ */
 
 import { type Client, DefiniteError, type LogCall, type LogPoll } from '../../../harness/index.ts'
 import { parseInteger } from '../../shared/clients.ts'
@@ -16,8 +19,7 @@ export const entryIdToOffset = (id: string): number => {
   return ms! * IDS_PER_MS + number!
 }
 
-export const offsetToEntryId = (offset: number): string =>
-  `${Math.floor(offset / IDS_PER_MS)}-${offset % IDS_PER_MS}`
+export const offsetToEntryId = (offset: number): string => `${Math.floor(offset / IDS_PER_MS)}-${offset % IDS_PER_MS}`
 
 export const openLog = async (context: RedisClientContext): Promise<Client<LogCall>> =>
   createLogClient(await openSession(context))
@@ -33,8 +35,7 @@ export const createLogClient = (session: RedisSession): Client<LogCall> => {
         return call.value
       case 'subscribe':
         positions = new Map()
-        for (const partition of call.value)
-          positions.set(partition, await readCommitted(session.primary, partition))
+        for (const partition of call.value) positions.set(partition, await readCommitted(session.primary, partition))
         return call.value
       case 'commit':
         for (const [partition, next] of call.value)
@@ -49,9 +50,7 @@ export const createLogClient = (session: RedisSession): Client<LogCall> => {
         const [[, partition, message]] = call.value
         const added = session.primary.xadd(keyOf(partition), '*', 'm', String(message))
         return handleReply(added, (id) =>
-          session.replicated([
-            ['send', partition, [entryIdToOffset(id!), message as number]],
-          ] as const),
+          session.replicated([['send', partition, [entryIdToOffset(id!), message as number]]] as const),
         )
       }
       case 'poll':
@@ -76,21 +75,10 @@ const readCommitted = async (redis: RedisConnection, partition: number): Promise
 }
 
 /** Reads the next entries of every stream, and advances `positions`. */
-const poll = async (
-  redis: RedisConnection,
-  positions: Map<number, number>,
-): Promise<NonNullable<LogPoll[1]>> => {
+const poll = async (redis: RedisConnection, positions: Map<number, number>): Promise<NonNullable<LogPoll[1]>> => {
   const polled = [...positions].map(async ([partition, from]) => {
-    const entries = await redis.xrange(
-      keyOf(partition),
-      offsetToEntryId(from),
-      '+',
-      'COUNT',
-      MAX_POLL_ENTRIES,
-    )
-    const messages = entries.map(
-      ([id, [, text]]) => [entryIdToOffset(id), parseInteger(text)] as const,
-    )
+    const entries = await redis.xrange(keyOf(partition), offsetToEntryId(from), '+', 'COUNT', MAX_POLL_ENTRIES)
+    const messages = entries.map(([id, [, text]]) => [entryIdToOffset(id), parseInteger(text)] as const)
     if (messages.length > 0) positions.set(partition, messages.at(-1)![0] + 1)
     return [String(partition), messages] as const
   })

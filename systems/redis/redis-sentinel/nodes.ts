@@ -1,7 +1,8 @@
 /**
- * How Redis servers and Sentinels start. They rewrite their configuration when the primary changes (CONFIG REWRITE), and a
- * restarted one needs the last version. So the configuration is in the data folder, and the initial one is copied there only
- * at the first start. It lists all Sentinels and replicas, which saves the seconds that Sentinels need to find each other.
+ * How Redis servers and Sentinels start. They rewrite their configuration when the primary changes (CONFIG REWRITE),
+ * and a restarted one needs the last version. So the configuration is in the data folder, and the initial one is copied
+ * there only at the first start. It lists all Sentinels and replicas, which saves the seconds that Sentinels need to
+ * find each other.
  */
 
 import type { Member, NodeSpec, Peer } from '../../../harness/index.ts'
@@ -26,19 +27,15 @@ export const spec = (node: Peer, peers: readonly Peer[], options: SentinelOption
     ? buildSpec('sentinel', sentinelConf(node, peers, options))
     : buildSpec('server', serverConf(node, peers, options))
 
-const serverConf = (
-  node: Peer,
-  peers: readonly Peer[],
-  options: SentinelOptions,
-): readonly string[] => {
+const serverConf = (node: Peer, peers: readonly Peer[], options: SentinelOptions): readonly string[] => {
   const [first] = serversOf(peers)
   return [
     `port ${SERVER_PORT}`,
     'bind 0.0.0.0',
     'protected-mode no',
     `dir ${DATA_FOLDER}`,
-    // By default, Redis only takes snapshots, so a kill loses minutes of writes. With the append-only file, writes survive a
-    // kill.
+    // By default, Redis only takes snapshots, so a kill loses minutes of writes. With the append-only file, writes
+    // survive a kill.
     `appendonly ${options.appendonly}`,
     `appendfsync ${options.appendfsync}`,
     // Send the snapshot to a new replica at once. By default, a primary first waits five seconds for more replicas.
@@ -67,9 +64,7 @@ const sentinelConf = (
     ...replicas.map((r) => `sentinel known-replica ${PRIMARY_NAME} ${r.address} ${SERVER_PORT}`),
     ...sentinels
       .filter(({ name }) => name !== node.name)
-      .map(
-        (s) => `sentinel known-sentinel ${PRIMARY_NAME} ${s.address} ${SENTINEL_PORT} ${runId(s)}`,
-      ),
+      .map((s) => `sentinel known-sentinel ${PRIMARY_NAME} ${s.address} ${SENTINEL_PORT} ${runId(s)}`),
   ]
 }
 
@@ -77,8 +72,8 @@ const sentinelConf = (
 const runId = ({ name }: Peer): string => Buffer.from(name).toString('hex').padStart(40, '0')
 
 /**
- * Starts Redis or Valkey, whichever the image has. The first start uses `conf`; later starts use the configuration as the
- * process last rewrote it.
+ * Starts Redis or Valkey, whichever the image has. The first start uses `conf`; later starts use the configuration as
+ * the process last rewrote it.
  */
 const buildSpec = (program: string, conf: readonly string[]): NodeSpec => {
   const initial = `/etc/schism/${program}.conf`
@@ -96,5 +91,4 @@ const buildSpec = (program: string, conf: readonly string[]): NodeSpec => {
   }
 }
 
-const serversOf = (peers: readonly Peer[]): readonly Peer[] =>
-  peers.filter(({ role }) => role === 'server')
+const serversOf = (peers: readonly Peer[]): readonly Peer[] => peers.filter(({ role }) => role === 'server')

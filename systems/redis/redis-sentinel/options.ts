@@ -42,8 +42,7 @@ export const sentinelOptions = {
   ...serverOptions,
   'down-after-ms': {
     type: 'integer',
-    summary:
-      "time without an answer after which Sentinel considers the primary down (Sentinel's default: 30000)",
+    summary: "time without an answer after which Sentinel considers the primary down (Sentinel's default: 30000)",
     unit: 'ms',
     min: 100,
     max: 3_600_000,

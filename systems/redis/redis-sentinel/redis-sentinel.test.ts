@@ -1,12 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { OptionValues, Peer } from '../../../harness/index.ts'
-import {
-  findUnreadyReason,
-  type NodeReport,
-  parseRole,
-  parseSentinelView,
-  type ServerRole,
-} from './health.ts'
+import { findUnreadyReason, type NodeReport, parseRole, parseSentinelView, type ServerRole } from './health.ts'
 import system from './index.ts'
 
 const options: OptionValues = Object.fromEntries(
@@ -42,9 +36,7 @@ describe("Redis' members", () => {
   it('keep their rewritten configuration across restarts', () => {
     const { argv, dataFolder } = system.spec(named('r1'), peers, options)
     expect(argv[2]).toMatch(/^\[ -f \/data\/server\.conf \] \|\| /)
-    expect(argv[2]).toMatch(
-      /command -v valkey-server .*command -v redis-server\) \/data\/server\.conf$/,
-    )
+    expect(argv[2]).toMatch(/command -v valkey-server .*command -v redis-server\) \/data\/server\.conf$/)
     expect(dataFolder).toBe('/data')
   })
 
@@ -63,9 +55,7 @@ describe("Redis' members", () => {
       `sentinel known-sentinel primary 198.18.0.15 26379 ${id('s3')}`,
     ])
     expect(own).toContain('sentinel monitor primary 198.18.0.10 6379 2')
-    expect(confOf('s1', { ...options, 'down-after-ms': 500 })).toContain(
-      'sentinel down-after-milliseconds primary 500',
-    )
+    expect(confOf('s1', { ...options, 'down-after-ms': 500 })).toContain('sentinel down-after-milliseconds primary 500')
   })
 })
 
@@ -116,43 +106,29 @@ describe('Redis with Sentinel', () => {
     [{ replicas: 1 }, 's2 knows 1 of 2 replicas'],
     [{ otherSentinels: 0 }, 's2 knows 0 of 2 other Sentinels'],
   ])('is not ready when a Sentinel reports %j', (change, reason) => {
-    expect(
-      findUnreadyReason([views[0]!, said('s2', { ...view, ...change }), views[2]!], roles),
-    ).toBe(reason)
+    expect(findUnreadyReason([views[0]!, said('s2', { ...view, ...change }), views[2]!], roles)).toBe(reason)
   })
 
   it.each<[ServerRole, string]>([
     [{ role: 'master', replicas: 0 }, 'r2 should be a replica and is a primary'],
-    [
-      { role: 'slave', primary: '198.18.0.12', link: 'connected' },
-      'r2 follows 198.18.0.12, not 198.18.0.10',
-    ],
-    [
-      { role: 'slave', primary: '198.18.0.10', link: 'connect' },
-      "r2's link to the primary: connect",
-    ],
+    [{ role: 'slave', primary: '198.18.0.12', link: 'connected' }, 'r2 follows 198.18.0.12, not 198.18.0.10'],
+    [{ role: 'slave', primary: '198.18.0.10', link: 'connect' }, "r2's link to the primary: connect"],
   ])('is not ready when a replica reports %j', (role, reason) => {
     expect(findUnreadyReason(views, [primary, said('r2', role), follower('r3')])).toBe(reason)
   })
 
   it.each<[ServerRole, string]>([
     [{ role: 'master', replicas: 1 }, 'r1 has 1 of 2 replicas'],
-    [
-      { role: 'slave', primary: '198.18.0.11', link: 'connected' },
-      'r1 should be the primary and is a replica',
-    ],
+    [{ role: 'slave', primary: '198.18.0.11', link: 'connected' }, 'r1 should be the primary and is a replica'],
   ])('is not ready when the primary reports %j', (role, reason) => {
-    expect(findUnreadyReason(views, [said('r1', role), follower('r2'), follower('r3')])).toBe(
-      reason,
-    )
+    expect(findUnreadyReason(views, [said('r1', role), follower('r2'), follower('r3')])).toBe(reason)
   })
 })
 
 describe("Redis' claims", () => {
   it('are best-effort, with or without WAIT', () => {
     for (const wait of ['0', '2'])
-      for (const claim of Object.values(system.claims({ ...options, wait })))
-        expect(claim.model).toBe('best-effort')
+      for (const claim of Object.values(system.claims({ ...options, wait }))) expect(claim.model).toBe('best-effort')
     expect(system.claims({ ...options, wait: 1 }).set!.says).toContain('WAIT')
   })
 })

@@ -1,6 +1,7 @@
 /**
- * Implements watches with keyspace notifications. Each transaction is a script that creates one key, whose name encodes the
- * revision and the changes. Notifications use pub/sub: they arrive in order on each connection, but are never redelivered.
+ * Implements watches with keyspace notifications. Each transaction is a script that creates one key, whose name encodes
+ * the revision and the changes. Notifications use pub/sub: they arrive in order on each connection, but are never
+ * redelivered.
  */
 
 import type { Client, WatchCall } from '../../../harness/index.ts'
@@ -34,8 +35,7 @@ export const openWatch = async (context: RedisClientContext): Promise<Client<Wat
         handleReply(session.primary.eval(WRITE, 1, REVISION, encodeChanges(changes)), (revision) =>
           session.replicated({ changes, revision: parseInteger(revision) }),
         ),
-      read: () =>
-        handleReply(session.reader.get(REVISION), (revision) => parseInteger(revision ?? 0)),
+      read: () => handleReply(session.reader.get(REVISION), (revision) => parseInteger(revision ?? 0)),
       open: async () => {
         const { cluster, node, options } = context
         watchedServer = undefined
@@ -61,13 +61,14 @@ export const openWatch = async (context: RedisClientContext): Promise<Client<Wat
   }
 }
 
-/** Reads the current revision and subscribes. Changes between those two steps are missed, which Redis's guarantees allow. */
+/**
+ * Reads the current revision and subscribes. Changes between those two steps are missed, which Redis's guarantees
+ * allow.
+ */
 const startWatch = async (redis: ServerConnection): Promise<BufferedWatch> => {
   try {
     await redis.config('SET', 'notify-keyspace-events', 'K$')
-    const watch = new BufferedWatch(parseInteger((await redis.get(REVISION)) ?? 0) + 1, () =>
-      redis.disconnect(),
-    )
+    const watch = new BufferedWatch(parseInteger((await redis.get(REVISION)) ?? 0) + 1, () => redis.disconnect())
     redis.on('pmessage', (_: string, channel: string) => {
       const [revision, name] = channel.slice(CHANNEL.length).split(':')
       watch.report(parseInteger(revision), decodeChanges(name!))

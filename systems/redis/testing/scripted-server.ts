@@ -11,7 +11,10 @@ export const replyWith =
     socket.write(reply)
   }
 
-/** Starts a server that answers OK to unscripted commands. @returns its port, and the names of the commands received, in order */
+/**
+ * Starts a server that answers OK to unscripted commands.
+ * @returns its port, and the names of the commands received, in order
+ */
 export const startScriptedServer = async (
   loopback: Loopback,
   behaviour: CommandHandlers,

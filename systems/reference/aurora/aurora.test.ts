@@ -1,12 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { SimDisk } from '../../../harness/backends/shared/simulated/disk.ts'
 import type { Storage } from '../../../harness/index.ts'
-import {
-  drawRun,
-  huntFactory,
-  listInvalidRuns,
-  simulateRun,
-} from '../../../harness/testing/trials.ts'
+import { drawRun, huntFactory, listInvalidRuns, simulateRun } from '../../../harness/testing/trials.ts'
 import { listErrorReasons } from '../../../results/outcome.ts'
 import { Segment } from './segment.ts'
 import { executeStatement } from './statements.ts'
@@ -80,9 +75,7 @@ test('lastValidLsn maps an annulled LSN to the last LSN before the annulled rang
     { after: 5, upTo: 10 },
     { after: 10, upTo: 20 },
   ]
-  expect([4, 5, 7, 10, 15, 21].map((lsn) => lastValidLsn(lsn, truncations))).toEqual([
-    4, 5, 5, 5, 5, 21,
-  ])
+  expect([4, 5, 7, 10, 15, 21].map((lsn) => lastValidLsn(lsn, truncations))).toEqual([4, 5, 5, 5, 5, 21])
 })
 
 test('the LSN that a quorum of four has reached is the fourth-highest one reported', () => {

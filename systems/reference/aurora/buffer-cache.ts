@@ -63,8 +63,8 @@ export class BufferCache {
 
   /**
    * Calls back with the named pages as of the LSN `readPoint`. The caller must have applied all records up to that LSN.
-   * Uncached pages are fetched as of `fetchAt`, or in their latest version if `fetchAt` is undefined. If storage does not
-   * answer, `done` is never called.
+   * Uncached pages are fetched as of `fetchAt`, or in their latest version if `fetchAt` is undefined. If storage does
+   * not answer, `done` is never called.
    */
   read(
     names: readonly string[],

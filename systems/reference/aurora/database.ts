@@ -3,8 +3,8 @@
  * while. In Aurora the control plane chooses the next writer; here a candidate needs a write quorum of storage nodes to
  * promise to accept no earlier epoch.
  *
- * Recovery finds the last complete mini-transaction that any node of that quorum has without a gap, and annuls all later
- * LSNs that an earlier writer could have allocated. Write quorums overlap, so no acknowledged write is annulled.
+ * Recovery finds the last complete mini-transaction that any node of that quorum has without a gap, and annuls all
+ * later LSNs that an earlier writer could have allocated. Write quorums overlap, so no acknowledged write is annulled.
  *
  * Example: the four nodes of the quorum report 7, 9, 9 and 12. The new writer keeps the log up to 12, annuls the LSNs
  * above it up to the allocation limit, and continues after that range.

@@ -3,13 +3,7 @@
  * others read.
  */
 import type { Cluster, Json, Member, MultiRegisterCall } from '../../../harness/index.ts'
-import {
-  askStatuses,
-  findLeaders,
-  openRegisterWithLocalReads,
-  openSet,
-  retryingClient,
-} from '../shared/client.ts'
+import { askStatuses, findLeaders, openRegisterWithLocalReads, openSet, retryingClient } from '../shared/client.ts'
 import { defineReferenceSystem, namesWithRole } from '../shared/system.ts'
 import { tuningOption } from '../shared/tuning.ts'
 import { bugs } from './bugs.ts'
@@ -31,17 +25,14 @@ const members = (nodes: number): readonly Member[] => [
   ...ZONES.slice(0, nodes - STORAGE_NODES).map((zone) => {
     return { name: `db-${zone}`, role: 'database', serves: true }
   }),
-  ...ZONES.flatMap((zone) =>
-    [1, 2].map((n) => ({ name: `${zone}${n}`, role: 'storage', serves: false })),
-  ),
+  ...ZONES.flatMap((zone) => [1, 2].map((n) => ({ name: `${zone}${n}`, role: 'storage', serves: false }))),
 ]
 
 const ready = async (cluster: Cluster): Promise<void> => {
   const answers = await askStatuses(cluster)
   const writers = answers.filter(({ leads }) => leads === true).length
   const joining = answers.filter(({ member }) => member === false).length
-  if (writers !== 1 || joining > 0)
-    throw new Error(`${writers} writers, ${joining} storage nodes are still joining`)
+  if (writers !== 1 || joining > 0) throw new Error(`${writers} writers, ${joining} storage nodes are still joining`)
 }
 
 /** Writes go to the writer, reads to the client's own database, which may be a read replica. */

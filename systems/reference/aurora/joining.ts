@@ -1,19 +1,13 @@
 /**
- * Rejoins a storage node whose disk is empty. The node may have lost promises and records that it had acknowledged, so it
- * counts toward no quorum until every database has discarded its earlier acknowledgements and it has caught up with every
- * other storage node. Aurora instead replaces such a segment by a membership change (SIGMOD 2018, section 4), while writes
- * continue.
+ * Rejoins a storage node whose disk is empty. The node may have lost promises and records that it had acknowledged, so
+ * it counts toward no quorum until every database has discarded its earlier acknowledgements and it has caught up with
+ * every other storage node. Aurora instead replaces such a segment by a membership change (SIGMOD 2018, section 4),
+ * while writes continue.
  */
 import type { World } from '../../../harness/index.ts'
 import type { QuorumCalls } from '../shared/quorum-calls.ts'
 import { randomRequestId } from '../shared/world.ts'
-import {
-  type AnnulledRange,
-  type EpochPromise,
-  lastValidLsn,
-  latestVolume,
-  type SegmentStatus,
-} from './volume.ts'
+import { type AnnulledRange, type EpochPromise, lastValidLsn, latestVolume, type SegmentStatus } from './volume.ts'
 
 const INCARNATION = 'incarnation'
 /** A joining node that has not caught up after this time surveys its peers again, ms. */

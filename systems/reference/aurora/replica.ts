@@ -1,8 +1,9 @@
 /**
- * A read replica (SIGMOD 2017, section 4.2.4). The writer streams its log, and the replica applies the records for pages
- * in its buffer cache. It drops the other records, because it can fetch those pages from the shared storage. A statement
- * sees all pages as of one read point, the volume-durable LSN (VDL) of the stream. Before each read the replica asks the
- * writer for its VDL, so that the read sees every acknowledged write (Aurora's GLOBAL read consistency).
+ * A read replica (SIGMOD 2017, section 4.2.4). The writer streams its log, and the replica applies the records for
+ * pages in its buffer cache. It drops the other records, because it can fetch those pages from the shared storage. A
+ * statement sees all pages as of one read point, the volume-durable LSN (VDL) of the stream. Before each read the
+ * replica asks the writer for its VDL, so that the read sees every acknowledged write (Aurora's GLOBAL read
+ * consistency).
  */
 import type { Message, World } from '../../../harness/index.ts'
 import type { QuorumCalls } from '../shared/quorum-calls.ts'

@@ -1,8 +1,8 @@
 /**
- * A storage node's copy of the log (SIGMOD 2017, section 3.3). "The log is the database": a page is built by replaying its
- * records. Each record points to its predecessor, so the node can detect gaps. The gapless prefix is the chain, and its
- * last LSN is the segment-complete LSN (SCL). Later records wait until gossip fills the gap: with records 1 and 3 the SCL
- * is 1, and it becomes 3 when record 2 arrives.
+ * A storage node's copy of the log (SIGMOD 2017, section 3.3). "The log is the database": a page is built by replaying
+ * its records. Each record points to its predecessor, so the node can detect gaps. The gapless prefix is the chain, and
+ * its last LSN is the segment-complete LSN (SCL). Later records wait until gossip fills the gap: with records 1 and 3
+ * the SCL is 1, and it becomes 3 when record 2 arrives.
  *
  * This segment keeps the whole log; Aurora garbage-collects records that no reader needs (section 4.2.3).
  */
@@ -68,13 +68,15 @@ export class Segment {
     return length === undefined ? [] : this.chain.slice(length, length + count)
   }
 
-  /** Returns the page as of LSN `at`: null if it was unwritten then, undefined if `at` is not in the gapless part of the log. */
+  /**
+   * Returns the page as of LSN `at`: null if it was unwritten then, undefined if `at` is not in the gapless part of the
+   * log.
+   */
   page(key: string, at: number): Json | undefined {
     const length = this.lengthUpTo(at)
     if (length === undefined) return undefined
     let value: Json = null
-    for (const { redo } of this.chain.slice(0, length))
-      if (redo.key === key) value = evaluate(redo, value).after!
+    for (const { redo } of this.chain.slice(0, length)) if (redo.key === key) value = evaluate(redo, value).after!
     return value
   }
 

@@ -24,10 +24,7 @@ export const listPages = (statement: Statement): readonly string[] => {
 }
 
 /** Computes a statement's result and its page changes, without applying them. `read` returns the contents of a page. */
-export const executeStatement = (
-  statement: Statement,
-  read: (page: string) => Json,
-): StatementResult => {
+export const executeStatement = (statement: Statement, read: (page: string) => Json): StatementResult => {
   if ('keys' in statement) return { result: { value: statement.keys.map(read) }, redo: [] }
   if (statement.f === 'txn') {
     const written = new Map<string, Json>()

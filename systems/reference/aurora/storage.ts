@@ -1,8 +1,9 @@
 /**
- * A storage node (SIGMOD 2017, section 3.3). It keeps a copy of the log, builds pages from it, and fetches missing records
- * from its peers by gossip. It does not vote on writes and knows nothing about transactions, but it enforces epochs: once
- * it has promised an epoch to a writer, it rejects writers of earlier epochs. "Rather than waiting for a lease to expire,
- * we just change the locks on the door" (SIGMOD 2018, section 2.4). It acknowledges only durable records.
+ * A storage node (SIGMOD 2017, section 3.3). It keeps a copy of the log, builds pages from it, and fetches missing
+ * records from its peers by gossip. It does not vote on writes and knows nothing about transactions, but it enforces
+ * epochs: once it has promised an epoch to a writer, it rejects writers of earlier epochs. "Rather than waiting for a
+ * lease to expire, we just change the locks on the door" (SIGMOD 2018, section 2.4). It acknowledges only durable
+ * records.
  */
 import type { Body, Message, Program, World } from '../../../harness/index.ts'
 import { QuorumCalls } from '../shared/quorum-calls.ts'
@@ -69,10 +70,8 @@ export class StorageNode implements Program {
     } else if (body.type.endsWith('_ok')) this.calls.receiveReply(message)
     else if (body.type === 'identify') {
       const { incarnation } = this.joining
-      if (body.incarnation === incarnation)
-        this.world.send(src, { type: 'identify_ok', call: body.call, incarnation })
-    } else if (body.type === 'status')
-      reply(this.world, message, { type: 'status_ok', leads: false, member: isMember })
+      if (body.incarnation === incarnation) this.world.send(src, { type: 'identify_ok', call: body.call, incarnation })
+    } else if (body.type === 'status') reply(this.world, message, { type: 'status_ok', leads: false, member: isMember })
     else if (body.type === 'redo') this.receiveRedo(message)
     else if (body.type === 'open') this.open(message)
     else if (body.type === 'page' && isMember) this.sendPage(src, body)
@@ -92,7 +91,9 @@ export class StorageNode implements Program {
     this.sendWhenDurable(message, { type: 'fence_ok', ...this.survey() })
   }
 
-  /** Handles a new writer's `open` message: adopts the writer's epoch and drops the records that its recovery annulled. */
+  /**
+   * Handles a new writer's `open` message: adopts the writer's epoch and drops the records that its recovery annulled.
+   */
   private open(message: Message): void {
     const volume = message.body.volume as Volume
     const { epoch } = volume

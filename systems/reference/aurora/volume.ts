@@ -1,8 +1,8 @@
 /**
  * The log of a volume, its epochs and its quorums (Verbitski et al., "Amazon Aurora: Design Considerations for High
- * Throughput Cloud-Native Relational Databases", SIGMOD 2017; "Amazon Aurora: On Avoiding Distributed Consensus for I/Os,
- * Commits, and Membership Changes", SIGMOD 2018). Six storage nodes in three zones keep the log; four must have a write,
- * and three answer a read.
+ * Throughput Cloud-Native Relational Databases", SIGMOD 2017; "Amazon Aurora: On Avoiding Distributed Consensus for
+ * I/Os, Commits, and Membership Changes", SIGMOD 2018). Six storage nodes in three zones keep the log; four must have a
+ * write, and three answer a read.
  */
 import type { Command } from '../shared/store.ts'
 
@@ -65,12 +65,11 @@ export const isAnnulled = (lsn: number, truncations: readonly AnnulledRange[]): 
 
 /** Returns the highest LSN at or below `lsn` that no recovery has annulled. */
 export const lastValidLsn = (lsn: number, truncations: readonly AnnulledRange[]): number =>
-  truncations.reduceRight(
-    (last, { after, upTo }) => (after < last && last <= upTo ? after : last),
-    lsn,
-  )
+  truncations.reduceRight((last, { after, upTo }) => (after < last && last <= upTo ? after : last), lsn)
 
-/** Returns a node's availability zone. For example, the storage node `a1` and the database `db-a` are both in zone `a`. */
+/**
+ * Returns a node's availability zone. For example, the storage node `a1` and the database `db-a` are both in zone `a`.
+ */
 export const getZone = (name: string): string => name.replace('db-', '').charAt(0)
 
 /** The highest value that at least `quorum` of the values have reached, or -1 if there are too few values. */

@@ -1,10 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import {
-  drawRun,
-  huntFactory,
-  listInvalidRuns,
-  simulateRun,
-} from '../../../harness/testing/trials.ts'
+import { drawRun, huntFactory, listInvalidRuns, simulateRun } from '../../../harness/testing/trials.ts'
 import { TestWorld } from '../shared/testing/test-world.ts'
 import type { Bug } from './bugs.ts'
 import { CausalOrder } from './causal.ts'
@@ -77,11 +72,7 @@ describe('broadcast', () => {
 })
 
 /** Builds an item whose stamp is the given vector clock. */
-const item = (
-  incarnation: string,
-  stamp: Readonly<Record<string, number>>,
-  message: number,
-): BroadcastItem => ({
+const item = (incarnation: string, stamp: Readonly<Record<string, number>>, message: number): BroadcastItem => ({
   incarnation,
   number: message,
   stamp,
@@ -137,8 +128,7 @@ describe('the order layers', () => {
       incarnation: `${self}.1`,
       bug: 'none',
       deliver: ({ message }) => void delivered.push(message),
-      broadcastControl: (stamp) =>
-        order.take({ incarnation: `${self}.1`, number: 100, stamp, message: null }),
+      broadcastControl: (stamp) => order.take({ incarnation: `${self}.1`, number: 100, stamp, message: null }),
       whenStable: (_, then) => void unstable.push(then),
       finish: () => {},
     })

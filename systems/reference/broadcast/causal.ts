@@ -1,11 +1,11 @@
 /**
  * Causal order: a message is delivered after every message that its sender had delivered or broadcast before it.
  *
- * Each message carries a vector clock that counts those messages per sender. A receiver holds the message back until it is
- * the next one from its sender and all other messages in the clock have been delivered.
+ * Each message carries a vector clock that counts those messages per sender. A receiver holds the message back until it
+ * is the next one from its sender and all other messages in the clock have been delivered.
  *
- * Example: a broadcasts m1 with {a: 1}. b delivers m1 and replies with m2, stamped {a: 1, b: 1}. If m2 reaches c first, c
- * holds it back until it has delivered m1.
+ * Example: a broadcasts m1 with {a: 1}. b delivers m1 and replies with m2, stamped {a: 1, b: 1}. If m2 reaches c first,
+ * c holds it back until it has delivered m1.
  *
  * Cost: no extra messages; each stamp has up to one counter per sender incarnation. Source: Birman, Schiper and
  * Stephenson, "Lightweight Causal and Atomic Group Multicast", 1991, section 5.1.
@@ -65,10 +65,7 @@ export class CausalOrder implements OrderLayer {
       return
     }
     // A node delivers its own messages at once. During log replay, this also restores its own entry in the clock.
-    const sent = Math.max(
-      getClockEntry(this.clock, incarnation),
-      getClockEntry(getVectorClock(item), incarnation),
-    )
+    const sent = Math.max(getClockEntry(this.clock, incarnation), getClockEntry(getVectorClock(item), incarnation))
     this.clock = { ...this.clock, [incarnation]: sent }
     this.deliver(item)
   }

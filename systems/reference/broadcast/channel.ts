@@ -51,8 +51,7 @@ export class Channel {
     const entries = [...disk.storage.entries(`log/${name}`)] as readonly Entry[]
     const items = entries.flatMap((entry) => ('item' in entry ? [entry.item] : []))
     for (const item of items) this.known.add(getItemId(item))
-    if (this.has('GO2'))
-      for (const one of disk.storage.entries(`seen/${name}`)) this.known.add(one as string)
+    if (this.has('GO2')) for (const one of disk.storage.entries(`seen/${name}`)) this.known.add(one as string)
     const own = items.filter((item) => item.incarnation === incarnation)
     this.sent = Math.max(0, ...own.map(({ number }) => number))
     disk.sync(() => {
@@ -69,16 +68,14 @@ export class Channel {
     this.order.start?.()
   }
 
-  /** Broadcasts a client's message. Calls back when it is durable here (`safe`) or a majority has delivered it (`stable`). */
-  broadcast(
-    message: Json,
-    until: 'safe' | 'stable',
-    then: (after?: readonly Json[]) => void,
-  ): void {
+  /**
+   * Broadcasts a client's message. Calls back when it is durable here (`safe`) or a majority has delivered it
+   * (`stable`).
+   */
+  broadcast(message: Json, until: 'safe' | 'stable', then: (after?: readonly Json[]) => void): void {
     const { stamp, after } = this.order.stamp(message)
     const item = this.nextItem(stamp, message)
-    if (until === 'stable')
-      this.options.stability.whenStable(this.options.name, item, () => then(after))
+    if (until === 'stable') this.options.stability.whenStable(this.options.name, item, () => then(after))
     this.send(item, until === 'safe' ? then : () => {})
   }
 

@@ -1,7 +1,7 @@
 /**
- * Group commit: each write calls back when it is durable. Only one sync is in flight at a time, and it covers all earlier
- * writes. Callbacks therefore run in write order, so a node processes items in the same order live and when it replays its
- * log.
+ * Group commit: each write calls back when it is durable. Only one sync is in flight at a time, and it covers all
+ * earlier writes. Callbacks therefore run in write order, so a node processes items in the same order live and when it
+ * replays its log.
  */
 import type { Storage } from '../../../harness/index.ts'
 

@@ -1,7 +1,7 @@
 /**
  * The dissemination layer gets each item to all nodes, in no particular order; the order layers are built on top of it
- * (Hadzilacos and Toueg, "A Modular Approach to Fault-Tolerant Broadcasts and Related Problems", 1994, section 3). Algorithm
- * numbers refer to Cachin et al. 2011. gossip.ts has a further implementation.
+ * (Hadzilacos and Toueg, "A Modular Approach to Fault-Tolerant Broadcasts and Related Problems", 1994, section 3).
+ * Algorithm numbers refer to Cachin et al. 2011. gossip.ts has a further implementation.
  */
 import type { Body, World } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'
@@ -15,7 +15,9 @@ export interface Dissemination {
   forward(item: BroadcastItem, from: string): void
   /** Called after a restart with the items that the node has on disk. */
   resume(items: readonly BroadcastItem[]): void
-  /** Called when a node has lost its disk and begun a new incarnation. That node no longer forwards its earlier items. */
+  /**
+   * Called when a node has lost its disk and begun a new incarnation. That node no longer forwards its earlier items.
+   */
   onIncarnation?(incarnation: string): void
   /** Handles a message from the dissemination layer of another node. */
   receive?(src: string, body: Body): void
@@ -45,16 +47,15 @@ export class BestEffortBroadcast implements Dissemination {
   constructor(private readonly options: DisseminationOptions) {}
 
   forward(item: BroadcastItem): void {
-    if (getIncarnationNode(item.incarnation) === this.options.world.self)
-      sendToPeers(this.options, item)
+    if (getIncarnationNode(item.incarnation) === this.options.world.self) sendToPeers(this.options, item)
   }
 
   resume(): void {}
 }
 
 /**
- * Eager reliable broadcast (algorithm 3.3): every node forwards an item when it first receives it. This needs no failure
- * detector, but costs O(n²) messages per item for n nodes.
+ * Eager reliable broadcast (algorithm 3.3): every node forwards an item when it first receives it. This needs no
+ * failure detector, but costs O(n²) messages per item for n nodes.
  */
 export class EagerBroadcast implements Dissemination {
   /** Node → its current incarnation. */
@@ -82,29 +83,26 @@ export class EagerBroadcast implements Dissemination {
 }
 
 /**
- * Lazy reliable broadcast (algorithm 3.2): the sender sends an item to all nodes, and the others forward it only if they
- * suspect that the sender has failed. Without suspicions this costs O(n) messages per item; a false suspicion costs extra
- * messages but is harmless. A node that has lost its disk cannot finish its earlier broadcasts, so the others forward the
- * items of its earlier incarnations.
+ * Lazy reliable broadcast (algorithm 3.2): the sender sends an item to all nodes, and the others forward it only if
+ * they suspect that the sender has failed. Without suspicions this costs O(n) messages per item; a false suspicion
+ * costs extra messages but is harmless. A node that has lost its disk cannot finish its earlier broadcasts, so the
+ * others forward the items of its earlier incarnations.
  */
 export class LazyBroadcast implements Dissemination {
   /** Node → its current incarnation. */
   private readonly current = new Map<string, string>()
 
   constructor(private readonly options: DisseminationOptions) {
-    options.heartbeats.onSuspicion((node) =>
-      this.forwardAll((one) => getIncarnationNode(one) === node),
-    )
+    options.heartbeats.onSuspicion((node) => this.forwardAll((one) => getIncarnationNode(one) === node))
   }
 
   /**
-   * Sends the item to all peers if this node broadcast it or its sender seems to have failed. Even the node that the item
-   * came from gets it, because that node may since have lost its disk.
+   * Sends the item to all peers if this node broadcast it or its sender seems to have failed. Even the node that the
+   * item came from gets it, because that node may since have lost its disk.
    */
   forward(item: BroadcastItem): void {
     const { incarnation } = item
-    if (incarnation === this.options.incarnation || this.hasFailed(incarnation))
-      sendToPeers(this.options, item)
+    if (incarnation === this.options.incarnation || this.hasFailed(incarnation)) sendToPeers(this.options, item)
   }
 
   resume(items: readonly BroadcastItem[]): void {
@@ -125,7 +123,6 @@ export class LazyBroadcast implements Dissemination {
   }
 
   private forwardAll(shouldForward: (incarnation: string) => boolean): void {
-    for (const item of this.options.items())
-      if (shouldForward(item.incarnation)) sendToPeers(this.options, item)
+    for (const item of this.options.items()) if (shouldForward(item.incarnation)) sendToPeers(this.options, item)
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Gossip (Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", PODC 1987). Rumour mongering (section
- * 1.4): a node sends a new item to a few others at once, which is fast and may miss some. Anti-entropy by push and pull
- * (section 1.3): from time to time each node compares all items with a random other node, which misses none.
+ * Gossip (Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", PODC 1987). Rumour mongering
+ * (section 1.4): a node sends a new item to a few others at once, which is fast and may miss some. Anti-entropy by push
+ * and pull (section 1.3): from time to time each node compares all items with a random other node, which misses none.
  */
 import type { Json } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'
@@ -14,8 +14,8 @@ const ANTI_ENTROPY_MS = 50
 const BATCH = 100
 
 /**
- * A summary of the items that a node has. For each sender incarnation, it lists the end of the gapless prefix and then the
- * later item numbers. For example, items 1, 2, 3 and 5 give [3, 5].
+ * A summary of the items that a node has. For each sender incarnation, it lists the end of the gapless prefix and then
+ * the later item numbers. For example, items 1, 2, 3 and 5 give [3, 5].
  */
 type Digest = Readonly<Record<string, readonly [upTo: number, ...beyond: number[]]>>
 
@@ -36,14 +36,9 @@ export class Gossip implements Dissemination {
   /** Nothing to resend: anti-entropy delivers the items that other nodes lack. */
   resume(): void {}
 
-  receive(
-    src: string,
-    { type, items, digest, isAnswer }: Parameters<Required<Dissemination>['receive']>[1],
-  ): void {
+  receive(src: string, { type, items, digest, isAnswer }: Parameters<Required<Dissemination>['receive']>[1]): void {
     if (type === 'digest') this.compare(src, digest as Digest, isAnswer === true)
-    else
-      for (const item of items as unknown as readonly BroadcastItem[])
-        this.options.receive(item, src)
+    else for (const item of items as unknown as readonly BroadcastItem[]) this.options.receive(item, src)
   }
 
   private tick(): void {

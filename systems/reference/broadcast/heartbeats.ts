@@ -1,7 +1,7 @@
 /**
- * A heartbeat failure detector that suspects silent nodes. A suspicion may be wrong, and the next heartbeat clears it. The
- * detector is eventually perfect as long as messages arrive in time (Chandra and Toueg, "Unreliable Failure Detectors for
- * Reliable Distributed Systems", 1996).
+ * A heartbeat failure detector that suspects silent nodes. A suspicion may be wrong, and the next heartbeat clears it.
+ * The detector is eventually perfect as long as messages arrive in time (Chandra and Toueg, "Unreliable Failure
+ * Detectors for Reliable Distributed Systems", 1996).
  */
 import type { World } from '../../../harness/index.ts'
 import { FailureDetector } from '../shared/failure-detector.ts'

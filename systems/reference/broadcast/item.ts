@@ -19,11 +19,8 @@ export interface Packet {
 }
 
 /** Returns an ID that is unique within the item's channel. */
-export const getItemId = ({
-  incarnation,
-  number,
-}: Pick<BroadcastItem, 'incarnation' | 'number'>): string => `${incarnation}/${number}`
+export const getItemId = ({ incarnation, number }: Pick<BroadcastItem, 'incarnation' | 'number'>): string =>
+  `${incarnation}/${number}`
 
 /** Returns the name of the node that an incarnation belongs to: `n1` for `n1.5f3a`. */
-export const getIncarnationNode = (incarnation: string): string =>
-  incarnation.slice(0, incarnation.lastIndexOf('.'))
+export const getIncarnationNode = (incarnation: string): string => incarnation.slice(0, incarnation.lastIndexOf('.'))

@@ -64,8 +64,7 @@ export class JoinProtocol {
     const states = body.states as readonly ChannelState[]
     for (const [n, channel] of channels.entries()) {
       const { incarnations, items } = states[n]!
-      for (const one of incarnations)
-        if (one !== incarnation) channel.receiveIncarnation(one, () => {})
+      for (const one of incarnations) if (one !== incarnation) channel.receiveIncarnation(one, () => {})
       for (const item of items) channel.receive(item, src, () => {})
     }
     disk.sync(() => {

@@ -1,7 +1,7 @@
 /**
- * Perfect links, the lowest layer (Cachin, Guerraoui and Rodrigues, "Reliable and Secure Distributed Programming", 2011,
- * section 2.4). A packet is retransmitted until the receiver has made it durable and acknowledged it. Packets may arrive
- * twice; the layer above removes duplicates by name.
+ * Perfect links, the lowest layer (Cachin, Guerraoui and Rodrigues, "Reliable and Secure Distributed Programming",
+ * 2011, section 2.4). A packet is retransmitted until the receiver has made it durable and acknowledged it. Packets may
+ * arrive twice; the layer above removes duplicates by name.
  */
 import type { Message, World } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'

@@ -1,7 +1,7 @@
 /**
  * A node of an ISIS-style broadcast service. It offers one channel for each guarantee that a broadcast can give, and a
- * client chooses one by name. Each channel is a stack of layers: perfect links, dissemination to all nodes, and an order
- * (Hadzilacos and Toueg 1994; Cachin, Guerraoui and Rodrigues 2011, chapter 3).
+ * client chooses one by name. Each channel is a stack of layers: perfect links, dissemination to all nodes, and an
+ * order (Hadzilacos and Toueg 1994; Cachin, Guerraoui and Rodrigues 2011, chapter 3).
  */
 import type { Json, Message, Program, World } from '../../../harness/index.ts'
 import { AtMostOnce } from '../shared/connection.ts'
@@ -28,9 +28,11 @@ import { StabilityTracker } from './stability.ts'
 import { TotalOrder } from './total.ts'
 
 /** The dissemination algorithms that the `spread` option selects from. The `best-effort` channel ignores the option. */
-export const disseminations: Readonly<
-  Record<string, new (options: DisseminationOptions) => Dissemination>
-> = { eager: EagerBroadcast, lazy: LazyBroadcast, gossip: Gossip }
+export const disseminations: Readonly<Record<string, new (options: DisseminationOptions) => Dissemination>> = {
+  eager: EagerBroadcast,
+  lazy: LazyBroadcast,
+  gossip: Gossip,
+}
 
 const guarantees = ['best-effort', 'reliable', 'fifo', 'causal', 'total'] as const
 type Guarantee = (typeof guarantees)[number]
@@ -66,9 +68,7 @@ export class BroadcastNode implements Program {
     this.links = new PerfectLinks(world, options.bug, ({ channel, item }, from, then) =>
       this.channels.get(channel)!.receive(item, from, then),
     )
-    this.stability = new StabilityTracker(world, (channel, name) =>
-      this.channels.get(channel)!.isFinished(name),
-    )
+    this.stability = new StabilityTracker(world, (channel, name) => this.channels.get(channel)!.isFinished(name))
     this.heartbeats = new HeartbeatDetector(world)
     this.channels = new Map(guarantees.map((name) => [name, this.openChannel(name)]))
     this.joining = new JoinProtocol({
@@ -96,8 +96,7 @@ export class BroadcastNode implements Program {
     else if (type === 'heartbeat') this.heartbeats.receive(src)
     else if (type === 'join') this.joining.receiveJoin(message)
     else if (type === 'welcome') this.joining.receiveWelcome(message)
-    else if (type === 'status')
-      reply(this.world, message, { type: 'status_ok', member: this.isMember })
+    else if (type === 'status') reply(this.world, message, { type: 'status_ok', member: this.isMember })
     else if (this.atMostOnce.admits(message, this.isMember)) this.serve(message)
   }
 
@@ -112,8 +111,7 @@ export class BroadcastNode implements Program {
     const { type, channel: name, message: text } = message.body
     const channel = this.channels.get(String(name))
     if (channel === undefined) refuse(world, message, 'not-supported', `unknown channel ${name}`)
-    else if (type === 'read')
-      reply(world, message, { type: 'read_ok', messages: [...channel.delivered] })
+    else if (type === 'read') reply(world, message, { type: 'read_ok', messages: [...channel.delivered] })
     else
       channel.broadcast(text as Json, name === 'best-effort' ? 'safe' : 'stable', (after) =>
         reply(world, message, { type: 'broadcast_ok', after }),
@@ -149,11 +147,7 @@ export class BroadcastNode implements Program {
     const { world, incarnation, stability } = this
     const { bug } = this.options
     const deliver: Channel['deliver'] = (item) => {
-      world.assert.cluster.unique(
-        'all nodes deliver a message as it was sent',
-        `${name}/${getItemId(item)}`,
-        item,
-      )
+      world.assert.cluster.unique('all nodes deliver a message as it was sent', `${name}/${getItemId(item)}`, item)
       channel.deliver(item)
     }
     if (name === 'fifo') return new FifoOrder(incarnation, deliver)

@@ -1,7 +1,8 @@
 /**
  * The order layer decides in which order messages are delivered to clients (Hadzilacos and Toueg 1994, section 4). It
- * receives items from the dissemination layer in any order, and adds ordering metadata (a stamp) to this node's messages. It
- * keeps nothing on disk: after a restart, log replay gives it the same items in the same order, so it delivers as before.
+ * receives items from the dissemination layer in any order, and adds ordering metadata (a stamp) to this node's
+ * messages. It keeps nothing on disk: after a restart, log replay gives it the same items in the same order, so it
+ * delivers as before.
  */
 import type { Json } from '../../../harness/index.ts'
 import type { Bug } from './bugs.ts'
@@ -42,8 +43,7 @@ export class NoOrder implements OrderLayer {
 /** A vector clock (Fidge 1988, Mattern 1989): incarnation → how many of its messages are included. */
 export type VectorClock = Readonly<Record<string, number>>
 
-export const getClockEntry = (clock: VectorClock, incarnation: string): number =>
-  clock[incarnation] ?? 0
+export const getClockEntry = (clock: VectorClock, incarnation: string): number => clock[incarnation] ?? 0
 
 export const getVectorClock = ({ stamp }: BroadcastItem): VectorClock => stamp as VectorClock
 
@@ -73,9 +73,9 @@ export class HoldBackQueue {
 
 /**
  * FIFO order (Hadzilacos and Toueg 1994, section 4.1): each node's messages are delivered in the order in which it
- * broadcast them. The stamp holds the message's number in this incarnation, and the number of messages that the sender has
- * delivered from each of its earlier incarnations. For example, {a.1: 2, a.2: 1} is the first message of incarnation a.2,
- * and waits for two messages of a.1.
+ * broadcast them. The stamp holds the message's number in this incarnation, and the number of messages that the sender
+ * has delivered from each of its earlier incarnations. For example, {a.1: 2, a.2: 1} is the first message of
+ * incarnation a.2, and waits for two messages of a.1.
  */
 export class FifoOrder implements OrderLayer {
   private delivered: VectorClock = {}
@@ -112,12 +112,11 @@ export class FifoOrder implements OrderLayer {
   }
 }
 
-/** Whether an item can be delivered: it is its sender's next message, and all other messages in its vector clock are delivered. */
-export const isDeliverable = (
-  item: BroadcastItem,
-  delivered: VectorClock,
-  bug?: Bug | 'none',
-): boolean =>
+/**
+ * Whether an item can be delivered: it is its sender's next message, and all other messages in its vector clock are
+ * delivered.
+ */
+export const isDeliverable = (item: BroadcastItem, delivered: VectorClock, bug?: Bug | 'none'): boolean =>
   Object.entries(getVectorClock(item)).every(([incarnation, count]) => {
     const known = getClockEntry(delivered, incarnation)
     if (incarnation !== item.incarnation) return count <= known || bug === 'GO3'

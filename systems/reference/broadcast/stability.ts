@@ -1,7 +1,7 @@
 /**
- * Finds out when an item of this node is stable: a majority has delivered it, so it survives the loss of a minority of the
- * disks (Cachin et al., section 3.4: uniform reliable broadcast). A node that delivers an item tells its sender, and the
- * sender asks again while it waits.
+ * Finds out when an item of this node is stable: a majority has delivered it, so it survives the loss of a minority of
+ * the disks (Cachin et al., section 3.4: uniform reliable broadcast). A node that delivers an item tells its sender,
+ * and the sender asks again while it waits.
  */
 import type { Message, World } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'
@@ -74,8 +74,7 @@ export class StabilityTracker {
       for (const [channel, names] of byChannel) {
         const own = names.filter((name) => this.isDelivered(channel, name))
         this.count(this.world.self, channel, own)
-        for (const node of peersOf(this.world))
-          this.world.send(node, { type: 'is_delivered', channel, names })
+        for (const node of peersOf(this.world)) this.world.send(node, { type: 'is_delivered', channel, names })
       }
       this.askLater()
     })

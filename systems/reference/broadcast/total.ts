@@ -1,10 +1,10 @@
 /**
  * Total order: all nodes deliver the same messages in the same order.
  *
- * The first node is a fixed sequencer. It broadcasts a sequence number for each message, and nodes deliver in that order;
- * while it is down, no new message is ordered. The sequencer itself delivers a message only once its sequence number is
- * stable. After losing its disk, it collects the surviving sequence numbers from all other nodes and starts a new epoch,
- * which declares where each earlier epoch ends.
+ * The first node is a fixed sequencer. It broadcasts a sequence number for each message, and nodes deliver in that
+ * order; while it is down, no new message is ordered. The sequencer itself delivers a message only once its sequence
+ * number is stable. After losing its disk, it collects the surviving sequence numbers from all other nodes and starts a
+ * new epoch, which declares where each earlier epoch ends.
  *
  * Example: y reaches the sequencer before x, so it broadcasts (1, y) and (2, x). A node that received x first still
  * delivers y, then x.
@@ -44,7 +44,10 @@ export interface TotalOptions {
 export class TotalOrder implements OrderLayer {
   private readonly messages = new Map<string, BroadcastItem>()
   private readonly delivered = new Set<BroadcastItem>()
-  /** The sequencer's decisions, keyed by the sequencer's incarnation and the position in the total order that it assigned. */
+  /**
+   * The sequencer's decisions, keyed by the sequencer's incarnation and the position in the total order that it
+   * assigned.
+   */
   private readonly sequences = new Map<string, BroadcastItem>()
   private epochs: readonly Epoch[] = []
   /** The index of the epoch being delivered, and the last sequence number delivered in it. */
@@ -91,14 +94,12 @@ export class TotalOrder implements OrderLayer {
   }
 
   onIncarnation(incarnation: string): void {
-    if (getIncarnationNode(incarnation) === this.options.world.nodes[0])
-      this.incarnations.add(incarnation)
+    if (getIncarnationNode(incarnation) === this.options.world.nodes[0]) this.incarnations.add(incarnation)
   }
 
   private receiveControl(item: BroadcastItem): void {
     const control = getControlMessage(item)
-    if (control.kind === 'sequence')
-      this.sequences.set(`${item.incarnation}/${control.sequence}`, item)
+    if (control.kind === 'sequence') this.sequences.set(`${item.incarnation}/${control.sequence}`, item)
     else {
       if (control.past.length >= this.epochs.length)
         this.epochs = [...control.past, [item.incarnation, Number.POSITIVE_INFINITY]]
@@ -124,11 +125,7 @@ export class TotalOrder implements OrderLayer {
       if (sequence === undefined || message === undefined) return
       this.lastDelivered++
       const { assert } = this.options.world
-      assert.cluster.unique(
-        'a sequence number names one message',
-        `${incarnation}/${this.lastDelivered}`,
-        message,
-      )
+      assert.cluster.unique('a sequence number names one message', `${incarnation}/${this.lastDelivered}`, message)
       assert.sometimes(this.currentEpoch > 0, 'a sequencer continues after it has lost its disk')
       this.deliverOnce(message)
       this.options.finish(sequence)
@@ -142,8 +139,8 @@ export class TotalOrder implements OrderLayer {
   }
 
   /**
-   * Whether every known incarnation of the sequencer appears in `epochs`. If one is missing, delivery must wait: only its
-   * epoch message says which earlier sequence numbers are valid.
+   * Whether every known incarnation of the sequencer appears in `epochs`. If one is missing, delivery must wait: only
+   * its epoch message says which earlier sequence numbers are valid.
    */
   private isLatestEpochKnown(): boolean {
     const known = new Set(this.epochs.map(([incarnation]) => incarnation))
@@ -157,14 +154,11 @@ export class TotalOrder implements OrderLayer {
 
   private sequence(message: BroadcastItem): void {
     const of = getItemId(message)
-    if (!this.sequenced.has(of))
-      this.announce({ kind: 'sequence', sequence: this.lastAssigned + 1, of })
+    if (!this.sequenced.has(of)) this.announce({ kind: 'sequence', sequence: this.lastAssigned + 1, of })
   }
 
   private beginEpoch(): void {
-    const past = this.epochs.map((epoch, n) =>
-      n === this.epochs.length - 1 ? this.closeEpoch(epoch) : epoch,
-    )
+    const past = this.epochs.map((epoch, n) => (n === this.epochs.length - 1 ? this.closeEpoch(epoch) : epoch))
     // Also list the incarnations that lost their disk before they began an epoch. They have no valid sequence numbers.
     const known = new Set([this.options.incarnation, ...past.map(([incarnation]) => incarnation)])
     const others = [...this.incarnations].filter((incarnation) => !known.has(incarnation))
@@ -172,8 +166,8 @@ export class TotalOrder implements OrderLayer {
   }
 
   /**
-   * Ends an epoch just before the first sequence number or message that is missing here. This node has collected the items
-   * of all nodes, so no node can have delivered past that gap.
+   * Ends an epoch just before the first sequence number or message that is missing here. This node has collected the
+   * items of all nodes, so no node can have delivered past that gap.
    */
   private closeEpoch([incarnation]: Epoch): Epoch {
     let last = 0
@@ -196,9 +190,7 @@ export class TotalOrder implements OrderLayer {
     this.hasBegunEpoch = true
     for (const [incarnation, last] of control.past)
       for (let sequence = 1; sequence <= last; sequence++)
-        this.sequenced.add(
-          getItemId(this.messageOf(this.sequences.get(`${incarnation}/${sequence}`))!),
-        )
+        this.sequenced.add(getItemId(this.messageOf(this.sequences.get(`${incarnation}/${sequence}`))!))
   }
 }
 

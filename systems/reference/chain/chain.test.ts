@@ -12,12 +12,9 @@ const TIME_LIMIT_S = 5
 const target = huntFactory('chain', TIME_LIMIT_S)
 
 describe('a chain', () => {
-  test.for(['tail', 'any'])(
-    'keeps its promises in the correct build with reads=%s',
-    async (reads) => {
-      expect(await listInvalidRuns(target({ reads }, { nodes: 4 }), 3)).toEqual([])
-    },
-  )
+  test.for(['tail', 'any'])('keeps its promises in the correct build with reads=%s', async (reads) => {
+    expect(await listInvalidRuns(target({ reads }, { nodes: 4 }), 3)).toEqual([])
+  })
 })
 
 // Regression: the master added a server that then lost its new state in a power failure, which caused stale reads.

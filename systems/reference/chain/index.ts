@@ -1,20 +1,8 @@
 /** Chain replication and CRAQ. One node is the master, the others are the chain. */
 
 import type { Cluster } from '../../../harness/index.ts'
-import {
-  askStatuses,
-  findLeaders,
-  openRegister,
-  openRegisterWithLocalReads,
-  openSet,
-} from '../shared/client.ts'
-import {
-  defineReferenceSystem,
-  namesWithRole,
-  servers,
-  snapshotOption,
-  toLogOptions,
-} from '../shared/system.ts'
+import { askStatuses, findLeaders, openRegister, openRegisterWithLocalReads, openSet } from '../shared/client.ts'
+import { defineReferenceSystem, namesWithRole, servers, snapshotOption, toLogOptions } from '../shared/system.ts'
 import { batchOption } from '../shared/tuning.ts'
 import { bugs } from './bugs.ts'
 import { Master } from './master.ts'
@@ -67,9 +55,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   primaries: findLeaders,
   clients: {
     register: (context) =>
-      context.options.reads === 'tail'
-        ? openRegister(context)
-        : openRegisterWithLocalReads(context),
+      context.options.reads === 'tail' ? openRegister(context) : openRegisterWithLocalReads(context),
     set: openSet,
   },
   claims: () => ({ register: claim, set: claim }),

@@ -22,8 +22,8 @@ export interface Ping {
 }
 
 /**
- * The master's reply to a ping. While a new configuration is being written, the reply omits `run` and `question`, so that it
- * confirms no reads.
+ * The master's reply to a ping. While a new configuration is being written, the reply omits `run` and `question`, so
+ * that it confirms no reads.
  */
 export interface CurrentConfiguration extends Pick<Ping, 'run' | 'question'> {
   readonly configuration: Configuration

@@ -1,7 +1,7 @@
 /**
- * Reads that are waiting for confirmation. The master must confirm that this node is still in the chain (the paper assumes
- * that a removed server has stopped, so it needs no such check). If the key has an update in flight, the tail must also
- * report its committed version (CRAQ, section 2.3).
+ * Reads that are waiting for confirmation. The master must confirm that this node is still in the chain (the paper
+ * assumes that a removed server has stopped, so it needs no such check). If the key has an update in flight, the tail
+ * must also report its committed version (CRAQ, section 2.3).
  */
 import type { Message } from '../../../harness/index.ts'
 import { removeMatching } from '../shared/world.ts'
@@ -25,7 +25,10 @@ export class PendingReads {
     this.reads.push({ message, key, question, isConfirmed: false, hasAskedTail: false })
   }
 
-  /** Confirms the reads that arrived before ping number `question` was sent. Called when the master has answered that ping. */
+  /**
+   * Confirms the reads that arrived before ping number `question` was sent. Called when the master has answered that
+   * ping.
+   */
   confirm(question: number): void {
     for (const read of this.reads) if (read.question <= question) read.isConfirmed = true
   }

@@ -1,10 +1,10 @@
 /**
  * Synchronizes replicas by delta intervals (Almeida, Shoker, Baquero 2018, algorithm 2). A node numbers its changes and
- * sends each peer the join of those that the peer has not acknowledged. If some of them have been discarded, it sends its
- * whole state instead.
+ * sends each peer the join of those that the peer has not acknowledged. If some of them have been discarded, it sends
+ * its whole state instead.
  *
- * Example: a node keeps changes 11 to 50. A peer that has acknowledged 47 gets the join of 48, 49 and 50; a peer that has
- * acknowledged 5 gets the whole state.
+ * Example: a node keeps changes 11 to 50. A peer that has acknowledged 47 gets the join of 48, 49 and 50; a peer that
+ * has acknowledged 5 gets the whole state.
  *
  * A peer that loses its disk also loses changes that it had acknowledged. Deltas are therefore addressed to one
  * incarnation; any other incarnation rejects them and gets the whole state.
@@ -48,18 +48,13 @@ export class DeltaSync {
     private readonly world: World,
     private readonly options: DeltaSyncOptions,
   ) {
-    this.peers = new Map(
-      peersOf(world).map((name) => [name, { incarnation: null, acknowledged: 0 }]),
-    )
+    this.peers = new Map(peersOf(world).map((name) => [name, { incarnation: null, acknowledged: 0 }]))
     this.tick()
   }
 
   /** Records a change to send to the peers, and returns its sequence number. */
   noteChange(objects: ObjectsByKey): number {
-    this.changes = [
-      ...this.changes.slice(1 - this.options.keptChanges),
-      { number: ++this.lastChange, objects },
-    ]
+    this.changes = [...this.changes.slice(1 - this.options.keptChanges), { number: ++this.lastChange, objects }]
     return this.lastChange
   }
 
@@ -93,10 +88,7 @@ export class DeltaSync {
     const firstKept = this.changes[0]?.number ?? this.lastChange + 1
     const isFullState = (acknowledged + 1 < firstKept || acknowledged === 0) && bug !== 'CD8'
     const objects = isFullState ? allObjects() : this.changesAfter(acknowledged)
-    this.world.assert.sometimes(
-      isFullState && acknowledged > 0,
-      'a peer lags behind the kept deltas',
-    )
+    this.world.assert.sometimes(isFullState && acknowledged > 0, 'a peer lags behind the kept deltas')
     const meantFor = isFullState ? null : receiver
     const message = { type: 'changes', incarnation, run, meantFor, upTo: this.lastChange }
     this.world.send(name, { objects, ...message })
@@ -106,8 +98,7 @@ export class DeltaSync {
     const all: Record<string, CrdtObject> = {}
     for (const { number, objects } of this.changes)
       if (number > change)
-        for (const [key, object] of Object.entries(objects))
-          all[key] = joinObjects(all[key], object, 'none')
+        for (const [key, object] of Object.entries(objects)) all[key] = joinObjects(all[key], object, 'none')
     return all
   }
 

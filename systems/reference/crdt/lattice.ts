@@ -22,7 +22,10 @@ export interface DotsState {
   /** Dot (the unique tag of one add) → the element that it added. */
   readonly adds: Readonly<Record<string, AddedElement>>
   readonly removed: Readonly<Record<string, true>>
-  /** Used only by seeded bug CD4. Maps the ID of a remove to a value whose adds it deletes, even adds that it has not observed. */
+  /**
+   * Used only by seeded bug CD4. Maps the ID of a remove to a value whose adds it deletes, even adds that it has not
+   * observed.
+   */
   readonly purges: Readonly<Record<string, Json>>
 }
 
@@ -46,11 +49,7 @@ export interface CrdtObject {
   readonly state: CrdtState
 }
 
-export const joinObjects = (
-  a: CrdtObject | undefined,
-  b: CrdtObject,
-  bug: Bug | 'none',
-): CrdtObject => {
+export const joinObjects = (a: CrdtObject | undefined, b: CrdtObject, bug: Bug | 'none'): CrdtObject => {
   if (a === undefined) return b
   const updates = [...new Set([...a.updates, ...b.updates])].sort((x, y) => x - y)
   return { updates, state: joinStates(a.state, b.state, bug) }
@@ -79,11 +78,7 @@ const joinStates = (a: CrdtState, b: CrdtState, bug: Bug | 'none'): CrdtState =>
   throw new Error(`${a.kind} and ${b.kind} in one object`)
 }
 
-const joinCounts = (
-  a: ActorCounts,
-  b: ActorCounts,
-  combine: (x: number, y: number) => number,
-): ActorCounts => {
+const joinCounts = (a: ActorCounts, b: ActorCounts, combine: (x: number, y: number) => number): ActorCounts => {
   const counts = { ...a }
   for (const [actor, n] of Object.entries(b)) counts[actor] = combine(counts[actor] ?? 0, n)
   return counts
@@ -94,8 +89,7 @@ const joinDots = (a: DotsState, b: DotsState): DotsState => {
   const removed = { ...a.removed, ...b.removed }
   for (const [id, value] of Object.entries(b.purges))
     if (a.purges[id] === undefined)
-      for (const [dot, added] of Object.entries(adds))
-        if (added.value === value) removed[dot] = true
+      for (const [dot, added] of Object.entries(adds)) if (added.value === value) removed[dot] = true
   return { kind: 'dots', adds, removed, purges: { ...a.purges, ...b.purges } }
 }
 

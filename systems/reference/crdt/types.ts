@@ -1,17 +1,10 @@
 /**
- * The data types. Each defines the delta that an update produces (Almeida, Shoker, Baquero: "Delta state replicated data
- * types", 2018), the details returned to the client, and the value of a read.
+ * The data types. Each defines the delta that an update produces (Almeida, Shoker, Baquero: "Delta state replicated
+ * data types", 2018), the details returned to the client, and the value of a read.
  */
 import type { Json } from '../../../harness/index.ts'
 import type { Bug } from './bugs.ts'
-import type {
-  AddedElement,
-  CountsState,
-  CrdtObject,
-  CrdtState,
-  DotsState,
-  Stamp,
-} from './lattice.ts'
+import type { AddedElement, CountsState, CrdtObject, CrdtState, DotsState, Stamp } from './lattice.ts'
 
 /** What an update needs from the replica that executes it. */
 export interface UpdateContext {
@@ -35,7 +28,10 @@ export interface Update {
 interface Change {
   /** The delta that the update joins into the object's state. */
   readonly state: CrdtState
-  /** Extra fields for the client's reply: the IDs of the updates that were observed and removed, or the update's timestamp. */
+  /**
+   * Extra fields for the client's reply: the IDs of the updates that were observed and removed, or the update's
+   * timestamp.
+   */
   readonly details?: Readonly<Record<string, Json>>
 }
 
@@ -54,11 +50,7 @@ export const applyUpdate = (
   return { delta: { updates: [update.id], state }, details }
 }
 
-export const readObject = (
-  type: string,
-  object: CrdtObject | undefined,
-  bug: Bug | 'none',
-): Json => ({
+export const readObject = (type: string, object: CrdtObject | undefined, bug: Bug | 'none'): Json => ({
   updates: object?.updates ?? [],
   state: types[type]!.read(object?.state, bug),
 })
@@ -95,8 +87,8 @@ const writeSum = (state: CrdtState | undefined, amount: number, actor: string): 
 }
 
 /**
- * Observed-remove set. An add creates a new dot, and a remove deletes only the dots that it has observed, so an add wins
- * over a concurrent remove (RR-7506, section 3.3.5).
+ * Observed-remove set. An add creates a new dot, and a remove deletes only the dots that it has observed, so an add
+ * wins over a concurrent remove (RR-7506, section 3.3.5).
  */
 const orSet: DataType = {
   change(state, { f, id, value = null }, { bug, nextDot }) {
@@ -109,7 +101,10 @@ const orSet: DataType = {
   read: (state) => [...new Set(listLiveDots(state).map(([, { value }]) => value))],
 }
 
-/** Multi-value register. A write replaces the writes that it has observed; concurrent ones survive (RR-7506, section 3.2.2). */
+/**
+ * Multi-value register. A write replaces the writes that it has observed; concurrent ones survive (RR-7506, section
+ * 3.2.2).
+ */
 const mvRegister: DataType = {
   change(state, { id, value = null }, { nextDot }) {
     const observed = listLiveDots(state)
@@ -126,9 +121,7 @@ type Dots = readonly (readonly [dot: string, AddedElement])[]
 
 /** The elements that were added and not removed. */
 const listLiveDots = (state: CrdtState | undefined): Dots =>
-  state?.kind === 'dots'
-    ? Object.entries(state.adds).filter(([dot]) => state.removed[dot] === undefined)
-    : []
+  state?.kind === 'dots' ? Object.entries(state.adds).filter(([dot]) => state.removed[dot] === undefined) : []
 
 const dotsDelta = (adds: DotsState['adds'], removed: Dots = []): DotsState => ({
   kind: 'dots',

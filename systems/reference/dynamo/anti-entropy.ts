@@ -1,7 +1,8 @@
 /**
- * Repairs replicas that have missed writes (Dynamo, sections 4.6 and 4.7). Hinted handoff delivers hinted writes to their
- * home replicas. In anti-entropy, two replicas periodically compare the objects that both should have. They exchange the
- * version of every key rather than a Merkle tree, which finds the same differences but costs one entry per key.
+ * Repairs replicas that have missed writes (Dynamo, sections 4.6 and 4.7). Hinted handoff delivers hinted writes to
+ * their home replicas. In anti-entropy, two replicas periodically compare the objects that both should have. They
+ * exchange the version of every key rather than a Merkle tree, which finds the same differences but costs one entry per
+ * key.
  */
 import type { Body, Message, World } from '../../../harness/index.ts'
 import type { QuorumCalls } from '../shared/quorum-calls.ts'
@@ -77,17 +78,14 @@ export class AntiEntropy {
     for (const [key, stored] of [...hinted, ...this.replica.all])
       if (this.ring.isHome(src, key) && tags[key] !== versionTag(stored)) objects[key] = stored
     const wanted = Object.keys(tags).filter(
-      (key) =>
-        this.ring.isHome(this.world.self, key) &&
-        versionTag(this.replica.all.get(key)) !== tags[key],
+      (key) => this.ring.isHome(this.world.self, key) && versionTag(this.replica.all.get(key)) !== tags[key],
     )
     this.replica.sync(() => reply({ type: 'compare_ok', objects, wanted }))
   }
 
   /** Returns the version tags of the objects for which this node or `peer` is a home replica. */
   private tagsFor(peer: string): Tags {
-    const isShared = (key: string): boolean =>
-      this.ring.isHome(peer, key) || this.ring.isHome(this.world.self, key)
+    const isShared = (key: string): boolean => this.ring.isHome(peer, key) || this.ring.isHome(this.world.self, key)
     const shared = [...this.replica.all].filter(([key]) => isShared(key))
     return Object.fromEntries(shared.map(([key, stored]) => [key, versionTag(stored)]))
   }
@@ -125,9 +123,7 @@ export class AntiEntropy {
     const hints = [...this.replica.hinted]
     this.dropHandedOver(hints)
     for (const home of new Set(hints.flatMap(([key]) => this.ring.homes(key)))) {
-      const due = hints.filter(
-        (hint) => this.ring.isHome(home, hint[0]) && !this.wasHandedOver(home, hint),
-      )
+      const due = hints.filter((hint) => this.ring.isHome(home, hint[0]) && !this.wasHandedOver(home, hint))
       if (due.length === 0) continue
       const done = (): void => {
         const had = this.handedOver.get(home) ?? new Set()
@@ -141,8 +137,7 @@ export class AntiEntropy {
 
   private dropHandedOver(hints: readonly Hint[]): void {
     for (const hint of hints)
-      if (this.ring.homes(hint[0]).every((home) => this.wasHandedOver(home, hint)))
-        this.replica.dropHint(...hint)
+      if (this.ring.homes(hint[0]).every((home) => this.wasHandedOver(home, hint))) this.replica.dropHint(...hint)
   }
 
   private wasHandedOver(home: string, [key, stored]: Hint): boolean {

@@ -1,11 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { World } from '../../../harness/index.ts'
-import {
-  drawRun,
-  huntFactory,
-  listInvalidRuns,
-  simulateRun,
-} from '../../../harness/testing/trials.ts'
+import { drawRun, huntFactory, listInvalidRuns, simulateRun } from '../../../harness/testing/trials.ts'
 import type { Bug } from './bugs.ts'
 import { Replica } from './replica.ts'
 import { Ring } from './ring.ts'
@@ -61,13 +56,7 @@ test('all keys of a partition share the same three home replicas', () => {
   const ring = new Ring(['n1', 'n2', 'n3', 'n4', 'n5'])
   expect(ring.homes('cells/0/17')).toHaveLength(3)
   expect(ring.homes('cells/0/17')).toEqual(ring.homes('cells/0'))
-  expect([...ring.homes('cart/1'), ...ring.fallbacks('cart/1')].toSorted()).toEqual([
-    'n1',
-    'n2',
-    'n3',
-    'n4',
-    'n5',
-  ])
+  expect([...ring.homes('cart/1'), ...ring.fallbacks('cart/1')].toSorted()).toEqual(['n1', 'n2', 'n3', 'n4', 'n5'])
 })
 
 test('a restarted replica answers no read before its objects are durable', () => {

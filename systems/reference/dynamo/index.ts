@@ -1,12 +1,5 @@
 /** A Dynamo-style quorum store. */
-import type {
-  Body,
-  Cluster,
-  Json,
-  ReadWriteCall,
-  RemovableSetCall,
-  SetCall,
-} from '../../../harness/index.ts'
+import type { Body, Cluster, Json, ReadWriteCall, RemovableSetCall, SetCall } from '../../../harness/index.ts'
 import { askStatuses } from '../shared/client.ts'
 import { connectedClient } from '../shared/connection.ts'
 import { defineReferenceSystem } from '../shared/system.ts'
@@ -19,16 +12,14 @@ const CARTS_PER_PARTITION = 16
 /** The partition that holds the removable set. Each element is stored as a separate object. */
 const REMOVABLE_SET_PARTITION = 'cells/0'
 
-export const openReadWrite = connectedClient<ReadWriteCall>(
-  async ({ f, key: register, value }, request) => {
-    const key = `register/${register}`
-    if (f === 'write') {
-      await request({ type: 'write', key, value })
-      return value
-    }
-    return (valuesIn(await request({ type: 'read', key }))[key] ?? null) as number | null
-  },
-)
+export const openReadWrite = connectedClient<ReadWriteCall>(async ({ f, key: register, value }, request) => {
+  const key = `register/${register}`
+  if (f === 'write') {
+    await request({ type: 'write', key, value })
+    return value
+  }
+  return (valuesIn(await request({ type: 'read', key }))[key] ?? null) as number | null
+})
 
 export const openSet = connectedClient<SetCall>(async ({ f, value }, request) => {
   if (f === 'read') {
@@ -53,8 +44,7 @@ export const openRemovableSet = connectedClient<RemovableSetCall>(async ({ f, va
   return value
 })
 
-const valuesIn = ({ values }: Body): Readonly<Record<string, Json>> =>
-  values as Readonly<Record<string, Json>>
+const valuesIn = ({ values }: Body): Readonly<Record<string, Json>> => values as Readonly<Record<string, Json>>
 
 const strict = {
   model: 'linearizable',

@@ -1,7 +1,7 @@
 /**
- * A node of a Dynamo-style store (DeCandia et al., "Dynamo: Amazon's Highly Available Key-value Store", SOSP 2007). A node
- * with an empty disk may have lost writes that it had acknowledged. So it takes part in reads only when every other node
- * has handed over its hinted writes, and it has fetched all objects from each of them.
+ * A node of a Dynamo-style store (DeCandia et al., "Dynamo: Amazon's Highly Available Key-value Store", SOSP 2007). A
+ * node with an empty disk may have lost writes that it had acknowledged. So it takes part in reads only when every
+ * other node has handed over its hinted writes, and it has fetched all objects from each of them.
  */
 import type { Body, Message, Program, World } from '../../../harness/index.ts'
 import { AtMostOnce } from '../shared/connection.ts'
@@ -58,8 +58,7 @@ export class DynamoNode implements Program {
           const objects = this.replica.read(body.key as string)
           answer({ type: 'fetch_ok', objects })
         })
-    } else if (type === 'store')
-      this.replica.put(body.objects as ObjectsByKey, () => answer({ type: 'store_ok' }))
+    } else if (type === 'store') this.replica.put(body.objects as ObjectsByKey, () => answer({ type: 'store_ok' }))
     else if (type === 'hint') {
       const object = body.object as VersionedObject
       this.replica.putHint(body.key as string, object, () => answer({ type: 'hint_ok' }))

@@ -113,8 +113,7 @@ export class Replica {
       this.syncs--
       this.syncing = this.syncing.filter((batch) => !covered.includes(batch))
       for (const batch of covered)
-        for (const [key, stored] of batch)
-          this.durable.set(key, merge(this.durable.get(key), stored, this.supersedes))
+        for (const [key, stored] of batch) this.durable.set(key, merge(this.durable.get(key), stored, this.supersedes))
       then()
     })
   }

@@ -1,8 +1,8 @@
 /**
- * Object versions, and how they merge. Registers and set elements keep the `latest` value by stamp. Carts keep `siblings`
- * (Dynamo, section 4.4): each has a vector clock, and is dropped only when another clock dominates it. For example, {a: 1}
- * and {b: 1} are concurrent and both survive, until {a: 1, b: 1, c: 1} replaces them. A merge is commutative, associative
- * and idempotent, so replicas that have exchanged all versions agree.
+ * Object versions, and how they merge. Registers and set elements keep the `latest` value by stamp. Carts keep
+ * `siblings` (Dynamo, section 4.4): each has a vector clock, and is dropped only when another clock dominates it. For
+ * example, {a: 1} and {b: 1} are concurrent and both survive, until {a: 1, b: 1, c: 1} replaces them. A merge is
+ * commutative, associative and idempotent, so replicas that have exchanged all versions agree.
  */
 import type { Json } from '../../../harness/index.ts'
 
@@ -34,13 +34,9 @@ export const merge = (
   if (a === undefined || a === b) return b
   if (a.kind === 'latest' && b.kind === 'latest') return compareStamps(a, b) >= 0 ? a : b
   if (a.kind === 'latest' || b.kind === 'latest') throw new Error('two kinds of object in one key')
-  const byClock = new Map(
-    [...a.siblings, ...b.siblings].map((one) => [formatClock(one.clock), one]),
-  )
+  const byClock = new Map([...a.siblings, ...b.siblings].map((one) => [formatClock(one.clock), one]))
   const all = [...byClock.values()]
-  const siblings = all.filter(
-    (one) => !all.some((two) => two !== one && supersedes(two.clock, one.clock)),
-  )
+  const siblings = all.filter((one) => !all.some((two) => two !== one && supersedes(two.clock, one.clock)))
   return { kind: 'siblings', siblings }
 }
 
@@ -72,8 +68,7 @@ export const hasLargerSum: ClockComparison = (one, other) => {
 export const mergeClocks = (clocks: readonly VectorClock[]): VectorClock => {
   const merged: Record<string, number> = {}
   for (const clock of clocks)
-    for (const [actor, count] of Object.entries(clock))
-      merged[actor] = Math.max(count, merged[actor] ?? 0)
+    for (const [actor, count] of Object.entries(clock)) merged[actor] = Math.max(count, merged[actor] ?? 0)
   return merged
 }
 

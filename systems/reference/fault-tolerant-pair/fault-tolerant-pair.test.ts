@@ -2,13 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { ignoredAssertions } from '../../../harness/backends/shared/node/assertions.ts'
 import { SimDisk } from '../../../harness/backends/shared/simulated/disk.ts'
 import type { Body } from '../../../harness/index.ts'
-import {
-  drawRun,
-  huntFactory,
-  listInvalidRuns,
-  simulateRun,
-  simulateSeed,
-} from '../../../harness/testing/trials.ts'
+import { drawRun, huntFactory, listInvalidRuns, simulateRun, simulateSeed } from '../../../harness/testing/trials.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
 import type { Bug } from './bugs.ts'
 import { SharedStorage } from './shared-storage.ts'
@@ -26,10 +20,7 @@ describe('the correct build', () => {
   test('loses no writes when snapshots compact the log', async () => {
     const faults = ['kill', 'lose-unsynced', 'partition', 'pause']
     for (let seed = 1; seed <= 10; seed++) {
-      const { outcome } = await simulateSeed(
-        target({ 'snapshot-after': '10' }, { faults, workload: 'set' }),
-        seed,
-      )
+      const { outcome } = await simulateSeed(target({ 'snapshot-after': '10' }, { faults, workload: 'set' }), seed)
       expect(outcome, `seed ${seed}`).toBe('valid')
     }
   })

@@ -3,12 +3,7 @@
 import type { Cluster } from '../../../harness/index.ts'
 import { askStatuses, findLeaders, openRegisterWithLocalReads, openSet } from '../shared/client.ts'
 import { openLock } from '../shared/lock-client.ts'
-import {
-  defineReferenceSystem,
-  namesWithRole,
-  snapshotOption,
-  toLogOptions,
-} from '../shared/system.ts'
+import { defineReferenceSystem, namesWithRole, snapshotOption, toLogOptions } from '../shared/system.ts'
 import { batchOption } from '../shared/tuning.ts'
 import { bugs } from './bugs.ts'
 import { Host } from './host.ts'
@@ -54,7 +49,6 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
 
 /** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
 export const reading = {
-  paper:
-    'Scales et al., "The Design of a Practical System for Fault-Tolerant Virtual Machines", 2010',
+  paper: 'Scales et al., "The Design of a Practical System for Fault-Tolerant Virtual Machines", 2010',
   first: 'host.ts',
 }

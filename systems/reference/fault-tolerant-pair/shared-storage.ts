@@ -1,6 +1,6 @@
 /**
- * The shared storage, as far as the pair needs it: an atomic test-and-set for each pair ("The Design of a Practical System
- * for Fault-Tolerant Virtual Machines", 2010, section 2.3). The first host that asks wins, forever.
+ * The shared storage, as far as the pair needs it: an atomic test-and-set for each pair ("The Design of a Practical
+ * System for Fault-Tolerant Virtual Machines", 2010, section 2.3). The first host that asks wins, forever.
  */
 import type { Message, Program, World } from '../../../harness/index.ts'
 import { reply } from '../shared/replies.ts'

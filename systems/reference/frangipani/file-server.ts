@@ -1,6 +1,6 @@
 /**
- * A file server. It keeps nothing on its own disk and never talks to other file servers: cache.ts has the rules that make
- * this safe.
+ * A file server. It keeps nothing on its own disk and never talks to other file servers: cache.ts has the rules that
+ * make this safe.
  */
 import type { Body, Json, Message, Program, World } from '../../../harness/index.ts'
 import { AtMostOnce } from '../shared/connection.ts'
@@ -81,12 +81,8 @@ export class FileServer implements Program {
    */
   private *list(volume: string): Task<Json> {
     const directories = yield* this.cache.transact(DIRECTORIES.map((name) => `${volume}/${name}`))
-    const entries = Object.values(directories).flatMap((block) =>
-      Object.entries((block as Entries) ?? {}),
-    )
-    const inodes = yield* this.cache.transact(
-      entries.map(([, number]) => `${volume}/inode/${number}`),
-    )
+    const entries = Object.values(directories).flatMap((block) => Object.entries((block as Entries) ?? {}))
+    const inodes = yield* this.cache.transact(entries.map(([, number]) => `${volume}/inode/${number}`))
     return Object.fromEntries(
       entries.map(([path, number]) => [path, inodes[`${volume}/inode/${number}`] ? number : -1]),
     )

@@ -1,10 +1,5 @@
 /** Frangipani: file servers that share a virtual disk, which three further nodes replicate. */
-import {
-  type Call,
-  type DirectoryCall,
-  type ReadWriteCall,
-  Refused,
-} from '../../../harness/index.ts'
+import { type Call, type DirectoryCall, type ReadWriteCall, Refused } from '../../../harness/index.ts'
 import { requireLeaders } from '../shared/client.ts'
 import { connectedClient } from '../shared/connection.ts'
 import { declareBackEnds, defineReferenceSystem, namesWithRole, servers } from '../shared/system.ts'

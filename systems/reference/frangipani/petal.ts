@@ -26,24 +26,20 @@ export class PetalServer implements Program {
   }
 
   receive(message: Message): void {
-    if (this.service.admits(message))
-      this.tasks.serve(message, this.execute(message.body.command as Command))
+    if (this.service.admits(message)) this.tasks.serve(message, this.execute(message.body.command as Command))
   }
 
   private *execute(command: Command): Task<Answer> {
     const result = yield* this.service.execute(command)
-    // Wake the file servers that hold the lock. A lost wake-up is harmless, because every reply lists the locks to release.
-    // The part of a lease's name before the dot is the server's name.
-    for (const lease of this.shared.listLeasesToWake(command))
-      this.world.send(lease.split('.')[0]!, { type: 'Wake' })
+    // Wake the file servers that hold the lock. A lost wake-up is harmless, because every reply lists the locks to
+    // release. The part of a lease's name before the dot is the server's name.
+    for (const lease of this.shared.listLeasesToWake(command)) this.world.send(lease.split('.')[0]!, { type: 'Wake' })
     return result
   }
 
   private expireLeases(): void {
     const now = this.world.steady()
-    for (const [lease, { number, state }] of Object.entries(
-      this.service.isServing ? this.shared.state.leases : {},
-    )) {
+    for (const [lease, { number, state }] of Object.entries(this.service.isServing ? this.shared.state.leases : {})) {
       const last = this.seen.get(lease)
       if (last?.number !== number) this.seen.set(lease, { number, at: now })
       else if (state === 'live' && now - last.at > LEASE_MS) {

@@ -19,7 +19,10 @@ export type PetalAction =
   | { readonly f: 'write'; readonly address: string; readonly content: Json }
   | { readonly f: 'recovered'; readonly dead: string }
 
-/** A file server's command, which also renews its lease. Each lease has one command in flight, and command numbers increase. */
+/**
+ * A file server's command, which also renews its lease. Each lease has one command in flight, and command numbers
+ * increase.
+ */
 export type Command = PetalAction & { readonly lease: string; readonly number: number }
 
 export interface Result {
@@ -47,7 +50,10 @@ interface State {
   contended: readonly string[]
 }
 
-/** Whether the request at `position` in a lock's queue is granted. Either one writer or many readers hold a lock, in FIFO order. */
+/**
+ * Whether the request at `position` in a lock's queue is granted. Either one writer or many readers hold a lock, in
+ * FIFO order.
+ */
 const holds = (queue: readonly LockRequest[], position: number): boolean =>
   position === 0 || queue.slice(0, position + 1).every(({ mode }) => mode === 'read')
 
@@ -61,14 +67,14 @@ export class SharedState implements StateMachine<Command, Result> {
     leases[command.lease] ??= { number: 0, state: 'live' }
     const lease = leases[command.lease]!
     const mayAct = lease.state === 'live' || (this.bug === 'FR3' && command.f === 'write')
-    // An `expire` command uses the lease's next command number, so it is ignored if the lease was renewed in the meantime.
+    // An `expire` command uses the lease's next command number, so it is ignored if the lease was renewed in the
+    // meantime.
     if (mayAct && command.number > lease.number) {
       lease.number = command.number
       this.execute(command)
       this.noteContended('lock' in command ? [command.lock] : [])
     }
-    const contents =
-      command.f === 'read' ? command.addresses.map((address) => disk[address] ?? null) : []
+    const contents = command.f === 'read' ? command.addresses.map((address) => disk[address] ?? null) : []
     return { isExpired: lease.state !== 'live', contents, ...this.findDuties(command.lease) }
   }
 
@@ -77,8 +83,7 @@ export class SharedState implements StateMachine<Command, Result> {
     const { lease } = command
     if (command.f === 'write') disk[command.address] = command.content
     if (command.f === 'acquire' || command.f === 'release') this.release(lease, [command.lock])
-    if (command.f === 'acquire')
-      locks[command.lock] = [...(locks[command.lock] ?? []), { lease, mode: command.mode }]
+    if (command.f === 'acquire') locks[command.lock] = [...(locks[command.lock] ?? []), { lease, mode: command.mode }]
     if (command.f === 'expire') leases[lease]!.state = 'expired'
     if (command.f === 'expire' && this.bug === 'FR4') this.release(lease, Object.keys(locks))
     if (command.f === 'recovered') {
@@ -89,8 +94,7 @@ export class SharedState implements StateMachine<Command, Result> {
 
   private release(lease: string, names: readonly string[]): void {
     const { locks } = this.state
-    for (const name of names)
-      locks[name] = (locks[name] ?? []).filter((claim) => claim.lease !== lease)
+    for (const name of names) locks[name] = (locks[name] ?? []).filter((claim) => claim.lease !== lease)
   }
 
   private noteContended(changed: readonly string[]): void {
@@ -112,17 +116,17 @@ export class SharedState implements StateMachine<Command, Result> {
       else if (position >= 0) isWaiting = true
     }
     // Only the oldest live lease is asked to recover an expired one, so two servers never replay the same log at once.
-    const oldest = (state: string) =>
-      Object.keys(leases).find((name) => leases[name]!.state === state) ?? null
+    const oldest = (state: string) => Object.keys(leases).find((name) => leases[name]!.state === state) ?? null
     return { isWaiting, revoked, recover: oldest('live') === lease ? oldest('expired') : null }
   }
 
-  /** Lists the other leases that hold the command's lock. Their servers have just been granted the lock or may have to release it. */
+  /**
+   * Lists the other leases that hold the command's lock. Their servers have just been granted the lock or may have to
+   * release it.
+   */
   listLeasesToWake(command: Command): readonly string[] {
     const queue = ('lock' in command && this.state.locks[command.lock]) || []
-    return queue.flatMap(({ lease }, position) =>
-      lease !== command.lease && holds(queue, position) ? lease : [],
-    )
+    return queue.flatMap(({ lease }, position) => (lease !== command.lease && holds(queue, position) ? lease : []))
   }
 
   snapshot(): string {

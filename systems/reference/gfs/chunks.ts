@@ -16,7 +16,10 @@ export interface GfsOptions {
   readonly leaseMs: number
 }
 
-/** Whether the strict variant runs. A seeded bug overrides the option: GF4 needs the strict variant, all others the paper's. */
+/**
+ * Whether the strict variant runs. A seeded bug overrides the option: GF4 needs the strict variant, all others the
+ * paper's.
+ */
 export const isStrict = ({ bug, variant }: Readonly<Record<'bug' | 'variant', string>>): boolean =>
   bug === 'none' ? variant === 'strict' : bug === 'GF4'
 
@@ -42,8 +45,8 @@ export interface MutationRequest {
 }
 
 /**
- * A write or append with the offset that the primary chose. The offset `CHUNK_CELLS` marks an append that did not fit and
- * only pads the chunk.
+ * A write or append with the offset that the primary chose. The offset `CHUNK_CELLS` marks an append that did not fit
+ * and only pads the chunk.
  */
 export interface Mutation {
   readonly client: string
@@ -69,9 +72,6 @@ export const applyMutation = (chunk: Chunk, mutation: Mutation | null): Chunk =>
   if (mutation === null) return chunk
   const { client, operation, offset, data } = mutation
   const length = Math.min(CHUNK_CELLS, Math.max(chunk.cells.length, offset + data.length))
-  const cells = Array.from(
-    { length },
-    (_, cell) => data[cell - offset] ?? chunk.cells[cell] ?? null,
-  )
+  const cells = Array.from({ length }, (_, cell) => data[cell - offset] ?? chunk.cells[cell] ?? null)
   return { ...chunk, cells, done: { ...chunk.done, [client]: [operation, offset] }, prepared: null }
 }

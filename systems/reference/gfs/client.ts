@@ -1,16 +1,14 @@
-/** The client library. It asks the master where chunks are, caches that, and talks to the chunkservers (sections 2.4, 3.1). */
+/**
+ * The client library. It asks the master where chunks are, caches that, and talks to the chunkservers (sections 2.4,
+ * 3.1).
+ */
 import type { Client, ClientContext, FileCall } from '../../../harness/index.ts'
 import { Connections } from '../shared/client.ts'
-import {
-  type Cells,
-  CHUNK_CELLS,
-  type ChunkLocation,
-  isStrict,
-  LEASE_MS,
-  MASTER,
-} from './chunks.ts'
+import { type Cells, CHUNK_CELLS, type ChunkLocation, isStrict, LEASE_MS, MASTER } from './chunks.ts'
 
-/** How long chunk locations are cached, and thus how long a client may read from a stale replica (section 2.7.1), ms. */
+/**
+ * How long chunk locations are cached, and thus how long a client may read from a stale replica (section 2.7.1), ms.
+ */
 export const CACHE_MS = 400
 
 type IndexedLocation = ChunkLocation & { readonly index: number }
@@ -21,10 +19,7 @@ export class GfsClient implements Client<FileCall> {
   private readonly isStrict: boolean
   /** Cached chunk locations with their primaries, by file and chunk index. */
   private readonly primaries = new Map<string, ChunkLocation>()
-  private readonly files = new Map<
-    string,
-    { readonly askedAt: number; readonly chunks: readonly IndexedLocation[] }
-  >()
+  private readonly files = new Map<string, { readonly askedAt: number; readonly chunks: readonly IndexedLocation[] }>()
   /** For each file, the index of the first chunk that may have room for an append. */
   private readonly ends = new Map<string, number>()
   private operation = 0
@@ -54,9 +49,7 @@ export class GfsClient implements Client<FileCall> {
   private async append(file: string, data: Cells, signal: AbortSignal): Promise<number> {
     for (let index = this.ends.get(file) ?? 0; ; index++) {
       this.ends.set(file, index)
-      const { offset } = await this.atPrimary(file, index, signal, (chunk) =>
-        this.mutate(chunk, data, {}, signal),
-      )
+      const { offset } = await this.atPrimary(file, index, signal, (chunk) => this.mutate(chunk, data, {}, signal))
       if (offset < CHUNK_CELLS) return index * CHUNK_CELLS + offset
     }
   }
@@ -68,8 +61,7 @@ export class GfsClient implements Client<FileCall> {
     await this.atPrimary(file, Math.floor(from / CHUNK_CELLS), signal, (chunk) =>
       this.mutate(chunk, part, { offset }, signal),
     )
-    if (part.length < data.length)
-      await this.write(file, data.slice(part.length), from + part.length, signal)
+    if (part.length < data.length) await this.write(file, data.slice(part.length), from + part.length, signal)
   }
 
   private async mutate(
@@ -81,8 +73,7 @@ export class GfsClient implements Client<FileCall> {
     const { connections, name: client, operation } = this
     const attempt = ++this.attempt
     const [primary = '', ...chain] = replicas
-    if (!(await connections.call(primary, { type: 'Push', client, attempt, data, chain }, signal)))
-      return undefined
+    if (!(await connections.call(primary, { type: 'Push', client, attempt, data, chain }, signal))) return undefined
     return connections.call<{ offset: number }>(
       primary,
       { type: 'Mutate', handle, version, client, operation, attempt, ...offsetField },
@@ -102,9 +93,7 @@ export class GfsClient implements Client<FileCall> {
     return connections.retry(async (nth) => {
       const known = primaries.get(name)
       const request = { type: 'FindPrimary', file, index, failed: known?.version ?? 0 }
-      const chunk =
-        (nth === 0 && known) ||
-        (await connections.call<ChunkLocation>(MASTER, request, signal, LEASE_MS))
+      const chunk = (nth === 0 && known) || (await connections.call<ChunkLocation>(MASTER, request, signal, LEASE_MS))
       if (chunk === undefined) return undefined
       primaries.set(name, chunk)
       return ask(chunk)
@@ -117,20 +106,14 @@ export class GfsClient implements Client<FileCall> {
     const readAt = (replica: string | undefined, { handle, version }: ChunkLocation) =>
       replica === undefined
         ? undefined
-        : this.connections.call<{ cells: Cells }>(
-            replica,
-            { type: 'Read', handle, version },
-            signal,
-          )
+        : this.connections.call<{ cells: Cells }>(replica, { type: 'Read', handle, version }, signal)
     const all: (number | null)[] = []
     for (const chunk of chunks) {
       const { index, replicas } = chunk
       // The nearest replica is the one on the client's own node.
       const nearest = Math.max(0, replicas.indexOf(this.context.node.name))
       const answer = this.isStrict
-        ? await this.atPrimary(file, index, signal, async (leased) =>
-            readAt(leased.replicas[0], leased),
-          )
+        ? await this.atPrimary(file, index, signal, async (leased) => readAt(leased.replicas[0], leased))
         : await readAt(replicas[(nearest + nth) % replicas.length], chunk)
       if (answer === undefined) return undefined
       for (const [cell, record] of answer.cells.entries()) all[index * CHUNK_CELLS + cell] = record
@@ -146,15 +129,9 @@ export class GfsClient implements Client<FileCall> {
     const askedAt = this.context.cluster.uptimeMs()
     const cached = mustAsk ? undefined : this.files.get(file)
     if (cached && askedAt - cached.askedAt < CACHE_MS) return cached.chunks
-    const answer = await this.connections.call<{ chunks: IndexedLocation[] }>(
-      MASTER,
-      { type: 'Locate', file },
-      signal,
-    )
+    const answer = await this.connections.call<{ chunks: IndexedLocation[] }>(MASTER, { type: 'Locate', file }, signal)
     const kept = (this.context.options.bug === 'GF3' && cached?.chunks) || []
-    const chunks = answer?.chunks.map(
-      (chunk) => kept.find(({ handle }) => handle === chunk.handle) ?? chunk,
-    )
+    const chunks = answer?.chunks.map((chunk) => kept.find(({ handle }) => handle === chunk.handle) ?? chunk)
     if (chunks) this.files.set(file, { askedAt, chunks })
     return chunks
   }

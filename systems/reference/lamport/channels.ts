@@ -43,9 +43,7 @@ export class FifoChannels {
   ) {
     const none = Object.fromEntries(world.nodes.map((name) => [name, 0]))
     this.acknowledged = new Map(world.nodes.map((name) => [name, none]))
-    this.progress = new Map(
-      peersOf(world).map((name) => [name, { sent: 0, arrived: 0, arrivedAtLastResend: 0 }]),
-    )
+    this.progress = new Map(peersOf(world).map((name) => [name, { sent: 0, arrived: 0, arrivedAtLastResend: 0 }]))
     this.resend()
   }
 

@@ -1,7 +1,7 @@
 /**
  * A logical clock, and the total order of requests that it gives ("Time, Clocks, and the Ordering of Events in a
- * Distributed System", Lamport 1978). It is kept on disk: a clock that goes back at a restart issues the same timestamps
- * twice, and orders later requests before earlier ones.
+ * Distributed System", Lamport 1978). It is kept on disk: a clock that goes back at a restart issues the same
+ * timestamps twice, and orders later requests before earlier ones.
  */
 import type { Storage } from '../../../harness/index.ts'
 import type { Bug } from './bugs.ts'

@@ -2,13 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { ignoredAssertions } from '../../../harness/backends/shared/node/assertions.ts'
 import { SimDisk } from '../../../harness/backends/shared/simulated/disk.ts'
 import type { Body, World } from '../../../harness/index.ts'
-import {
-  drawRun,
-  huntFactory,
-  listInvalidRuns,
-  simulateRun,
-  simulateSeed,
-} from '../../../harness/testing/trials.ts'
+import { drawRun, huntFactory, listInvalidRuns, simulateRun, simulateSeed } from '../../../harness/testing/trials.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
 import type { LockOrStoreRequest } from '../shared/locks.ts'
 import type { Bug } from './bugs.ts'
@@ -29,10 +23,7 @@ describe('the correct build', () => {
   test('loses no writes when snapshots compact the log', async () => {
     const faults = ['kill', 'lose-unsynced', 'restart', 'crash-loop']
     for (let seed = 1; seed <= 10; seed++) {
-      const { outcome } = await simulateSeed(
-        target({ 'snapshot-after': '20' }, { faults, workload: 'set' }),
-        seed,
-      )
+      const { outcome } = await simulateSeed(target({ 'snapshot-after': '20' }, { faults, workload: 'set' }), seed)
       expect(outcome, `seed ${seed}`).toBe('valid')
     }
   })
@@ -104,8 +95,7 @@ describe('a channel', () => {
     const passTime = (): void => {
       for (const timer of timers.splice(0)) timer()
     }
-    const take = (body: object) =>
-      channels.receive({ src: 'n2', dest: 'n1', body: { type: 'requests', ...body } })
+    const take = (body: object) => channels.receive({ src: 'n2', dest: 'n1', body: { type: 'requests', ...body } })
     return { requests, channels, sent, passTime, take }
   }
 

@@ -6,9 +6,9 @@
  * Example: n1 and n2 each make a request at time 5. n2 cannot execute its own before n1 acknowledges it, and that
  * acknowledgement follows n1's request. Both nodes break the tie by name and execute n1's request first.
  *
- * Cost: O(n²) messages per request before batching, because every node acknowledges to every other. There are no quorums,
- * so all nodes wait while one is down. A node that has lost its disk cannot rejoin, because it no longer knows which
- * timestamps it has issued.
+ * Cost: O(n²) messages per request before batching, because every node acknowledges to every other. There are no
+ * quorums, so all nodes wait while one is down. A node that has lost its disk cannot rejoin, because it no longer knows
+ * which timestamps it has issued.
  */
 
 import type { Message, Program, World } from '../../../harness/index.ts'
@@ -101,10 +101,10 @@ export class LamportNode implements Program {
       this.leases.startLeases()
       if (isOwn) this.waiting.answer(number, result)
     }
-    // Compact the log only when all peers have this node's executed requests, because a compacted request cannot be resent.
+    // Compact the log only when all peers have this node's executed requests, because a compacted request cannot be
+    // resent.
     const allHaveOwn = channels.isAcknowledged(self, requests.executedOf(self))
-    if (requests.executedSinceSnapshot > this.options.snapshotAfter && allHaveOwn)
-      requests.compact(machine.snapshot())
+    if (requests.executedSinceSnapshot > this.options.snapshotAfter && allHaveOwn) requests.compact(machine.snapshot())
   }
 
   private readonly isBefore = (a: Timestamp, b: Timestamp): boolean =>

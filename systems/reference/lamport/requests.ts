@@ -62,7 +62,8 @@ export class RequestQueue {
   /** Returns at most `limit` of a node's requests, from position `from` (counted from 0) up to but excluding `to`. */
   from(node: string, from: number, to: number, limit: number): readonly TimestampedRequest[] {
     const inSnapshot = this.log.snapshot.counts[node]!
-    // Check `to` explicitly: it is 0 after a restart until the first sync, and `slice` would count a negative end from the back.
+    // Check `to` explicitly: it is 0 after a restart until the first sync, and `slice` would count a negative end from
+    // the back.
     if (from < inSnapshot || to <= from) return []
     return this.known.get(node)!.slice(from - inSnapshot, Math.min(from + limit, to) - inSnapshot)
   }
@@ -94,8 +95,7 @@ export class RequestQueue {
 
   /** Replaces all executed requests by a snapshot. */
   compact(state: unknown): void {
-    for (const [node, requests] of this.known)
-      requests.splice(0, this.executedSinceSnapshotOf(node))
+    for (const [node, requests] of this.known) requests.splice(0, this.executedSinceSnapshotOf(node))
     const counts = Object.fromEntries(this.executed)
     const snapshot = { index: this.executedInTotal(), state, counts }
     this.log.replace(snapshot, [...this.known.values()].flat())

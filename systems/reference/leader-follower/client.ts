@@ -2,14 +2,7 @@
  * Clients write to the leader. Their consistency guarantee depends on which replica they read from (Kleppmann 2017,
  * chapter 5, "Problems with Replication Lag").
  */
-import type {
-  Call,
-  Client,
-  ClientContext,
-  IdCall,
-  Json,
-  ReadWriteCall,
-} from '../../../harness/index.ts'
+import type { Call, Client, ClientContext, IdCall, Json, ReadWriteCall } from '../../../harness/index.ts'
 import { adaptSet, type PerformCall } from '../../shared/clients.ts'
 import { Connections } from '../shared/client.ts'
 import type { Command } from '../shared/store.ts'
@@ -34,9 +27,7 @@ class Session {
     const { cluster, node, session = new Map() } = context
     this.connections = new Connections(cluster)
     this.name = cluster.messages!.name()
-    this.servers = [
-      ...new Set([node, ...cluster.nodes].filter(({ serves }) => serves).map(({ name }) => name)),
-    ]
+    this.servers = [...new Set([node, ...cluster.nodes].filter(({ serves }) => serves).map(({ name }) => name))]
     this.memory = session
   }
 
@@ -57,11 +48,7 @@ class Session {
     const request = { client: this.name, number: ++this.writes, command }
     const answer = await connections.retry((nth) => {
       if (nth > 0) this.leader = (this.leader + 1) % servers.length
-      return connections.call<PositionedReply>(
-        servers[this.leader]!,
-        { type: 'Write', request },
-        signal,
-      )
+      return connections.call<PositionedReply>(servers[this.leader]!, { type: 'Write', request }, signal)
     })
     return this.remember(answer)
   }
@@ -87,10 +74,7 @@ const sessionClient =
 
 export const clients = {
   session: sessionClient<ReadWriteCall>((session) => async ({ f, key, value }, signal) => {
-    const done =
-      f === 'read'
-        ? session.read(`${key}`, signal)
-        : session.write({ f, key: `${key}`, value }, signal)
+    const done = f === 'read' ? session.read(`${key}`, signal) : session.write({ f, key: `${key}`, value }, signal)
     return (await done) as number | null
   }),
   set: sessionClient((session) =>
@@ -100,7 +84,6 @@ export const clients = {
     }),
   ),
   id: sessionClient<IdCall>(
-    (session) => async (_, signal) =>
-      Number(await session.write({ f: 'append', key: ID_LIST_KEY, value: 0 }, signal)),
+    (session) => async (_, signal) => Number(await session.write({ f: 'append', key: ID_LIST_KEY, value: 0 }, signal)),
   ),
 }

@@ -1,7 +1,7 @@
 /**
- * Decides who leads and which follower is synchronous (Kleppmann, "Designing Data-Intensive Applications", 2017, chapter
- * 5: "Synchronous Versus Asynchronous Replication", "Leader failure: Failover"). Only the synchronous follower may be
- * promoted, and only once it has caught up. Each decision has a new epoch, which fences the old leader.
+ * Decides who leads and which follower is synchronous (Kleppmann, "Designing Data-Intensive Applications", 2017,
+ * chapter 5: "Synchronous Versus Asynchronous Replication", "Leader failure: Failover"). Only the synchronous follower
+ * may be promoted, and only once it has caught up. Each decision has a new epoch, which fences the old leader.
  */
 import type { Message, Program, World } from '../../../harness/index.ts'
 import { FailureDetector } from '../shared/failure-detector.ts'
@@ -60,8 +60,7 @@ export class Controller implements Program {
     if (alive.includes(leader)) {
       if (!alive.includes(standby) && spare) this.decide(leader, spare)
     } else if (this.bug === 'LF1' && spare) this.decide(spare, standby)
-    else if (alive.includes(standby) && this.caughtUp === epoch)
-      this.decide(standby, spare ?? leader)
+    else if (alive.includes(standby) && this.caughtUp === epoch) this.decide(standby, spare ?? leader)
     this.world.after(PING_MS, () => this.tick())
   }
 

@@ -59,9 +59,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   members: (nodes) => [{ name: CONTROLLER, role: 'manager', serves: false }, ...servers(nodes - 1)],
   program: (world, options, { role }, peers) => {
     const replicas = namesWithRole(peers, 'server')
-    return role === 'manager'
-      ? new Controller(world, replicas, options.bug)
-      : new Replica(world, replicas, options)
+    return role === 'manager' ? new Controller(world, replicas, options.bug) : new Replica(world, replicas, options)
   },
   ready: requireLeaders(1),
   primaries: findLeaders,

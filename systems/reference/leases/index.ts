@@ -1,6 +1,6 @@
 /**
- * Leases. One node is the lock service, one is the storage, and the rest are servers. The server that holds the leader's
- * lease serves clients. Clients' locks are leases too.
+ * Leases. One node is the lock service, one is the storage, and the rest are servers. The server that holds the
+ * leader's lease serves clients. Clients' locks are leases too.
  */
 import {
   type Body,
@@ -81,8 +81,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
     ...servers(nodes - 2),
   ],
   program: (world, { bug, 'lease-ms': leaseMs }, { role }, peers) => {
-    if (role === 'keeper')
-      return new LockService(world, namesWithRole(peers, 'server'), bug, leaseMs)
+    if (role === 'keeper') return new LockService(world, namesWithRole(peers, 'server'), bug, leaseMs)
     if (role === 'storage') return new StorageNode(world, bug)
     const [lockService] = namesWithRole(peers, 'keeper')
     const [storage] = namesWithRole(peers, 'storage')

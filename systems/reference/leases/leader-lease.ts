@@ -1,7 +1,8 @@
 /**
- * The leader's own view of its lease. The leader measures the lease from when it sent the last acknowledged ping. That is
- * before the lock service renewed it, so the lease expires here first (Gray and Cheriton, "Leases", 1989, section 2). For
- * example, a 300 ms lease whose ping was sent at 0 and arrived at 20 ends at 300 here and at 320 at the service.
+ * The leader's own view of its lease. The leader measures the lease from when it sent the last acknowledged ping. That
+ * is before the lock service renewed it, so the lease expires here first (Gray and Cheriton, "Leases", 1989, section
+ * 2). For example, a 300 ms lease whose ping was sent at 0 and arrived at 20 ends at 300 here and at 320 at the
+ * service.
  *
  * The leader uses only its monotonic clock. A paused leader cannot notice the expiry, so the storage must also check
  * fencing tokens.

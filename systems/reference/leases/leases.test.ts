@@ -24,11 +24,7 @@ describe('leases', () => {
 })
 
 /** Sends a message to a node, and returns the node's first reply. */
-const ask = (
-  world: TestWorld,
-  program: LockService | StorageNode,
-  body: Body,
-): Body | undefined => {
+const ask = (world: TestWorld, program: LockService | StorageNode, body: Body): Body | undefined => {
   world.sent = []
   program.receive({ src: 'n1', dest: world.self, body })
   return world.sent[0]?.[1]
@@ -48,8 +44,7 @@ describe('the lock service', () => {
     return answer as Body
   }
   const release = (world: TestWorld, keeper: LockService, token: number): Body =>
-    ask(world, keeper, { type: 'release', asker: { client: 'c1', id: 2 }, lock: 'a', token })!
-      .answer as Body
+    ask(world, keeper, { type: 'release', asker: { client: 'c1', id: 2 }, lock: 'a', token })!.answer as Body
 
   test('grants a lock again only when its lease has expired, even if the wall clock jumps', () => {
     const world = new TestWorld('k1')
@@ -126,13 +121,13 @@ describe('the lock service', () => {
   })
 })
 
-// Regression: late replies from before a restart had larger ping numbers, so the new process ignored all current replies.
+// Regression: late replies from before a restart had larger ping numbers, so the new process ignored all current
+// replies.
 test('a server ignores the lock service’s replies to pings from before its restart', () => {
   const world = new TestWorld('n1')
   const server = new Server(world, { lockService: 'k1', storage: 's1', leaseMs: 300 })
   const [, ping] = world.sent[0]!
-  const pong = (body: Body) =>
-    server.receive({ src: 'k1', dest: 'n1', body: { ...body, type: 'pong' } })
+  const pong = (body: Body) => server.receive({ src: 'k1', dest: 'n1', body: { ...body, type: 'pong' } })
   const leader = (owner: unknown) => ({ term: 3, owner, server: 'n1' })
   const leads = () => {
     world.sent = []
@@ -145,7 +140,8 @@ test('a server ignores the lock service’s replies to pings from before its res
   expect(leads()).toBe(true)
 })
 
-// Regression: the service named the old leader until the next grant was durable, and that server took this for a renewal.
+// Regression: the service named the old leader until the next grant was durable, and that server took this for a
+// renewal.
 test('a server whose lease has expired does not lead again before a new grant is durable', () => {
   const syncs: (() => void)[] = []
   const [here, there] = [new TestWorld('n1'), new TestWorld('k1', (then) => syncs.push(then))]

@@ -1,15 +1,10 @@
 /**
  * The lock service (Gray and Cheriton, "Leases", 1989; Burrows, "The Chubby Lock Service", 2006). A lease expires only
- * when its time is up on the service's monotonic clock, even if its holder seems to have failed. Leases and their fencing
- * tokens are on disk, but the elapsed time is not, so after a restart every lease runs for its full duration again.
+ * when its time is up on the service's monotonic clock, even if its holder seems to have failed. Leases and their
+ * fencing tokens are on disk, but the elapsed time is not, so after a restart every lease runs for its full duration
+ * again.
  */
-import {
-  type Body,
-  type Message,
-  type Program,
-  refusal,
-  type World,
-} from '../../../harness/index.ts'
+import { type Body, type Message, type Program, refusal, type World } from '../../../harness/index.ts'
 import { FailureDetector } from '../shared/failure-detector.ts'
 import { reply } from '../shared/replies.ts'
 import type { Bug } from './bugs.ts'
@@ -55,7 +50,10 @@ export class LockService implements Program {
   private lastToken: number
   /** The latest lease of each lock, by lock name. */
   private readonly leases = new Map<string, RunningLease>()
-  /** The last released token of each lock. A duplicate release must succeed too, because its reply may reach the client first. */
+  /**
+   * The last released token of each lock. A duplicate release must succeed too, because its reply may reach the client
+   * first.
+   */
   private readonly released: Map<string, number>
   /** The last durable leader lease. Only this one is announced to servers. */
   private announced: Lease | undefined
@@ -133,8 +131,7 @@ export class LockService implements Program {
     const ms = endsAt - steady()
     assert.cluster.unique('a fencing token is granted once', token, lease)
     assert.sometimes(ms <= 0, 'a lease expires before its grant is durable')
-    if (ms > 0 && this.leases.get(lock)?.lease === lease)
-      assert.cluster.exclusive(DISJOINT, lock, owner, ms)
+    if (ms > 0 && this.leases.get(lock)?.lease === lease) assert.cluster.exclusive(DISJOINT, lock, owner, ms)
   }
 
   private store(): void {
@@ -159,11 +156,13 @@ export class LockService implements Program {
       )
   }
 
-  /** Releases a lock only if the request has the current lease's token, so a late release cannot free the next holder's lock. */
+  /**
+   * Releases a lock only if the request has the current lease's token, so a late release cannot free the next holder's
+   * lock.
+   */
   private release(server: string, message: Message): void {
     const { asker, lock, token } = message.body as unknown as ReleaseRequest
-    const confirm = (): void =>
-      this.world.storage.sync(() => this.answer(server, asker, { type: 'release_ok' }))
+    const confirm = (): void => this.world.storage.sync(() => this.answer(server, asker, { type: 'release_ok' }))
     if (this.released.get(lock) === token) {
       confirm()
       return

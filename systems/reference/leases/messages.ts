@@ -8,7 +8,9 @@ export const LEASE_MS = 300
 /** A server pings the lock service about this often, ms. */
 export const PING_MS = 25
 
-/** A heartbeat, which renews the leader's lease. `owner` identifies the server process, and changes with every restart. */
+/**
+ * A heartbeat, which renews the leader's lease. `owner` identifies the server process, and changes with every restart.
+ */
 export interface Ping {
   readonly number: number
   readonly owner: string

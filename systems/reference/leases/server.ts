@@ -1,7 +1,7 @@
 /**
- * A server. It pings the lock service, leads while it holds the leader's lease, and forwards clients' lock requests. For
- * each batch of client requests, the leader loads the state from the storage, executes the batch, and saves the result.
- * Its storage requests carry its term as the fencing token.
+ * A server. It pings the lock service, leads while it holds the leader's lease, and forwards clients' lock requests.
+ * For each batch of client requests, the leader loads the state from the storage, executes the batch, and saves the
+ * result. Its storage requests carry its term as the fencing token.
  */
 import type { Body, Message, Program, World } from '../../../harness/index.ts'
 import { redirect, reply, replyResult, replyUnknown } from '../shared/replies.ts'
@@ -118,8 +118,7 @@ export class Server implements Program {
 
   private execute({ token, number, state }: StorageRequest): void {
     const { batch } = this
-    if (batch === undefined || !this.isCurrentBatch({ token, number }) || batch.results.length > 0)
-      return
+    if (batch === undefined || !this.isCurrentBatch({ token, number }) || batch.results.length > 0) return
     const store = new Store()
     if (state !== null) store.restore(state)
     const requests = batch.messages.map(({ body }) => body.request as Request)

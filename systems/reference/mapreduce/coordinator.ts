@@ -1,6 +1,6 @@
 /**
- * The MapReduce master (Dean and Ghemawat, "MapReduce: Simplified Data Processing on Large Clusters", 2004, section 3). Idle
- * workers poll it for tasks. It reassigns a task when the worker has failed (3.3) or is slow (backup tasks, 3.6).
+ * The MapReduce master (Dean and Ghemawat, "MapReduce: Simplified Data Processing on Large Clusters", 2004, section 3).
+ * Idle workers poll it for tasks. It reassigns a task when the worker has failed (3.3) or is slow (backup tasks, 3.6).
  * Assignments are not replicated, so a new leader reassigns all unfinished tasks.
  */
 import type { JobCall, Message, Program, World } from '../../../harness/index.ts'
@@ -8,22 +8,17 @@ import { ReplicatedService } from '../shared/replicated-service.ts'
 import type { Request } from '../shared/store.ts'
 import { type Answer, startTask, type Task, Tasks } from '../shared/tasks.ts'
 import type { Bug } from './bugs.ts'
-import {
-  type Command,
-  isDone,
-  type Job,
-  Jobs,
-  type MapOutput,
-  outputFile,
-  PARTITIONS,
-} from './jobs.ts'
+import { type Command, isDone, type Job, Jobs, type MapOutput, outputFile, PARTITIONS } from './jobs.ts'
 
 export type TaskAssignment = { readonly job: string } & (
   | { readonly kind: 'map'; readonly number: number; readonly text: string }
   | { readonly kind: 'reduce'; readonly number: number; readonly inputs: readonly MapOutput[] }
 )
 
-/** After `BACKUP_MS`, a running task gets a backup task if there is no other work. After `FAILED_MS`, it counts as unassigned. */
+/**
+ * After `BACKUP_MS`, a running task gets a backup task if there is no other work. After `FAILED_MS`, it counts as
+ * unassigned.
+ */
 const BACKUP_MS = 80
 const FAILED_MS = 500
 /** While this many jobs are running, new ones are refused and their clients retry. */
@@ -64,8 +59,7 @@ export class Coordinator implements Program {
   }
 
   private *submit(job: string, splits: readonly string[]): Task<Answer> {
-    if (!this.jobs.byName.has(job) && this.listRunning().length >= MAX_RUNNING_JOBS)
-      return undefined
+    if (!this.jobs.byName.has(job) && this.listRunning().length >= MAX_RUNNING_JOBS) return undefined
     const journaling = this.service.execute({ f: 'submit', job, splits })
     if (this.bug === 'MR4') startTask(journaling)
     else if (!(yield* journaling)) return undefined
@@ -102,10 +96,7 @@ export class Coordinator implements Program {
 }
 
 /** Lists a job's unfinished map tasks or, once all of those are complete, its unfinished reduce tasks. */
-const listOpenTasks = (
-  job: string,
-  { splits, mapped, reduced }: Job,
-): readonly TaskAssignment[] => {
+const listOpenTasks = (job: string, { splits, mapped, reduced }: Job): readonly TaskAssignment[] => {
   const maps = splits
     .map((text, number): TaskAssignment => ({ job, kind: 'map', number, text }))
     .filter(({ number }) => mapped.every(({ split }) => split !== number))

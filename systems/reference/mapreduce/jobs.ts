@@ -1,6 +1,6 @@
 /**
- * The replicated state: the master's data structures (section 3.2), and the global file system that holds the output. The
- * paper has a single master and aborts the job if the master fails; here Raft replicates the master.
+ * The replicated state: the master's data structures (section 3.2), and the global file system that holds the output.
+ * The paper has a single master and aborts the job if the master fails; here Raft replicates the master.
  */
 import type { StateMachine } from '../shared/logged-machine.ts'
 import type { Bug } from './bugs.ts'
@@ -58,12 +58,8 @@ export class Jobs implements StateMachine<Command, object> {
   /** Applies a command to a job. If several attempts of a task complete, only the first counts (section 3.3). */
   private update(job: Job, command: Command): void {
     const { files, mapped, reduced } = job
-    if (command.f === 'lost')
-      job.mapped = mapped.filter(({ attempt }) => attempt !== command.output.attempt)
-    if (
-      command.f === 'mapped' &&
-      (this.bug === 'MR3' || mapped.every(({ split }) => split !== command.output.split))
-    )
+    if (command.f === 'lost') job.mapped = mapped.filter(({ attempt }) => attempt !== command.output.attempt)
+    if (command.f === 'mapped' && (this.bug === 'MR3' || mapped.every(({ split }) => split !== command.output.split)))
       job.mapped = [...mapped, command.output]
     if (command.f === 'write')
       files[command.file] = [...((command.appends && files[command.file]) || []), ...command.lines]

@@ -1,4 +1,7 @@
-/** A worker: runs one map or reduce task at a time, and serves the output of its map tasks to other workers (section 3.1). */
+/**
+ * A worker: runs one map or reduce task at a time, and serves the output of its map tasks to other workers (section
+ * 3.1).
+ */
 import type { Message, Program, World } from '../../../harness/index.ts'
 import { ServiceClient } from '../shared/replicated-service.ts'
 import { runConcurrently, startTask, type Task, Tasks } from '../shared/tasks.ts'
@@ -8,8 +11,7 @@ import type { TaskAssignment } from './coordinator.ts'
 import { type Command, outputFile, PARTITIONS, type WordCount } from './jobs.ts'
 
 /** The user's program: the word count of section 2.1. */
-const map = (text: string): readonly WordCount[] =>
-  (text.match(/\S+/g) ?? []).map((word) => [word, 1])
+const map = (text: string): readonly WordCount[] => (text.match(/\S+/g) ?? []).map((word) => [word, 1])
 const reduce = (counts: readonly number[]): number => counts.reduce((sum, count) => sum + count, 0)
 
 const POLL_MS = 50
@@ -34,10 +36,7 @@ export class Worker implements Program {
     if (this.tasks.receive(message)) return
     const { type, attempt, partition } = message.body
     const files = this.world.storage.get(String(attempt)) as readonly WordCount[][] | undefined
-    this.tasks.answer(
-      message,
-      type === 'status' ? {} : files && { lines: files[partition as number] },
-    )
+    this.tasks.answer(message, type === 'status' ? {} : files && { lines: files[partition as number] })
   }
 
   private *work(): Task {
@@ -56,11 +55,11 @@ export class Worker implements Program {
     return this.coordinator.call({ type: 'Report', command })
   }
 
-  /** Runs a map task and stores its output on the local disk. The output is not synced, because a lost output is recomputed. */
-  private *runMap(
-    { job, number, text }: TaskAssignment & { readonly kind: 'map' },
-    salt: number,
-  ): Task {
+  /**
+   * Runs a map task and stores its output on the local disk. The output is not synced, because a lost output is
+   * recomputed.
+   */
+  private *runMap({ job, number, text }: TaskAssignment & { readonly kind: 'map' }, salt: number): Task {
     const files = Array.from({ length: PARTITIONS }, (): WordCount[] => [])
     for (const line of map(text)) files[(fnv1a(line[0]) + salt) % PARTITIONS]!.push(line)
     const attempt = uniqueName(this.world)
@@ -72,11 +71,7 @@ export class Worker implements Program {
     })
   }
 
-  private *runReduce({
-    job,
-    number: partition,
-    inputs,
-  }: TaskAssignment & { readonly kind: 'reduce' }): Task {
+  private *runReduce({ job, number: partition, inputs }: TaskAssignment & { readonly kind: 'reduce' }): Task {
     const fetched = yield* runConcurrently(
       inputs.map(({ worker, attempt }) =>
         this.tasks.call<{ lines: WordCount[] }>(worker, { type: 'Fetch', attempt, partition }),
@@ -88,9 +83,7 @@ export class Worker implements Program {
     const byWord = new Map<string, number[]>()
     for (const [word, count] of fetched.flatMap((file) => file?.lines ?? []))
       byWord.set(word, [...(byWord.get(word) ?? []), count])
-    const lines = [...byWord.keys()]
-      .sort()
-      .map((word): WordCount => [word, reduce(byWord.get(word)!)])
+    const lines = [...byWord.keys()].sort().map((word): WordCount => [word, reduce(byWord.get(word)!)])
     const appends = this.bug === 'MR1'
     const file = appends ? outputFile(partition) : `temporary-${uniqueName(this.world)}`
     yield* this.report({ f: 'write', job, file, lines, appends })

@@ -8,9 +8,7 @@ import { bugs } from './bugs.ts'
 import { Leader } from './leader.ts'
 
 const openClient = <C extends Call>() =>
-  connectedClient<C>(
-    async ({ f, key = null, value }, request) => (await request({ type: f, key, value })).value,
-  )
+  connectedClient<C>(async ({ f, key = null, value }, request) => (await request({ type: f, key, value })).value)
 
 const claim = {
   model: 'causal',

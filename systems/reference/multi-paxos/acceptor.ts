@@ -1,17 +1,11 @@
 /**
- * An acceptor for all slots (Lamport, "Paxos Made Simple", 2001, sections 2.2 and 3): the ballot that it has promised, and
- * the last proposal that it has accepted in each slot. The node answers only when both are synced to disk.
+ * An acceptor for all slots (Lamport, "Paxos Made Simple", 2001, sections 2.2 and 3): the ballot that it has promised,
+ * and the last proposal that it has accepted in each slot. The node answers only when both are synced to disk.
  */
 import type { Storage } from '../../../harness/index.ts'
 import { type Snapshot, SnapshotLog } from '../shared/logged-machine.ts'
 import type { Bug } from './bugs.ts'
-import {
-  type AcceptedProposal,
-  type Ballot,
-  compareBallots,
-  NO_BALLOT,
-  type SlotValue,
-} from './messages.ts'
+import { type AcceptedProposal, type Ballot, compareBallots, NO_BALLOT, type SlotValue } from './messages.ts'
 
 export interface Proposal {
   readonly ballot: Ballot

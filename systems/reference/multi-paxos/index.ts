@@ -2,12 +2,7 @@
 
 import type { Cluster } from '../../../harness/index.ts'
 import { askStatuses, findLeaders, openLeader, openRegister, openSet } from '../shared/client.ts'
-import {
-  defineReferenceSystem,
-  electionOption,
-  snapshotOption,
-  toElectionOptions,
-} from '../shared/system.ts'
+import { defineReferenceSystem, electionOption, snapshotOption, toElectionOptions } from '../shared/system.ts'
 import { batchOption } from '../shared/tuning.ts'
 import { bugs } from './bugs.ts'
 import { PaxosNode } from './node.ts'
@@ -16,8 +11,7 @@ const ready = async (cluster: Cluster): Promise<void> => {
   const answers = await askStatuses(cluster)
   const leaders = answers.filter(({ leads }) => leads === true)
   const ballots = new Set(answers.map(({ term }) => term))
-  if (leaders.length === 0 || ballots.size !== 1)
-    throw new Error(`${leaders.length} leaders, ${ballots.size} ballots`)
+  if (leaders.length === 0 || ballots.size !== 1) throw new Error(`${leaders.length} leaders, ${ballots.size} ballots`)
 }
 
 export default defineReferenceSystem(import.meta.filename, bugs, {

@@ -1,11 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { SimDisk } from '../../../harness/backends/shared/simulated/disk.ts'
-import {
-  drawRun,
-  huntFactory,
-  listInvalidRuns,
-  simulateRun,
-} from '../../../harness/testing/trials.ts'
+import { drawRun, huntFactory, listInvalidRuns, simulateRun } from '../../../harness/testing/trials.ts'
 import { TestWorld } from '../shared/testing/test-world.ts'
 import { Acceptor } from './acceptor.ts'
 import type { Bug } from './bugs.ts'
@@ -106,10 +101,7 @@ test('a new leader re-proposes the highest-ballot value in each slot, and fills 
     [13, write(5)],
   ])
   expect(proposer.propose(write(9))).toBe(14)
-  expect([proposer.receiveAccepted(14, 'n1'), proposer.receiveAccepted(14, 'n1')]).toEqual([
-    false,
-    false,
-  ])
+  expect([proposer.receiveAccepted(14, 'n1'), proposer.receiveAccepted(14, 'n1')]).toEqual([false, false])
   expect(proposer.receiveAccepted(14, 'n3')).toBe(true)
   expect(proposer.close(14)).toEqual(write(9))
 })

@@ -1,11 +1,11 @@
 /**
- * A proposer collects promises for its ballot from a majority. In each slot it then re-proposes the reported value with the
- * highest ballot, because that value may have been chosen. Client requests go into the slots after those (Lamport, "Paxos
- * Made Simple", section 3; the scouts and commanders of van Renesse and Altinbuken, "Paxos Made Moderately Complex", section
- * 2.3). This class only keeps the state; the node sends the messages.
+ * A proposer collects promises for its ballot from a majority. In each slot it then re-proposes the reported value with
+ * the highest ballot, because that value may have been chosen. Client requests go into the slots after those (Lamport,
+ * "Paxos Made Simple", section 3; the scouts and commanders of van Renesse and Altinbuken, "Paxos Made Moderately
+ * Complex", section 2.3). This class only keeps the state; the node sends the messages.
  *
- * Example: slots up to 10 are executed. The promises report A (ballot 2) and B (ballot 4) in slot 11, and C in slot 13. The
- * proposer proposes B in 11, a no-op in 12 and C in 13. The next request gets slot 14.
+ * Example: slots up to 10 are executed. The promises report A (ballot 2) and B (ballot 4) in slot 11, and C in slot 13.
+ * The proposer proposes B in 11, a no-op in 12 and C in 13. The next request gets slot 14.
  */
 import type { Proposal } from './acceptor.ts'
 import type { Bug } from './bugs.ts'
@@ -53,8 +53,7 @@ export class Proposer {
     const isIgnored = this.bug === 'MP2' && by !== this.ballot.node
     for (const [slot, ballot, value] of isIgnored ? [] : accepted) {
       const known = this.reported.get(slot)
-      if (known === undefined || compareBallots(ballot, known.ballot) > 0)
-        this.reported.set(slot, { ballot, value })
+      if (known === undefined || compareBallots(ballot, known.ballot) > 0) this.reported.set(slot, { ballot, value })
     }
     return this.isMajority(this.promisedBy)
   }

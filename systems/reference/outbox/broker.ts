@@ -29,13 +29,9 @@ export class Broker implements Program {
 
   private *handle({ body }: Message): Task<Answer> {
     const { storage } = this.world
-    if (body.type === 'Publish')
-      for (const one of body.messages as Change[]) storage.append('topic', one)
+    if (body.type === 'Publish') for (const one of body.messages as Change[]) storage.append('topic', one)
     const offset = body.offset as number
-    const answer =
-      body.type === 'Fetch'
-        ? { messages: storage.entries('topic').slice(offset, offset + BATCH) }
-        : {}
+    const answer = body.type === 'Fetch' ? { messages: storage.entries('topic').slice(offset, offset + BATCH) } : {}
     yield* this.tasks.sync()
     return answer
   }

@@ -22,9 +22,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   ],
   program: (world, { bug, batch }, { role }, peers) => {
     if (role === BROKER) return new Broker(world)
-    return role === CONSUMER
-      ? new Consumer(world, bug)
-      : new Service(world, namesWithRole(peers, 'server'), bug, batch)
+    return role === CONSUMER ? new Consumer(world, bug) : new Service(world, namesWithRole(peers, 'server'), bug, batch)
   },
   ready: requireLeaders(0),
   clients: { delivery: forwardingClient<DeliveryCall>() },

@@ -5,13 +5,7 @@
 
 import type { Cluster } from '../../../harness/index.ts'
 import { askStatuses, findLeaders, openRegister, openSet } from '../shared/client.ts'
-import {
-  defineReferenceSystem,
-  namesWithRole,
-  servers,
-  snapshotOption,
-  toLogOptions,
-} from '../shared/system.ts'
+import { defineReferenceSystem, namesWithRole, servers, snapshotOption, toLogOptions } from '../shared/system.ts'
 import { batchOption } from '../shared/tuning.ts'
 import { bugs } from './bugs.ts'
 import { Server } from './server.ts'
@@ -38,8 +32,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   options: { 'snapshot-after': snapshotOption(5, 100), batch: batchOption(64, 4) },
   members: (nodes) => [{ name: 'v1', role: 'view-service', serves: false }, ...servers(nodes - 1)],
   program: (world, options, { role }, peers) => {
-    if (role === 'view-service')
-      return new ViewService(world, namesWithRole(peers, 'server'), options.bug)
+    if (role === 'view-service') return new ViewService(world, namesWithRole(peers, 'server'), options.bug)
     return new Server(world, {
       ...toLogOptions(options),
       viewService: namesWithRole(peers, 'view-service')[0]!,

@@ -1,11 +1,11 @@
 /**
- * The view service decides which server is the primary and which is its backup (MIT 6.824, lab 2 of 2013, part A). A new
- * primary must be a member of the last acknowledged view, because only those servers have all the data. For example, if n1
- * fails in the view (primary n1, backup n2), the next view is (n2, n3). If n2 also fails before it has acknowledged that
- * view, n3 is not promoted.
+ * The view service decides which server is the primary and which is its backup (MIT 6.824, lab 2 of 2013, part A). A
+ * new primary must be a member of the last acknowledged view, because only those servers have all the data. For
+ * example, if n1 fails in the view (primary n1, backup n2), the next view is (n2, n3). If n2 also fails before it has
+ * acknowledged that view, n3 is not promoted.
  *
- * The lab's service waits forever for the primary to acknowledge a view. This one may abandon an unacknowledged view, which
- * is safe because a primary serves only after it learns that its acknowledgement has arrived.
+ * The lab's service waits forever for the primary to acknowledge a view. This one may abandon an unacknowledged view,
+ * which is safe because a primary serves only after it learns that its acknowledgement has arrived.
  */
 import type { Message, Program, World } from '../../../harness/index.ts'
 import { FailureDetector } from '../shared/failure-detector.ts'
@@ -89,15 +89,13 @@ export class ViewService implements Program {
   }
 
   /**
-   * Picks a live member of `trusted`, the last acknowledged view, that still has its data. Without such a view, picks any
-   * live server.
+   * Picks a live member of `trusted`, the last acknowledged view, that still has its data. Without such a view, picks
+   * any live server.
    */
   private choosePrimary(trusted: View | null): string | undefined {
     if (trusted === null) return this.detector.alive()[0]
     const members = [trusted.primary, trusted.backup ?? trusted.primary]
-    return members.find(
-      (name) => this.detector.isAlive(name) && (!this.empty.has(name) || this.bug === 'PB2'),
-    )
+    return members.find((name) => this.detector.isAlive(name) && (!this.empty.has(name) || this.bug === 'PB2'))
   }
 
   private decide(decision: Decision): void {

@@ -1,7 +1,7 @@
 /**
- * Gives a new cluster its first configuration. The first server asks all others for their identities. Once each has reported
- * an empty log, they become the first members. A server that starts with an empty disk later finds that the others have
- * logs, and waits until they add it.
+ * Gives a new cluster its first configuration. The first server asks all others for their identities. Once each has
+ * reported an empty log, they become the first members. A server that starts with an empty disk later finds that the
+ * others have logs, and waits until they add it.
  */
 import type { Message, World } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'

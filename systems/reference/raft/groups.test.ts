@@ -80,9 +80,7 @@ class ThreeNodeCluster {
   }
 
   async pass(ms: number): Promise<void> {
-    await this.scheduler.run(
-      new Promise<void>((resolve) => void this.scheduler.after(milliseconds(ms), resolve)),
-    )
+    await this.scheduler.run(new Promise<void>((resolve) => void this.scheduler.after(milliseconds(ms), resolve)))
   }
 
   leaderOf(group: string): string {

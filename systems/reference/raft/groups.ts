@@ -1,7 +1,7 @@
 /**
- * Several Raft groups on one node, each with its own leader, log and state machine, like the tablets of a Spanner server
- * (Corbett and others, "Spanner", 2012, section 2.1). Each group gets its own `World`, which tags its messages and files
- * with the group's name.
+ * Several Raft groups on one node, each with its own leader, log and state machine, like the tablets of a Spanner
+ * server (Corbett and others, "Spanner", 2012, section 2.1). Each group gets its own `World`, which tags its messages
+ * and files with the group's name.
  */
 import type { Invariants, Message, Storage, World } from '../../../harness/index.ts'
 import type { StateMachine } from '../shared/logged-machine.ts'

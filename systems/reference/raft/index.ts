@@ -1,19 +1,8 @@
 /** Raft: a replicated key-value store. */
 
 import type { Body, MembershipProtocol, Messages } from '../../../harness/index.ts'
-import {
-  askOnce,
-  findLeaders,
-  openRegister,
-  openSet,
-  requireSingleLeader,
-} from '../shared/client.ts'
-import {
-  defineReferenceSystem,
-  electionOption,
-  snapshotOption,
-  toElectionOptions,
-} from '../shared/system.ts'
+import { askOnce, findLeaders, openRegister, openSet, requireSingleLeader } from '../shared/client.ts'
+import { defineReferenceSystem, electionOption, snapshotOption, toElectionOptions } from '../shared/system.ts'
 import { batchOption } from '../shared/tuning.ts'
 import { bugs } from './bugs.ts'
 import { BATCH } from './leader.ts'
@@ -40,16 +29,10 @@ const membership: MembershipProtocol = {
 }
 
 /** Sends a request to a server, and follows one redirect to the leader. Throws after an error reply or a timeout. */
-const ask = async (
-  messages: Messages,
-  name: string,
-  body: Body,
-  signal: AbortSignal,
-): Promise<Body> => {
+const ask = async (messages: Messages, name: string, body: Body, signal: AbortSignal): Promise<Body> => {
   const first = await askOnce(messages, name, body, signal, ANSWER_MS)
   const { leader } = first
-  const answer =
-    typeof leader === 'string' ? await askOnce(messages, leader, body, signal, ANSWER_MS) : first
+  const answer = typeof leader === 'string' ? await askOnce(messages, leader, body, signal, ANSWER_MS) : first
   if (answer.type === 'error') throw new Error(String(answer.text))
   return answer
 }

@@ -50,10 +50,6 @@ export class RaftInvariants {
   }
 
   applied(index: number, log: Log): void {
-    this.world.assert.cluster.unique(
-      'all servers apply one entry at an index',
-      index,
-      log.at(index),
-    )
+    this.world.assert.cluster.unique('all servers apply one entry at an index', index, log.at(index))
   }
 }

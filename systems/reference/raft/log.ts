@@ -1,6 +1,6 @@
 /**
- * A Raft server's on-disk log. It also tracks the configuration entries, because the latest one is in force even before it
- * is committed.
+ * A Raft server's on-disk log. It also tracks the configuration entries, because the latest one is in force even before
+ * it is committed.
  */
 import type { Storage } from '../../../harness/index.ts'
 import { type Snapshot, SnapshotLog } from '../shared/logged-machine.ts'

@@ -1,8 +1,8 @@
 /**
- * The members of a Raft cluster. They change one server at a time, so any majority before a change overlaps any majority
- * after it (Ongaro, "Consensus: Bridging Theory and Practice", 2014, section 4.1). A server is identified by its name and by
- * a random identity that it generates when it starts with an empty disk. A server that has lost its disk has forgotten its
- * votes and its log, so it counts as a different server and must be removed and added again.
+ * The members of a Raft cluster. They change one server at a time, so any majority before a change overlaps any
+ * majority after it (Ongaro, "Consensus: Bridging Theory and Practice", 2014, section 4.1). A server is identified by
+ * its name and by a random identity that it generates when it starts with an empty disk. A server that has lost its
+ * disk has forgotten its votes and its log, so it counts as a different server and must be removed and added again.
  */
 
 export interface Configuration {
@@ -24,11 +24,10 @@ export const isMajority = ({ voters }: Configuration, names: Iterable<string>): 
   return count > Object.keys(voters).length / 2
 }
 
-/** Removes a server, or adds one as a learner. Returns the same object if the configuration already reflects the change. */
-export const applyChange = (
-  configuration: Configuration,
-  { add, remove }: MembershipChange,
-): Configuration => {
+/**
+ * Removes a server, or adds one as a learner. Returns the same object if the configuration already reflects the change.
+ */
+export const applyChange = (configuration: Configuration, { add, remove }: MembershipChange): Configuration => {
   const { voters, learners } = configuration
   if (remove !== undefined) {
     const { [remove]: removed, ...rest } = voters
@@ -40,11 +39,7 @@ export const applyChange = (
 }
 
 /** Makes a learner a voter. */
-export const promote = (
-  { voters, learners }: Configuration,
-  name: string,
-  identity: string,
-): Configuration => ({
+export const promote = ({ voters, learners }: Configuration, name: string, identity: string): Configuration => ({
   voters: { ...voters, [name]: identity },
   learners: learners.filter((other) => other !== name),
 })

@@ -1,10 +1,10 @@
 /**
- * Linearizable reads without a log entry (ReadIndex: Ongaro's dissertation, section 6.4). The leader answers a read from its
- * applied state once a majority has acknowledged a round of heartbeats that was sent after the read arrived. This proves
- * that no newer leader had been elected by then.
+ * Linearizable reads without a log entry (ReadIndex: Ongaro's dissertation, section 6.4). The leader answers a read
+ * from its applied state once a majority has acknowledged a round of heartbeats that was sent after the read arrived.
+ * This proves that no newer leader had been elected by then.
  *
- * Example: a read arrives during round 7, when the commit index is 40. It is answered once a majority has acknowledged round
- * 8 and entry 40 is applied. All reads that wait for a round share its one round trip.
+ * Example: a read arrives during round 7, when the commit index is 40. It is answered once a majority has acknowledged
+ * round 8 and entry 40 is applied. All reads that wait for a round share its one round trip.
  */
 import { removeMatching } from '../shared/world.ts'
 import type { Completion } from './interfaces.ts'
@@ -42,8 +42,7 @@ export class PendingReads {
   answerConfirmed(isMajority: IsMajority, lastApplied: number): void {
     const confirmed = removeMatching(
       this.reads,
-      ({ round, readIndex }) =>
-        round <= this.round && readIndex <= lastApplied && isMajority(this.answeredBy(round)),
+      ({ round, readIndex }) => round <= this.round && readIndex <= lastApplied && isMajority(this.answeredBy(round)),
     )
     for (const { completion } of confirmed) completion.done()
   }

@@ -40,8 +40,7 @@ describe('raft on three nodes', () => {
     const losses = [async () => [], () => cluster.disks!.loseUnsynced(names)]
     for (const [nth, lose] of losses.entries()) {
       // Write more than `snapshot-after` entries, so that recovery needs both a snapshot and the entries after it.
-      for (let n = 1; n <= 25; n++)
-        await client.invoke({ f: 'write', key: 1, value: 100 * nth + n }, never)
+      for (let n = 1; n <= 25; n++) await client.invoke({ f: 'write', key: 1, value: 100 * nth + n }, never)
       await cluster.processes!.kill(names)
       await lose()
       await cluster.processes!.start(names)

@@ -11,13 +11,7 @@ test('the correct build keeps its promises and recovers', async () => {
 })
 
 test('the correct build keeps its promises while its members change', async () => {
-  const faults = [
-    'partition',
-    'membership:shrink',
-    'membership:replace',
-    'membership:rival-changes',
-    'wipe',
-  ]
+  const faults = ['partition', 'membership:shrink', 'membership:replace', 'membership:rival-changes', 'wipe']
   expect(await listInvalidRuns(target({}, { nodes: 5, faults }), 2)).toEqual([])
 })
 

@@ -1,7 +1,7 @@
 /**
- * The saga execution component (Garcia-Molina and Salem, "Sagas", 1987). It logs each step before it asks a service to run
- * it. After a refusal, a timeout or its own crash, it uses backward recovery (section 4): it compensates every step that may
- * have run, in reverse order. For example, if step 2 of 3 times out, it undoes step 2 and then step 1.
+ * The saga execution component (Garcia-Molina and Salem, "Sagas", 1987). It logs each step before it asks a service to
+ * run it. After a refusal, a timeout or its own crash, it uses backward recovery (section 4): it compensates every step
+ * that may have run, in reverse order. For example, if step 2 of 3 times out, it undoes step 2 and then step 1.
  */
 import type { Key, Message, Program, SagaCall, World } from '../../../harness/index.ts'
 import { redirect } from '../shared/replies.ts'
@@ -51,11 +51,7 @@ export class Coordinator implements Program {
     const { key = 0 } = command
     const owner = coordinators[fnv1a(String(key)) % coordinators.length]
     if (owner !== world.self) redirect(world, message, owner)
-    else
-      tasks.serve(
-        message,
-        command.f === 'read' ? this.read(key) : this.start(key, command.value.refusedAt),
-      )
+    else tasks.serve(message, command.f === 'read' ? this.read(key) : this.start(key, command.value.refusedAt))
   }
 
   private *start(key: Key, refusedAt: number | null): Task<Answer> {

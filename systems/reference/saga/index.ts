@@ -16,12 +16,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   program: (world, { bug }, { role }, peers) =>
     role === 'service'
       ? new Participant(world, bug)
-      : new Coordinator(
-          world,
-          namesWithRole(peers, 'server'),
-          namesWithRole(peers, 'service'),
-          bug,
-        ),
+      : new Coordinator(world, namesWithRole(peers, 'server'), namesWithRole(peers, 'service'), bug),
   ready: requireLeaders(0),
   clients: { saga: forwardingClient<SagaCall>() },
   claims: () => ({

@@ -1,7 +1,7 @@
 /**
- * Clients of the replicated stores. Each request carries the client's name and a sequence number, so a store executes it
- * only once, however often it arrives. Unlike the clients of other systems, these can therefore retry safely: they resend a
- * request to the leader that a reply names, or else to the next node.
+ * Clients of the replicated stores. Each request carries the client's name and a sequence number, so a store executes
+ * it only once, however often it arrives. Unlike the clients of other systems, these can therefore retry safely: they
+ * resend a request to the leader that a reply names, or else to the next node.
  */
 import {
   type Body,
@@ -31,9 +31,7 @@ const RETRY_MS = 30
  */
 export const retryingClient =
   <C extends Call, Command extends { readonly f: string } = StoreCommand>(
-    perform: (
-      execute: (command: Command, signal: AbortSignal) => Promise<Result>,
-    ) => PerformCall<C>,
+    perform: (execute: (command: Command, signal: AbortSignal) => Promise<Result>) => PerformCall<C>,
     reads: 'last-node' | 'own-node' = 'last-node',
   ) =>
   async (context: ClientContext): Promise<Client<C>> => {
@@ -51,8 +49,7 @@ const performOnRegisters = (execute: Execute) => {
   return adaptRegisters({
     read: (key, signal) => ask({ f: 'read', key: `register/${key}` }, signal),
     write: (key, value, signal) => ask({ f: 'write', key: `register/${key}`, value }, signal),
-    compareAndSet: (key, from, to, signal) =>
-      ask({ f: 'cas', key: `register/${key}`, from, to }, signal),
+    compareAndSet: (key, from, to, signal) => ask({ f: 'cas', key: `register/${key}`, from, to }, signal),
   })
 }
 
@@ -61,17 +58,13 @@ export const openRegisterWithLocalReads = retryingClient(performOnRegisters, 'ow
 
 export const openSet = retryingClient((execute: Execute) =>
   adaptSet({
-    read: async (signal) =>
-      ((await execute({ f: 'read', key: 'set' }, signal)).value ?? []) as readonly number[],
+    read: async (signal) => ((await execute({ f: 'read', key: 'set' }, signal)).value ?? []) as readonly number[],
     add: (value, signal) => execute({ f: 'append', key: 'set', value }, signal),
   }),
 )
 
 /** Opens a client that asks its own node for the current term and leader. */
-export const openLeader = async ({
-  cluster,
-  node,
-}: ClientContext): Promise<Client<ElectionCall>> => {
+export const openLeader = async ({ cluster, node }: ClientContext): Promise<Client<ElectionCall>> => {
   const conversation = await cluster.messages!.open(node.name)
   return {
     invoke: async (_, signal) => {
@@ -84,10 +77,7 @@ export const openLeader = async ({
 
 /** The nodes that currently claim to be leader. */
 export const findLeaders = (cluster: Cluster, signal: AbortSignal): Promise<readonly string[]> =>
-  findPrimaries(
-    cluster.nodes,
-    async ({ name }) => (await askStatus(cluster, name, signal)).leads === true,
-  )
+  findPrimaries(cluster.nodes, async ({ name }) => (await askStatus(cluster, name, signal)).leads === true)
 
 /** Fetches the status of the given nodes, by default of all. @throws when a node does not answer */
 export const askStatuses = (cluster: Cluster, nodes = cluster.nodes): Promise<readonly Body[]> =>
@@ -99,14 +89,15 @@ const askStatus = (
   signal: AbortSignal = new AbortController().signal,
 ): Promise<Body> => askOnce(messages!, node, { type: 'status' }, signal, ANSWER_MS)
 
-/** Readiness check: throws unless all nodes answer, exactly one server is leader, and all servers are in the same term. */
+/**
+ * Readiness check: throws unless all nodes answer, exactly one server is leader, and all servers are in the same term.
+ */
 export const requireSingleLeader = async (cluster: Cluster): Promise<void> => {
   const answers = await askStatuses(cluster)
   const servers = answers.filter((_, n) => cluster.nodes[n]!.serves)
   const leaders = servers.filter(({ leads }) => leads === true)
   const terms = new Set(servers.map(({ term }) => term))
-  if (leaders.length !== 1 || terms.size !== 1)
-    throw new Error(`${leaders.length} leaders, ${terms.size} terms`)
+  if (leaders.length !== 1 || terms.size !== 1) throw new Error(`${leaders.length} leaders, ${terms.size} terms`)
 }
 
 /** Sends one request on a new connection, then closes the connection. */
@@ -184,7 +175,9 @@ export class RetryingClient<C extends { readonly f: string } = StoreCommand> {
   }
 }
 
-/** Readiness check: throws unless all nodes answer, none reports that it is not ready, and exactly `count` are leaders. */
+/**
+ * Readiness check: throws unless all nodes answer, none reports that it is not ready, and exactly `count` are leaders.
+ */
 export const requireLeaders =
   (count: number) =>
   async (cluster: Cluster): Promise<void> => {
@@ -192,8 +185,7 @@ export const requireLeaders =
     const leaders = answers.filter(({ leads }) => leads === true).length
     const unready = cluster.nodes.filter((_, nth) => answers[nth]!.isReady === false)
     if (leaders !== count) throw new Error(`${leaders} leaders`)
-    if (unready.length > 0)
-      throw new Error(`waiting for ${unready.map(({ name }) => name).join(', ')}`)
+    if (unready.length > 0) throw new Error(`waiting for ${unready.map(({ name }) => name).join(', ')}`)
   }
 
 /** Opens retrying clients that send each call unchanged. A `null` result means that the system refused the call. */
@@ -211,13 +203,11 @@ export class Connections {
 
   constructor(private readonly cluster: Cluster) {}
 
-  /** Sends a request once. Returns undefined after an error or a timeout. @throws when the whole operation has timed out */
-  async call<T = object>(
-    node: string,
-    body: Body,
-    signal: AbortSignal,
-    withinMs = ANSWER_MS,
-  ): Promise<T | undefined> {
+  /**
+   * Sends a request once. Returns undefined after an error or a timeout.
+   * @throws when the whole operation has timed out
+   */
+  async call<T = object>(node: string, body: Body, signal: AbortSignal, withinMs = ANSWER_MS): Promise<T | undefined> {
     if (signal.aborted) throw new Error('no answer in time')
     const conversation = this.open.get(node) ?? this.cluster.messages!.open(node)
     this.open.set(node, conversation)

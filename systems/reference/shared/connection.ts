@@ -1,7 +1,7 @@
 /**
- * TCP-like connections: each belongs to one run of a node (from process start to crash) and executes a request at most once.
- * The node refuses requests that were meant for an earlier run, and ignores duplicates. Stores whose commands have no
- * sequence numbers need this, because a late duplicate of a write would overwrite later writes.
+ * TCP-like connections: each belongs to one run of a node (from process start to crash) and executes a request at most
+ * once. The node refuses requests that were meant for an earlier run, and ignores duplicates. Stores whose commands
+ * have no sequence numbers need this, because a late duplicate of a write would overwrite later writes.
  */
 import {
   type Body,
@@ -47,9 +47,7 @@ class Connection {
 
 /** Opens clients that send all requests over one connection to their own node. */
 export const connectedClient =
-  <C extends Call>(
-    invoke: (call: C, request: (body: Body) => Promise<Body>) => Promise<C['value']>,
-  ) =>
+  <C extends Call>(invoke: (call: C, request: (body: Body) => Promise<Body>) => Promise<C['value']>) =>
   async (context: ClientContext): Promise<Client<C>> => {
     const connection = new Connection(context)
     return {
@@ -59,9 +57,7 @@ export const connectedClient =
   }
 
 const askRun = async (conversation: NodeConnection, signal: AbortSignal): Promise<string> => {
-  const answer = await conversation
-    .request({ type: 'hello' }, signal, HELLO_MS)
-    .catch((): Body => ({ type: 'error' }))
+  const answer = await conversation.request({ type: 'hello' }, signal, HELLO_MS).catch((): Body => ({ type: 'error' }))
   if (typeof answer.run === 'string') return answer.run
   throw new DefiniteError('the node does not answer, so the request was not sent')
 }
@@ -103,8 +99,7 @@ export class AtMostOnce {
     const name = `${src}/${body.msg_id}`
     if (this.seen.has(name)) return false
     this.seen.add(name)
-    if (!isMember)
-      refuse(this.world, message, 'temporarily-unavailable', 'this node is still joining')
+    if (!isMember) refuse(this.world, message, 'temporarily-unavailable', 'this node is still joining')
     return isMember
   }
 }

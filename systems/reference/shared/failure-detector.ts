@@ -1,6 +1,6 @@
 /**
- * A heartbeat failure detector: a node that has sent no heartbeat for `timeoutTicks` ticks counts as failed. Ticks follow
- * the monotonic clock, so clock faults do not affect it. After a start, all nodes count as alive.
+ * A heartbeat failure detector: a node that has sent no heartbeat for `timeoutTicks` ticks counts as failed. Ticks
+ * follow the monotonic clock, so clock faults do not affect it. After a start, all nodes count as alive.
  */
 export class FailureDetector {
   /** Ticks since each node's last heartbeat. */

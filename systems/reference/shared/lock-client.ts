@@ -1,10 +1,5 @@
 /** Clients of the replicated locks. An acquire polls until the lock is granted or `ACQUIRE_TIMEOUT_MS` has passed. */
-import {
-  type Client,
-  type ClientContext,
-  DefiniteError,
-  type LockCall,
-} from '../../../harness/index.ts'
+import { type Client, type ClientContext, DefiniteError, type LockCall } from '../../../harness/index.ts'
 import { RetryingClient } from './client.ts'
 import type { LockCommand } from './locks.ts'
 
@@ -40,8 +35,7 @@ export const openLock = async (context: ClientContext): Promise<Client<LockCall>
   return {
     invoke: async (call, signal) => {
       const key = `lock/${call.key}`
-      if (call.f === 'acquire')
-        return { ...call.value, token: await acquire(key, call.value.ttlMs, signal) }
+      if (call.f === 'acquire') return { ...call.value, token: await acquire(key, call.value.ttlMs, signal) }
       const attempt = held.get(key)
       if (attempt === undefined) throw new DefiniteError('this client does not hold the lock')
       held.delete(key)

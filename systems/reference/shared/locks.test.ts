@@ -88,9 +88,7 @@ describe('a replicated lock', () => {
     const other = new Locks()
     other.restore(locks.snapshot())
     expect(other.snapshot()).toEqual(locks.snapshot())
-    expect(
-      other.apply('b', { f: 'acquire', key, attempt: 1, ttlMs: 10 }, { index: 3, choice: 0 }).value,
-    ).toBeNull()
+    expect(other.apply('b', { f: 'acquire', key, attempt: 1, ttlMs: 10 }, { index: 3, choice: 0 }).value).toBeNull()
   })
 })
 

@@ -1,11 +1,11 @@
 /**
- * Replicated locks as a deterministic state machine. Each lock has a queue: the first client holds the lock and the others
- * wait. A client numbers its attempts and polls with the same number until it gets the lock or gives up. Once an attempt is
- * released or abandoned, a late duplicate of it acquires nothing. The fencing token is the index of the request that caused
- * the grant (Kleppmann, "How to do distributed locking", 2016).
+ * Replicated locks as a deterministic state machine. Each lock has a queue: the first client holds the lock and the
+ * others wait. A client numbers its attempts and polls with the same number until it gets the lock or gives up. Once an
+ * attempt is released or abandoned, a late duplicate of it acquires nothing. The fencing token is the index of the
+ * request that caused the grant (Kleppmann, "How to do distributed locking", 2016).
  *
- * Example: request 1, a's acquire, returns token 1. Request 2, b's acquire, returns null. Request 3, a's release, passes the
- * lock to b, whose next poll returns token 3.
+ * Example: request 1, a's acquire, returns token 1. Request 2, b's acquire, returns null. Request 3, a's release,
+ * passes the lock to b, whose next poll returns token 3.
  */
 
 import type { World } from '../../../harness/index.ts'
@@ -69,9 +69,7 @@ export class Locks {
   }
 
   holders(): readonly (Claimant & { readonly key: string })[] {
-    return [...this.locks].flatMap(([key, { queue }]) =>
-      queue.slice(0, 1).map((holder) => ({ key, ...holder })),
-    )
+    return [...this.locks].flatMap(([key, { queue }]) => queue.slice(0, 1).map((holder) => ({ key, ...holder })))
   }
 
   snapshot() {
@@ -172,10 +170,10 @@ export class StoreWithLocks {
 const GRANT_POLL_MS = 300
 
 /**
- * Revokes locks whose lease has run out, because the holder may have crashed. A node that has seen a client hold a lock for
- * its TTL proposes an `expire` request, which is ordered like any other. The timer uses the monotonic clock and starts when
- * the node applies the grant, which is after the client asked, so a lease never ends early, whatever the wall clocks show. A
- * waiter that does not poll for its grant within `GRANT_POLL_MS` loses its turn.
+ * Revokes locks whose lease has run out, because the holder may have crashed. A node that has seen a client hold a lock
+ * for its TTL proposes an `expire` request, which is ordered like any other. The timer uses the monotonic clock and
+ * starts when the node applies the grant, which is after the client asked, so a lease never ends early, whatever the
+ * wall clocks show. A waiter that does not poll for its grant within `GRANT_POLL_MS` loses its turn.
  */
 export class LockLeases {
   /** Grants whose lease timer is running. */
@@ -199,12 +197,10 @@ export class LockLeases {
         this.running.delete(name)
         const isHeld = this.machine.holders().some((one) => grantName(one) === name)
         // The request needs no sequence number, because the lock state machine detects duplicates by attempt number.
-        if (isHeld)
-          this.propose({ client, number: 0, command: { f: 'expire', key, attempt, toldAt } })
+        if (isHeld) this.propose({ client, number: 0, command: { f: 'expire', key, attempt, toldAt } })
       })
     }
   }
 }
 
-const grantName = ({ client, attempt, toldAt }: Claimant): string =>
-  `${client}/${attempt}/${toldAt}`
+const grantName = ({ client, attempt, toldAt }: Claimant): string => `${client}/${attempt}/${toldAt}`

@@ -140,7 +140,6 @@ export class LoggedMachine<Entry, Result> {
 
   /** Replaces the applied entries by a snapshot once the log is longer than `limit`. */
   compact(limit: number): void {
-    if (this.log.entries.length > limit)
-      this.log.compact({ index: this.applied, state: this.machine.snapshot() })
+    if (this.log.entries.length > limit) this.log.compact({ index: this.applied, state: this.machine.snapshot() })
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Sends a request to several nodes and waits for a quorum of replies. Messages may be lost, so the request is resent to
- * nodes that have not replied; each node's reply counts once. A node that has lost its disk starts a new incarnation, and
- * the replies of its earlier incarnation no longer count.
+ * nodes that have not replied; each node's reply counts once. A node that has lost its disk starts a new incarnation,
+ * and the replies of its earlier incarnation no longer count.
  */
 import type { Body, Message, World } from '../../../harness/index.ts'
 import { randomRequestId } from './world.ts'
@@ -84,9 +84,9 @@ export class QuorumCalls {
   }
 
   /**
-   * Handles a node's announcement that it has lost its disk and started a new incarnation. The announcement may be stale,
-   * since the node may have lost its disk again, so it is verified with `identify`, which only that incarnation answers.
-   * Calls back after the answer, once the node's earlier replies have been discarded.
+   * Handles a node's announcement that it has lost its disk and started a new incarnation. The announcement may be
+   * stale, since the node may have lost its disk again, so it is verified with `identify`, which only that incarnation
+   * answers. Calls back after the answer, once the node's earlier replies have been discarded.
    */
   noteIncarnation(node: string, incarnation: string, then: () => void): void {
     if (this.incarnations.get(node) === incarnation) {
@@ -118,8 +118,7 @@ export class QuorumCalls {
 
   private ask(id: number, call: OpenCall): void {
     const { asked, replies, targets, standIns = [] } = call
-    for (const [target, body] of asked)
-      if (!replies.has(target)) this.world.send(target, { call: id, ...body })
+    for (const [target, body] of asked) if (!replies.has(target)) this.world.send(target, { call: id, ...body })
     call.cancelRetry = this.world.after(RETRY_MS, () => {
       for (const target of asked.keys()) if (!replies.has(target)) this.noteMissed(target)
       const silent = targets.filter((target) => !replies.has(target)).length

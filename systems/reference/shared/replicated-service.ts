@@ -30,8 +30,8 @@ export class ReplicatedService<Command, Result> {
   }
 
   /**
-   * Handles Raft and status messages, and redirects clients if this replica is not the leader. Returns true if the message
-   * is a client request that the caller must serve.
+   * Handles Raft and status messages, and redirects clients if this replica is not the leader. Returns true if the
+   * message is a client request that the caller must serve.
    */
   admits(message: Message): boolean {
     const { type, msg_id } = message.body

@@ -1,32 +1,18 @@
 /** Helpers for a node's replies to clients. */
-import {
-  type Body,
-  type ErrorName,
-  type Message,
-  refusal,
-  type World,
-} from '../../../harness/index.ts'
+import { type Body, type ErrorName, type Message, refusal, type World } from '../../../harness/index.ts'
 import type { Result } from './store.ts'
 
 export const reply = ({ send }: World, { src, body }: Message, answer: Body): void =>
   send(src, body.msg_id === undefined ? answer : { in_reply_to: body.msg_id, ...answer })
 
 export const replyResult = (world: World, message: Message, { value, swapped }: Result): void =>
-  reply(
-    world,
-    message,
-    swapped === undefined ? { type: 'request_ok', value } : { type: 'request_ok', value, swapped },
-  )
+  reply(world, message, swapped === undefined ? { type: 'request_ok', value } : { type: 'request_ok', value, swapped })
 
 export const refuse = (world: World, message: Message, error: ErrorName, text: string): void =>
   world.send(message.src, refusal(message, error, text))
 
 /** Refuses a request, and names the leader if it is known. */
-export const redirect = (
-  world: World,
-  message: Message,
-  leader: string | null | undefined,
-): void => {
+export const redirect = (world: World, message: Message, leader: string | null | undefined): void => {
   const hint = typeof leader === 'string' && leader !== world.self ? { leader } : {}
   const body = refusal(message, 'temporarily-unavailable', 'another node serves this')
   world.send(message.src, { ...hint, ...body })

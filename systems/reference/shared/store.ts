@@ -91,10 +91,7 @@ export class Store {
 }
 
 /** Executes a command on a key that holds `value`. `after` is the new value, if the command changes it. */
-export const evaluate = (
-  command: Command,
-  value: Json,
-): { readonly result: Result; readonly after?: Json } => {
+export const evaluate = (command: Command, value: Json): { readonly result: Result; readonly after?: Json } => {
   switch (command.f) {
     case 'read':
       return { result: { value } }

@@ -40,25 +40,15 @@ export const toLogOptions = <O extends { readonly 'snapshot-after': number }>(op
 })
 
 /** Copies the command-line options `snapshot-after` and `election-ms` to the fields of `ElectionOptions`. */
-export const toElectionOptions = <
-  O extends Readonly<Record<'snapshot-after' | 'election-ms', number>>,
->(
+export const toElectionOptions = <O extends Readonly<Record<'snapshot-after' | 'election-ms', number>>>(
   options: O,
 ) => ({ ...toLogOptions(options), electionMs: options['election-ms'] })
 
 interface Declaration<Bug extends string, O extends Options>
-  extends Omit<
-    System<WithBug<Bug, O>>,
-    'image' | 'spec' | 'version' | 'options' | 'members' | 'program'
-  > {
+  extends Omit<System<WithBug<Bug, O>>, 'image' | 'spec' | 'version' | 'options' | 'members' | 'program'> {
   readonly options: O
   readonly members?: System['members']
-  program(
-    world: World,
-    options: OptionValues<WithBug<Bug, O>>,
-    node: Peer,
-    peers: readonly Peer[],
-  ): Program
+  program(world: World, options: OptionValues<WithBug<Bug, O>>, node: Peer, peers: readonly Peer[]): Program
 }
 
 /**
@@ -98,8 +88,8 @@ export const namesWithRole = (peers: readonly Peer[], role: string): readonly st
   peers.filter((peer) => peer.role === role).map(({ name }) => name)
 
 /**
- * Declares the `snapshot-after` option: the log length that triggers a snapshot. Hunts pick one of `values` at random, and
- * the last one is the default.
+ * Declares the `snapshot-after` option: the log length that triggers a snapshot. Hunts pick one of `values` at random,
+ * and the last one is the default.
  */
 export const snapshotOption = (...values: readonly number[]) =>
   ({

@@ -79,8 +79,8 @@ export class Tasks {
   }
 
   /**
-   * Sleeps until `wake` is called, but at most `maxMs`. Returns at once if `wake` was called since the last `idle`. Only one
-   * task may use this method.
+   * Sleeps until `wake` is called, but at most `maxMs`. Returns at once if `wake` was called since the last `idle`.
+   * Only one task may use this method.
    */
   *idle(maxMs: number): Task {
     let cancel = (): void => {}
@@ -126,7 +126,9 @@ export class Tasks {
     return body.in_reply_to !== undefined
   }
 
-  /** Runs a task and replies with its result. If the result is undefined, the reply is an error with an unknown outcome. */
+  /**
+   * Runs a task and replies with its result. If the result is undefined, the reply is an error with an unknown outcome.
+   */
   serve(request: Message, task: Task<Answer>): void {
     startTask(task, (fields) => this.answer(request, fields))
   }

@@ -9,14 +9,15 @@ export const peersOf = ({ nodes, self }: Pick<World, 'nodes' | 'self'>): readonl
 export const randomRequestId = ({ random }: World): number => Math.floor(random() * 2 ** 40)
 
 /** A unique name for this run or incarnation of the node. */
-export const uniqueName = (world: World): string =>
-  `${world.self}.${randomRequestId(world).toString(36)}`
+export const uniqueName = (world: World): string => `${world.self}.${randomRequestId(world).toString(36)}`
 
-/** Removes the matching items from a list, such as requests that can now be answered. @returns the removed items, in order */
+/**
+ * Removes the matching items from a list, such as requests that can now be answered.
+ * @returns the removed items, in order
+ */
 export const removeMatching = <T>(items: T[], fits: (item: T) => boolean): readonly T[] => {
   const found = items.filter(fits)
-  if (found.length > 0)
-    items.splice(0, items.length, ...items.filter((one) => !found.includes(one)))
+  if (found.length > 0) items.splice(0, items.length, ...items.filter((one) => !found.includes(one)))
   return found
 }
 

@@ -1,8 +1,8 @@
 /**
  * Runs transactions on behalf of a server's clients, like the paper's client library (Corbett and others 2012, sections
- * 4.1.4 and 4.2). A read-only transaction reads as of TT.now().latest, without locks. A read-write transaction takes read
- * locks at the group leaders. Its writes are sent with the commit to the leaders of all participating groups, one of which
- * coordinates.
+ * 4.1.4 and 4.2). A read-only transaction reads as of TT.now().latest, without locks. A read-write transaction takes
+ * read locks at the group leaders. Its writes are sent with the commit to the leaders of all participating groups, one
+ * of which coordinates.
  */
 import { type Body, errorCodes, type Message, type World } from '../../../harness/index.ts'
 import { refuse, reply, replyUnknown } from '../shared/replies.ts'
@@ -137,13 +137,11 @@ export class ClientLibrary {
       })
   }
 
-  /** Records the read locks that a group has granted. Returns false if the group's leader has changed, which loses earlier locks. */
-  private noteLocks(
-    { access, held }: Transaction,
-    group: string,
-    wanted: ReadTarget,
-    term: number,
-  ): boolean {
+  /**
+   * Records the read locks that a group has granted. Returns false if the group's leader has changed, which loses
+   * earlier locks.
+   */
+  private noteLocks({ access, held }: Transaction, group: string, wanted: ReadTarget, term: number): boolean {
     if (access === 'read-only') return true
     const before = held.get(group)
     if (before !== undefined && before.term !== term) return false
@@ -151,10 +149,7 @@ export class ClientLibrary {
     return true
   }
 
-  private commit(
-    message: Message,
-    request: Extract<TransactionRequest, { readonly type: 'commit' }>,
-  ): void {
+  private commit(message: Message, request: Extract<TransactionRequest, { readonly type: 'commit' }>): void {
     const transaction = this.transactions.get(request.transaction)
     if (transaction === undefined) {
       replyUnknown(this.world, message)
@@ -201,8 +196,7 @@ export class ClientLibrary {
 
   private abort(transaction: Transaction, why: string): void {
     const { held, owner } = transaction
-    for (const group of held.keys())
-      this.groupClient.tell(group, { f: 'release', transaction: owner.name })
+    for (const group of held.keys()) this.groupClient.tell(group, { f: 'release', transaction: owner.name })
     this.end(transaction, { type: 'error', code: errorCodes.abort.code, text: why })
   }
 
@@ -250,11 +244,7 @@ export class ClientLibrary {
   }
 }
 
-const readRequest = (
-  { access, owner, stamp, held }: Transaction,
-  group: string,
-  wanted: ReadTarget,
-): GroupRequest =>
+const readRequest = ({ access, owner, stamp, held }: Transaction, group: string, wanted: ReadTarget): GroupRequest =>
   access === 'read-only'
     ? { f: 'snapshot-read', stamp, wanted }
     : { f: 'locking-read', owner, wanted, term: held.get(group)?.term ?? null }

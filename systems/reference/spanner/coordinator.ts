@@ -3,8 +3,8 @@
  * section 4.2.1). It takes its write locks, collects the votes, picks a commit timestamp no smaller than any prepare
  * timestamp, and replicates its decision. After the commit wait it tells the client and the participants.
  *
- * Because the decision is replicated, participants block only while this group is unavailable. If a vote arrives but the
- * client's commit request does not, the transaction times out and aborts.
+ * Because the decision is replicated, participants block only while this group is unavailable. If a vote arrives but
+ * the client's commit request does not, the transaction times out and aborts.
  */
 import { locksFor } from '../shared/transactions/lock-table.ts'
 import type { LeaderContext, Requester } from './leader-context.ts'
@@ -34,8 +34,7 @@ export class Coordinator {
     if (coordination === undefined || coordination.commit !== undefined) return
     coordination.commit = commit
     const { locks, term } = this.leader
-    const isLocked =
-      part.term === null || (part.term === term && locks.holds(owner.name, part.locks))
+    const isLocked = part.term === null || (part.term === term && locks.holds(owner.name, part.locks))
     const abort = (): void => this.decide(coordination, null)
     if (!isLocked) abort()
     else
@@ -59,11 +58,7 @@ export class Coordinator {
   }
 
   /** Returns the transaction's state. If it is already decided, sends the outcome to `asker` and returns undefined. */
-  private findOpen(
-    transaction: string,
-    from: string,
-    requester: Requester,
-  ): Coordination | undefined {
+  private findOpen(transaction: string, from: string, requester: Requester): Coordination | undefined {
     const outcome = this.leader.tablet.outcomeOf(transaction)
     if (outcome !== undefined) {
       this.whenVisible(outcome, () => requester.answer(outcome))

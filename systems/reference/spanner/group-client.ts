@@ -1,6 +1,6 @@
 /**
- * Sends requests to group leaders, and follows redirects from other replicas. A request is resent until it is answered or
- * cancelled, so it may arrive more than once.
+ * Sends requests to group leaders, and follows redirects from other replicas. A request is resent until it is answered
+ * or cancelled, so it may arrive more than once.
  */
 import type { Message, World } from '../../../harness/index.ts'
 import { uniqueName } from '../shared/world.ts'

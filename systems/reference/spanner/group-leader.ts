@@ -1,6 +1,7 @@
 /**
- * A group's leader for one term: locks, timestamps, reads, and two-phase commit (Corbett and others 2012, section 2.1: each
- * leader has a lock table and a transaction manager). This state is kept in memory and discarded when the term ends.
+ * A group's leader for one term: locks, timestamps, reads, and two-phase commit (Corbett and others 2012, section 2.1:
+ * each leader has a lock table and a transaction manager). This state is kept in memory and discarded when the term
+ * ends.
  */
 import type { World } from '../../../harness/index.ts'
 import type { RaftNode } from '../raft/node.ts'
@@ -74,8 +75,7 @@ export class GroupLeader implements LeaderContext {
     if (request.f === 'snapshot-read') this.reads.add(request, requester)
     else if (request.f === 'locking-read') this.read(request, requester)
     else if (request.f === 'vote') this.coordinator.vote(request, requester)
-    else if (request.f === 'release')
-      this.locks.abort(request.transaction, 'the client has given the transaction up')
+    else if (request.f === 'release') this.locks.abort(request.transaction, 'the client has given the transaction up')
     else if (request.coordinator === this.group) this.coordinator.commit(request, requester)
     else this.participant.prepare(request, requester)
   }

@@ -1,13 +1,13 @@
 /**
- * Leader leases (Corbett and others 2012, section 4.1.1 and appendix A). With each heartbeat, a server lends its vote to the
- * leader for `LEASE_MS`. The leader counts from the earliest time at which it may have sent the heartbeat, and the voter
- * from the latest time at which it may have received it, so the leases of two leaders never overlap.
+ * Leader leases (Corbett and others 2012, section 4.1.1 and appendix A). With each heartbeat, a server lends its vote
+ * to the leader for `LEASE_MS`. The leader counts from the earliest time at which it may have sent the heartbeat, and
+ * the voter from the latest time at which it may have received it, so the leases of two leaders never overlap.
  *
- * Example: the leader sends at TrueTime [100, 110] and a voter receives at [105, 120]. The lease ends at 700, and the voter
- * votes for no other server until 720 has certainly passed.
+ * Example: the leader sends at TrueTime [100, 110] and a voter receives at [105, 120]. The lease ends at 700, and the
+ * voter votes for no other server until 720 has certainly passed.
  *
- * Lent votes are kept only in memory, so a restarted server assumes that it has just lent its vote. A leader that abdicates
- * releases the votes of its term.
+ * Lent votes are kept only in memory, so a restarted server assumes that it has just lent its vote. A leader that
+ * abdicates releases the votes of its term.
  */
 import type { World } from '../../../harness/index.ts'
 import type { VoteLease } from '../raft/interfaces.ts'
@@ -21,7 +21,9 @@ const CHECK_MS = 10
 const UNKNOWN_TERM = -1
 
 export class Leases implements VoteLease {
-  /** When this server may vote for another leader. Undefined if TrueTime was unavailable when it last renewed the lease. */
+  /**
+   * When this server may vote for another leader. Undefined if TrueTime was unavailable when it last renewed the lease.
+   */
   private freeAt: number | undefined
   private lentTo = UNKNOWN_TERM
   /** For each round of heartbeats, the earliest time at which it may have been sent. */

@@ -1,15 +1,10 @@
 /**
- * A leader's in-memory locks for read-write transactions (Corbett and others 2012, section 4.2.1). Conflicts are resolved by
- * wound-wait: a younger transaction waits for an older one, and an older one aborts a younger one unless that is prepared. A
- * transaction is also aborted if its client is silent for too long.
+ * A leader's in-memory locks for read-write transactions (Corbett and others 2012, section 4.2.1). Conflicts are
+ * resolved by wound-wait: a younger transaction waits for an older one, and an older one aborts a younger one unless
+ * that is prepared. A transaction is also aborted if its client is silent for too long.
  */
 import type { World } from '../../../harness/index.ts'
-import {
-  type LockEffects,
-  type LockOwner,
-  type LockRequest,
-  LockTable,
-} from '../shared/transactions/lock-table.ts'
+import { type LockEffects, type LockOwner, type LockRequest, LockTable } from '../shared/transactions/lock-table.ts'
 import { removeMatching } from '../shared/world.ts'
 
 /** A client that is silent for this long is presumed dead, ms. */
@@ -98,8 +93,7 @@ export class LockManager {
   private end(owner: string, why: string): void {
     this.ended.set(owner, why)
     this.lastAsked.delete(owner)
-    for (const { aborted } of removeMatching(this.waiting, (one) => one.owner === owner))
-      aborted(why)
+    for (const { aborted } of removeMatching(this.waiting, (one) => one.owner === owner)) aborted(why)
   }
 
   /** Grants one request at a time, because each callback may change the locks. */

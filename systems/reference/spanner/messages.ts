@@ -1,4 +1,6 @@
-/** Requests to a group's leader, and its replies. Any request may arrive twice. A `stamp` is a TrueTime timestamp, ms. */
+/**
+ * Requests to a group's leader, and its replies. Any request may arrive twice. A `stamp` is a TrueTime timestamp, ms.
+ */
 import type { Json } from '../../../harness/index.ts'
 import type { LockOwner, LockRequest } from '../shared/transactions/lock-table.ts'
 import type { ReadTarget, Write } from '../shared/transactions/messages.ts'
@@ -22,7 +24,9 @@ export interface CommitRequest {
   readonly participants: readonly string[]
 }
 
-/** Locks and reads the latest values (section 4.2.1). `term` is the term in which the transaction got its earlier locks. */
+/**
+ * Locks and reads the latest values (section 4.2.1). `term` is the term in which the transaction got its earlier locks.
+ */
 export interface LockingRead {
   readonly f: 'locking-read'
   readonly owner: LockOwner

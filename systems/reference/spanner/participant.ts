@@ -1,7 +1,7 @@
 /**
- * A non-coordinating participant of two-phase commit (Corbett and others 2012, section 4.2.1). The group's leader takes the
- * write locks, picks a prepare timestamp, replicates a prepare record, and votes. From then on only the coordinator's
- * decision can end the transaction. After a failover, the new leader votes again to learn that decision.
+ * A non-coordinating participant of two-phase commit (Corbett and others 2012, section 4.2.1). The group's leader takes
+ * the write locks, picks a prepare timestamp, replicates a prepare record, and votes. From then on only the
+ * coordinator's decision can end the transaction. After a failover, the new leader votes again to learn that decision.
  */
 import type { LockRequest } from '../shared/transactions/lock-table.ts'
 import { writeLocks } from './coordinator.ts'
@@ -45,8 +45,7 @@ export class Participant {
     const { name } = owner
     const { locks, tablet, term } = this.leader
     const known = this.preparing.get(name)
-    if (tablet.isPrepared(name) || tablet.outcomeOf(name) !== undefined)
-      requester.answer({ prepared: true })
+    if (tablet.isPrepared(name) || tablet.outcomeOf(name) !== undefined) requester.answer({ prepared: true })
     else if (known !== undefined) known.requester = requester
     else {
       this.preparing.set(name, { requester, coordinator: commit.coordinator, isProposed: false })
@@ -60,13 +59,11 @@ export class Participant {
   }
 
   /**
-   * Asks the coordinator to abort a prepared transaction, unless it has already decided. This breaks a possible deadlock: an
-   * older transaction waits for this one here, while this one may wait for the older one in another group.
+   * Asks the coordinator to abort a prepared transaction, unless it has already decided. This breaks a possible
+   * deadlock: an older transaction waits for this one here, while this one may wait for the older one in another group.
    */
   wound(name: string): void {
-    const known =
-      this.preparing.get(name) ??
-      this.leader.tablet.allPrepared().find(({ owner }) => owner.name === name)
+    const known = this.preparing.get(name) ?? this.leader.tablet.allPrepared().find(({ owner }) => owner.name === name)
     if (known !== undefined) this.vote(known.coordinator, name, null, () => {})
   }
 

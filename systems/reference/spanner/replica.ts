@@ -1,6 +1,7 @@
 /**
- * One server's replica of a group. It serves requests while it is the leader and holds the lease. Commit wait grows with the
- * leader's clock uncertainty, so a leader whose own clock makes it too large abdicates if another server has the whole log.
+ * One server's replica of a group. It serves requests while it is the leader and holds the lease. Commit wait grows
+ * with the leader's clock uncertainty, so a leader whose own clock makes it too large abdicates if another server has
+ * the whole log.
  */
 import type { Message, World } from '../../../harness/index.ts'
 import type { Groups } from '../raft/groups.ts'
@@ -77,8 +78,7 @@ export class Replica implements LeadingReplica {
       this.world.send(src, { type: 'redirect', id, leader: this.raft.knownLeader })
       return
     }
-    const answer = (value: unknown): void =>
-      this.world.send(src, { type: 'answer', id, answer: value })
+    const answer = (value: unknown): void => this.world.send(src, { type: 'answer', id, answer: value })
     this.leader.serve(body.request as GroupRequest, { key: `${src} ${id}`, answer })
   }
 

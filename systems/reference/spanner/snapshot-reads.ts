@@ -1,8 +1,8 @@
 /**
- * Lock-free reads as of a timestamp t (Corbett and others 2012, sections 4.1.3 and 4.1.4). The leader delays a read until
- * its result can no longer change and may be shown. That is the case when t is within the lease, no prepared or committing
- * transaction with a timestamp up to t writes the keys being read (a per-key t_safe, section 4.2.4), and all commits up to t
- * have finished their commit wait. Afterwards the leader assigns only timestamps larger than t.
+ * Lock-free reads as of a timestamp t (Corbett and others 2012, sections 4.1.3 and 4.1.4). The leader delays a read
+ * until its result can no longer change and may be shown. That is the case when t is within the lease, no prepared or
+ * committing transaction with a timestamp up to t writes the keys being read (a per-key t_safe, section 4.2.4), and all
+ * commits up to t have finished their commit wait. Afterwards the leader assigns only timestamps larger than t.
  *
  * Example: a read of x at 100 waits for a transaction that prepared a write of x at 90. It does not wait for one that
  * prepared at 110, or for one that writes only y.
@@ -64,9 +64,7 @@ export class SnapshotReads {
     return (
       this.leases.covers(stamp) &&
       stamps.isVisible(Math.min(stamp, tablet.latestStamp)) &&
-      [...stamps.allUnapplied(), ...prepared].every(
-        (one) => stamp < one.stamp || !hasWriteTo(one.writes, wanted),
-      )
+      [...stamps.allUnapplied(), ...prepared].every((one) => stamp < one.stamp || !hasWriteTo(one.writes, wanted))
     )
   }
 }

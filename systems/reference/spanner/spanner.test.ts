@@ -1,11 +1,6 @@
 import { expect, test } from 'vitest'
 import { findObservations } from '../../../checkers/shared/fault-events.ts'
-import {
-  drawRun,
-  huntFactory,
-  listInvalidRuns,
-  simulateRun,
-} from '../../../harness/testing/trials.ts'
+import { drawRun, huntFactory, listInvalidRuns, simulateRun } from '../../../harness/testing/trials.ts'
 import type { Write } from '../shared/transactions/messages.ts'
 import { Tablet } from './tablet.ts'
 

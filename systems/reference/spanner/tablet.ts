@@ -1,6 +1,6 @@
 /**
- * The state machine of a group: versions of values (Corbett and others 2012, section 2.1), prepared transactions, and the
- * outcomes of the transactions that this group has coordinated or taken part in. If the log has two outcomes for a
+ * The state machine of a group: versions of values (Corbett and others 2012, section 2.1), prepared transactions, and
+ * the outcomes of the transactions that this group has coordinated or taken part in. If the log has two outcomes for a
  * transaction, the first one wins.
  */
 import type { Json } from '../../../harness/index.ts'
@@ -40,8 +40,8 @@ export class Tablet implements StateMachine<Command, Outcome> {
   })
   private prepared = new Map<string, PreparedTransaction>()
   /**
-   * The commit timestamp of each decided transaction, or null for an abort. Entries are never dropped, because that would
-   * need the agreement of all participants.
+   * The commit timestamp of each decided transaction, or null for an abort. Entries are never dropped, because that
+   * would need the agreement of all participants.
    */
   private outcomes = new Map<string, number | null>()
 
@@ -54,12 +54,12 @@ export class Tablet implements StateMachine<Command, Outcome> {
       return { stamp: command.prepared.stamp }
     }
     const { stamp } = command
-    const { writes } =
-      command.f === 'decide' ? command : (this.prepared.get(name) ?? { writes: [] })
+    const { writes } = command.f === 'decide' ? command : (this.prepared.get(name) ?? { writes: [] })
     this.outcomes.set(name, stamp)
     this.prepared.delete(name)
     if (stamp !== null) {
-      // Advance the latest timestamp even without writes in this group, so that snapshot reads respect this commit's commit wait.
+      // Advance the latest timestamp even without writes in this group, so that snapshot reads respect this commit's
+      // commit wait.
       this.versions.latestAt = Math.max(this.versions.latestAt, stamp)
       for (const [key, value] of writes) this.versions.add(key, { value, at: stamp })
     }

@@ -3,8 +3,8 @@
  * here, so every server that knows the time acts as a master for the others.
  *
  * When no server knows the time, the first server starts a new timeline, later than any time that was ever used. Two
- * timelines must never coexist, so it asks all servers twice. If a server reports no time in both rounds, and has neither
- * restarted nor lost the time in between, it had none during that whole interval.
+ * timelines must never coexist, so it asks all servers twice. If a server reports no time in both rounds, and has
+ * neither restarted nor lost the time in between, it had none during that whole interval.
  */
 import type { Message, World } from '../../../harness/index.ts'
 import { peersOf, uniqueName } from '../shared/world.ts'
@@ -33,7 +33,10 @@ export class TimeDaemon {
   private readonly name: string
   private polled = 0
   private lastPollAt = 0
-  /** When each poll was sent, by the monotonic clock. Poll IDs are unique across restarts, so replies to old polls match none. */
+  /**
+   * When each poll was sent, by the monotonic clock. Poll IDs are unique across restarts, so replies to old polls match
+   * none.
+   */
   private readonly polls = new Map<string, number>()
   private noTimeReplies = new Map<string, NoTimeReply>()
   private confirmation: Confirmation | undefined
@@ -88,9 +91,7 @@ export class TimeDaemon {
     const { limit } = this.time
     this.world.send(
       src,
-      bounds === undefined
-        ? { type: 'no_time', poll, run, limit }
-        : { type: 'time_ok', poll, ...bounds },
+      bounds === undefined ? { type: 'no_time', poll, run, limit } : { type: 'time_ok', poll, ...bounds },
     )
   }
 
@@ -121,8 +122,7 @@ export class TimeDaemon {
     if (peersOf(this.world).length === 0) this.beginTimeline([])
     if (this.confirmation === undefined) return
     const { question, servers } = this.confirmation
-    for (const [name, { run }] of servers)
-      this.world.send(name, { type: 'confirm_no_time', run, question })
+    for (const [name, { run }] of servers) this.world.send(name, { type: 'confirm_no_time', run, question })
   }
 
   private confirmNoTime({ src, body: { run, question } }: Message): void {

@@ -1,7 +1,7 @@
 /**
- * Assigns a leader's timestamps (Corbett and others 2012, sections 4.1.2 and 4.2.1). Each is larger than all that the leader
- * has used, at least TT.now().latest, and within the lease. Earlier leaders' timestamps are smaller, because leases do not
- * overlap and an abdicating leader waits until its largest timestamp has passed.
+ * Assigns a leader's timestamps (Corbett and others 2012, sections 4.1.2 and 4.2.1). Each is larger than all that the
+ * leader has used, at least TT.now().latest, and within the lease. Earlier leaders' timestamps are smaller, because
+ * leases do not overlap and an abdicating leader waits until its largest timestamp has passed.
  *
  * Commit wait hides a commit until its timestamp has certainly passed, so any transaction that starts afterwards gets a
  * larger one. For example, at TT.now() = [100, 110] a commit gets timestamp 110, and is visible once TT.now().earliest
@@ -41,11 +41,7 @@ export class Timestamps {
   ) {}
 
   /** Assigns a timestamp of at least `minStamp`. Returns undefined if this leader cannot assign one now. */
-  assign(
-    transaction: string,
-    writes: readonly Write[],
-    minStamp = Number.NEGATIVE_INFINITY,
-  ): number | undefined {
+  assign(transaction: string, writes: readonly Write[], minStamp = Number.NEGATIVE_INFINITY): number | undefined {
     const now = this.time.now()
     if (now === undefined || this.isClosed) return undefined
     const stamp = Math.max(now.latest, minStamp, this.largest + STEP_MS)
@@ -91,7 +87,10 @@ export class Timestamps {
     else this.waitFor(this.largest, () => this.close(then))
   }
 
-  /** Sleeps until `stamp` should have passed, but at most `CLOCK_CHECK_MS`, because the uncertainty may shrink meanwhile. */
+  /**
+   * Sleeps until `stamp` should have passed, but at most `CLOCK_CHECK_MS`, because the uncertainty may shrink
+   * meanwhile.
+   */
   private waitFor(stamp: number, then: () => void): void {
     const now = this.time.now()
     const ms = now === undefined ? CLOCK_CHECK_MS : Math.max(1, stamp - now.earliest)

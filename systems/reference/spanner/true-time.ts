@@ -1,9 +1,9 @@
 /**
  * TrueTime (Corbett and others, "Spanner", OSDI 2012, section 3) returns an interval that is guaranteed to contain the
- * absolute time. The interval starts from the bounds last received from the time masters (time-daemon.ts), advanced by the
- * monotonic clock and widened by its worst-case drift. It is then stretched to include the wall clock, which may be wrong,
- * so the uncertainty is measured rather than assumed. For example, bounds of [1000, 1010] and a wall clock that has jumped
- * to 1040 give [1000, 1040].
+ * absolute time. The interval starts from the bounds last received from the time masters (time-daemon.ts), advanced by
+ * the monotonic clock and widened by its worst-case drift. It is then stretched to include the wall clock, which may be
+ * wrong, so the uncertainty is measured rather than assumed. For example, bounds of [1000, 1010] and a wall clock that
+ * has jumped to 1040 give [1000, 1040].
  *
  * A server never uses a time beyond a limit that it has synced to disk. If all servers lose the time at once, the new
  * timeline starts after all these limits.
@@ -25,7 +25,10 @@ export interface TimeOptions {
 
 /** The largest drift of a monotonic clock: 200 parts per million (section 3). */
 const DRIFT = 200e-6
-/** Whenever the time comes within `MIN_LIMIT_MS` of the limit on disk, the limit is moved to this far ahead of the time, ms. */
+/**
+ * Whenever the time comes within `MIN_LIMIT_MS` of the limit on disk, the limit is moved to this far ahead of the time,
+ * ms.
+ */
 const LIMIT_MS = 1000
 const MIN_LIMIT_MS = 500
 
@@ -70,8 +73,8 @@ export class TrueTime {
   }
 
   /**
-   * Returns the bounds from the time masters, advanced to now. Bounds that have grown too wide are discarded, so that a new
-   * timeline can start once no server has usable bounds.
+   * Returns the bounds from the time masters, advanced to now. Bounds that have grown too wide are discarded, so that a
+   * new timeline can start once no server has usable bounds.
    */
   bounds(): Interval | undefined {
     if (this.lastBounds === undefined) return undefined
@@ -123,8 +126,7 @@ export class TrueTime {
     const wallClock = this.world.now() + this.correction
     const { assumedMs } = this.options
     if (bounds === undefined) return undefined
-    if (assumedMs !== undefined)
-      return { earliest: wallClock - assumedMs, latest: wallClock + assumedMs }
+    if (assumedMs !== undefined) return { earliest: wallClock - assumedMs, latest: wallClock + assumedMs }
     return {
       earliest: Math.min(bounds.earliest, wallClock),
       latest: Math.max(bounds.latest, wallClock),

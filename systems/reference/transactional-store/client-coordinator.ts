@@ -1,27 +1,16 @@
 /**
- * Coordinates the transactions of a node's clients: it begins them, performs their reads, tracks their read sets, and runs
- * their commits. This state is only in memory. A transaction that its coordinator has forgotten is aborted, unless its home
- * shard (see placement.ts) has logged another outcome.
+ * Coordinates the transactions of a node's clients: it begins them, performs their reads, tracks their read sets, and
+ * runs their commits. This state is only in memory. A transaction that its coordinator has forgotten is aborted, unless
+ * its home shard (see placement.ts) has logged another outcome.
  */
 import type { Json, Message, World } from '../../../harness/index.ts'
 import { refuse, reply, replyUnknown } from '../shared/replies.ts'
-import {
-  groupKeys,
-  type ReadTarget,
-  type TransactionRequest,
-  type Write,
-} from '../shared/transactions/messages.ts'
+import { groupKeys, type ReadTarget, type TransactionRequest, type Write } from '../shared/transactions/messages.ts'
 import { uniqueName } from '../shared/world.ts'
 import type { HasBug } from './bugs.ts'
 import type { FetchResult, Outcome, TransactionPart } from './commands.ts'
 import { ReadSet } from './footprint.ts'
-import {
-  findShard,
-  getCoordinatorId,
-  getHomeShard,
-  getTransactionNumber,
-  transactionName,
-} from './placement.ts'
+import { findShard, getCoordinatorId, getHomeShard, getTransactionNumber, transactionName } from './placement.ts'
 import type { ShardClient } from './shard-client.ts'
 import { TwoPhaseCommit } from './two-phase-commit.ts'
 
@@ -186,11 +175,11 @@ export class ClientCoordinator {
     commit.start()
   }
 
-  /** Splits a transaction into one part per participating shard. Under snapshot isolation, only shards with writes participate. */
-  private partsOf(
-    open: OpenTransaction,
-    writes: readonly Write[],
-  ): ReadonlyMap<string, TransactionPart> {
+  /**
+   * Splits a transaction into one part per participating shard. Under snapshot isolation, only shards with writes
+   * participate.
+   */
+  private partsOf(open: OpenTransaction, writes: readonly Write[]): ReadonlyMap<string, TransactionPart> {
     const written = writes.map(([key]) => this.findShard(key))
     const read = this.options.clock === undefined ? open.readSet.shards : []
     const parts = [...new Set([...read, ...written])].map((shard) => {
@@ -200,7 +189,10 @@ export class ClientCoordinator {
     return new Map(parts)
   }
 
-  /** Commits a read-only transaction if all its reads were valid at a single point in time. Snapshot reads need no check. */
+  /**
+   * Commits a read-only transaction if all its reads were valid at a single point in time. Snapshot reads need no
+   * check.
+   */
   private confirmReads(open: OpenTransaction): void {
     const { shards, clock } = this.options
     const unconfirmed = new Set(clock === undefined ? open.readSet.shards : [])
@@ -248,13 +240,12 @@ export class ClientCoordinator {
       this.replyOutcome(message, this.outcomes.get(transaction) ?? { kind: 'forgotten' })
       return
     }
-    // The transaction began before this node restarted. Propose an abort at its home shard, which returns any outcome logged earlier.
+    // The transaction began before this node restarted. Propose an abort at its home shard, which returns any outcome
+    // logged earlier.
     const question = { f: 'decide', transaction, outcome: ABORT, open: 0 } as const
     const { shards } = this.options
     this.cancelLater(
-      shards.ask(getHomeShard(transaction), question, ({ outcome }) =>
-        this.replyOutcome(message, outcome),
-      ),
+      shards.ask(getHomeShard(transaction), question, ({ outcome }) => this.replyOutcome(message, outcome)),
     )
   }
 

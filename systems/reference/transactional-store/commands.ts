@@ -14,7 +14,10 @@ export interface ReadingTransaction {
 
 /** The part of a transaction at one shard: everything that the shard needs to commit it. */
 export interface TransactionPart extends ReadingTransaction {
-  /** The lock epoch that the shard gave the transaction with its first lock; 0 without locks. A changed epoch reveals lost locks. */
+  /**
+   * The lock epoch that the shard gave the transaction with its first lock; 0 without locks. A changed epoch reveals
+   * lost locks.
+   */
   readonly lockEpoch: number
   readonly reads: readonly ReadVersion[]
   /** The partitions that were scanned, each with the rows that the scan found. */
@@ -35,8 +38,8 @@ interface Ended {
 }
 
 /**
- * A command in a shard's log. `open` is the number of the coordinator's oldest unfinished transaction; the shard may forget
- * older ones.
+ * A command in a shard's log. `open` is the number of the coordinator's oldest unfinished transaction; the shard may
+ * forget older ones.
  */
 export type Command =
   | { readonly f: 'prepare'; readonly part: TransactionPart; readonly open: number }

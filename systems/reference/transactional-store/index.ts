@@ -30,13 +30,11 @@ const guarantees: Readonly<Record<Control, Omit<Claim, 'progressMs'>>> = {
 const ready = async (cluster: Cluster): Promise<void> => {
   const served = (await askStatuses(cluster)).flatMap(({ serves }) => serves as string[])
   const all = cluster.nodes.map(({ name }) => name)
-  if (served.sort().join() !== all.sort().join())
-    throw new Error(`${served.length} of ${all.length} shards are served`)
+  if (served.sort().join() !== all.sort().join()) throw new Error(`${served.length} of ${all.length} shards are served`)
 }
 
 export default defineReferenceSystem(import.meta.filename, bugs, {
-  summary:
-    'sharded transactional store with locking, optimistic or multiversion concurrency control',
+  summary: 'sharded transactional store with locking, optimistic or multiversion concurrency control',
   sizes: { default: 3, allowed: [2, 3, 5] },
   // No disk may be lost, because without replication each shard is on a single disk.
   spareDisks: 0,
@@ -68,9 +66,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   program: (world, options) => new StoreNode(world, toElectionOptions(options)),
   ready,
   primaries: findLeaders,
-  clients: transactionClients(({ options }) =>
-    options.bug === 'TX12' ? 'run-again' : 'ask-again',
-  ),
+  clients: transactionClients(({ options }) => (options.bug === 'TX12' ? 'run-again' : 'ask-again')),
   claims: ({ bug, control, replication, 'election-ms': electionMs }) => {
     // Allow time for a client's timeout, for resolving in-doubt transactions and, with Raft, for an election.
     const progressMs = 4000 + (replication === 'raft' ? 10 * electionMs : 0)

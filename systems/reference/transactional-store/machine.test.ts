@@ -13,11 +13,7 @@ import { OutcomeMemory } from './outcome-memory.ts'
 import { findShard } from './placement.ts'
 import { UnreplicatedLog } from './unreplicated.ts'
 
-const part = (
-  number: number,
-  writes: readonly Write[],
-  rest: Partial<TransactionPart> = {},
-): TransactionPart => ({
+const part = (number: number, writes: readonly Write[], rest: Partial<TransactionPart> = {}): TransactionPart => ({
   transaction: `n1/a/${number}`,
   began: 0,
   lockEpoch: 0,
@@ -32,11 +28,8 @@ const machineOf = (validate: Validator = () => true, bug?: Bug): ShardMachine =>
 
 const prepare = (machine: ShardMachine, one: TransactionPart, open = 1): Result =>
   machine.apply({ f: 'prepare', part: one, open })
-const finish = (
-  machine: ShardMachine,
-  { transaction }: TransactionPart,
-  outcome: Outcome,
-): Result => machine.apply({ f: 'finish', transaction, outcome })
+const finish = (machine: ShardMachine, { transaction }: TransactionPart, outcome: Outcome): Result =>
+  machine.apply({ f: 'finish', transaction, outcome })
 const promised = { prepared: true }
 const refused = { prepared: false }
 

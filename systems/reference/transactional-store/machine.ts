@@ -1,7 +1,8 @@
 /**
- * A shard's state machine: committed versions, prepared transactions, and the outcomes of the transactions whose home shard
- * this is. The first proposed outcome wins, whichever node proposes it. An in-doubt participant can therefore resolve a
- * transaction after its coordinator has failed (Gray & Lamport, "Consensus on Transaction Commit", 2006, section 3).
+ * A shard's state machine: committed versions, prepared transactions, and the outcomes of the transactions whose home
+ * shard this is. The first proposed outcome wins, whichever node proposes it. An in-doubt participant can therefore
+ * resolve a transaction after its coordinator has failed (Gray & Lamport, "Consensus on Transaction Commit", 2006,
+ * section 3).
  */
 import type { StateMachine } from '../shared/logged-machine.ts'
 import { type Version, Versions } from '../shared/transactions/versions.ts'
@@ -9,7 +10,9 @@ import type { HasBug } from './bugs.ts'
 import type { Command, Outcome, ReadVersion, Result, TransactionPart } from './commands.ts'
 import { OutcomeMemory } from './outcome-memory.ts'
 
-/** How many recent outcomes are kept per coordinator, for clients that ask again after the coordinator has restarted. */
+/**
+ * How many recent outcomes are kept per coordinator, for clients that ask again after the coordinator has restarted.
+ */
 const KEPT_OUTCOMES = 100
 
 /** Checks whether a transaction may be prepared at a shard. With two-phase locking, the check always passes. */
@@ -64,14 +67,10 @@ export class ShardMachine implements StateMachine<Command, Result> {
 
   /** Whether every read and every scan would still return the same versions. */
   isCurrent({ reads, scans }: Pick<TransactionPart, 'reads' | 'scans'>): boolean {
-    const isLatest = ([key, writer]: ReadVersion): boolean =>
-      writer === (this.versions.latest(key)?.writer ?? null)
+    const isLatest = ([key, writer]: ReadVersion): boolean => writer === (this.versions.latest(key)?.writer ?? null)
     return (
       reads.every(isLatest) &&
-      scans.every(
-        ([partition, rows]) =>
-          rows.length === this.versions.rowsOf(partition).length && rows.every(isLatest),
-      )
+      scans.every(([partition, rows]) => rows.length === this.versions.rowsOf(partition).length && rows.every(isLatest))
     )
   }
 
@@ -137,7 +136,6 @@ export class ShardMachine implements StateMachine<Command, Result> {
     this.finished.set(transaction, true)
     this.prepared.delete(transaction)
     if (part === undefined || outcome.kind !== 'commit') return
-    for (const [key, value] of part.writes)
-      this.versions.add(key, { value, writer: transaction, at: outcome.at })
+    for (const [key, value] of part.writes) this.versions.add(key, { value, writer: transaction, at: outcome.at })
   }
 }

@@ -1,6 +1,6 @@
 /**
- * A map from transactions to values that drops old entries. Each coordinator reports its oldest transaction that has not yet
- * ended on all nodes; entries for its earlier transactions are no longer needed.
+ * A map from transactions to values that drops old entries. Each coordinator reports its oldest transaction that has
+ * not yet ended on all nodes; entries for its earlier transactions are no longer needed.
  */
 import type { Json } from '../../../harness/index.ts'
 import { getCoordinatorId, getTransactionNumber, transactionName } from './placement.ts'
@@ -24,8 +24,7 @@ export class OutcomeMemory<T extends Json> {
     const coordinator = getCoordinatorId(transaction)
     const before = this.open.get(coordinator) ?? 0
     if (open <= before) return
-    for (let number = before; number < open; number++)
-      this.remembered.delete(transactionName(coordinator, number))
+    for (let number = before; number < open; number++) this.remembered.delete(transactionName(coordinator, number))
     this.open.set(coordinator, open)
   }
 

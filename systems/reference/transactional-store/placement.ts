@@ -1,6 +1,7 @@
 /**
- * Maps keys to shards and transactions to coordinators. All rows of a partition are in one shard, and partitions are hashed
- * over all shards. A transaction's name consists of its coordinating node, that node's run, and a number: `n2.5f3a/17`.
+ * Maps keys to shards and transactions to coordinators. All rows of a partition are in one shard, and partitions are
+ * hashed over all shards. A transaction's name consists of its coordinating node, that node's run, and a number:
+ * `n2.5f3a/17`.
  */
 import { partitionOf } from '../shared/transactions/messages.ts'
 import { fnv1a } from '../shared/world.ts'
@@ -12,15 +13,16 @@ export const findShard = (shards: readonly string[], key: string): string => {
   return shards[((hash ^ (hash >>> 15)) >>> 0) % shards.length]!
 }
 
-export const transactionName = (coordinator: string, number: number): string =>
-  `${coordinator}/${number}`
+export const transactionName = (coordinator: string, number: number): string => `${coordinator}/${number}`
 
 /** Returns the ID of the process that coordinates a transaction: `n2.5f3a` for `n2.5f3a/17`. */
-export const getCoordinatorId = (transaction: string): string =>
-  transaction.slice(0, transaction.lastIndexOf('/'))
+export const getCoordinatorId = (transaction: string): string => transaction.slice(0, transaction.lastIndexOf('/'))
 
 export const getTransactionNumber = (transaction: string): number =>
   Number(transaction.slice(transaction.lastIndexOf('/') + 1))
 
-/** Returns the node that coordinates a transaction. The shard of the same name is its home shard, which logs the outcome. */
+/**
+ * Returns the node that coordinates a transaction. The shard of the same name is its home shard, which logs the
+ * outcome.
+ */
 export const getHomeShard = (transaction: string): string => transaction.split('.', 1)[0]!

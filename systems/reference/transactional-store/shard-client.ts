@@ -1,6 +1,6 @@
 /**
- * Sends requests to shards, and resends each until it is answered or cancelled. A request goes to the node that last served
- * the shard; any other node redirects it.
+ * Sends requests to shards, and resends each until it is answered or cancelled. A request goes to the node that last
+ * served the shard; any other node redirects it.
  */
 import type { Body, Message, World } from '../../../harness/index.ts'
 import { randomRequestId } from '../shared/world.ts'
@@ -38,11 +38,7 @@ export class ShardClient {
   }
 
   /** @returns a function that cancels the request */
-  ask<Q extends ShardRequest>(
-    shard: string,
-    question: Q,
-    answered: (answer: Answers[Q['f']]) => void,
-  ): () => void {
+  ask<Q extends ShardRequest>(shard: string, question: Q, answered: (answer: Answers[Q['f']]) => void): () => void {
     const call = ++this.lastCall
     this.open.set(call, {
       shard,

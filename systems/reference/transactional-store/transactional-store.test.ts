@@ -8,8 +8,6 @@ describe('the correct build keeps its promises', () => {
     for (const replication of replications)
       test(`with ${control}, replication ${replication}`, async () => {
         for (const workload of ['list-append', 'predicate'])
-          expect(await listInvalidRuns(target({ control, replication }, { workload }), 1)).toEqual(
-            [],
-          )
+          expect(await listInvalidRuns(target({ control, replication }, { workload }), 1)).toEqual([])
       })
 })

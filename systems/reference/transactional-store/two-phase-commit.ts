@@ -1,8 +1,8 @@
 /**
- * The coordinator's side of two-phase commit for one transaction (Gray 1978; Bernstein, Hadzilacos, Goodman 1987, section
- * 7.4). All participants prepare, the decision is logged at the transaction's home shard, and the decision is then sent to
- * each participant until it acknowledges. The client gets its reply after two round trips (prepare and log), or three if the
- * commit needs a timestamp.
+ * The coordinator's side of two-phase commit for one transaction (Gray 1978; Bernstein, Hadzilacos, Goodman 1987,
+ * section 7.4). All participants prepare, the decision is logged at the transaction's home shard, and the decision is
+ * then sent to each participant until it acknowledges. The client gets its reply after two round trips (prepare and
+ * log), or three if the commit needs a timestamp.
  *
  * The coordinator does not log aborts (section 7.6, presumed abort). For example, if it crashes after the prepares, the
  * in-doubt participants find no decision at the home shard, and abort.
@@ -57,7 +57,9 @@ export class TwoPhaseCommit {
     this.cancels.push(world.after(PREPARE_MS, () => this.abort()))
   }
 
-  /** Aborts the transaction. Does nothing once all participants have prepared, because the commit may already be logged. */
+  /**
+   * Aborts the transaction. Does nothing once all participants have prepared, because the commit may already be logged.
+   */
   abort(): void {
     if (!this.isPreparing) return
     this.endPreparing()

@@ -14,8 +14,8 @@ export interface ShardLog<Command, Result> {
 }
 
 /**
- * A log on a single disk. A command is applied once it and all earlier ones are synced. After a restart, all logged commands
- * are applied, including ones that may not be synced yet, so the shard must not answer before the next sync.
+ * A log on a single disk. A command is applied once it and all earlier ones are synced. After a restart, all logged
+ * commands are applied, including ones that may not be synced yet, so the shard must not answer before the next sync.
  */
 export class UnreplicatedLog<Command, Result> implements ShardLog<Command, Result> {
   readonly knownLeader = null
@@ -32,8 +32,7 @@ export class UnreplicatedLog<Command, Result> implements ShardLog<Command, Resul
       this.waiting.delete(index)
       completion?.done(result)
     })
-    if (!this.machine.hasState)
-      this.machine.install({ since: 1, index: 0, state: machine.snapshot() })
+    if (!this.machine.hasState) this.machine.install({ since: 1, index: 0, state: machine.snapshot() })
     this.applyUpTo(this.machine.log.lastIndex)
   }
 

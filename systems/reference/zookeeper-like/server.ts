@@ -1,7 +1,7 @@
 /**
- * A ZooKeeper-style server (Hunt and others 2010, section 4.4). It answers reads from its own tree, forwards writes to the
- * leader, and keeps its clients' watches. Notifications are attached to the next reply, so a client never sees a change
- * before its notification.
+ * A ZooKeeper-style server (Hunt and others 2010, section 4.4). It answers reads from its own tree, forwards writes to
+ * the leader, and keeps its clients' watches. Notifications are attached to the next reply, so a client never sees a
+ * change before its notification.
  */
 import type { Body, Message, Program, World } from '../../../harness/index.ts'
 import { refuse, reply } from '../shared/replies.ts'
@@ -56,13 +56,9 @@ export class Server implements Program {
         isReady: zab.leader !== undefined,
       })
     else if (type === 'REQUEST') zab.broadcast(txn as Txn)
-    else if (type === 'ACTIVE')
-      for (const session of sessions as string[]) this.activeAt.delete(session)
+    else if (type === 'ACTIVE') for (const session of sessions as string[]) this.activeAt.delete(session)
     else if (msg_id === undefined) zab.receive(message)
-    else if (
-      zab.leader === undefined ||
-      !(type === 'connect' ? this.connect(message) : this.serve(message))
-    )
+    else if (zab.leader === undefined || !(type === 'connect' ? this.connect(message) : this.serve(message)))
       refuse(world, message, 'temporarily-unavailable', 'try another server')
   }
 
@@ -74,8 +70,7 @@ export class Server implements Program {
       watches: Notification[]
     }
     if (lastZxid > this.tree.zxid && this.bug !== 'ZL1') return false
-    const isMissed = ([path, seen]: Notification): boolean =>
-      (this.tree.znodes.get(path)?.zxid ?? 0) !== seen
+    const isMissed = ([path, seen]: Notification): boolean => (this.tree.znodes.get(path)?.zxid ?? 0) !== seen
     const name = uniqueName(this.world)
     this.connections.set(name, {
       session,
@@ -110,13 +105,11 @@ export class Server implements Program {
 
   private read(body: Body, connection: Connection): object {
     const path = body.path as string
-    if (!this.tree.sessions.has(connection.session) && this.bug !== 'ZL1')
-      return { refused: 'session expired' }
+    if (!this.tree.sessions.has(connection.session) && this.bug !== 'ZL1') return { refused: 'session expired' }
     if (body.watch === true && this.tree.znodes.has(path)) connection.watches.add(path)
     if (body.type === 'getData') return { znode: this.tree.znodes.get(path) ?? null }
     const { children = [], zxid = 0 } = this.tree.parents.get(path) ?? {}
-    if (body.type === 'getChildren')
-      return { children: [...children].map((child) => child.slice(path.length + 1)) }
+    if (body.type === 'getChildren') return { children: [...children].map((child) => child.slice(path.length + 1)) }
     if (body.type === 'addWatch') connection.watchedParent = path
     return { revision: zxid }
   }
@@ -146,11 +139,7 @@ export class Server implements Program {
   private fireWatches(path: string): void {
     const notification = [path, this.tree.zxid] as const
     for (const { watches, watchedParent, notifications } of this.connections.values()) {
-      if (
-        !watches.delete(path) &&
-        (watchedParent === undefined || watchedParent !== parentOf(path))
-      )
-        continue
+      if (!watches.delete(path) && (watchedParent === undefined || watchedParent !== parentOf(path))) continue
       if (this.bug === 'ZL2') this.world.after(5, () => notifications.push(notification))
       else notifications.push(notification)
     }
@@ -159,15 +148,13 @@ export class Server implements Program {
   /** Only the leader expires sessions, by committing a transaction. A new leader restarts every session's timeout. */
   private trackSessions(): void {
     const { world, zab, active, activeAt } = this
-    if (zab.leader !== undefined && active.size > 0)
-      world.send(zab.leader, { type: 'ACTIVE', sessions: [...active] })
+    if (zab.leader !== undefined && active.size > 0) world.send(zab.leader, { type: 'ACTIVE', sessions: [...active] })
     active.clear()
     if (!this.leads) activeAt.clear()
     const now = this.bug === 'ZL4' ? world.now() : world.steady()
     for (const [session, { timeoutMs }] of this.leads ? this.tree.sessions : []) {
       if (!activeAt.has(session)) activeAt.set(session, now)
-      if (now - activeAt.get(session)! > timeoutMs)
-        zab.broadcast({ f: 'closeSession', session, xid: 0 })
+      if (now - activeAt.get(session)! > timeoutMs) zab.broadcast({ f: 'closeSession', session, xid: 0 })
     }
     world.after(TICK_MS, () => this.trackSessions())
   }

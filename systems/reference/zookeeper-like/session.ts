@@ -60,8 +60,7 @@ export class ReconnectingSession implements ZnodeSession {
         : connections.call<Answer>(name, { connection, ...body }, signal, waitMs + ANSWER_MS)
     })
     // Throw an indefinite error, because an earlier attempt of the write may have succeeded.
-    if (answer.refused === 'session expired' && body.type !== 'closeSession')
-      throw new Error(answer.refused)
+    if (answer.refused === 'session expired' && body.type !== 'closeSession') throw new Error(answer.refused)
     this.lastZxid = answer.zxid
     for (const [path, zxid] of answer.notifications) {
       this.watches.delete(path)

@@ -1,6 +1,6 @@
 /**
- * The replicated state: sessions, and a tree of regular, ephemeral and sequential znodes (Hunt and others, "ZooKeeper: Wait-free
- * coordination for Internet-scale systems", 2010, sections 2.1 and 2.2). Parents need not be created.
+ * The replicated state: sessions, and a tree of regular, ephemeral and sequential znodes (Hunt and others, "ZooKeeper:
+ * Wait-free coordination for Internet-scale systems", 2010, sections 2.1 and 2.2). Parents need not be created.
  */
 export type Write =
   | { readonly f: 'createSession'; readonly timeoutMs: number }
@@ -52,33 +52,25 @@ export class Tree {
   readonly sessions = new Map<string, Session>()
   private readonly closed = new Set<string>()
   /** By parent path: its children, how many were ever created, and the zxid of the latest creation. */
-  readonly parents = new Map<
-    string,
-    { readonly children: Set<string>; count: number; zxid: number }
-  >()
+  readonly parents = new Map<string, { readonly children: Set<string>; count: number; zxid: number }>()
   zxid = 0
 
   constructor(private readonly onChange: (path: string) => void) {}
 
   /**
-   * Applies a committed transaction. A duplicate, or a request older than the session's last one, is skipped to keep FIFO
-   * client order.
+   * Applies a committed transaction. A duplicate, or a request older than the session's last one, is skipped to keep
+   * FIFO client order.
    */
   apply(zxid: number, txn: Txn): Outcome {
     this.zxid = zxid
-    if (
-      txn.f === 'createSession' &&
-      !this.closed.has(txn.session) &&
-      !this.sessions.has(txn.session)
-    )
+    if (txn.f === 'createSession' && !this.closed.has(txn.session) && !this.sessions.has(txn.session))
       this.sessions.set(txn.session, { timeoutMs: txn.timeoutMs, ephemerals: [], xid: 0, last: {} })
     const session = this.sessions.get(txn.session)
     if (session === undefined) return { refused: 'session expired' }
     if (txn.f === 'closeSession') return this.close(txn.session, session)
     if (txn.xid <= session.xid) return session.last
     session.xid = txn.xid
-    session.last =
-      txn.f === 'create' ? this.create(txn, session) : txn.f === 'setData' ? this.setData(txn) : {}
+    session.last = txn.f === 'create' ? this.create(txn, session) : txn.f === 'setData' ? this.setData(txn) : {}
     return session.last
   }
 

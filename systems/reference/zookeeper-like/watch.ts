@@ -1,7 +1,7 @@
 /**
  * The watch workload, with persistent watches as for the real ZooKeeper (systems/zookeeper/watch.ts). Each transaction
- * creates one znode whose name encodes its changes. A watch ends when its session moves to another server, because it would
- * miss the changes in between.
+ * creates one znode whose name encodes its changes. A watch ends when its session moves to another server, because it
+ * would miss the changes in between.
  */
 import {
   type ClientContext,
@@ -16,16 +16,10 @@ import type { ReconnectingSession } from './session.ts'
 
 const WATCHED = '/watch'
 
-export const performWatches = (
-  session: ReconnectingSession,
-  { cluster }: ClientContext,
-): PerformCall<WatchCall> => {
-  let open:
-    | { readonly connection: string | undefined; readonly start: number; next: number }
-    | undefined
+export const performWatches = (session: ReconnectingSession, { cluster }: ClientContext): PerformCall<WatchCall> => {
+  let open: { readonly connection: string | undefined; readonly start: number; next: number } | undefined
   let notices: WatchNotice[] = []
-  session.onChange = (path, zxid) =>
-    notices.push([zxid, decodeChanges(path.slice(WATCHED.length + 1))])
+  session.onChange = (path, zxid) => notices.push([zxid, decodeChanges(path.slice(WATCHED.length + 1))])
   const watch = async (value: WatchValue): Promise<WatchValue> => {
     if (value.from !== undefined) {
       const start = (await session.request({ type: 'addWatch', path: WATCHED })).revision! + 1
@@ -34,8 +28,7 @@ export const performWatches = (
     }
     await cluster.sleep(value.forMs)
     await session.awaitChange(0)
-    if (open === undefined || open.connection !== session.connection)
-      throw new DefiniteError('the watch has ended')
+    if (open === undefined || open.connection !== session.connection) throw new DefiniteError('the watch has ended')
     const { start, next: from } = open
     open.next = (notices.at(-1)?.[0] ?? from - 1) + 1
     return { ...value, start, from, notices: notices.splice(0) }

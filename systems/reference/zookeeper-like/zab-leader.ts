@@ -1,4 +1,7 @@
-/** The leader's part of Zab, for one epoch: discovery, synchronization and broadcast (Junqueira and others 2011, section IV). */
+/**
+ * The leader's part of Zab, for one epoch: discovery, synchronization and broadcast (Junqueira and others 2011, section
+ * IV).
+ */
 import type { Body, World } from '../../../harness/index.ts'
 import { peersOf } from '../shared/world.ts'
 
@@ -17,7 +20,9 @@ export interface HistoryPosition {
 export const isLater = (a: HistoryPosition, b: HistoryPosition): boolean =>
   a.currentEpoch === b.currentEpoch ? a.lastZxid > b.lastZxid : a.currentEpoch > b.currentEpoch
 
-/** A follower abandons a leader that is silent for this long, ms. A leader waits two or five times as long for a quorum. */
+/**
+ * A follower abandons a leader that is silent for this long, ms. A leader waits two or five times as long for a quorum.
+ */
 export const TIMEOUT_MS = 300
 const BATCH = 200
 
@@ -77,8 +82,8 @@ export class ZabLeader<Txn> {
   }
 
   /**
-   * Steps down if no quorum has been heard from recently. Otherwise resends unacknowledged messages, which also serve as
-   * heartbeats.
+   * Steps down if no quorum has been heard from recently. Otherwise resends unacknowledged messages, which also serve
+   * as heartbeats.
    */
   tick(): void {
     const since = this.world.steady() - (this.isEstablished ? 5 : 2) * TIMEOUT_MS
@@ -92,8 +97,7 @@ export class ZabLeader<Txn> {
     const follower = this.followers.get(peer)
     if (follower === undefined || this.phase === 'discovery')
       this.world.send(peer, { type: 'NEWEPOCH', epoch: this.epoch })
-    else if (follower.isSynchronized)
-      this.send(peer, 'PROPOSE', follower.length, follower.length + BATCH)
+    else if (follower.isSynchronized) this.send(peer, 'PROPOSE', follower.length, follower.length + BATCH)
     else this.send(peer, 'NEWLEADER', follower.length, history.length)
   }
 
@@ -121,10 +125,10 @@ export class ZabLeader<Txn> {
       replica.stepDown()
       return
     }
-    // Find the prefix that the follower shares with the leader. Two histories that contain the same zxid are identical up to it.
+    // Find the prefix that the follower shares with the leader. Two histories that contain the same zxid are identical
+    // up to it.
     const ends = answer.ends as Readonly<Record<number, number>>
-    const length =
-      replica.history.findLastIndex(({ zxid }) => zxid <= (ends[getEpoch(zxid)] ?? 0)) + 1
+    const length = replica.history.findLastIndex(({ zxid }) => zxid <= (ends[getEpoch(zxid)] ?? 0)) + 1
     followers.set(src, { length, isSynchronized: false, heardAt: world.steady() })
     if (this.phase !== 'discovery') this.update(src)
     else if (followers.size >= this.quorum) {
@@ -159,9 +163,7 @@ export class ZabLeader<Txn> {
       isSynchronized: true,
       heardAt: Math.max(follower.heardAt, world.steady()),
     })
-    const lengths = [...this.followers.values()].flatMap((one) =>
-      one.isSynchronized ? one.length : [],
-    )
+    const lengths = [...this.followers.values()].flatMap((one) => (one.isSynchronized ? one.length : []))
     const committed = lengths.sort((a, b) => b - a)[this.quorum - 1]
     if (committed === undefined || (this.isEstablished && committed <= replica.delivered)) return
     if (!this.isEstablished) world.log(`leads in epoch ${this.epoch}`)

@@ -1,6 +1,6 @@
 /**
- * Garage keeps three copies, reads and writes quorums, and orders writes by timestamps. It has no leader, no versions and no
- * conditional writes, so it has no client for registers with compare-and-set.
+ * Garage keeps three copies, reads and writes quorums, and orders writes by timestamps. It has no leader, no versions
+ * and no conditional writes, so it has no client for registers with compare-and-set.
  */
 import { type Claim, defineSystem, type Options } from '../../../harness/index.ts'
 import { servers } from '../../shared/nodes.ts'
@@ -23,8 +23,7 @@ const options = {
   writes,
   sets: {
     ...sets,
-    summary:
-      'objects: one for each element, read by listing; cas: one object, replaced with If-Match',
+    summary: 'objects: one for each element, read by listing; cas: one object, replaced with If-Match',
     choices: ['objects', 'cas'],
     drawn: ['objects'],
   },

@@ -1,6 +1,6 @@
 /**
- * How Garage starts, and how its cluster is formed. The key of a node is derived from its name, so that each node knows the ids
- * of its peers from the start, and keeps its own id if it loses its disk.
+ * How Garage starts, and how its cluster is formed. The key of a node is derived from its name, so that each node knows
+ * the ids of its peers from the start, and keeps its own id if it loses its disk.
  */
 import { createHash, createPrivateKey, createPublicKey } from 'node:crypto'
 import type { Cluster, Member, NodeSpec, Peer } from '../../../harness/index.ts'
@@ -27,11 +27,7 @@ const deriveKeys = ({ name }: Member) => {
   }
 }
 
-export const spec = (
-  node: Peer,
-  peers: readonly Peer[],
-  { fsync }: { readonly fsync: 'off' | 'on' },
-): NodeSpec => {
+export const spec = (node: Peer, peers: readonly Peer[], { fsync }: { readonly fsync: 'off' | 'on' }): NodeSpec => {
   const addresses = peers.map((peer) => `${deriveKeys(peer).id}@${peer.address}:${RPC_PORT}`)
   const writeKeys = Object.entries(deriveKeys(node).files).map(
     ([name, bytes]) => `echo ${bytes.toString('base64')} | base64 -d >${METADATA}/${name}`,
@@ -72,8 +68,7 @@ export const formCluster = async (cluster: Cluster): Promise<void> => {
     await garage(`layout assign --zone one --capacity 1G ${ids.join(' ')}`)
     await garage('layout apply --version 1')
   }
-  if (!(await garage('key list')).includes(login.key))
-    await garage(`key import --yes ${login.key} ${login.secret}`)
+  if (!(await garage('key list')).includes(login.key)) await garage(`key import --yes ${login.key} ${login.secret}`)
   await garage(`key allow --create-bucket ${login.key}`)
   formed.add(cluster.nodes)
 }

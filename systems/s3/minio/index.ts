@@ -1,4 +1,7 @@
-/** MinIO in distributed mode, with one drive on each node. It uses erasure coding and locks by a quorum, and has no leader. */
+/**
+ * MinIO in distributed mode, with one drive on each node. It uses erasure coding and locks by a quorum, and has no
+ * leader.
+ */
 import { type Claim, defineSystem } from '../../../harness/index.ts'
 import { readHttpDate } from '../../shared/http.ts'
 import { DATA_FOLDER, servers } from '../../shared/nodes.ts'
@@ -30,9 +33,7 @@ export default defineSystem({
     argv: [
       ...['minio', 'server', '--address', `:${PORT}`],
       ...peers.map(({ address }) =>
-        peers.length === 1
-          ? `${DATA_FOLDER}/drive`
-          : `http://${address}:${PORT}${DATA_FOLDER}/drive`,
+        peers.length === 1 ? `${DATA_FOLDER}/drive` : `http://${address}:${PORT}${DATA_FOLDER}/drive`,
       ),
     ],
     env: {
@@ -47,7 +48,8 @@ export default defineSystem({
   }),
   ready: async (cluster, signal) => {
     await checkCluster(cluster, access, signal)
-    // A node serves before it has found the drives of all others. Its reads can then be stale, even in a run without faults.
+    // A node serves before it has found the drives of all others. Its reads can then be stale, even in a run without
+    // faults.
     await checkAgreement(cluster, access, signal)
   },
   readyMs: 120_000,

@@ -1,6 +1,6 @@
 /**
- * How SeaweedFS starts. Every server runs a master (Raft), a volume server, a filer and an S3 gateway in one process. The
- * filers share one metadata store, because separate stores exchange their changes asynchronously.
+ * How SeaweedFS starts. Every server runs a master (Raft), a volume server, a filer and an S3 gateway in one process.
+ * The filers share one metadata store, because separate stores exchange their changes asynchronously.
  */
 import type { Member, NodeSpec, Peer } from '../../../harness/index.ts'
 import { DATA_FOLDER } from '../../shared/nodes.ts'
@@ -11,7 +11,9 @@ export const store: Member = { name: 'store', role: 'store', serves: false }
 
 const IDENTITIES = '/etc/seaweedfs/s3.json'
 
-/** In 4.18, a server sends a request for another node to itself if both use the same port (seaweedfs/seaweedfs#9254). */
+/**
+ * In 4.18, a server sends a request for another node to itself if both use the same port (seaweedfs/seaweedfs#9254).
+ */
 const getPort = (first: number, { name }: Member): number => first + Number(name.slice(1))
 export const getMasterPort = (node: Member): number => getPort(9330, node)
 

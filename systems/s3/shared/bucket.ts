@@ -1,6 +1,6 @@
 /**
- * The requests of S3 for one bucket, on one connection and without retries. Amazon's SDK is not used: it retries and redirects
- * by default, and these few requests are all that the clients need.
+ * The requests of S3 for one bucket, on one connection and without retries. Amazon's SDK is not used: it retries and
+ * redirects by default, and these few requests are all that the clients need.
  */
 import { stringify } from 'node:querystring'
 import { type ClusterNode, DefiniteError, MalformedAnswer } from '../../../harness/index.ts'
@@ -60,7 +60,10 @@ export class Bucket {
     this.name = isVersioned ? `${access.bucket}-versions` : access.bucket
   }
 
-  /** Sends one request for an object, or for the bucket if `key` is empty. @throws S3Error, or the connection's error */
+  /**
+   * Sends one request for an object, or for the bucket if `key` is empty.
+   * @throws S3Error, or the connection's error
+   */
   async send(
     method: 'GET' | 'PUT' | 'POST' | 'DELETE',
     key: string,
@@ -104,13 +107,10 @@ export class Bucket {
     return { etag: requireEtag(answer), hasVersion: hasVersion(answer) }
   }
 
-  /** Writes an object as a multipart upload. Only the completion changes the object, so all earlier errors are definite. */
-  async upload(
-    key: string,
-    content: string,
-    headers: Condition,
-    signal: AbortSignal,
-  ): Promise<Written> {
+  /**
+   * Writes an object as a multipart upload. Only the completion changes the object, so all earlier errors are definite.
+   */
+  async upload(key: string, content: string, headers: Condition, signal: AbortSignal): Promise<Written> {
     const { query, body } = await this.uploadParts(key, content, signal).catch((cause: unknown) => {
       throw new DefiniteError(`before the completion: ${getErrorMessage(cause)}`, { cause })
     })
@@ -128,10 +128,7 @@ export class Bucket {
   /** Starts an upload and sends its parts. @returns the request that completes it */
   private async uploadParts(key: string, content: string, signal: AbortSignal) {
     const started = await this.send('POST', key, { query: { uploads: '' } }, signal)
-    const uploadId = requireText(
-      requireRoot(started.body, 'InitiateMultipartUploadResult'),
-      'UploadId',
-    )
+    const uploadId = requireText(requireRoot(started.body, 'InitiateMultipartUploadResult'), 'UploadId')
     const parts: string[] = []
     for (let at = 0; at < content.length; at += PART_BYTES) {
       const partNumber = String(parts.length + 1)
@@ -169,9 +166,7 @@ export class Bucket {
       if (findText(listing, 'IsTruncated') !== 'true') return all
       page = findNextPage(listing)
       // An endless listing repeats its token, or its entries under new tokens.
-      const marks = [page, ...(all.length > before ? [all.slice(before)] : [])].map((one) =>
-        JSON.stringify(one),
-      )
+      const marks = [page, ...(all.length > before ? [all.slice(before)] : [])].map((one) => JSON.stringify(one))
       if (marks.some((mark) => pages.has(mark)))
         throw new MalformedAnswer(page, 'a token for a page that was not listed yet')
       for (const mark of marks) pages.add(mark)
@@ -208,5 +203,4 @@ const requireEtag = ({ headers: { etag } }: HttpAnswer): string => {
   return etag
 }
 
-const hasVersion = ({ headers }: HttpAnswer): boolean =>
-  (headers['x-amz-version-id'] ?? 'null') !== 'null'
+const hasVersion = ({ headers }: HttpAnswer): boolean => (headers['x-amz-version-id'] ?? 'null') !== 'null'

@@ -29,9 +29,7 @@ const serve = async (answers: readonly Answer[], given: Partial<S3Options> = {})
   const server = createServer((request, response) => {
     const { method, url, headers } = request
     const [status, body, etag = String(requests.length + 1)] = answers[requests.length]!
-    requests.push(
-      `${method} ${url} ${headers['if-match'] ?? headers['if-none-match'] ?? ''}`.trim(),
-    )
+    requests.push(`${method} ${url} ${headers['if-match'] ?? headers['if-none-match'] ?? ''}`.trim())
     request.resume().on('end', () => response.writeHead(status, { etag }).end(body))
   })
   const { node } = createLoopbackContext(await loopback.listen(server))
@@ -78,11 +76,7 @@ test('one ETag for two values is malformed', async () => {
 test('content with blocks that are swapped, cut off or from another write is malformed', () => {
   const content = formatContent('a', 7, 10_000)
   expect(parseContent('a', content, 10_000)).toBe(7)
-  const [first, second, rest] = [
-    content.slice(0, 4096),
-    content.slice(4096, 8192),
-    content.slice(8192),
-  ]
+  const [first, second, rest] = [content.slice(0, 4096), content.slice(4096, 8192), content.slice(8192)]
   const mixed = formatContent('a', 8, 10_000).slice(0, 4096) + second + rest
   for (const wrong of [second + first + rest, mixed, content.slice(0, -1), first, ''])
     expect(() => parseContent('a', wrong, 10_000)).toThrow(MalformedAnswer)
@@ -97,21 +91,13 @@ describe('a compare-and-set', () => {
   })
 
   test('reports no value if the object still has the expected one', async () => {
-    const { object } = await serve([
-      holding(5),
-      failure(409, 'ConditionalRequestConflict'),
-      holding(5),
-    ])
+    const { object } = await serve([holding(5), failure(409, 'ConditionalRequestConflict'), holding(5)])
     const error = await failureOf(object, cas(5, 6))
     expect([error instanceof DefiniteError, error instanceof Refused]).toEqual([true, false])
   })
 
   test('is refused, for the checker to judge, if the store calls a true condition false', async () => {
-    const { object } = await serve([
-      holding(5),
-      failure(412, 'PreconditionFailed'),
-      holding(5, '1'),
-    ])
+    const { object } = await serve([holding(5), failure(412, 'PreconditionFailed'), holding(5, '1')])
     expect(await failureOf(object, cas(5, 6))).toBeInstanceOf(Refused)
   })
 
@@ -166,8 +152,7 @@ describe('a listing', () => {
   })
 
   test('may have a full page of entries with entities', async () => {
-    const entry =
-      '<Contents><Key>elements/1</Key><ETag>&#34;a&quot;</ETag><Size>1</Size></Contents>'
+    const entry = '<Contents><Key>elements/1</Key><ETag>&#34;a&quot;</ETag><Size>1</Size></Contents>'
     const { set } = await serve([page(3, entry.repeat(999))])
     expect(await set.invoke({ f: 'read', value: null }, never)).toHaveLength(1000)
   })
@@ -189,11 +174,7 @@ describe('a listing', () => {
       `<ListVersionsResult><DeleteMarker>${mark(marker)}</DeleteMarker>` +
         `<Version>${mark(version)}<Size>105</Size></Version></ListVersionsResult>`,
     ]
-    const answers = [
-      listing(true, false),
-      listing(false, true),
-      ...Array(3).fill(listing(false, false)),
-    ]
+    const answers = [listing(true, false), listing(false, true), ...Array(3).fill(listing(false, false))]
     const { object } = await serve(answers, { reads: 'versions' })
     expect([await object.invoke(read, never), await object.invoke(read, never)]).toEqual([null, 5])
     expect(await failureOf(object, read)).toBeInstanceOf(MalformedAnswer)

@@ -1,6 +1,6 @@
 /**
- * The clients of S3 stores. A register is an object, and compare-and-set is a write with `If-Match` or `If-None-Match`. The
- * options choose how objects are read and written, and how a set is stored.
+ * The clients of S3 stores. A register is an object, and compare-and-set is a write with `If-Match` or `If-None-Match`.
+ * The options choose how objects are read and written, and how a set is stored.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
@@ -48,11 +48,7 @@ export const createClients = <C extends Context>(accessOf: (context: C) => Acces
 
 const openObjects = async (context: Context, access: Access): Promise<Client<ObjectCall>> => {
   const objects = new Objects(context, access)
-  return createClient(
-    objects.bucket,
-    (call, signal) => objects.perform(call, signal),
-    classifyError,
-  )
+  return createClient(objects.bucket, (call, signal) => objects.perform(call, signal), classifyError)
 }
 
 const openSet = async (context: Context, access: Access): Promise<Client<SetCall>> => {
@@ -69,8 +65,8 @@ class Objects {
   readonly bucket: Bucket
   private readonly options: S3Options
   /**
-   * The ETags that this client has seen, by key and value. A compare-and-set uses them without a new read, so that the server
-   * also gets conditions that have been false for long.
+   * The ETags that this client has seen, by key and value. A compare-and-set uses them without a new read, so that the
+   * server also gets conditions that have been false for long.
    */
   private readonly etags = new Map<string, string>()
   /** The value that came with each ETag, by key and ETag. */
@@ -79,11 +75,7 @@ class Objects {
   constructor({ node, options }: Context, access: Access) {
     const { versioning, reads, sets } = options
     this.options = options
-    this.bucket = new Bucket(
-      node,
-      access,
-      versioning === 'on' || [reads, sets].includes('versions'),
-    )
+    this.bucket = new Bucket(node, access, versioning === 'on' || [reads, sets].includes('versions'))
   }
 
   async perform(call: ObjectCall, signal: AbortSignal): Promise<ObjectCall['value']> {
@@ -100,15 +92,9 @@ class Objects {
     const first = await this.list(key, signal)
     let listed = first
     // A listing is no snapshot, so a concurrent write may move the mark while the server lists.
-    for (
-      let again = 0;
-      listed.length > 0 && listed.filter(({ isLatest }) => isLatest).length !== 1;
-      again++
-    ) {
-      if (!isDeepStrictEqual(listed, first))
-        throw new Error('the mark of the latest version keeps moving')
-      if (again === RELISTINGS)
-        throw new MalformedAnswer(listed, 'exactly one version that is marked as the latest')
+    for (let again = 0; listed.length > 0 && listed.filter(({ isLatest }) => isLatest).length !== 1; again++) {
+      if (!isDeepStrictEqual(listed, first)) throw new Error('the mark of the latest version keeps moving')
+      if (again === RELISTINGS) throw new MalformedAnswer(listed, 'exactly one version that is marked as the latest')
       await sleep(RELISTING_MS, undefined, { signal })
       listed = await this.list(key, signal)
     }
@@ -118,12 +104,7 @@ class Objects {
 
   private async list(key: string, signal: AbortSignal): Promise<readonly Listed[]> {
     const { reads, 'page-size': pageSize } = this.options
-    const listed = await this.bucket.list(
-      reads === 'list' ? 'objects' : 'versions',
-      key,
-      pageSize,
-      signal,
-    )
+    const listed = await this.bucket.list(reads === 'list' ? 'objects' : 'versions', key, pageSize, signal)
     if (listed.some((one) => one.key !== key) || (reads === 'list' && listed.length > 1))
       throw new MalformedAnswer(listed, `only ${key}`)
     return listed
@@ -137,14 +118,13 @@ class Objects {
     return value
   }
 
-  /** One value may have several ETags. @throws MalformedAnswer if one ETag has two values, because conditions then mean nothing */
+  /**
+   * One value may have several ETags.
+   * @throws MalformedAnswer if one ETag has two values, because conditions then mean nothing
+   */
   private remember(key: string, value: number, etag: string): void {
     const other = this.values.get(`${key} ${etag}`) ?? value
-    if (other !== value)
-      throw new MalformedAnswer(
-        { key, value, etag },
-        `another ETag than that of the value ${other}`,
-      )
+    if (other !== value) throw new MalformedAnswer({ key, value, etag }, `another ETag than that of the value ${other}`)
     this.values.set(`${key} ${etag}`, value)
     this.etags.set(`${key} ${value}`, etag)
   }
@@ -165,12 +145,7 @@ class Objects {
     return etag
   }
 
-  private async compareAndSet(
-    key: string,
-    from: number | null,
-    to: number | null,
-    signal: AbortSignal,
-  ): Promise<void> {
+  private async compareAndSet(key: string, from: number | null, to: number | null, signal: AbortSignal): Promise<void> {
     const refuseOtherValue = async (): Promise<void> => {
       const saw = await readBeforeWrite(this.get(key, signal))
       if (saw !== from) throw new Refused([from, to, saw])

@@ -1,7 +1,7 @@
 /**
- * The content that stands for a value. Its size is the option `bytes` plus the value, so that a listing reveals the value too.
- * Every line names the object, the value and its block, so a read notices parts that are missing, out of order, or from
- * another write.
+ * The content that stands for a value. Its size is the option `bytes` plus the value, so that a listing reveals the
+ * value too. Every line names the object, the value and its block, so a read notices parts that are missing, out of
+ * order, or from another write.
  */
 import { DefiniteError, MalformedAnswer } from '../../../harness/index.ts'
 
@@ -11,8 +11,7 @@ const MAX_VALUE = 10_000_000
 
 /** @throws DefiniteError for a value that has no size */
 export const formatContent = (key: string, value: number, bytes: number): string => {
-  if (value < 0 || value > MAX_VALUE)
-    throw new DefiniteError(`the value must be from 0 to ${MAX_VALUE}`)
+  if (value < 0 || value > MAX_VALUE) throw new DefiniteError(`the value must be from 0 to ${MAX_VALUE}`)
   const size = bytes + value
   const blocks = Array.from({ length: Math.ceil(size / BLOCK_BYTES) }, (_, block) =>
     ''.padEnd(BLOCK_BYTES, `${key} value ${value} block ${block}\n`),

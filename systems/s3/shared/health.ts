@@ -22,11 +22,7 @@ export const login: Login = {
 export const accessAt = (port: number): Access => ({ port, login, bucket: 'schism' })
 
 /** Returns once every node of a built-in system writes and reads objects. */
-export const checkCluster = async (
-  { nodes }: Cluster,
-  access: Access,
-  signal: AbortSignal,
-): Promise<void> => {
+export const checkCluster = async ({ nodes }: Cluster, access: Access, signal: AbortSignal): Promise<void> => {
   for (const node of nodes.filter(({ serves }) => serves))
     await prefixErrorsWithNode(
       node,
@@ -35,23 +31,12 @@ export const checkCluster = async (
 }
 
 /** Returns if each node in turn overwrites one object, and all nodes read each of these writes. */
-export const checkAgreement = async (
-  { nodes }: Cluster,
-  access: Access,
-  signal: AbortSignal,
-): Promise<void> => {
+export const checkAgreement = async ({ nodes }: Cluster, access: Access, signal: AbortSignal): Promise<void> => {
   const key = 'ready/all'
-  const useBucket = <T>(
-    node: ClusterNode,
-    work: (bucket: Bucket, limit: AbortSignal) => Promise<T>,
-  ) =>
+  const useBucket = <T>(node: ClusterNode, work: (bucket: Bucket, limit: AbortSignal) => Promise<T>) =>
     prefixErrorsWithNode(
       node,
-      withConnection(
-        () => new Bucket(node, access, false),
-        { limitMs: READY_LIMIT_MS, signal },
-        work,
-      ),
+      withConnection(() => new Bucket(node, access, false), { limitMs: READY_LIMIT_MS, signal }, work),
     )
   for (const writer of nodes) {
     await useBucket(writer, (bucket, limit) => bucket.put(key, writer.name, {}, limit))
@@ -92,8 +77,7 @@ export const checkNode = async (
           return write()
         })
         if (isVersioned && !hasVersion && (await enableVersioning(bucket, awaitsVersions, limit)))
-          if (!(await write()).hasVersion && awaitsVersions)
-            throw new Error('does not keep versions yet')
+          if (!(await write()).hasVersion && awaitsVersions) throw new Error('does not keep versions yet')
         if ((await bucket.get(key, limit))?.content !== node.name)
           throw new Error('does not return the object that it wrote')
       },
@@ -101,11 +85,7 @@ export const checkNode = async (
 }
 
 /** Returns false if the store has no versions. */
-const enableVersioning = async (
-  bucket: Bucket,
-  isExpected: boolean,
-  signal: AbortSignal,
-): Promise<boolean> => {
+const enableVersioning = async (bucket: Bucket, isExpected: boolean, signal: AbortSignal): Promise<boolean> => {
   try {
     await bucket.send('PUT', '', { query: { versioning: '' }, body: VERSIONING }, signal)
     return true
@@ -118,13 +98,11 @@ const enableVersioning = async (
 /** Deletes both buckets with all their objects, versions and unfinished uploads. */
 export const removeBuckets = async (node: ClusterNode, access: Access): Promise<void> => {
   for (const isVersioned of [false, true])
-    await withConnection(
-      () => new Bucket(node, access, isVersioned),
-      { limitMs: REMOVE_LIMIT_MS },
-      removeBucket,
-    ).catch((error: unknown) => {
-      if (!hasCode(error, 'NoSuchBucket')) throw error
-    })
+    await withConnection(() => new Bucket(node, access, isVersioned), { limitMs: REMOVE_LIMIT_MS }, removeBucket).catch(
+      (error: unknown) => {
+        if (!hasCode(error, 'NoSuchBucket')) throw error
+      },
+    )
 }
 
 const removeBucket = async (bucket: Bucket, signal: AbortSignal): Promise<void> => {

@@ -18,8 +18,8 @@ describe('Galera', () => {
     const isThere = (value: number) => () =>
       expect.poll(() => readBalance(witness, 'x'), { timeout: 30_000, interval: 10 }).toBe(value)
     await isThere(1)()
-    // Wait a little after the write becomes visible. Until Galera has finished applying it, it still conflicts with local
-    // writes.
+    // Wait a little after the write becomes visible. Until Galera has finished applying it, it still conflicts with
+    // local writes.
     const isApplied = () => isThere(2)().then(() => setTimeout(500))
     expect(await runLostUpdate(first, second, isApplied)).toBe('both')
     await isThere(3)()
@@ -42,8 +42,7 @@ describe('Galera', () => {
     const alone = await open(2)
     await shared.cluster.network!.setGrudge({ g3: ['g1', 'g2'], g1: ['g3'], g2: ['g3'] })
     const text = 'SELECT value FROM elements'
-    const ask = () =>
-      alone.run({ name: '', text }).catch((error: unknown) => alone.classifyError(error))
+    const ask = () => alone.run({ name: '', text }).catch((error: unknown) => alone.classifyError(error))
     await expect.poll(ask, { timeout: 30_000, interval: 100 }).toBeInstanceOf(DefiniteError)
   })
 })

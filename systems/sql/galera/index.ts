@@ -1,7 +1,7 @@
 /**
- * MariaDB 10.11 with Galera 4 from Debian. All nodes accept reads and writes, and a transaction fails at its commit if it
- * conflicts with one from another node. Each client uses only its own node. `nodes.ts` has the settings that differ from the
- * defaults. Tests check the isolation between nodes, and whether commits are lost.
+ * MariaDB 10.11 with Galera 4 from Debian. All nodes accept reads and writes, and a transaction fails at its commit if
+ * it conflicts with one from another node. Each client uses only its own node. `nodes.ts` has the settings that differ
+ * from the defaults. Tests check the isolation between nodes, and whether commits are lost.
  */
 
 import { type Claim, type Cluster, defineSystem } from '../../../harness/index.ts'
@@ -36,9 +36,7 @@ const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<void> => 
         signal,
       })
       if (status !== 'Primary' || Number(size) < nodes.length || state !== 'Synced')
-        throw new Error(
-          `${node.name} is ${state} in a component that is ${status}, of ${size} nodes`,
-        )
+        throw new Error(`${node.name} is ${state} in a component that is ${status}, of ${size} nodes`)
     }),
   )
 }

@@ -1,7 +1,7 @@
 /**
  * How Galera adds and removes members. A node joins when it starts, and leaves when it stops. Galera lists a node as a
- * member before the node has all the data. So schism tracks joining nodes in the table `joiners`, and each node deletes its
- * row once it is ready. Only nodes in the primary component can report the members.
+ * member before the node has all the data. So schism tracks joining nodes in the table `joiners`, and each node deletes
+ * its row once it is ready. Only nodes in the primary component can report the members.
  */
 import type { ClusterNode, MemberList, MembershipProtocol } from '../../../harness/index.ts'
 import type { TimeoutOptions } from '../../shared/health.ts'

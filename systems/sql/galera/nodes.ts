@@ -1,22 +1,15 @@
 /**
- * How a Galera node starts. One node must bootstrap the cluster, and the others join it. After all nodes were killed, that
- * must be the node with the newest transactions, which an administrator would normally pick by hand.
+ * How a Galera node starts. One node must bootstrap the cluster, and the others join it. After all nodes were killed,
+ * that must be the node with the newest transactions, which an administrator would normally pick by hand.
  *
- * Here, each node publishes its last transaction and whether its server is up, and polls the others. If any server is up, the
- * node joins it. If all nodes answer and none is up, the node with the highest sequence number bootstraps; ties go to the
- * first in the list. For example, with g1 at 40 and both g2 and g3 at 42, g2 bootstraps.
+ * Here, each node publishes its last transaction and whether its server is up, and polls the others. If any server is
+ * up, the node joins it. If all nodes answer and none is up, the node with the highest sequence number bootstraps; ties
+ * go to the first in the list. For example, with g1 at 40 and both g2 and g3 at 42, g2 bootstraps.
  */
 
 import type { NodeSpec, Peer } from '../../../harness/index.ts'
 import { DATA_FOLDER } from '../../shared/nodes.ts'
-import {
-  buildInitDataScript,
-  buildServerFlags,
-  DATABASE,
-  OWN_FOLDER,
-  setupSql,
-  USER,
-} from '../mariadb/nodes.ts'
+import { buildInitDataScript, buildServerFlags, DATABASE, OWN_FOLDER, setupSql, USER } from '../mariadb/nodes.ts'
 import { createJoinersTable } from './membership.ts'
 import type { GaleraOptions } from './options.ts'
 

@@ -1,4 +1,7 @@
-/** Reads and changes one cell with a given statement and lookup. Values are part of the text, so that a proof can be pasted. */
+/**
+ * Reads and changes one cell with a given statement and lookup. Values are part of the text, so that a proof can be
+ * pasted.
+ */
 import { MalformedAnswer } from '../../../harness/index.ts'
 import { parseInteger } from '../../shared/clients.ts'
 import type { Row } from '../connection.ts'
@@ -10,12 +13,7 @@ export interface DrawnTable extends Table {
   readonly padding: number
 }
 
-export const createCell = (
-  table: DrawnTable,
-  lookup: Lookup,
-  key: number,
-  run: Cell['run'],
-): Cell => {
+export const createCell = (table: DrawnTable, lookup: Lookup, key: number, run: Cell['run']): Cell => {
   const { name, encoding, secondaryKey, padding } = table
   const where = (row = name) => lookup.where(row, key, table)
   const text = (row = name) => encoding.toText(`${row}.v`)
@@ -50,8 +48,7 @@ export const createChange = (
     ...cell,
     value,
     set: (row = name) => assign(isAppend ? encoding.concat!(`${row}.v`, literal) : literal),
-    update: (assignments) =>
-      grammar.update(cell.run, `UPDATE ${name} SET ${assignments} WHERE ${cell.where()}`),
+    update: (assignments) => grammar.update(cell.run, `UPDATE ${name} SET ${assignments} WHERE ${cell.where()}`),
     compute: async () => {
       const values = [...(isAppend ? parseCell(await cell.run(cell.select)) : []), value]
       return { values, assignments: assign(encoding.literal(values)) }

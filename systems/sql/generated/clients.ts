@@ -1,6 +1,6 @@
 /**
- * The transactional data types on generated tables. The seed and the call decide which statements a transaction uses, so a
- * replayed or minimized run sends the same ones.
+ * The transactional data types on generated tables. The seed and the call decide which statements a transaction uses,
+ * so a replayed or minimized run sends the same ones.
  */
 import {
   type BankCall,
@@ -27,8 +27,7 @@ const CHORE_SHARE = 0.01
 /** Account names such as `a12` become keys as numbers in this base. */
 const NAME_BASE = 36
 
-const find = <P extends Part>(parts: readonly P[], name: string): P =>
-  parts.find((part) => part.name === name)!
+const find = <P extends Part>(parts: readonly P[], name: string): P => parts.find((part) => part.name === name)!
 
 /** The statements of one client. */
 class Store {
@@ -56,16 +55,12 @@ class Store {
         this.sent = []
         const { grammar, state } = this
         // All reads of a bank are the same call, so each continues the draws of the previous call.
-        if (call.f !== 'read')
-          this.chance = random(state.seed).fork(JSON.stringify([call.f, call.key, call.value]))
+        if (call.f !== 'read') this.chance = random(state.seed).fork(JSON.stringify([call.f, call.key, call.value]))
         const setting = this.chance.pick([undefined, ...state.settings])
         const { name, chores } = this.chance.pick(state.tables)
         this.setting = undefined
         if (this.chance.float() < CHORE_SHARE && chores.length > 0)
-          await this.send(
-            session.writes,
-            find(grammar.chores, this.chance.pick(chores)).text(name),
-          ).catch((error) => {
+          await this.send(session.writes, find(grammar.chores, this.chance.pick(chores)).text(name)).catch((error) => {
             throw new DefiniteError(getErrorMessage(error), { cause: error })
           })
         this.setting = setting && find(grammar.settings, setting).text(name)
@@ -77,9 +72,7 @@ class Store {
   read(connection: Connection, key: number): Promise<readonly Row[]> {
     const table = this.tableOf(key)
     const { reads } = this.grammar
-    const possible = table.reads.filter(
-      ([name]) => connection === this.primary || !find(reads, name).locks,
-    )
+    const possible = table.reads.filter(([name]) => connection === this.primary || !find(reads, name).locks)
     const [read, lookup] = this.chance.pick(possible)
     return find(reads, read).run(this.cellOf(connection, key, lookup))
   }
@@ -135,9 +128,7 @@ class Store {
 
   private cellOf(connection: Connection, key: number, lookup: string): Cell {
     const table = this.resolve(this.tableOf(key))
-    return createCell(table, find(this.grammar.lookups, lookup), key, (text) =>
-      this.send(connection, text),
-    )
+    return createCell(table, find(this.grammar.lookups, lookup), key, (text) => this.send(connection, text))
   }
 }
 
@@ -156,8 +147,7 @@ const createAccounts = (store: Store): Accounts => {
       const balances = Object.fromEntries(
         rows.map(([key, text]) => [parseInteger(key).toString(NAME_BASE), parseSingle([[text]])!]),
       )
-      if (Object.keys(balances).length < rows.length)
-        throw new MalformedAnswer(rows, 'one row for each account')
+      if (Object.keys(balances).length < rows.length) throw new MalformedAnswer(rows, 'one row for each account')
       return balances
     },
   }
@@ -168,10 +158,8 @@ export type GeneratedTypes = ReturnType<typeof createGeneratedTypes>
 /** Returns the data types for one client, and its `sent`. */
 export const createGeneratedTypes = (grammar: Grammar, state: SetupState) => {
   const store = new Store(grammar, state)
-  const readList = async (connection: Connection, key: number) =>
-    parseCell(await store.read(connection, key))
-  const append = (connection: Connection, key: number, value: number) =>
-    store.write(connection, key, value, true)
+  const readList = async (connection: Connection, key: number) => parseCell(await store.read(connection, key))
+  const append = (connection: Connection, key: number, value: number) => store.write(connection, key, value, true)
   // The rows that an owner has in one table of the predicate workload are one list.
   const listOf = (table: string, owner: number): number => 2 * owner + (table === 'a' ? 0 : 1)
   return {

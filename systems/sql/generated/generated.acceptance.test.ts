@@ -1,6 +1,6 @@
 /**
- * Compares generated SQL on real servers with a map in memory, and checks that each part of a grammar is accepted. A part with
- * a syntax error would otherwise be replaced in silence.
+ * Compares generated SQL on real servers with a map in memory, and checks that each part of a grammar is accepted. A
+ * part with a syntax error would otherwise be replaced in silence.
  */
 import { describe, expect, it } from 'vitest'
 import { type Call, type OpenClient, random, type System } from '../../../harness/index.ts'
@@ -29,10 +29,7 @@ describe.each(databases)('generated SQL on $name', ({ name, system, grammar }) =
   })
 
   /** Runs random transactions one after the other, and compares each answer with the map. */
-  const compare = async (
-    dataType: 'list-append' | 'rw-register',
-    seed: number,
-  ): Promise<SetupState> => {
+  const compare = async (dataType: 'list-append' | 'rw-register', seed: number): Promise<SetupState> => {
     const { cluster, options } = shared
     const context = { cluster, node: cluster.nodes[0]!, options }
     const { signal } = new AbortController()
@@ -49,10 +46,7 @@ describe.each(databases)('generated SQL on $name', ({ name, system, grammar }) =
       const write = [dataType === 'list-append' ? 'append' : 'w', changed, value]
       const call: Call = { f: 'txn', value: [write, ['r', read, null]] }
       const expected = dataType === 'list-append' ? list : (list.at(-1) ?? null)
-      expect(await client.invoke(call, signal), client.sent!().join('; ')).toEqual([
-        write,
-        ['r', read, expected],
-      ])
+      expect(await client.invoke(call, signal), client.sent!().join('; ')).toEqual([write, ['r', read, expected]])
     }
     await client.close()
     return state as SetupState
@@ -64,9 +58,7 @@ describe.each(databases)('generated SQL on $name', ({ name, system, grammar }) =
       states.push(await compare(seed % 2 === 0 ? 'list-append' : 'rw-register', seed))
     const used = JSON.stringify(states)
     const { reads, writes, lookups, encodings, secondaryKeys } = grammar
-    const names = [...reads, ...writes, ...lookups, ...encodings, ...secondaryKeys].map(
-      (part) => part.name,
-    )
+    const names = [...reads, ...writes, ...lookups, ...encodings, ...secondaryKeys].map((part) => part.name)
     expect(names.filter((one) => !used.includes(`"${one}"`))).toEqual([])
   })
 })

@@ -1,4 +1,7 @@
-/** Checks what generated SQL sends to a server that only records statements. `generated.acceptance.test.ts` uses real ones. */
+/**
+ * Checks what generated SQL sends to a server that only records statements. `generated.acceptance.test.ts` uses real
+ * ones.
+ */
 import { setMaxListeners } from 'node:events'
 import { describe, expect, test } from 'vitest'
 import {
@@ -40,10 +43,7 @@ interface Scenario {
 }
 
 /** Sets a run up and sends some transactions. Returns what the primary and the replica got after the setup. */
-const run = async (
-  seed: number,
-  { promise = 'serializable', rejected, options }: Scenario = {},
-) => {
+const run = async (seed: number, { promise = 'serializable', rejected, options }: Scenario = {}) => {
   const context = {
     options: { sql: 'generated', 'sql-without': 'none', ...options },
   } as unknown as ClientContext
@@ -150,9 +150,7 @@ describe('sql-without', () => {
     restrictGrammar(mariadb.grammar, { promise: 'serializable', isAppend: true, without })
 
   test('removes the parts that it names', async () => {
-    expect(
-      (await sendAll({ options: { 'sql-without': 'merge,merge-with-conditions' } })).primary,
-    ).not.toMatch(/MERGE/)
+    expect((await sendAll({ options: { 'sql-without': 'merge,merge-with-conditions' } })).primary).not.toMatch(/MERGE/)
   })
 
   test('rejects an unknown name, and names that leave no choice', () => {
@@ -167,8 +165,7 @@ describe('the content of a cell', () => {
   })
 
   test('is malformed if it is empty, has no integers, or comes in two rows', () => {
-    for (const rows of [[['']], [['3,x']], [['3'], ['3']]])
-      expect(() => parseCell(rows)).toThrow(MalformedAnswer)
+    for (const rows of [[['']], [['3,x']], [['3'], ['3']]]) expect(() => parseCell(rows)).toThrow(MalformedAnswer)
     expect(() => parseSingle([['3,14']])).toThrow(MalformedAnswer)
   })
 })

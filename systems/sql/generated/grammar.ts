@@ -1,7 +1,8 @@
 /**
- * The parts from which `sql=generated` builds tables and statements. Every data type is stored in cells: a cell is the row
- * with one key, and holds a list of integers or a single one. Each table has the columns `id` (the key), `sk` (a secondary
- * key that is derived from it), `rev` (the integer that was written last), `v` (the content) and `pad` (ballast).
+ * The parts from which `sql=generated` builds tables and statements. Every data type is stored in cells: a cell is the
+ * row with one key, and holds a list of integers or a single one. Each table has the columns `id` (the key), `sk` (a
+ * secondary key that is derived from it), `rev` (the integer that was written last), `v` (the content) and `pad`
+ * (ballast).
  */
 import type { Random } from '../../../harness/index.ts'
 import type { Row } from '../connection.ts'

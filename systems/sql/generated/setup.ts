@@ -1,9 +1,10 @@
 /**
- * Draws and creates the tables of a run with `sql=generated`, and chooses a few statements for each. A run uses only some of
- * the parts, because a bug often needs the same two statements to meet many times (Groce et al., "Swarm Testing", 2012).
+ * Draws and creates the tables of a run with `sql=generated`, and chooses a few statements for each. A run uses only
+ * some of the parts, because a bug often needs the same two statements to meet many times (Groce et al., "Swarm
+ * Testing", 2012).
  *
- * The server decides what it supports: every table and statement is tried once, and replaced if the server rejects it. Only
- * errors count here. A statement that returns a wrong answer stays in, so that the checkers see it.
+ * The server decides what it supports: every table and statement is tried once, and replaced if the server rejects it.
+ * Only errors count here. A statement that returns a wrong answer stays in, so that the checkers see it.
  */
 import { setTimeout } from 'node:timers/promises'
 import {
@@ -88,29 +89,21 @@ const TRIAL_KEY = -7
 /** Returns the `setUp` of an SQL database. */
 export const createSetUp =
   ({ dialect, open, promiseOf }: Database) =>
-  async (
-    { contexts, dataType, seed }: SetupRequest,
-    signal: AbortSignal,
-  ): Promise<Setup | undefined> => {
+  async ({ contexts, dataType, seed }: SetupRequest, signal: AbortSignal): Promise<Setup | undefined> => {
     const { options } = contexts[0]!
     const isAppend = holdsLists[dataType]
     if (options.sql !== 'generated' || isAppend === undefined) return undefined
-    const without =
-      options['sql-without'] === 'none' ? [] : String(options['sql-without']).split(',')
+    const without = options['sql-without'] === 'none' ? [] : String(options['sql-without']).split(',')
     const grammar = restrictGrammar(dialect.grammar, {
       promise: promiseOf(options),
       isAppend,
       without,
     })
-    const onNode = <T>(
-      context: ClientContext,
-      work: (connection: Connection, signal: AbortSignal) => Promise<T>,
-    ) => withConnection(() => open(context), { limitMs: LIMIT_MS, signal }, work)
+    const onNode = <T>(context: ClientContext, work: (connection: Connection, signal: AbortSignal) => Promise<T>) =>
+      withConnection(() => open(context), { limitMs: LIMIT_MS, signal }, work)
     for (const context of contexts) {
       if (!(await onNode(context, dialect.isWritable))) continue
-      const setup = await onNode(context, (connection) =>
-        new Builder(grammar, connection, isAppend).build(seed),
-      )
+      const setup = await onNode(context, (connection) => new Builder(grammar, connection, isAppend).build(seed))
       for (const other of contexts) await onNode(other, awaitTables)
       return setup
     }
@@ -121,8 +114,7 @@ export const createSetUp =
 const MARKER = 'gen_done'
 
 const awaitTables = async (connection: Connection, signal: AbortSignal): Promise<void> => {
-  const hasMarker = () =>
-    connection.run({ name: '', text: `SELECT id FROM ${MARKER}` }).catch(() => undefined)
+  const hasMarker = () => connection.run({ name: '', text: `SELECT id FROM ${MARKER}` }).catch(() => undefined)
   while ((await hasMarker()) === undefined) await setTimeout(POLL_MS, undefined, { signal })
 }
 
@@ -133,20 +125,14 @@ interface Restrictions {
 }
 
 /** Keeps the parts that are equivalent under the promise. @throws UsageError */
-export const restrictGrammar = (
-  grammar: Grammar,
-  { promise, isAppend, without }: Restrictions,
-): Grammar => {
-  const names = Object.values(grammar).flatMap((parts) =>
-    Array.isArray(parts) ? parts.map(({ name }) => name) : [],
-  )
+export const restrictGrammar = (grammar: Grammar, { promise, isAppend, without }: Restrictions): Grammar => {
+  const names = Object.values(grammar).flatMap((parts) => (Array.isArray(parts) ? parts.map(({ name }) => name) : []))
   const unknown = without.find((name) => !names.includes(name))
   if (unknown !== undefined)
     throw new UsageError(`sql-without: found '${unknown}', expected some of ${names.join(', ')}`)
   // Compare names, not strengths: what InnoDB calls repeatable read loses updates.
   const isAllowed = ({ name, needs }: Part): boolean =>
-    !without.includes(name) &&
-    (needs === undefined || needs === promise || promise === 'serializable')
+    !without.includes(name) && (needs === undefined || needs === promise || promise === 'serializable')
   const keep = <P extends Part>(kind: string, parts: readonly P[]): readonly P[] => {
     if (!parts.some(isAllowed)) throw new UsageError(`sql-without: no ${kind} is left`)
     return parts.filter(isAllowed)
@@ -186,12 +172,10 @@ class Builder {
     const chance = random(seed)
     const tables: TableState[] = []
     await this.run(`DROP TABLE IF EXISTS ${MARKER}`)
-    for (let n = 0; n < TABLES; n++)
-      tables.push(await this.buildTable(`gen${n}`, chance.fork(`table ${n}`)))
+    for (let n = 0; n < TABLES; n++) tables.push(await this.buildTable(`gen${n}`, chance.fork(`table ${n}`)))
     const settings = await this.chooseExtras(this.grammar.settings, chance.fork('settings'), 'gen0')
     await this.run(`CREATE TABLE ${MARKER} (id int PRIMARY KEY)`)
-    const rejected =
-      this.rejected.length === 0 ? {} : { 'rejected by the server': this.rejected.join('\n') }
+    const rejected = this.rejected.length === 0 ? {} : { 'rejected by the server': this.rejected.join('\n') }
     return {
       definitions: { ...this.definitions, ...rejected },
       state: { seed, tables, settings } satisfies SetupState,
@@ -200,7 +184,10 @@ class Builder {
 
   private readonly run: Cell['run'] = (text) => this.connection.run({ name: '', text })
 
-  /** Whether the server accepts what `work` sends. @throws if the connection is broken, which says nothing about support */
+  /**
+   * Whether the server accepts what `work` sends.
+   * @throws if the connection is broken, which says nothing about support
+   */
   private async accepts(name: string, work: () => Promise<unknown>): Promise<boolean> {
     try {
       await work()
@@ -230,11 +217,7 @@ class Builder {
         },
       )
       if (!isCreated) continue
-      const chosen = await this.chooseStatements(
-        { name, encoding, secondaryKey, padding },
-        layout.isUnique,
-        chance,
-      )
+      const chosen = await this.chooseStatements({ name, encoding, secondaryKey, padding }, layout.isUnique, chance)
       if (chosen === undefined) continue
       this.definitions[name] = statements.join('; ')
       return { name, encoding: encoding.name, secondaryKey: secondaryKey.name, padding, ...chosen }
@@ -251,19 +234,12 @@ class Builder {
     const tryRead = (read: Read, cell: Cell) => read.run(cell)
     const tryWrite = async (write: Write, cell: Cell) => {
       // The first write inserts the row, and the second one changes it.
-      for (const value of [1, 2])
-        await write.run(createChange(grammar, table, cell, { value, isAppend }))
+      for (const value of [1, 2]) await write.run(createChange(grammar, table, cell, { value, isAppend }))
     }
     // The first read takes no locks, so that transactions on replicas have one.
     const plainReads = grammar.reads.filter(({ locks }) => locks === undefined)
     const plain = await this.choosePairs(table, plainReads, 1, chance.fork('plain'), tryRead)
-    const others = await this.choosePairs(
-      table,
-      grammar.reads,
-      STATEMENTS_PER_KIND - 1,
-      chance.fork('reads'),
-      tryRead,
-    )
+    const others = await this.choosePairs(table, grammar.reads, STATEMENTS_PER_KIND - 1, chance.fork('reads'), tryRead)
     const writes = await this.choosePairs(
       table,
       grammar.writes.filter(fits),
@@ -287,14 +263,11 @@ class Builder {
     for (const part of chance.shuffle(parts)) {
       if (pairs.length === count) break
       const lookup = this.drawLookup(chance.fork(part.name))
-      const isAccepted = await this.accepts(
-        `${part.name} ${lookup.name} on ${table.name}`,
-        async () => {
-          await this.connection.begin()
-          await send(part, createCell(table, lookup, TRIAL_KEY, this.run))
-          await this.run('ROLLBACK')
-        },
-      )
+      const isAccepted = await this.accepts(`${part.name} ${lookup.name} on ${table.name}`, async () => {
+        await this.connection.begin()
+        await send(part, createCell(table, lookup, TRIAL_KEY, this.run))
+        await this.run('ROLLBACK')
+      })
       if (isAccepted) pairs.push([part.name, lookup.name])
     }
     return pairs
@@ -307,11 +280,7 @@ class Builder {
     return chance.pick([...lookups, ...secondary, ...secondary])
   }
 
-  private async chooseExtras(
-    extras: readonly Extra[],
-    chance: Random,
-    table: string,
-  ): Promise<readonly string[]> {
+  private async chooseExtras(extras: readonly Extra[], chance: Random, table: string): Promise<readonly string[]> {
     const chosen: string[] = []
     for (const { name, text } of chance.shuffle(extras).slice(0, chance.int(0, 2)))
       if (await this.accepts(name, () => this.run(text(table)))) chosen.push(name)

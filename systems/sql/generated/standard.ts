@@ -22,12 +22,14 @@ export const standardLookups: readonly Lookup[] = [
   },
   {
     name: 'by-either-key',
-    where: (row, key, table) =>
-      `(${row}.id = -1 OR ${table.secondaryKey.matches(`${row}.sk`, key)})`,
+    where: (row, key, table) => `(${row}.id = -1 OR ${table.secondaryKey.matches(`${row}.sk`, key)})`,
   },
 ]
 
-/** A read that locks its row. Below snapshot isolation, it may return a newer version than the other reads of its transaction. */
+/**
+ * A read that locks its row. Below snapshot isolation, it may return a newer version than the other reads of its
+ * transaction.
+ */
 export const lockingRead = (name: string, clause: string): Read => ({
   name,
   needs: 'snapshot-isolation',
@@ -46,8 +48,7 @@ export const standardReads: readonly Read[] = [
   { name: 'with', run: ({ run, select }) => run(`WITH c AS (${select}) SELECT * FROM c`) },
   {
     name: 'aggregate',
-    run: ({ run, table, text, where }) =>
-      run(`SELECT max(${text()}) FROM ${table} WHERE ${where()}`),
+    run: ({ run, table, text, where }) => run(`SELECT max(${text()}) FROM ${table} WHERE ${where()}`),
   },
   {
     name: 'self-join',
@@ -67,7 +68,10 @@ const updateOrInsert = async ({ update, set, run, insert, value }: Change): Prom
   if (!(await update(set()))) await run(insert([value]))
 }
 
-/** Follows an INSERT that met a duplicate key. A row that is newer than the snapshot blocks the INSERT, but no UPDATE finds it. */
+/**
+ * Follows an INSERT that met a duplicate key. A row that is newer than the snapshot blocks the INSERT, but no UPDATE
+ * finds it.
+ */
 export const updateExisting = async ({ update, set, key }: Change): Promise<void> => {
   if (!(await update(set()))) throw new Error(`key ${key} exists, but not in this snapshot`)
 }

@@ -1,16 +1,11 @@
 /**
- * A connection to MariaDB without retries and reconnections. Closing does not wait for the server, which may be paused or
- * gone.
+ * A connection to MariaDB without retries and reconnections. Closing does not wait for the server, which may be paused
+ * or gone.
  */
 import { connect, type Socket } from 'node:net'
 import mysql from 'mysql2/promise'
 import { type ClusterNode, DefiniteError } from '../../../harness/index.ts'
-import {
-  CONNECT_LIMIT_MS,
-  type Row,
-  type Connection as SqlConnection,
-  type Statement,
-} from '../connection.ts'
+import { CONNECT_LIMIT_MS, type Row, type Connection as SqlConnection, type Statement } from '../connection.ts'
 import { classifyError } from './errors.ts'
 import { DATABASE, SERVER_PORT, USER } from './nodes.ts'
 
@@ -32,12 +27,9 @@ export class Connection implements SqlConnection {
   }
 
   /** Connects to a server. @throws the driver's error if it cannot connect */
-  static async open(
-    node: ClusterNode,
-    limitMs = CONNECT_LIMIT_MS,
-    login: Login = own,
-  ): Promise<Connection> {
-    // Use our own socket: with the driver's, closing the connection would leave a running statement's promise pending forever.
+  static async open(node: ClusterNode, limitMs = CONNECT_LIMIT_MS, login: Login = own): Promise<Connection> {
+    // Use our own socket: with the driver's, closing the connection would leave a running statement's promise pending
+    // forever.
     const socket = connect({ ...node.endpoint(SERVER_PORT), noDelay: true })
     try {
       const connection = await mysql.createConnection({
@@ -55,10 +47,7 @@ export class Connection implements SqlConnection {
     }
   }
 
-  async run(
-    { text }: Statement,
-    values: readonly (string | number)[] = [],
-  ): Promise<readonly Row[]> {
+  async run({ text }: Statement, values: readonly (string | number)[] = []): Promise<readonly Row[]> {
     if (this.socket.destroyed) throw new DefiniteError('the connection is closed')
     const [rows] = await this.connection.query({ sql: text, values: [...values] })
     return Array.isArray(rows) ? (rows as unknown as readonly Row[]) : []

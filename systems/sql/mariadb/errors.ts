@@ -1,4 +1,7 @@
-/** Classifies the errors of MariaDB and MySQL. An error is definite if it proves that a single statement or a COMMIT had no effect. */
+/**
+ * Classifies the errors of MariaDB and MySQL. An error is definite if it proves that a single statement or a COMMIT had
+ * no effect.
+ */
 import { DefiniteError } from '../../../harness/index.ts'
 
 /**
@@ -6,8 +9,8 @@ import { DefiniteError } from '../../../harness/index.ts'
  * The following are omitted, because the transaction may have committed:
  * - 1053 (shutdown in progress), 1317 (interrupted), 1927 (connection killed), 1969 (statement time-out);
  * - 1180 (error during COMMIT): with Galera the other nodes may commit;
- * - 3100, 3101 (Group Replication rolled back during COMMIT): a node that leaves the group says so too, although the others
- *   may commit;
+ * - 3100, 3101 (Group Replication rolled back during COMMIT): a node that leaves the group says so too, although the
+ *   others may commit;
  * - 1105 (unknown error), 1158 to 1161 (the network).
  */
 const rolledBack: ReadonlySet<number> = new Set([
@@ -20,8 +23,7 @@ const rolledBack: ReadonlySet<number> = new Set([
   // The Galera node is not ready.
   1047,
   // Group Replication did not begin the transaction, because the node is not online or could not wait for earlier ones.
-  3796,
-  3797,
+  3796, 3797,
   // The server, or the transaction, is read-only.
   1290, 1792, 1836,
   // Invalid or duplicate values.
@@ -32,7 +34,9 @@ const rolledBack: ReadonlySet<number> = new Set([
   1114, 1206, 1040, 1203,
 ])
 
-/** Returns a DefiniteError (`fail`) if the statement certainly changed nothing. Returns other errors unchanged (`info`). */
+/**
+ * Returns a DefiniteError (`fail`) if the statement certainly changed nothing. Returns other errors unchanged (`info`).
+ */
 export const classifyError = (error: unknown): unknown => {
   if (!(error instanceof Error)) return error
   const { errno, sqlState } = error as { readonly errno?: unknown; readonly sqlState?: unknown }

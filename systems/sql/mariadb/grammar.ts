@@ -1,6 +1,7 @@
 /**
- * The tables and statements of `sql=generated` for MariaDB and MySQL. Every table has a primary key, which Galera and Group
- * Replication require. There are no chores, because Group Replication does not support DDL next to writes on other nodes.
+ * The tables and statements of `sql=generated` for MariaDB and MySQL. Every table has a primary key, which Galera and
+ * Group Replication require. There are no chores, because Group Replication does not support DDL next to writes on
+ * other nodes.
  */
 import type { Encoding, Grammar, Layout, Read, SecondaryKey, Write } from '../generated/grammar.ts'
 import {
@@ -111,17 +112,13 @@ const writes: readonly Write[] = [
   {
     name: 'upsert',
     needsUniqueKey: true,
-    run: ({ run, insert, value, set }) =>
-      run(`${insert([value])} ON DUPLICATE KEY UPDATE ${set()}`),
+    run: ({ run, insert, value, set }) => run(`${insert([value])} ON DUPLICATE KEY UPDATE ${set()}`),
   },
   {
     name: 'insert-or-nothing',
     needsUniqueKey: true,
     run: async (change) => {
-      const isInserted = await update(
-        change.run,
-        change.insert([change.value]).replace('INSERT', 'INSERT IGNORE'),
-      )
+      const isInserted = await update(change.run, change.insert([change.value]).replace('INSERT', 'INSERT IGNORE'))
       if (!isInserted) await updateExisting(change)
     },
   },
@@ -129,8 +126,7 @@ const writes: readonly Write[] = [
     name: 'replace',
     needs: 'snapshot-isolation',
     needsUniqueKey: true,
-    run: async ({ run, insert, compute }) =>
-      run(insert((await compute()).values).replace('INSERT', 'REPLACE')),
+    run: async ({ run, insert, compute }) => run(insert((await compute()).values).replace('INSERT', 'REPLACE')),
   },
   {
     name: 'update-join',

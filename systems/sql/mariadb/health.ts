@@ -15,8 +15,7 @@ const follows: Statement = { name: 'follows', text: "SHOW STATUS LIKE 'Slave_run
 
 export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<void> => {
   const [first, ...replicas] = nodes
-  if (!(await isPrimary(first!, { limitMs: READY_LIMIT_MS, signal })))
-    throw new Error(`${first!.name} takes no writes`)
+  if (!(await isPrimary(first!, { limitMs: READY_LIMIT_MS, signal }))) throw new Error(`${first!.name} takes no writes`)
   await Promise.all(
     replicas.map(async (node) => {
       const [, running] = await ask(node, follows, { limitMs: READY_LIMIT_MS, signal })

@@ -1,6 +1,6 @@
 /**
- * MariaDB 10.11 from Debian: one server, or one with replicas that follow its binary log. `nodes.ts` has the settings that
- * differ from the defaults. Tests check its isolation levels, and what clients read from replicas.
+ * MariaDB 10.11 from Debian: one server, or one with replicas that follow its binary log. `nodes.ts` has the settings
+ * that differ from the defaults. Tests check its isolation levels, and what clients read from replicas.
  */
 
 import { type Claim, defineSystem } from '../../../harness/index.ts'
@@ -22,8 +22,7 @@ const clients = createSqlClients(
     if (options.reads !== 'replica') return { writes, reads: writes }
     const replica = replicas.find(({ name }) => name === node.name) ?? replicas[0]
     try {
-      if (replica === undefined)
-        throw new Error('there is no replica to read from: --nodes 2 has one')
+      if (replica === undefined) throw new Error('there is no replica to read from: --nodes 2 has one')
       return { writes, reads: { node: replica.name, connection: await Connection.open(replica) } }
     } catch (error) {
       writes.connection.close()
@@ -90,8 +89,7 @@ export default defineSystem({
     const durable = durability[options.flush]!
     const seen = options.reads === 'replica' ? replicas : durable
     const transactions = transactionClaim(options)
-    if (durable.model !== 'best-effort')
-      return buildSqlClaims({ register: seen, set: seen, transactions })
+    if (durable.model !== 'best-effort') return buildSqlClaims({ register: seen, set: seen, transactions })
     const withoutLoss = options.reads === 'replica' ? replicas.model : 'linearizable'
     return buildSqlClaims({ register: { ...durable, withoutLoss }, set: durable, transactions })
   },

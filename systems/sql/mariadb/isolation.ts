@@ -35,7 +35,5 @@ const snapshots: Claim = {
 
 export const transactionClaim = (options: ServerOptions): Claim => {
   const level = options.isolation
-  return level === 'repeatable-read' && options['snapshot-isolation'] === 'on'
-    ? snapshots
-    : levels[level]!
+  return level === 'repeatable-read' && options['snapshot-isolation'] === 'on' ? snapshots : levels[level]!
 }

@@ -22,15 +22,9 @@ describe('MariaDB with a replica', () => {
 
   it('runs with the requested settings', async () => {
     const connection = await open(0)
-    const text =
-      'SELECT @@version, @@tx_isolation, @@innodb_snapshot_isolation, @@innodb_flush_log_at_trx_commit'
+    const text = 'SELECT @@version, @@tx_isolation, @@innodb_snapshot_isolation, @@innodb_flush_log_at_trx_commit'
     const [row] = await connection.run({ name: '', text })
-    expect(row?.map(String)).toEqual([
-      expect.stringMatching(`^${system.version}.`),
-      'REPEATABLE-READ',
-      '0',
-      '1',
-    ])
+    expect(row?.map(String)).toEqual([expect.stringMatching(`^${system.version}.`), 'REPEATABLE-READ', '0', '1'])
   })
 
   it('allows a lost update at repeatable read', async () => {
@@ -50,9 +44,7 @@ describe('MariaDB with a replica', () => {
   it('fails a write definitely at serializable if another open transaction has read the row', async () => {
     const serializable = 'SET SESSION TRANSACTION ISOLATION LEVEL SERIALIZABLE'
     const first = await open(0, serializable, 'SET SESSION innodb_lock_wait_timeout = 0')
-    const refusal = await runLostUpdate(first, await open(0, serializable)).catch(
-      (error: unknown) => error,
-    )
+    const refusal = await runLostUpdate(first, await open(0, serializable)).catch((error: unknown) => error)
     expect(first.classifyError(refusal)).toBeInstanceOf(DefiniteError)
   })
 

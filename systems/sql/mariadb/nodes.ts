@@ -1,7 +1,7 @@
 /**
- * How a MariaDB server starts. The first start creates the data in a temporary folder, flushes it to the disk and renames it, so
- * that neither a kill nor a power failure leaves incomplete data. All nodes except the first are read-only replicas that follow
- * its binary log by global transaction ids.
+ * How a MariaDB server starts. The first start creates the data in a temporary folder, flushes it to the disk and
+ * renames it, so that neither a kill nor a power failure leaves incomplete data. All nodes except the first are
+ * read-only replicas that follow its binary log by global transaction ids.
  */
 
 import type { Image, Member, NodeSpec, Peer } from '../../../harness/index.ts'
@@ -67,11 +67,10 @@ export const buildServerFlags = ({
   '--log-warnings=1',
   '--max-connections=300',
   `--transaction-isolation=${isolation.toUpperCase()}`,
-  ...(snapshotIsolation === 'stock'
-    ? []
-    : [`--innodb-snapshot-isolation=${snapshotIsolation.toUpperCase()}`]),
+  ...(snapshotIsolation === 'stock' ? [] : [`--innodb-snapshot-isolation=${snapshotIsolation.toUpperCase()}`]),
   `--innodb-flush-log-at-trx-commit=${flush}`,
-  // Time out lock waits after 2 s instead of 50 s, because a waiting transaction does not notice that its client has gone.
+  // Time out lock waits after 2 s instead of 50 s, because a waiting transaction does not notice that its client has
+  // gone.
   '--innodb-lock-wait-timeout=2',
   // Keep the buffer pool and the log small, so that nodes start fast and need little space.
   '--innodb-buffer-pool-size=64M',
@@ -98,8 +97,8 @@ exec mariadbd --user=mysql "$@"
 `
 
 /**
- * The SQL that creates the user, the database and the tables. The user has no password, because the network is isolated.
- * REVOKE makes `--read-only` apply to this user as well.
+ * The SQL that creates the user, the database and the tables. The user has no password, because the network is
+ * isolated. REVOKE makes `--read-only` apply to this user as well.
  */
 export const setupSql = `FLUSH PRIVILEGES;
 CREATE USER ${USER}@'%';
@@ -110,7 +109,9 @@ USE ${DATABASE};
 ${createTableStatements.map((table) => `${table.replaceAll(/\s+/g, ' ')};`).join('\n')}
 `
 
-/** The SQL that points a replica at its primary. The server runs it at every start, and needs one statement per line. */
+/**
+ * The SQL that points a replica at its primary. The server runs it at every start, and needs one statement per line.
+ */
 const buildReplicationSql = ({ address }: Peer): string => `STOP SLAVE;
 CHANGE MASTER TO MASTER_HOST='${address}', MASTER_USER='${USER}', MASTER_CONNECT_RETRY=1, MASTER_USE_GTID=slave_pos;
 START SLAVE;

@@ -1,7 +1,7 @@
 /**
- * Finds the state of the group, and repairs it as an administrator would. MySQL never starts a group by itself, and a group
- * that has lost its majority stays blocked. So the readiness check starts a new group at a node that has all transactions, like
- * `dba.rebootClusterFromCompleteOutage()` of MySQL Shell, and makes the other nodes join.
+ * Finds the state of the group, and repairs it as an administrator would. MySQL never starts a group by itself, and a
+ * group that has lost its majority stays blocked. So the readiness check starts a new group at a node that has all
+ * transactions, like `dba.rebootClusterFromCompleteOutage()` of MySQL Shell, and makes the other nodes join.
  */
 import { setTimeout } from 'node:timers/promises'
 import type { Cluster, ClusterNode } from '../../../harness/index.ts'
@@ -62,7 +62,10 @@ const administer = (
 /** If the flag stayed on, the node's next join would start a second group. An aborted check may have left it on. */
 const NO_BOOTSTRAP = 'SET GLOBAL group_replication_bootstrap_group = OFF'
 
-/** A server outside the group ignores `consistency`. Offline mode disconnects its clients, so that they read nothing stale. */
+/**
+ * A server outside the group ignores `consistency`. Offline mode disconnects its clients, so that they read nothing
+ * stale.
+ */
 const LEAVE = ['SET GLOBAL offline_mode = ON', 'STOP GROUP_REPLICATION', NO_BOOTSTRAP]
 
 /** The server stores these credentials, and uses them whenever it joins. */
@@ -76,19 +79,12 @@ const TRANSACTIONS = `SELECT concat_ws(',', @@gtid_executed, (SELECT received_tr
 const startNewGroup = async (nodes: readonly ClusterNode[], signal: AbortSignal): Promise<void> => {
   const run = (node: ClusterNode, ...statements: readonly string[]) =>
     administer(node, statements, CHANGE_LIMIT_MS, signal)
-  const known = await Promise.all(
-    nodes.map(async (node) => String((await run(node, ...LEAVE, TRANSACTIONS))[0]?.[0])),
-  )
+  const known = await Promise.all(nodes.map(async (node) => String((await run(node, ...LEAVE, TRANSACTIONS))[0]?.[0])))
   for (const [at, node] of nodes.entries()) {
     const [row] = await run(node, `SELECT gtid_subset('${known.join()}', '${known[at]}')`)
     if (Number(row?.[0]) !== 1) continue
     try {
-      await run(
-        node,
-        CREDENTIALS,
-        'SET GLOBAL group_replication_bootstrap_group = ON',
-        'START GROUP_REPLICATION',
-      )
+      await run(node, CREDENTIALS, 'SET GLOBAL group_replication_bootstrap_group = ON', 'START GROUP_REPLICATION')
       // The node recovers for a moment. Without this wait, the next check would start yet another group.
       while (parseStatus(await run(node, MEMBERS)).state === 'RECOVERING')
         await setTimeout(POLL_MS, undefined, { signal })
@@ -100,16 +96,15 @@ const startNewGroup = async (nodes: readonly ClusterNode[], signal: AbortSignal)
   throw new Error(`no node has all transactions: ${known.join(' | ')}`)
 }
 
-/** Checks that all nodes are online in one group, and takes one step towards that if they are not. @throws unless ready */
+/**
+ * Checks that all nodes are online in one group, and takes one step towards that if they are not.
+ * @throws unless ready
+ */
 export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<void> => {
   const ask = (node: ClusterNode, ...statements: readonly string[]) =>
     administer(node, statements, READY_LIMIT_MS, signal)
-  const statuses = await Promise.all(
-    nodes.map(async (node) => parseStatus(await ask(node, MEMBERS))),
-  )
-  const problem = new Error(
-    nodes.map(({ name }, at) => `${name} is ${statuses[at]!.state}`).join(', '),
-  )
+  const statuses = await Promise.all(nodes.map(async (node) => parseStatus(await ask(node, MEMBERS))))
+  const problem = new Error(nodes.map(({ name }, at) => `${name} is ${statuses[at]!.state}`).join(', '))
   // A recovering node cannot finish without an online one.
   if (!statuses.some(({ state, hasMajority }) => hasMajority && state === 'ONLINE')) {
     await startNewGroup(nodes, signal)
@@ -117,29 +112,21 @@ export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<vo
   }
   for (const [at, node] of nodes.entries())
     if (!statuses[at]!.hasMajority)
-      await administer(
-        node,
-        [...LEAVE, CREDENTIALS, 'START GROUP_REPLICATION'],
-        CHANGE_LIMIT_MS,
-        signal,
-      )
+      await administer(node, [...LEAVE, CREDENTIALS, 'START GROUP_REPLICATION'], CHANGE_LIMIT_MS, signal)
   if (!statuses.every(({ state, hasMajority }) => hasMajority && state === 'ONLINE')) throw problem
   const answers = await Promise.all(
     nodes.map((node) => ask(node, 'SET GLOBAL offline_mode = OFF', 'SELECT @@super_read_only')),
   )
   const isWritable = answers.map(([row]) => Number(row?.[0]) === 0)
-  if (
-    !isWritable.includes(true) ||
-    statuses.some(({ isPrimary }, at) => isPrimary && !isWritable[at])
-  )
+  if (!isWritable.includes(true) || statuses.some(({ isPrimary }, at) => isPrimary && !isWritable[at]))
     throw new Error('a primary is still read-only')
 }
 
-/** With several primaries, only the first is reported, because a fault that isolates all nodes together would cut no link. */
-export const primaries = async (
-  { nodes }: Cluster,
-  signal: AbortSignal,
-): Promise<readonly string[]> => {
+/**
+ * With several primaries, only the first is reported, because a fault that isolates all nodes together would cut no
+ * link.
+ */
+export const primaries = async ({ nodes }: Cluster, signal: AbortSignal): Promise<readonly string[]> => {
   let isMulti = false
   const names = await findPrimaries(nodes, async (node) => {
     const members = await administer(node, [MEMBERS], PRIMARY_LIMIT_MS, signal)

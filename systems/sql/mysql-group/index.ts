@@ -1,7 +1,7 @@
 /**
- * MySQL Group Replication from conda-forge, with one primary or several. The nodes agree on the order of commits by Paxos, and a
- * transaction fails at its commit if it conflicts with an earlier one. Tests check the isolation levels, the consistency
- * levels, and whether commits survive a failover.
+ * MySQL Group Replication from conda-forge, with one primary or several. The nodes agree on the order of commits by
+ * Paxos, and a transaction fails at its commit if it conflicts with an earlier one. Tests check the isolation levels,
+ * the consistency levels, and whether commits survive a failover.
  */
 import { type ClientContext, defineSystem } from '../../../harness/index.ts'
 import { servers } from '../../shared/nodes.ts'
@@ -18,7 +18,10 @@ import { type GroupOptions, groupOptions } from './options.ts'
 /** The connect timeout. It is short so that a client soon tries the next server if one is paused. */
 const CONNECT_LIMIT_MS = 1000
 
-/** Like MySQL Router, connects only to a primary that is online. With several primaries, a client uses only its own node. */
+/**
+ * Like MySQL Router, connects only to a primary that is online. With several primaries, a client uses only its own
+ * node.
+ */
 const connect = async ({
   cluster: { nodes },
   node: own,
@@ -47,7 +50,8 @@ export default defineSystem({
   members: servers('y'),
   spec,
   ready,
-  // The readiness timeout is long because nodes join one at a time, and a new group first waits for the old one to time out.
+  // The readiness timeout is long because nodes join one at a time, and a new group first waits for the old one to time
+  // out.
   readyMs: 240_000,
   needsOperator: true,
   primaries,

@@ -12,9 +12,7 @@ test('an isolated primary still calls itself primary, but has no majority', () =
     isPrimary: true,
     hasMajority: false,
   })
-  expect(parseStatus([self('ONLINE'), other('ONLINE'), other('UNREACHABLE')]).hasMajority).toBe(
-    true,
-  )
+  expect(parseStatus([self('ONLINE'), other('ONLINE'), other('UNREACHABLE')]).hasMajority).toBe(true)
 })
 
 test('a node outside the group has no majority, although it is the only member that it lists', () => {
@@ -24,13 +22,7 @@ test('a node outside the group has no majority, although it is the only member t
 
 test.each([
   ['single', 'before', 'serializable', 'linearizable', 'serializable'],
-  [
-    'single',
-    'before-on-primary-failover',
-    'repeatable-read',
-    'linearizable-writes',
-    'repeatable-read',
-  ],
+  ['single', 'before-on-primary-failover', 'repeatable-read', 'linearizable-writes', 'repeatable-read'],
   ['multi', 'after', 'serializable', 'linearizable-writes', 'read-committed'],
   ['multi', 'before-and-after', 'read-committed', 'linearizable', 'read-committed'],
 ])(

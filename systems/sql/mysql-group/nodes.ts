@@ -1,9 +1,9 @@
 /**
- * How a member of the group starts. The first start creates the users and tables outside the binary log, so all nodes begin
- * with the same data and no transactions. A server is read-only until the group makes it a primary.
+ * How a member of the group starts. The first start creates the users and tables outside the binary log, so all nodes
+ * begin with the same data and no transactions. A server is read-only until the group makes it a primary.
  *
- * A server that restarts joins the group if a peer answers on the group's port. Otherwise it waits for `ready` (`health.ts`),
- * because MySQL would try to join for minutes and refuse to start a new group meanwhile.
+ * A server that restarts joins the group if a peer answers on the group's port. Otherwise it waits for `ready`
+ * (`health.ts`), because MySQL would try to join for minutes and refuse to start a new group meanwhile.
  */
 import type { Image, NodeSpec, Peer } from '../../../harness/index.ts'
 import { DATA_FOLDER, getNodeNumber } from '../../shared/nodes.ts'
@@ -26,11 +26,7 @@ const SETTINGS = '/etc/schism/my.cnf'
 const TABLES = '/etc/schism/tables.sql'
 
 export const spec = (node: Peer, peers: readonly Peer[], options: GroupOptions): NodeSpec => ({
-  argv: [
-    'bash',
-    START,
-    ...peers.filter(({ name }) => name !== node.name).map(({ address }) => address),
-  ],
+  argv: ['bash', START, ...peers.filter(({ name }) => name !== node.name).map(({ address }) => address)],
   files: { [START]: start, [TABLES]: setupSql, [SETTINGS]: buildSettings(node, peers, options) },
   dataFolder: DATA_FOLDER,
 })

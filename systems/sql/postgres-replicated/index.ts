@@ -1,6 +1,6 @@
 /**
- * PostgreSQL with streaming replication; by default 15, with Patroni 3.0. Patroni promotes a standby when the primary fails.
- * Tests check whether commits survive a fail-over, and what clients read from standbys.
+ * PostgreSQL with streaming replication; by default 15, with Patroni 3.0. Patroni promotes a standby when the primary
+ * fails. Tests check whether commits survive a fail-over, and what clients read from standbys.
  */
 
 import { type Claim, type Cluster, defineSystem } from '../../../harness/index.ts'
@@ -27,17 +27,15 @@ const statusQuery: Statement = {
     FROM pg_stat_replication`,
 }
 
-/** Checks that one server accepts writes, that all others stream its log, and that synchronous commits have a standby. */
+/**
+ * Checks that one server accepts writes, that all others stream its log, and that synchronous commits have a standby.
+ */
 const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<void> => {
-  const statuses = await Promise.all(
-    nodes.map((node) => ask(node, statusQuery, { limitMs: READY_LIMIT_MS, signal })),
-  )
+  const statuses = await Promise.all(nodes.map((node) => ask(node, statusQuery, { limitMs: READY_LIMIT_MS, signal })))
   const leading = statuses.filter(([isStandby]) => isStandby === false)
-  if (leading.length !== 1)
-    throw new Error(`${leading.length} servers take writes: there should be one`)
+  if (leading.length !== 1) throw new Error(`${leading.length} servers take writes: there should be one`)
   const [, replication, standbys, awaited] = leading[0]!
-  if (standbys !== nodes.length - 1)
-    throw new Error(`${standbys} of ${nodes.length - 1} standbys stream`)
+  if (standbys !== nodes.length - 1) throw new Error(`${standbys} of ${nodes.length - 1} standbys stream`)
   if (replication === 'synchronous' && awaited === 0) throw new Error('commits wait for no standby')
 }
 
@@ -48,7 +46,10 @@ const asynchronous: Claim = {
     '(Patroni 3.0, Replication modes)',
 }
 
-/** The claim for synchronous replication. It allows stale reads, because a deposed primary serves reads until it notices. */
+/**
+ * The claim for synchronous replication. It allows stale reads, because a deposed primary serves reads until it
+ * notices.
+ */
 const synchronous: Claim = {
   model: 'linearizable-writes',
   says:
@@ -56,7 +57,10 @@ const synchronous: Claim = {
     'have returned a successful commit status to client" (Patroni 3.0, Replication modes)',
 }
 
-/** The claim for transactions that read from standbys. A standby may make commits visible in another order than the primary. */
+/**
+ * The claim for transactions that read from standbys. A standby may make commits visible in another order than the
+ * primary.
+ */
 const standbyReads: Claim = {
   model: 'read-committed',
   says: '"data on the standby is eventually consistent with the primary" (PostgreSQL 15, Hot Standby)',

@@ -1,6 +1,6 @@
 /**
- * How a node starts. Each node runs PostgreSQL under Patroni, and an etcd member that Patroni uses to elect the primary. At
- * the first start, Patroni creates the data on the first node and copies it to the others.
+ * How a node starts. Each node runs PostgreSQL under Patroni, and an etcd member that Patroni uses to elect the
+ * primary. At the first start, Patroni creates the data on the first node and copies it to the others.
  */
 
 import type { Image, NodeSpec, Peer } from '../../../harness/index.ts'
@@ -15,7 +15,10 @@ const PATRONI = '/etc/schism/patroni.json'
 const TABLES = '/etc/schism/tables.sql'
 const REST = 8008
 
-/** The default version, named after Patroni's version. Other version names also include PostgreSQL's, as in `4.0.7+pg17`. */
+/**
+ * The default version, named after Patroni's version. Other version names also include PostgreSQL's, as in
+ * `4.0.7+pg17`.
+ */
 export const version = '3.0.2'
 
 const packages = ['patroni', 'python3-etcd', 'etcd-server']
@@ -50,8 +53,8 @@ export const spec = (node: Peer, peers: readonly Peer[], options: PatroniOptions
 })
 
 /**
- * The start script. It removes the stale `postmaster.pid` that a kill leaves behind, and starts etcd. It then execs Patroni,
- * which becomes process 1 and forwards signals.
+ * The start script. It removes the stale `postmaster.pid` that a kill leaves behind, and starts etcd. It then execs
+ * Patroni, which becomes process 1 and forwards signals.
  */
 const start = `set -e
 as_postgres='setpriv --reuid=postgres --regid=postgres --init-groups'

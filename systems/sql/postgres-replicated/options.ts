@@ -14,22 +14,19 @@ export const patroniOptions = {
   },
   waits: {
     type: 'choice',
-    summary:
-      'with synchronous replication: all commits wait, or not those of the clients of every other node',
+    summary: 'with synchronous replication: all commits wait, or not those of the clients of every other node',
     choices: ['all', 'some'],
     default: 'all',
   },
   reads: {
     type: 'choice',
-    summary:
-      "server for read-only transactions: the primary, a standby (may be stale), or the client's own node",
+    summary: "server for read-only transactions: the primary, a standby (may be stale), or the client's own node",
     choices: ['primary', 'standby', 'own'],
     default: 'primary',
   },
   'cancel-after-ms': {
     type: 'integer',
-    summary:
-      'query timeout of the clients; also cancels a commit that waits for a standby; 0: none',
+    summary: 'query timeout of the clients; also cancels a commit that waits for a standby; 0: none',
     unit: 'ms',
     min: 0,
     max: 3_600_000,
@@ -37,15 +34,13 @@ export const patroniOptions = {
   },
   warnings: {
     type: 'choice',
-    summary:
-      'a commit with the warning "might not have been replicated" is info (heeded) or ok (ignored)',
+    summary: 'a commit with the warning "might not have been replicated" is info (heeded) or ok (ignored)',
     choices: ['heeded', 'ignored'],
     default: 'heeded',
   },
   'lease-s': {
     type: 'integer',
-    summary:
-      "lease of the primary (Patroni's ttl; its default is 30, and from 3.2 on it is at least 20)",
+    summary: "lease of the primary (Patroni's ttl; its default is 30, and from 3.2 on it is at least 20)",
     unit: 's',
     min: 3,
     max: 3600,

@@ -1,16 +1,13 @@
 /** Tests synchronous replication in PostgreSQL: commits that are cancelled while they wait for a standby. */
 import { describe, expect, it } from 'vitest'
-import {
-  type Client,
-  DefiniteError,
-  type OptionValues,
-  type SetCall,
-} from '../../../harness/index.ts'
+import { type Client, DefiniteError, type OptionValues, type SetCall } from '../../../harness/index.ts'
 import { sharedCluster } from '../../../harness/testing/cluster.ts'
 import system from './index.ts'
 
 const never = new AbortController().signal
-/** When clients cancel a commit. It must already be waiting for a standby by then, or the cancellation would abort it. */
+/**
+ * When clients cancel a commit. It must already be waiting for a standby by then, or the cancellation would abort it.
+ */
 const CANCEL_MS = 1000
 
 describe('a primary of PostgreSQL that is cut off from its standbys', () => {
@@ -24,9 +21,7 @@ describe('a primary of PostgreSQL that is cut off from its standbys', () => {
   const open = async (name: string, options: OptionValues = {}): Promise<Client<SetCall>> => {
     const { cluster } = shared
     const node = cluster.nodes.find((node) => node.name === name)!
-    return shared.closeLater(
-      await system.clients.set!({ cluster, node, options: { ...shared.options, ...options } }),
-    )
+    return shared.closeLater(await system.clients.set!({ cluster, node, options: { ...shared.options, ...options } }))
   }
 
   it('commits locally with a warning when the wait is cancelled, and shows the write to other clients', async () => {
@@ -48,15 +43,11 @@ describe('a primary of PostgreSQL that is cut off from its standbys', () => {
     const cut = Object.fromEntries(rest.map((name) => [name, [primary!]]))
     await cluster.network!.setGrudge({ ...cut, [primary!]: rest })
 
-    const doubt = await heeding
-      .invoke({ f: 'add', value: 2 }, never)
-      .catch((error: unknown) => error)
+    const doubt = await heeding.invoke({ f: 'add', value: 2 }, never).catch((error: unknown) => error)
     expect(String(doubt)).toContain('might not have been replicated')
     expect(doubt).not.toBeInstanceOf(DefiniteError)
     expect(await ignoring.invoke({ f: 'add', value: 3 }, never)).toBe(3)
-    expect(await ignoring.invoke({ f: 'read', value: null }, never)).toEqual(
-      expect.arrayContaining([1, 2, 3]),
-    )
+    expect(await ignoring.invoke({ f: 'read', value: null }, never)).toEqual(expect.arrayContaining([1, 2, 3]))
   })
 
   it('commits without a warning only for clients that do not wait for a standby', async () => {

@@ -11,7 +11,5 @@ test('a response that makes the parser throw breaks only the connection', async 
   const port = await loopback.listen(
     createServer((socket) => socket.once('data', () => socket.write(unknownAuthentication))),
   )
-  await expect(Connection.open(createLoopbackContext(port).node)).rejects.toThrow(
-    "cannot read the server's answer",
-  )
+  await expect(Connection.open(createLoopbackContext(port).node)).rejects.toThrow("cannot read the server's answer")
 })

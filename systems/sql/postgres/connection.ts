@@ -1,16 +1,11 @@
 /**
- * A connection to PostgreSQL without retries and reconnections. Closing does not wait for the server, which may be paused or
- * gone.
+ * A connection to PostgreSQL without retries and reconnections. Closing does not wait for the server, which may be
+ * paused or gone.
  */
 import { connect, Socket } from 'node:net'
 import { Client, type QueryArrayConfig, type QueryArrayResult } from 'pg'
 import { type ClusterNode, DefiniteError } from '../../../harness/index.ts'
-import {
-  CONNECT_LIMIT_MS,
-  type Row,
-  type Connection as SqlConnection,
-  type Statement,
-} from '../connection.ts'
+import { CONNECT_LIMIT_MS, type Row, type Connection as SqlConnection, type Statement } from '../connection.ts'
 import { classifyError } from './errors.ts'
 import { SERVER_PORT } from './nodes.ts'
 
@@ -19,8 +14,8 @@ type Endpoint = ReturnType<ClusterNode['endpoint']>
 const CANCEL_REQUEST = 80_877_102
 
 /**
- * Asks the server to cancel a connection's running statement, as drivers do on a query timeout. The request goes over a new
- * connection and gets no response (PostgreSQL 15 manual, 55.2.8).
+ * Asks the server to cancel a connection's running statement, as drivers do on a query timeout. The request goes over a
+ * new connection and gets no response (PostgreSQL 15 manual, 55.2.8).
  */
 const cancel = (client: Client, endpoint: Endpoint): void => {
   // The cast is needed because the driver's types omit these fields.
@@ -34,7 +29,9 @@ const cancel = (client: Client, endpoint: Endpoint): void => {
     .end(request)
 }
 
-/** The driver throws from its `data` handler on a malformed response. Catch that, so that it breaks only the connection. */
+/**
+ * The driver throws from its `data` handler on a malformed response. Catch that, so that it breaks only the connection.
+ */
 class GuardedSocket extends Socket {
   override emit(event: string | symbol, ...values: unknown[]): boolean {
     if (event !== 'data') return super.emit(event as string, ...values)
@@ -113,10 +110,7 @@ export class Connection implements SqlConnection {
     }
   }
 
-  async run(
-    { name, text }: Statement,
-    values: readonly (string | number)[] = [],
-  ): Promise<readonly Row[]> {
+  async run({ name, text }: Statement, values: readonly (string | number)[] = []): Promise<readonly Row[]> {
     return (await this.query({ name, text: numberPlaceholders(text), values: [...values] })).rows
   }
 
@@ -142,22 +136,16 @@ export class Connection implements SqlConnection {
   private async query(query: Omit<QueryArrayConfig, 'rowMode'>): Promise<QueryArrayResult> {
     this.warning = undefined
     const { cancelAfterMs = 0 } = this.options
-    const timer =
-      cancelAfterMs > 0
-        ? setTimeout(() => cancel(this.client, this.endpoint), cancelAfterMs)
-        : undefined
-    const result = await this.client
-      .query({ ...query, rowMode: 'array' })
-      .finally(() => clearTimeout(timer))
-    if (this.warning !== undefined && this.options.warnings !== 'ignored')
-      throw new Error(this.warning)
+    const timer = cancelAfterMs > 0 ? setTimeout(() => cancel(this.client, this.endpoint), cancelAfterMs) : undefined
+    const result = await this.client.query({ ...query, rowMode: 'array' }).finally(() => clearTimeout(timer))
+    if (this.warning !== undefined && this.options.warnings !== 'ignored') throw new Error(this.warning)
     return result
   }
 }
 
 /**
- * PostgreSQL sends this warning when a commit stops waiting for a standby (syncrep.c). The transaction is then visible, but
- * a failover may lose it.
+ * PostgreSQL sends this warning when a commit stops waiting for a standby (syncrep.c). The transaction is then visible,
+ * but a failover may lose it.
  */
 const UNREPLICATED = 'might not have been replicated'
 

@@ -36,5 +36,4 @@ export const writesOption = {
   default: 'update',
 } as const satisfies Option
 
-export const chooseDialect = (options: OptionValues): Dialect =>
-  options.writes === 'merge' ? merging : dialect
+export const chooseDialect = (options: OptionValues): Dialect => (options.writes === 'merge' ? merging : dialect)

@@ -1,7 +1,7 @@
 /**
- * Classifies PostgreSQL's errors (PostgreSQL 15 manual, appendix A). Only errors of severity ERROR can be definite, because
- * they roll the transaction back. FATAL closes the connection and PANIC stops the server, possibly in the middle of a
- * commit.
+ * Classifies PostgreSQL's errors (PostgreSQL 15 manual, appendix A). Only errors of severity ERROR can be definite,
+ * because they roll the transaction back. FATAL closes the connection and PANIC stops the server, possibly in the
+ * middle of a commit.
  */
 import { DatabaseError } from 'pg'
 import { DefiniteError } from '../../../harness/index.ts'
@@ -51,13 +51,13 @@ const neverSent: ReadonlySet<string> = new Set([
   'Client was closed and is not queryable',
 ])
 
-/** Returns a DefiniteError (`fail`) if the statement certainly changed nothing. Returns other errors unchanged (`info`). */
+/**
+ * Returns a DefiniteError (`fail`) if the statement certainly changed nothing. Returns other errors unchanged (`info`).
+ */
 export const classifyError = (error: unknown): unknown => {
   if (error instanceof DatabaseError)
     return isRolledBack(error) ? new DefiniteError(`${error.code}: ${error.message}`) : error
-  return error instanceof Error && neverSent.has(error.message)
-    ? new DefiniteError(error.message)
-    : error
+  return error instanceof Error && neverSent.has(error.message) ? new DefiniteError(error.message) : error
 }
 
 const isRolledBack = ({ severity, code = '' }: DatabaseError): boolean =>

@@ -26,20 +26,14 @@ const createPlain = (table: string, columns: string, random: Random): string =>
 
 const createPartitioned = (table: string, columns: string, column: string): readonly string[] => [
   `CREATE TABLE ${table} (${columns}) PARTITION BY HASH (${column})`,
-  ...[0, 1].map(
-    (n) =>
-      `CREATE TABLE ${table}_p${n} PARTITION OF ${table} FOR VALUES WITH (MODULUS 2, REMAINDER ${n})`,
-  ),
+  ...[0, 1].map((n) => `CREATE TABLE ${table}_p${n} PARTITION OF ${table} FOR VALUES WITH (MODULUS 2, REMAINDER ${n})`),
 ]
 
 /** A layout with a primary key, and further statements. */
 const keyed = (name: string, more: (table: string) => readonly string[]): Layout => ({
   name,
   isUnique: true,
-  create: (table, columns, random) => [
-    createPlain(table, `${columns}, PRIMARY KEY (id)`, random),
-    ...more(table),
-  ],
+  create: (table, columns, random) => [createPlain(table, `${columns}, PRIMARY KEY (id)`, random), ...more(table)],
 })
 
 const layouts: readonly Layout[] = [
@@ -60,11 +54,7 @@ const layouts: readonly Layout[] = [
     name: 'exclusion-constraint',
     isUnique: false,
     create: (table, columns, random) => [
-      createPlain(
-        table,
-        `${columns}, EXCLUDE USING ${random.pick(['btree', 'hash'])} (id WITH =)`,
-        random,
-      ),
+      createPlain(table, `${columns}, EXCLUDE USING ${random.pick(['btree', 'hash'])} (id WITH =)`, random),
     ],
   },
   {
@@ -80,10 +70,7 @@ const layouts: readonly Layout[] = [
     name: 'no-unique-key',
     isUnique: false,
     needs: 'serializable',
-    create: (table, columns, random) => [
-      createPlain(table, columns, random),
-      `CREATE INDEX ON ${table} (id)`,
-    ],
+    create: (table, columns, random) => [createPlain(table, columns, random), `CREATE INDEX ON ${table} (id)`],
   },
   {
     name: 'moving-rows',
@@ -180,8 +167,7 @@ const lookups: readonly Lookup[] = [
   },
   {
     name: 'by-tid-range',
-    where: (row, key) =>
-      `${row}.ctid >= '(0,0)' AND ${row}.ctid < '(1000000,0)' AND ${row}.id + 0 = ${key}`,
+    where: (row, key) => `${row}.ctid >= '(0,0)' AND ${row}.ctid < '(1000000,0)' AND ${row}.id + 0 = ${key}`,
   },
 ]
 
@@ -208,8 +194,7 @@ const reads: readonly Read[] = [
     name: 'update-returning',
     needs: 'snapshot-isolation',
     locks: true,
-    run: ({ run, table, text, where }) =>
-      run(`UPDATE ${table} SET v = v WHERE ${where()} RETURNING ${text()}`),
+    run: ({ run, table, text, where }) => run(`UPDATE ${table} SET v = v WHERE ${where()} RETURNING ${text()}`),
   },
 ]
 
@@ -226,8 +211,7 @@ const writes: readonly Write[] = [
   {
     name: 'upsert',
     needsUniqueKey: true,
-    run: ({ run, insert, value, set }) =>
-      run(`${insert([value])} ON CONFLICT (id) DO UPDATE SET ${set()}`),
+    run: ({ run, insert, value, set }) => run(`${insert([value])} ON CONFLICT (id) DO UPDATE SET ${set()}`),
   },
   {
     name: 'insert-or-nothing',
@@ -247,12 +231,7 @@ const writes: readonly Write[] = [
     // A concurrent update may change which of the two equal actions applies.
     run: (change) => {
       const action = `THEN UPDATE SET ${change.set()}`
-      return change.run(
-        merge(
-          change,
-          `WHEN MATCHED AND ${change.table}.rev % 2 = 0 ${action} WHEN MATCHED ${action}`,
-        ),
-      )
+      return change.run(merge(change, `WHEN MATCHED AND ${change.table}.rev % 2 = 0 ${action} WHEN MATCHED ${action}`))
     },
   },
   {
@@ -281,9 +260,7 @@ const writes: readonly Write[] = [
     run: async ({ run, table, key, set, insert, value }) => {
       await run(`DECLARE c CURSOR FOR SELECT rev FROM ${table} WHERE id + 0 = ${key} FOR UPDATE`)
       const found = await run('FETCH c')
-      await run(
-        found.length === 0 ? insert([value]) : `UPDATE ${table} SET ${set()} WHERE CURRENT OF c`,
-      )
+      await run(found.length === 0 ? insert([value]) : `UPDATE ${table} SET ${set()} WHERE CURRENT OF c`)
       await run('CLOSE c')
     },
   },

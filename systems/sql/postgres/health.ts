@@ -11,8 +11,6 @@ const { ask, isPrimary, primaries, wallTime } = createHealthChecks(dialect, (nod
 export { ask, primaries, wallTime }
 
 export const ready = async ({ nodes }: Cluster, signal: AbortSignal): Promise<void> => {
-  const writable = await Promise.all(
-    nodes.map((node) => isPrimary(node, { limitMs: READY_LIMIT_MS, signal })),
-  )
+  const writable = await Promise.all(nodes.map((node) => isPrimary(node, { limitMs: READY_LIMIT_MS, signal })))
   if (!writable.includes(true)) throw new Error('every server is a standby')
 }

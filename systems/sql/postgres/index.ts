@@ -1,6 +1,6 @@
 /**
- * A single PostgreSQL server, by default 15 from Debian; `nodes.ts` has the settings that differ from the defaults. Tests
- * check its isolation levels, and whether commits survive process, machine and disk faults.
+ * A single PostgreSQL server, by default 15 from Debian; `nodes.ts` has the settings that differ from the defaults.
+ * Tests check its isolation levels, and whether commits survive process, machine and disk faults.
  */
 import { type Claim, defineSystem } from '../../../harness/index.ts'
 import { servers } from '../../shared/nodes.ts'
@@ -18,8 +18,7 @@ export const clients = createSqlClients(chooseDialect, ({ node, options }) =>
 )
 
 /** The source of the linearizability claim. For single statements on one server, this quote implies linearizability. */
-const freshness =
-  'a query "sees only data committed before the query began" (13.2.1, read committed; one server)'
+const freshness = 'a query "sees only data committed before the query began" (13.2.1, read committed; one server)'
 
 const durability = {
   on:

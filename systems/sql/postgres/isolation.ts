@@ -28,8 +28,7 @@ const levels: Readonly<Record<string, Claim>> = {
 }
 
 /** Returns the chosen isolation level in SQL syntax, such as `repeatable read`. */
-export const getSqlIsolationLevel = ({
-  isolation: level = isolation.default,
-}: OptionValues): string => String(level).replace('-', ' ')
+export const getSqlIsolationLevel = ({ isolation: level = isolation.default }: OptionValues): string =>
+  String(level).replace('-', ' ')
 
 export const transactionClaim = (level: string): Claim => levels[level]!

@@ -43,9 +43,7 @@ describe("PostgreSQL's client", () => {
       socket.write(Buffer.concat([message('E', `${refusal.join('\0')}\0`), idle])),
     )
     const client = await clients.register(context)
-    expect(await failureOf(client, write)).toEqual(
-      new DefiniteError('53100: No space left on device'),
-    )
+    expect(await failureOf(client, write)).toEqual(new DefiniteError('53100: No space left on device'))
     await client.close()
   })
 
@@ -71,9 +69,7 @@ describe("PostgreSQL's client", () => {
   })
 
   it('reports a definite failure when the server answers COMMIT with ROLLBACK', async () => {
-    const { context } = await serve((socket) =>
-      socket.write(Buffer.concat([message('C', 'ROLLBACK\0'), idle])),
-    )
+    const { context } = await serve((socket) => socket.write(Buffer.concat([message('C', 'ROLLBACK\0'), idle])))
     const connection = await Connection.open(context.node)
     await expect(connection.commit()).rejects.toBeInstanceOf(DefiniteError)
     connection.close()
@@ -88,8 +84,7 @@ describe("PostgreSQL's client", () => {
 })
 
 /** The detail of PostgreSQL's warning, syncrep.c. */
-const UNREPLICATED =
-  'The transaction has already committed locally, but might not have been replicated to the standby.'
+const UNREPLICATED = 'The transaction has already committed locally, but might not have been replicated to the standby.'
 
 const loopback = new Loopback()
 afterEach(() => loopback.stop())

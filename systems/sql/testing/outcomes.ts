@@ -7,17 +7,13 @@ interface Table {
   readonly classifyError: (error: unknown) => unknown
   readonly definite: readonly Error[]
   readonly indefinite: readonly Error[]
-  /** The code of a definite error. The test throws the bare code instead of an Error, and expects an indefinite outcome. */
+  /**
+   * The code of a definite error. The test throws the bare code instead of an Error, and expects an indefinite outcome.
+   */
   readonly code: string | number
 }
 
-export const testErrorClassification = ({
-  database,
-  classifyError,
-  definite,
-  indefinite,
-  code,
-}: Table): void => {
+export const testErrorClassification = ({ database, classifyError, definite, indefinite, code }: Table): void => {
   describe(`an error of ${database} is definite`, () => {
     it.each(definite)('when the statement was rolled back or never sent: $message', (error) => {
       const result = classifyError(error)

@@ -1,26 +1,19 @@
-/** Test helpers: two-transaction schedules that produce classic anomalies, unless the database aborts one transaction. */
+/**
+ * Test helpers: two-transaction schedules that produce classic anomalies, unless the database aborts one transaction.
+ */
 import type { Connection } from '../connection.ts'
 
 const read = { name: 'balance', text: 'SELECT balance FROM accounts WHERE id = ?' }
 const write = { name: 'set-balance', text: 'UPDATE accounts SET balance = ? WHERE id = ?' }
 
 /** Replaces all accounts with the given ones, each with a balance of 1. */
-export const openAccounts = async (
-  connection: Connection,
-  ...accounts: readonly string[]
-): Promise<void> => {
+export const openAccounts = async (connection: Connection, ...accounts: readonly string[]): Promise<void> => {
   await connection.run({ name: 'remove', text: 'DELETE FROM accounts' })
   for (const account of accounts)
-    await connection.run(
-      { name: 'open', text: 'INSERT INTO accounts (id, balance) VALUES (?, 1)' },
-      [account],
-    )
+    await connection.run({ name: 'open', text: 'INSERT INTO accounts (id, balance) VALUES (?, 1)' }, [account])
 }
 
-export const readBalance = async (
-  connection: Connection,
-  account: string,
-): Promise<number | undefined> => {
+export const readBalance = async (connection: Connection, account: string): Promise<number | undefined> => {
   const [row] = await connection.run(read, [account])
   return row === undefined ? undefined : Number(row[0])
 }

@@ -1,6 +1,6 @@
 /**
- * Accounts as rows. Like many applications, a transfer reads both balances, computes the new ones and writes them. It relies
- * on the isolation level to prevent concurrent changes.
+ * Accounts as rows. Like many applications, a transfer reads both balances, computes the new ones and writes them. It
+ * relies on the isolation level to prevent concurrent changes.
  */
 import { type BankCall, DefiniteError } from '../../../harness/index.ts'
 import { parseInteger } from '../../shared/clients.ts'

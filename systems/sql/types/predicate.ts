@@ -1,6 +1,6 @@
 /**
- * The predicate workload in SQL. A transaction searches two tables for rows with a given key, and inserts a row if it finds
- * none.
+ * The predicate workload in SQL. A transaction searches two tables for rows with a given key, and inserts a row if it
+ * finds none.
  */
 import { DefiniteError, type PredicateCall } from '../../../harness/index.ts'
 import { parseInteger } from '../../shared/clients.ts'
@@ -36,10 +36,7 @@ export const predicateInSql =
     const owner = Number(call.key)
     switch (call.f) {
       case 'scan':
-        return runTransaction(reads, async () => [
-          await rowsOf(owned, reads, owner),
-          await rowsOf(owned, reads, owner),
-        ])
+        return runTransaction(reads, async () => [await rowsOf(owned, reads, owner), await rowsOf(owned, reads, owner)])
       case 'insert':
         return runTransaction(writes, async () => {
           const { table, row, insertsFirst, otherTableOnly } = call.value

@@ -1,6 +1,6 @@
 /**
- * Registers and elements of a set as rows. Reads and writes are single statements. A compare-and-set locks the row, so that
- * it is atomic at every isolation level.
+ * Registers and elements of a set as rows. Reads and writes are single statements. A compare-and-set locks the row, so
+ * that it is atomic at every isolation level.
  */
 import type { RegisterCall, SetCall } from '../../../harness/index.ts'
 import { adaptRegisters, adaptSet, parseInteger, parseIntegerOrNull } from '../../shared/clients.ts'

@@ -1,8 +1,8 @@
 /**
- * Transactions that read and write several registers, or read and append to several lists. There are two ways to store lists.
- * As `text`, a list is one row, and an append changes this row without reading it. As `rows`, each element is a row with a
- * position, and an append searches for a free position. These transactions have predicate conflicts, on rows that do not
- * exist yet.
+ * Transactions that read and write several registers, or read and append to several lists. There are two ways to store
+ * lists. As `text`, a list is one row, and an append changes this row without reading it. As `rows`, each element is a
+ * row with a position, and an append searches for a free position. These transactions have predicate conflicts, on rows
+ * that do not exist yet.
  */
 import type { ListAppendCall, RwRegisterCall } from '../../../harness/index.ts'
 import { parseInteger, parseIntegerOrNull } from '../../shared/clients.ts'
@@ -37,8 +37,7 @@ export const rwRegister = ({ upsert }: Dialect): SqlDataType<RwRegisterCall> => 
   const select: Statement = { name: 'r', text: 'SELECT value FROM txn_registers WHERE id = ?' }
   const set: Statement = { name: 'w', text: upsert('txn_registers', 'value') }
   return transactionOf({
-    read: async (connection, register) =>
-      parseIntegerOrNull((await connection.run(select, [register]))[0]?.[0]),
+    read: async (connection, register) => parseIntegerOrNull((await connection.run(select, [register]))[0]?.[0]),
     write: (connection, register, value) => connection.run(set, [register, value]),
   })
 }

@@ -89,7 +89,8 @@ export const lockSystem = async (declared: AdaptedSystem): Promise<System> =>
   (await import('./system.ts')).defineAdaptedSystem('lock', declared)
 
 /**
- * Makes a system of a workflow engine, for the workload `workflows`. Its adapter is a `WorkflowAdapter` (docs/guides/workers.md).
+ * Makes a system of a workflow engine, for the workload `workflows`. Its adapter is a `WorkflowAdapter`
+ * (docs/guides/workers.md).
  * @throws UsageError without a package, or for an unknown database
  * @example
  * ```ts

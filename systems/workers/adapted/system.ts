@@ -1,4 +1,7 @@
-/** Makes a system of a lock library or a workflow engine. schism has the worker program, so the library needs only an adapter. */
+/**
+ * Makes a system of a lock library or a workflow engine. schism has the worker program, so the library needs only an
+ * adapter.
+ */
 import { extname, join } from 'node:path'
 import type { Options, System } from '../../../harness/index.ts'
 import type { JobQueueSystem } from '../shared/job-queue.ts'

@@ -1,7 +1,7 @@
 /**
- * BullMQ in a worker, with one queue for each mode. A job gets exactly the attempts that it needs, and may stall without limit.
- * It must then never fail, because BullMQ fails a job only if its processor throws or it stalls too often (docs.bullmq.io,
- * Retrying failing jobs).
+ * BullMQ in a worker, with one queue for each mode. A job gets exactly the attempts that it needs, and may stall
+ * without limit. It must then never fail, because BullMQ fails a job only if its processor throws or it stalls too
+ * often (docs.bullmq.io, Retrying failing jobs).
  */
 import type { JobState } from '../../../harness/index.ts'
 import type { JobData, JobQueueAdapter } from '../shared/job-worker.ts'
@@ -49,9 +49,7 @@ const adapter: JobQueueAdapter = async ({ load, postgres, redis, modes, leaseMs,
   const bullmq = await load<BullMq>('bullmq')
   const usesPostgres = process.env.BULLMQ_BACKEND === 'postgres'
   if (usesPostgres) bullmq.setDefaultBackendFactory(bullmq.createPostgresBackend)
-  const connection = usesPostgres
-    ? { connectionString: postgres(), migrate: true, max: 4 }
-    : redis()[0]
+  const connection = usesPostgres ? { connectionString: postgres(), migrate: true, max: 4 } : redis()[0]
   const opened: Connected[] = []
   const open = async <T extends Connected>(one: T): Promise<T> => {
     one.on('error', (error) => console.log(`bullmq: ${error.message}`))
@@ -94,10 +92,7 @@ const adapter: JobQueueAdapter = async ({ load, postgres, redis, modes, leaseMs,
       if (!job) return false
       return job.promote().then(
         () => true,
-        (error: Error) =>
-          /not in the delayed state|Missing key/.test(error.message)
-            ? false
-            : Promise.reject(error),
+        (error: Error) => (/not in the delayed state|Missing key/.test(error.message) ? false : Promise.reject(error)),
       )
     },
     stop: () => Promise.all(opened.map((one) => one.close())),

@@ -1,4 +1,7 @@
-/** A worker of DBOS. Each node has its own executor ID, so a restarted process recovers the workflows of its predecessor. */
+/**
+ * A worker of DBOS. Each node has its own executor ID, so a restarted process recovers the workflows of its
+ * predecessor.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { StepResults, WorkflowCall, WorkflowOutcome } from '../../../harness/index.ts'
 import type { WorkerProgram } from '../shared/program.ts'
@@ -18,9 +21,7 @@ interface Dbos {
   ): (input: WorkflowInput) => Promise<{ getResult(): Promise<StepResults> }>
   runStep(run: () => Promise<number>, config: object): Promise<number>
   sleep(ms: number): Promise<void>
-  getWorkflowStatus(
-    id: string,
-  ): Promise<{ status: string; output?: StepResults; error?: Error } | null>
+  getWorkflowStatus(id: string): Promise<{ status: string; output?: StepResults; error?: Error } | null>
 }
 
 const QUEUE = 'children'
@@ -34,14 +35,10 @@ const program: WorkerProgram<WorkflowCall> = async (context) => {
     (input) =>
       runStages(input, {
         asksBeforeEachStep: true,
-        runSteps: (steps) =>
-          Promise.all(steps.map(({ name, run }) => DBOS.runStep(run, { name, ...RETRIES }))),
+        runSteps: (steps) => Promise.all(steps.map(({ name, run }) => DBOS.runStep(run, { name, ...RETRIES }))),
         sleep: (_, ms) => DBOS.sleep(ms),
         runChild: async (_, child, isQueued) => {
-          const handle = await DBOS.startWorkflow(
-            workflow,
-            isQueued ? { queueName: QUEUE } : {},
-          )(child)
+          const handle = await DBOS.startWorkflow(workflow, isQueued ? { queueName: QUEUE } : {})(child)
           return handle.getResult()
         },
       }),

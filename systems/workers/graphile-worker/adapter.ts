@@ -1,23 +1,16 @@
 /**
- * Graphile Worker in a worker. Its locks expire after four hours, and no option changes that. The adapter therefore backdates
- * the locks that are older than the lease, and the library's own sweep then releases them.
+ * Graphile Worker in a worker. Its locks expire after four hours, and no option changes that. The adapter therefore
+ * backdates the locks that are older than the lease, and the library's own sweep then releases them.
  */
 import type { JobData, JobQueueAdapter } from '../shared/job-worker.ts'
 
 interface Pool {
   on(event: 'error', listen: (error: Error) => void): unknown
-  query(
-    text: string,
-    values: readonly unknown[],
-  ): Promise<{ readonly rows: readonly Record<string, unknown>[] }>
+  query(text: string, values: readonly unknown[]): Promise<{ readonly rows: readonly Record<string, unknown>[] }>
 }
 
 interface Runner {
-  addJob(
-    task: string,
-    data: JobData,
-    options: object,
-  ): Promise<{ readonly id: string | null } | undefined>
+  addJob(task: string, data: JobData, options: object): Promise<{ readonly id: string | null } | undefined>
   stop(): Promise<void>
 }
 
@@ -28,7 +21,10 @@ const backdate = (table: string): string => `
     SELECT id FROM graphile_worker.${table}
     WHERE locked_at BETWEEN now() - interval '4 hours' AND now() - $1 * interval '1 millisecond' FOR UPDATE SKIP LOCKED)`
 
-/** The library cannot delete a running job that is removed or replaced. It takes away the job's key and its attempts instead. */
+/**
+ * The library cannot delete a running job that is removed or replaced. It takes away the job's key and its attempts
+ * instead.
+ */
 const FIND = `SELECT attempts >= max_attempts AND locked_at IS NULL AS exhausted, key
   FROM graphile_worker._private_jobs WHERE payload->>'id' = $1`
 
@@ -52,15 +48,12 @@ const adapter: JobQueueAdapter = async ({ load, postgres, options, leaseMs, run,
     },
   })
   setInterval(() => {
-    for (const table of ['_private_jobs', '_private_job_queues'])
-      pool.query(backdate(table), [leaseMs]).catch(log)
+    for (const table of ['_private_jobs', '_private_job_queues']) pool.query(backdate(table), [leaseMs]).catch(log)
   }, SWEEP_MS)
   return {
     add: async (data) => {
       const { id, group, mode, delayMs } = data
-      const { rows } = await pool.query(`SELECT now() + $1 * interval '1 millisecond' AS due`, [
-        delayMs,
-      ])
+      const { rows } = await pool.query(`SELECT now() + $1 * interval '1 millisecond' AS due`, [delayMs])
       const job = await runner.addJob('job', data, {
         runAt: rows[0]!.due,
         // Every job has a key, because only a key can remove a job.
@@ -77,9 +70,7 @@ const adapter: JobQueueAdapter = async ({ load, postgres, options, leaseMs, run,
       return { state: job.key === null ? 'gone' : 'failed' }
     },
     cancel: async ({ id }) => {
-      const [job] = (
-        await pool.query('SELECT id, locked_at FROM graphile_worker.remove_job($1)', [id])
-      ).rows
+      const [job] = (await pool.query('SELECT id, locked_at FROM graphile_worker.remove_job($1)', [id])).rows
       return job?.id && job.locked_at === null ? 'removed' : 'refused'
     },
     stop: () => runner.stop(),

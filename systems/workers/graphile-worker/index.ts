@@ -20,8 +20,7 @@ export default await defineJobQueueSystem({
     },
     rejections: {
       type: 'choice',
-      summary:
-        'an unhandled rejection ends the worker, as it does by default in Node, or is only logged',
+      summary: 'an unhandled rejection ends the worker, as it does by default in Node, or is only logged',
       choices: ['fatal', 'logged'],
       default: 'fatal',
     },

@@ -1,4 +1,7 @@
-/** The npm package `redlock`, over three independent Redis servers. The system `redlock` tests the algorithm with schism's own client. */
+/**
+ * The npm package `redlock`, over three independent Redis servers. The system `redlock` tests the algorithm with
+ * schism's own client.
+ */
 import { join } from 'node:path'
 import { renewalOption } from '../shared/locks.ts'
 import { defineWorkerSystem } from '../shared/system.ts'

@@ -1,15 +1,13 @@
-/** A worker that takes locks with `acquire`, or with `using`, which extends the lease and aborts a signal if that fails. */
+/**
+ * A worker that takes locks with `acquire`, or with `using`, which extends the lease and aborts a signal if that fails.
+ */
 import type { LockCall } from '../../../harness/index.ts'
 import { connectToEachRedis, type HeldLock, serveLocks } from '../shared/locks.ts'
 import type { WorkerProgram } from '../shared/program.ts'
 
 interface Redlock {
   acquire(names: string[], ttlMs: number): Promise<HeldLock>
-  using(
-    names: string[],
-    ttlMs: number,
-    routine: (signal: AbortSignal) => Promise<void>,
-  ): Promise<void>
+  using(names: string[], ttlMs: number, routine: (signal: AbortSignal) => Promise<void>): Promise<void>
 }
 interface Library {
   default: new (clients: unknown[], settings: object) => Redlock
@@ -39,9 +37,7 @@ const program: WorkerProgram<LockCall> = async (context) => {
   const { clients, ready } = await connectToEachRedis(context)
   const redlock = new Redlock(clients, { retryCount: 0 })
   const acquire = (name: string, ttlMs: number): Promise<HeldLock> =>
-    context.options.renewal === 'on'
-      ? enterUsing(redlock, name, ttlMs)
-      : redlock.acquire([name], ttlMs)
+    context.options.renewal === 'on' ? enterUsing(redlock, name, ttlMs) : redlock.acquire([name], ttlMs)
   return serveLocks(context, {
     ready,
     tryAcquire: (name, ttlMs) =>

@@ -11,8 +11,7 @@ export default await defineWorkerSystem({
   options: {
     retries: {
       type: 'choice',
-      summary:
-        'whether a workflow has a retry policy; stock: it fails at the first error outside a step',
+      summary: 'whether a workflow has a retry policy; stock: it fails at the first error outside a step',
       choices: ['on', 'stock'],
       default: 'on',
     },

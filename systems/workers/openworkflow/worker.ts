@@ -10,15 +10,8 @@ interface Steps {
 }
 
 interface Client {
-  implementWorkflow(
-    spec: object,
-    body: (given: { input: WorkflowInput; step: Steps }) => Promise<StepResults>,
-  ): void
-  runWorkflow(
-    spec: object,
-    input: WorkflowInput,
-    options: { idempotencyKey: string },
-  ): Promise<unknown>
+  implementWorkflow(spec: object, body: (given: { input: WorkflowInput; step: Steps }) => Promise<StepResults>): void
+  runWorkflow(spec: object, input: WorkflowInput, options: { idempotencyKey: string }): Promise<unknown>
   newWorker(options: { concurrency: number }): { start(): Promise<void>; stop(): Promise<void> }
 }
 
@@ -39,7 +32,8 @@ type Sql = (text: TemplateStringsArray, ...values: unknown[]) => Promise<readonl
 const retryPolicy = { initialInterval: '100ms', maximumInterval: '1s', maximumAttempts: 0 }
 
 const program: WorkerProgram<WorkflowCall> = async (context) => {
-  // The driver leaves a rejection unhandled if a new connection breaks (porsager/postgres#1192). The crash would end the run.
+  // The driver leaves a rejection unhandled if a new connection breaks (porsager/postgres#1192). The crash would end
+  // the run.
   process.on('unhandledRejection', (error) => console.log(`ignored a rejection: ${String(error)}`))
   const { OpenWorkflow } = await context.load<Library>('openworkflow')
   const { BackendPostgres } = await context.load<Backends>('openworkflow/postgres')
@@ -50,8 +44,7 @@ const program: WorkerProgram<WorkflowCall> = async (context) => {
   client.implementWorkflow(spec, ({ input, step }) =>
     runStages(input, {
       asksBeforeEachStep: true,
-      runSteps: (steps) =>
-        Promise.all(steps.map(({ name, run }) => step.run({ name, retryPolicy }, run))),
+      runSteps: (steps) => Promise.all(steps.map(({ name, run }) => step.run({ name, retryPolicy }, run))),
       sleep: (name, ms) => step.sleep(name, `${ms}ms`),
       runChild: (name, child) => step.runWorkflow(spec, child, { name }),
     }),

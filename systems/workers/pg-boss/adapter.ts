@@ -14,11 +14,7 @@ interface Boss {
   start(): Promise<unknown>
   stop(): Promise<unknown>
   createQueue(name: string, options: object): Promise<unknown>
-  work(
-    name: string,
-    options: object,
-    handle: (jobs: readonly Job[]) => Promise<unknown>,
-  ): Promise<unknown>
+  work(name: string, options: object, handle: (jobs: readonly Job[]) => Promise<unknown>): Promise<unknown>
   send(name: string, data: JobData, options: object): Promise<string | null>
   findJobs(name: string, options: { readonly id: string }): Promise<readonly Job[]>
   cancel(name: string, id: string): Promise<{ readonly affected: number }>
@@ -87,8 +83,7 @@ const adapter: JobQueueAdapter = async ({ load, postgres, modes, leaseMs, run })
         attempt: job.retryCount + 1,
       }
     },
-    cancel: async ({ id, mode }) =>
-      (await boss.cancel(mode, toUuid(id))).affected > 0 ? 'cancelled' : 'refused',
+    cancel: async ({ id, mode }) => ((await boss.cancel(mode, toUuid(id))).affected > 0 ? 'cancelled' : 'refused'),
     stop: () => boss.stop(),
   }
 }

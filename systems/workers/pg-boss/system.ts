@@ -10,7 +10,8 @@ export const pgBoss = {
     singleton: { concurrency: 1 },
     exclusive: { unique: true, concurrency: 1 },
     key_strict_fifo: { ordered: true, concurrency: 1 },
-    // No limit is checked, because "there may be brief moments where the limit is slightly exceeded" (pgboss.io, Workers).
+    // No limit is checked, because "there may be brief moments where the limit is slightly exceeded" (pgboss.io,
+    // Workers).
     'group-concurrency': {},
     // This limit holds for each worker alone.
     'local-group-concurrency': {},

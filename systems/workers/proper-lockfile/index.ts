@@ -1,4 +1,7 @@
-/** The npm package `proper-lockfile`: a lock is a folder on a shared file system, and counts as stale if nobody touches it. */
+/**
+ * The npm package `proper-lockfile`: a lock is a folder on a shared file system, and counts as stale if nobody touches
+ * it.
+ */
 import { join } from 'node:path'
 import { defineWorkerSystem } from '../shared/system.ts'
 

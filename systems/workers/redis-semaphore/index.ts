@@ -12,8 +12,7 @@ export default await defineWorkerSystem({
   options: {
     kind: {
       type: 'choice',
-      summary:
-        'the class under test; Mutex uses only the first server, and the semaphore has one permit',
+      summary: 'the class under test; Mutex uses only the first server, and the semaphore has one permit',
       choices: ['RedlockMutex', 'RedlockSemaphore', 'Mutex'],
       default: 'RedlockMutex',
     },

@@ -29,11 +29,7 @@ const ask = async (http: HttpConnection, path: string, content: unknown, signal:
   }
 }
 
-export const openWorkerClient = async ({
-  node,
-}: {
-  readonly node: ClusterNode
-}): Promise<Client> => {
+export const openWorkerClient = async ({ node }: { readonly node: ClusterNode }): Promise<Client> => {
   const http = new HttpConnection(node.endpoint(WORKER_PORT))
   const client = ++openedClients
   return {
@@ -43,10 +39,7 @@ export const openWorkerClient = async ({
 }
 
 /** Checks that the library runs on every worker, and that all workers write to the same journal. */
-export const requireReadyWorkers = async (
-  { nodes }: Cluster,
-  signal: AbortSignal,
-): Promise<void> => {
+export const requireReadyWorkers = async ({ nodes }: Cluster, signal: AbortSignal): Promise<void> => {
   const workers = nodes.filter(({ serves }) => serves)
   for (const node of workers) {
     const http = new HttpConnection(node.endpoint(WORKER_PORT))
@@ -56,9 +49,7 @@ export const requireReadyWorkers = async (
       const starts: readonly Effect[] = await ask(http, '/invoke', { call }, signal)
       const missing = workers.find(({ name }) => !starts.some(({ value }) => value === name))
       if (missing !== undefined)
-        throw new Error(
-          `its journal lacks the start of ${missing.name}; workers must run on one host`,
-        )
+        throw new Error(`its journal lacks the start of ${missing.name}; workers must run on one host`)
     } catch (error) {
       throw new Error(`${node.name}: ${(error as Error).message}`, { cause: error })
     } finally {

@@ -51,8 +51,7 @@ const durableRedis = defineSystem({
 const listHosts = (peers: readonly Peer[], role: string): readonly string[] =>
   peers.filter((peer) => peer.role === role).map(({ address }) => address)
 
-const postgresAt = (host: string) =>
-  ({ kind: 'postgres', url: `postgres://postgres@${host}:5432/postgres` }) as const
+const postgresAt = (host: string) => ({ kind: 'postgres', url: `postgres://postgres@${host}:5432/postgres` }) as const
 
 export const databases: Readonly<Record<DatabaseName, Database>> = {
   postgres: {

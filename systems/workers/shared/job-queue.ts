@@ -1,11 +1,13 @@
-/** Makes a system of a job queue library. The library needs only an adapter (`JobQueueAdapter`), and a list of its promises. */
+/**
+ * Makes a system of a job queue library. The library needs only an adapter (`JobQueueAdapter`), and a list of its
+ * promises.
+ */
 import { extname, join } from 'node:path'
 import type { Claim, JobRules, Options, System } from '../../../harness/index.ts'
 import { MODES_VARIABLE } from './job-worker.ts'
 import { defineWorkerSystem, type WorkerSystem } from './system.ts'
 
-export interface JobQueueSystem
-  extends Omit<WorkerSystem, 'program' | 'wrapper' | 'options' | 'claims'> {
+export interface JobQueueSystem extends Omit<WorkerSystem, 'program' | 'wrapper' | 'options' | 'claims'> {
   /** The absolute path of the file whose default export is the `JobQueueAdapter`. */
   readonly adapter: string
   /** The features to test, each with what it promises for a group of jobs. The groups of a run use them in turn. */

@@ -19,8 +19,7 @@ const useAdapter = async (answers: Readonly<Record<string, unknown>>): Promise<u
   } as unknown as WorkerContext
   const worker = await wrap(async () => Object.fromEntries(methods) as JobQueue)(context)
   const caller = { client: 1, signal: new AbortController().signal }
-  const invoke = (f: string, value: Json) =>
-    worker.invoke({ f, key: 0, value } as JobQueueCall, caller)
+  const invoke = (f: string, value: Json) => worker.invoke({ f, key: 0, value } as JobQueueCall, caller)
   await invoke('add', { job: 1, delayMs: 0, workMs: 0, throws: false })
   await invoke('cancel', { job: 1 })
   return invoke('read', null)

@@ -1,14 +1,10 @@
-/** Turns the adapter of a job queue library into a worker's program. It runs the jobs, and records all that the checker needs. */
+/**
+ * Turns the adapter of a job queue library into a worker's program. It runs the jobs, and records all that the checker
+ * needs.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { inspect } from 'node:util'
-import type {
-  JobOrder,
-  JobQueueCall,
-  JobReport,
-  JobRules,
-  JobState,
-  Key,
-} from '../../../harness/index.ts'
+import type { JobOrder, JobQueueCall, JobReport, JobRules, JobState, Key } from '../../../harness/index.ts'
 import { readJournalClock } from './journal.ts'
 import type { WorkerContext, WorkerProgram } from './program.ts'
 
@@ -44,7 +40,10 @@ export interface JobQueue {
   add(data: JobData): Promise<'accepted' | 'duplicate'>
   /** For a completed job, `attempt` is the attempt that completed it, if the library knows. */
   inspect(job: JobReference): Promise<{ readonly state: JobState; readonly attempt?: number }>
-  /** `removed`: the job was not running and never will. `cancelled`: its final state is `cancelled`, but it may be running. */
+  /**
+   * `removed`: the job was not running and never will. `cancelled`: its final state is `cancelled`, but it may be
+   * running.
+   */
   cancel?(job: JobReference): Promise<'removed' | 'cancelled' | 'refused'>
   /** Ends the delay of a job. @returns false if the library refuses */
   promote?(job: JobReference): Promise<boolean>
@@ -73,9 +72,7 @@ class JobWorker {
   readonly leaseMs: number
   readonly modes: readonly string[]
   queue!: JobQueue
-  private readonly rules: Readonly<Record<string, JobRules>> = JSON.parse(
-    process.env[MODES_VARIABLE]!,
-  )
+  private readonly rules: Readonly<Record<string, JobRules>> = JSON.parse(process.env[MODES_VARIABLE]!)
 
   constructor(private readonly context: WorkerContext) {
     const { mode, 'lease-s': leaseS } = context.options
@@ -141,14 +138,10 @@ class JobWorker {
     const state = requireOneOf(STATES, 'state from inspect', answer?.state)
     const { attempt } = answer
     if (attempt !== undefined && !Number.isInteger(attempt))
-      throw new Error(
-        `the adapter's attempt from inspect is ${inspect(attempt)}: expected an integer`,
-      )
+      throw new Error(`the adapter's attempt from inspect is ${inspect(attempt)}: expected an integer`)
     if (state === 'pending' || state === 'gone') return state
     const value = { job, state, ...(state === 'completed' && attempt !== undefined && { attempt }) }
-    const isKnown = this.context
-      .effects(key)
-      .some((one) => JSON.stringify(one.value) === JSON.stringify(value))
+    const isKnown = this.context.effects(key).some((one) => JSON.stringify(one.value) === JSON.stringify(value))
     if (!isKnown) this.context.record(key, 'state', value)
     return state
   }
@@ -161,9 +154,7 @@ class JobWorker {
     )
     const effects = readEffects()
     // A job that arrived during the questions may have been missing when the worker asked, so its state is left open.
-    const arrived = effects
-      .slice(before)
-      .filter(({ type }) => type === 'accepted' || type === 'start')
+    const arrived = effects.slice(before).filter(({ type }) => type === 'accepted' || type === 'start')
     const known = states.filter(([job]) => !arrived.some(({ value }) => value.job === job))
     const { mode } = this.refer(key, 0)
     const { leaseMs } = this

@@ -11,17 +11,12 @@ const createPath = (): string => {
   return join(folder, 'effects.jsonl')
 }
 
-const summarize = (journal: Journal, key: string) =>
-  journal.read(key).map(({ seq, by, value }) => [seq, by, value])
+const summarize = (journal: Journal, key: string) => journal.read(key).map(({ seq, by, value }) => [seq, by, value])
 
 test('all workers see the effects of all keys in one order', () => {
   const path = createPath()
   const [one, other] = [new Journal(path), new Journal(path)]
-  const numbers = [
-    one.append('w1', 'a', 'x', 'ä'),
-    other.append('w2', 'b', 'x', 2),
-    other.append('w2', 'a', 'x', 3),
-  ]
+  const numbers = [one.append('w1', 'a', 'x', 'ä'), other.append('w2', 'b', 'x', 2), other.append('w2', 'a', 'x', 3)]
   expect(numbers).toEqual([1, 2, 3])
   for (const journal of [one, other, new Journal(path)])
     expect(summarize(journal, 'a')).toEqual([

@@ -1,6 +1,7 @@
 /**
- * The journal of effects: one file on a volume that all workers share. The kernel orders appends, so the file gives a total
- * order without clocks. It needs no network, so a partition cannot hide an effect, and a completed append survives a kill.
+ * The journal of effects: one file on a volume that all workers share. The kernel orders appends, so the file gives a
+ * total order without clocks. It needs no network, so a partition cannot hide an effect, and a completed append
+ * survives a kill.
  */
 import { fstatSync, openSync, readSync, writeSync } from 'node:fs'
 import type { Effect, Json, Key } from '../../../harness/index.ts'

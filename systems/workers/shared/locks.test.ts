@@ -26,8 +26,7 @@ const open = (isHeld: HeldLock['isHeld'], ttlMs: number, signal = new AbortContr
   )
   return {
     stop: worker.stop!,
-    acquire: (client: number) =>
-      worker.invoke({ f: 'acquire', value: { ttlMs } }, { client, signal }),
+    acquire: (client: number) => worker.invoke({ f: 'acquire', value: { ttlMs } }, { client, signal }),
     release: (client: number) => worker.invoke({ f: 'release', value: null }, { client, signal }),
   }
 }

@@ -22,12 +22,17 @@ export const renewalOption = {
   drawn: ['off', 'on'],
 } as const
 
-/** No library can renew a lease while its process stands still. A holder that stalled for this share of its lease claims nothing. */
+/**
+ * No library can renew a lease while its process stands still. A holder that stalled for this share of its lease claims
+ * nothing.
+ */
 const STALL_SHARE = 0.1
 const TICK_MS = 20
 /** A release may hang during a fault. The client must still learn whether the lease was renewed. */
 const RELEASE_MS = 500
-/** A lock whose client never comes back is released after this many leases, because the library would renew it for ever. */
+/**
+ * A lock whose client never comes back is released after this many leases, because the library would renew it for ever.
+ */
 const ABANDONED_AFTER_LEASES = 10
 
 /** Starts to watch the event loop. The returned function stops, and returns the longest time without a turn, in ms. */

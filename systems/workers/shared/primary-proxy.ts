@@ -1,6 +1,7 @@
 /**
  * Forwards a local port to Patroni's primary, because node-postgres accepts only one host. It behaves like the HAProxy
- * configuration that Patroni ships: it polls `/primary` on each node, and closes the connections to a node that stops answering.
+ * configuration that Patroni ships: it polls `/primary` on each node, and closes the connections to a node that stops
+ * answering.
  */
 import { connect, createServer, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -49,7 +49,9 @@ export interface WorkerRequest {
 }
 
 export interface RunningWorker<C extends Call = Call> {
-  /** Performs a client's call and returns the value that completes it. An error is `info`, unless it comes from `fail`. */
+  /**
+   * Performs a client's call and returns the value that completes it. An error is `info`, unless it comes from `fail`.
+   */
   invoke(call: C, request: WorkerRequest): Promise<C['value']>
   /** Throws unless the library can reach its database. */
   ready?(): Promise<unknown>
@@ -58,8 +60,8 @@ export interface RunningWorker<C extends Call = Call> {
 }
 
 /**
- * The default export of a worker's file. It starts the library. If it throws, for example because the database is still down, a
- * new process tries again.
+ * The default export of a worker's file. It starts the library. If it throws, for example because the database is still
+ * down, a new process tries again.
  */
 export type WorkerProgram<C extends Call = Call, O = OptionValues> = (
   context: WorkerContext<O>,

@@ -1,6 +1,7 @@
 /**
- * Makes a system of a Node library. The library runs in the worker nodes `w1`, `w2`, …, beside its database. Faults hit both.
- * Clients send their calls to the workers, and the workers record what the library does in a journal (`journal.ts`).
+ * Makes a system of a Node library. The library runs in the worker nodes `w1`, `w2`, …, beside its database. Faults hit
+ * both. Clients send their calls to the workers, and the workers record what the library does in a journal
+ * (`journal.ts`).
  */
 import { existsSync } from 'node:fs'
 import { extname, join } from 'node:path'
@@ -34,7 +35,10 @@ export interface WorkerSystem<O extends Options = Options> {
   readonly versions?: Readonly<Record<string, Packages>>
   /** A day such as `2026-12-28`, which pins the dependencies of the packages. Default: their newest versions. */
   readonly asOf?: string
-  /** The absolute path of the file whose default export is the `WorkerProgram`. Its imports are bundled, except for `packages`. */
+  /**
+   * The absolute path of the file whose default export is the `WorkerProgram`. Its imports are bundled, except for
+   * `packages`.
+   */
   readonly program: string
   /** A file that exports `wrap`, which makes the `WorkerProgram` from the default export of `program`. */
   readonly wrapper?: string
@@ -42,7 +46,9 @@ export interface WorkerSystem<O extends Options = Options> {
   readonly options: O
   /** Environment variables of the workers. */
   readonly env?: Readonly<Record<string, string>>
-  /** The promise for each data type whose calls the program performs. It must name the same data types for all options. */
+  /**
+   * The promise for each data type whose calls the program performs. It must name the same data types for all options.
+   */
   claims(options: OptionValues<O>): { readonly [T in DataType]?: Claim }
 }
 
@@ -107,9 +113,7 @@ export const defineWorkerSystem = async <const O extends Options>(
     summary,
     image: imageWith({}),
     version,
-    versions: Object.fromEntries(
-      Object.entries(versions).map(([name, changed]) => [name, imageWith(changed)]),
-    ),
+    versions: Object.fromEntries(Object.entries(versions).map(([name, changed]) => [name, imageWith(changed)])),
     sizes: { default: 3, allowed: [1, 2, 3, 5] },
     options,
     members: (nodes) => servers('w')(nodes).map((member) => ({ ...member, role: 'worker' })),

@@ -1,6 +1,6 @@
 /**
- * Runs the workflow body on a small engine in memory that crashes at random, and judges what it recorded. The engine is the
- * oracle: it knows whether it broke its promise.
+ * Runs the workflow body on a small engine in memory that crashes at random, and judges what it recorded. The engine is
+ * the oracle: it knows whether it broke its promise.
  */
 import { expect, test } from 'vitest'
 import { unlimited } from '../../../checkers/core/checker.ts'
@@ -13,19 +13,10 @@ import {
 } from '../../../checkers/data-types/workflow-steps.ts'
 import { listAnomalyTypes } from '../../../checkers/testing/verdicts.ts'
 import type { Effect, Json, Key } from '../../../harness/index.ts'
-import {
-  createWorkflowBody,
-  type DurableOperations,
-  type Step,
-  serveWorkflows,
-} from './workflows.ts'
+import { createWorkflowBody, type DurableOperations, type Step, serveWorkflows } from './workflows.ts'
 
 /** What the engine does with the first step when it replays it after a crash. */
-type Replay =
-  | 'correct'
-  | 'runs again'
-  | 'runs again and keeps the record'
-  | 'answers another record'
+type Replay = 'correct' | 'runs again' | 'runs again and keeps the record' | 'answers another record'
 
 const createJournal = () => {
   const all: (Effect & { readonly key: Key })[] = []
@@ -40,13 +31,13 @@ const createJournal = () => {
 const readStatus = (journal: ReturnType<typeof createJournal>, output: StepResults) => {
   const outcome: WorkflowOutcome = { state: 'completed', output }
   const worker = serveWorkflows(journal, { start: async () => {}, read: async () => outcome })
-  return worker.invoke(
-    { f: 'read', key: 0, value: null },
-    { client: 1, signal: new AbortController().signal },
-  )
+  return worker.invoke({ f: 'read', key: 0, value: null }, { client: 1, signal: new AbortController().signal })
 }
 
-/** Runs one workflow. The engine crashes after each run of a step whose number is in `crashes`, before it records the result. */
+/**
+ * Runs one workflow. The engine crashes after each run of a step whose number is in `crashes`, before it records the
+ * result.
+ */
 const play = async (stages: readonly StageKind[], crashes: readonly number[], replay: Replay) => {
   const journal = createJournal()
   const runStages = createWorkflowBody(journal)
@@ -73,23 +64,16 @@ const play = async (stages: readonly StageKind[], crashes: readonly number[], re
     runChild: (_, input) => runStages(input, operations),
   }
   let output: StepResults | undefined
-  while (output === undefined)
-    output = await runStages({ key: 0, stages }, operations).catch(() => undefined)
+  while (output === undefined) output = await runStages({ key: 0, stages }, operations).catch(() => undefined)
   return readStatus(journal, output)
 }
 
 const judge = (stages: readonly StageKind[], ...reads: readonly unknown[]): string => {
   const calls = [{ f: 'start', value: { stages } }, ...reads.map((value) => ({ f: 'read', value }))]
-  const events = calls.flatMap((call) =>
-    (['invoke', 'ok'] as const).map((type) => ({ ...call, type, process: 0 })),
-  )
-  const history = History.from(
-    events.map((event, nth): EventInput => ({ ...event, time: nth * 1e9 })),
-  )
+  const events = calls.flatMap((call) => (['invoke', 'ok'] as const).map((type) => ({ ...call, type, process: 0 })))
+  const history = History.from(events.map((event, nth): EventInput => ({ ...event, time: nth * 1e9 })))
   const verdict = createWorkflowStepsChecker(2000)(history, unlimited)
-  return verdict.valid === false
-    ? listAnomalyTypes(verdict).toSorted().join()
-    : String(verdict.valid)
+  return verdict.valid === false ? listAnomalyTypes(verdict).toSorted().join() : String(verdict.valid)
 }
 
 const stages: readonly StageKind[] = ['step', 'child', 'sleep', 'parallel', 'retry', 'queued']
@@ -104,10 +88,7 @@ test('a correct engine passes, wherever it crashes', async () => {
 
 test('a long workflow passes, and a late change in it is found', async () => {
   const long = Array.from({ length: 40 }, (): StageKind => 'step')
-  const [correct, broken] = await Promise.all([
-    play(long, [7, 39], 'correct'),
-    play(long, [39], 'runs again'),
-  ])
+  const [correct, broken] = await Promise.all([play(long, [7, 39], 'correct'), play(long, [39], 'runs again')])
   expect([judge(long, correct), judge(long, broken)]).toEqual(['true', 'changed-result,ran-again'])
 })
 

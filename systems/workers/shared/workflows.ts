@@ -1,4 +1,7 @@
-/** The workflow that the `workflows` workload runs, written once for all engines. An engine supplies the durable operations. */
+/**
+ * The workflow that the `workflows` workload runs, written once for all engines. An engine supplies the durable
+ * operations.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type {
   Effect,
@@ -30,11 +33,14 @@ export interface DurableOperations {
   /** Runs the steps at once, and retries each one that throws. @returns their results in the same order */
   runSteps(steps: readonly Step[]): Promise<readonly number[]>
   sleep(name: string, ms: number): Promise<unknown>
-  /** Runs a child workflow and returns its output. `isQueued` asks for the engine's queue, if a child can also bypass it. */
+  /**
+   * Runs a child workflow and returns its output. `isQueued` asks for the engine's queue, if a child can also bypass
+   * it.
+   */
   runChild(name: string, input: WorkflowInput, isQueued: boolean): Promise<StepResults>
   /**
-   * Set if the engine asks its database before each step. Otherwise an execution that was replaced may still run finished steps, and
-   * the checker blames only a process that started after the step had finished.
+   * Set if the engine asks its database before each step. Otherwise an execution that was replaced may still run
+   * finished steps, and the checker blames only a process that started after the step had finished.
    */
   readonly asksBeforeEachStep?: true
 }
@@ -70,11 +76,8 @@ export const createWorkflowBody = (context: Pick<WorkerContext, 'record' | 'effe
     const createStep = (step: string, kind: StageKind, saw: StepResults): Step => ({
       name: step,
       run: async () => {
-        const isFirst = !context
-          .effects(key)
-          .some(({ type, value }) => type === 'throw' && value === step)
-        if (kind === 'retry' && isFirst)
-          throw new Error(`planned error ${context.record(key, 'throw', step)}`)
+        const isFirst = !context.effects(key).some(({ type, value }) => type === 'throw' && value === step)
+        if (kind === 'retry' && isFirst) throw new Error(`planned error ${context.record(key, 'throw', step)}`)
         return sleep(STEP_MS, context.record(key, 'step', { step, since, saw }))
       },
     })
@@ -106,13 +109,10 @@ export const serveWorkflows = (
   ...lifecycle,
   async invoke(call) {
     const { key = 0 } = call
-    if (call.f === 'start')
-      return start(`${key}`, { key, stages: call.value.stages }).then(() => call.value)
+    if (call.f === 'start') return start(`${key}`, { key, stages: call.value.stages }).then(() => call.value)
     const outcome = await read(`${key}`)
     const end = outcome.state === 'completed' && { completedBy: context.record(key, 'completed') }
-    const steps = context
-      .effects(key)
-      .filter(({ type }) => type === 'step') as unknown as readonly StepEffect[]
+    const steps = context.effects(key).filter(({ type }) => type === 'step') as unknown as readonly StepEffect[]
     return { ...outcome, ...end, runs: steps.map(({ seq, by, value }) => ({ seq, by, ...value })) }
   },
 })

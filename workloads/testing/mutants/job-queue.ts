@@ -48,9 +48,7 @@ class Group {
   advance(toMs: number): void {
     for (;;) {
       for (const job of this.jobs.values()) if (this.mayStart(job)) this.start(job)
-      const dueTimes = [...this.jobs.values()]
-        .map(({ dueMs }) => dueMs)
-        .filter((ms) => ms > this.nowMs)
+      const dueTimes = [...this.jobs.values()].map(({ dueMs }) => dueMs).filter((ms) => ms > this.nowMs)
       const nextMs = Math.min(...dueTimes, ...this.runs.map(({ untilMs }) => untilMs))
       this.nowMs = Math.min(nextMs, toMs)
       if (nextMs > toMs) return
@@ -105,17 +103,14 @@ class Group {
   private mayStart(job: Job): boolean {
     const { bug, rules } = this
     if (!job.isQueued || job.dueMs > this.nowMs) return false
-    if (rules.ordered && bug !== 'out-of-order' && job.state === 'pending')
-      return this.listPending()[0] === job
+    if (rules.ordered && bug !== 'out-of-order' && job.state === 'pending') return this.listPending()[0] === job
     return bug === 'over-limit' || this.runs.length < (rules.concurrency ?? Infinity)
   }
 
   private start(job: Job): void {
     job.isQueued = false
     const next = ++job.attempts
-    const attempts = { 'concurrent-runs': [next, next], 'claimed-twice': [next + 1, next] }[
-      this.bug!
-    ] ?? [next]
+    const attempts = { 'concurrent-runs': [next, next], 'claimed-twice': [next + 1, next] }[this.bug!] ?? [next]
     for (const attempt of attempts) {
       const start = this.record('start', { job: job.order.job, attempt })
       this.runs.push({ job, attempt, start, untilMs: this.nowMs + job.order.workMs })

@@ -39,13 +39,9 @@ export const logs: Store<LogCall> = (_, bug) => {
       const entries = logOf(partition)
         .slice(from, from + MESSAGES_PER_POLL)
         .map((message, nth) => [from + nth, message] as const)
-      const error =
-        entries.length === 0 ? 0 : ({ 'poll-skip': 1, 'nonmonotonic-poll': -1 }[bug!] ?? 0)
+      const error = entries.length === 0 ? 0 : ({ 'poll-skip': 1, 'nonmonotonic-poll': -1 }[bug!] ?? 0)
       const isLast = Number(entries.at(-1)?.[1]) < 0
-      positions.set(
-        partition,
-        from + entries.length + (isLast || (error < 0 && entries.length === 1) ? 0 : error),
-      )
+      positions.set(partition, from + entries.length + (isLast || (error < 0 && entries.length === 1) ? 0 : error))
       return [partition, entries.filter(([, message]) => message !== undefined)] as const
     })
     return Object.fromEntries(found.filter(([, entries]) => entries.length > 0))
@@ -55,17 +51,11 @@ export const logs: Store<LogCall> = (_, bug) => {
     const positions = positionsOf(id)
     if (f === 'poll') return [['poll', poll(positions)]]
     if (f === 'send')
-      return value.map(([, partition, message]) => [
-        'send',
-        partition,
-        [send(partition, message as number), message],
-      ])
-    if (f === 'commit' && bug !== 'lost-commit')
-      for (const [partition, next] of value) committed.set(partition, next)
+      return value.map(([, partition, message]) => ['send', partition, [send(partition, message as number), message]])
+    if (f === 'commit' && bug !== 'lost-commit') for (const [partition, next] of value) committed.set(partition, next)
     if (f === 'assign' || f === 'subscribe') positions.clear()
     if (f === 'assign') for (const [partition, from] of value) positions.set(partition, from)
-    if (f === 'subscribe')
-      for (const partition of value) positions.set(partition, committed.get(partition) ?? 0)
+    if (f === 'subscribe') for (const partition of value) positions.set(partition, committed.get(partition) ?? 0)
     return value
   })
 }
@@ -100,26 +90,19 @@ export const broadcasts: Store<BroadcastCall> = (_, bug) => {
 }
 
 /** How each mutant distorts the notices of a call of a watch that covers the revisions from `from` on. */
-const distortions: Readonly<
-  Record<string, (notices: readonly WatchNotice[], from: number) => readonly WatchNotice[]>
-> = {
-  'out-of-order': (notices) => notices.toReversed(),
-  duplicated: (notices) => notices.flatMap((notice) => [notice, notice]),
-  'split-transaction': (notices) =>
-    notices.flatMap(([revision, changes = []]) =>
-      changes.map((change): WatchNotice => [revision, [change]]),
-    ),
-  'before-start': (notices, from) =>
-    notices.map(([revision, changes], nth) => [nth === 0 ? from - 1 : revision, changes!]),
-  'after-progress': (notices) => [
-    ...notices.slice(-1).map(([revision]): WatchNotice => [revision]),
-    ...notices,
-  ],
-  phantom: (notices) =>
-    notices.map(([revision]) => [revision, [['stranger', NEVER_WRITTEN_VALUE]]]),
-  altered: (notices) => notices.map(([revision, changes]) => [revision + 1, changes!]),
-  missing: (notices) => notices.toSpliced(1, notices.length > 2 ? 1 : 0),
-}
+const distortions: Readonly<Record<string, (notices: readonly WatchNotice[], from: number) => readonly WatchNotice[]>> =
+  {
+    'out-of-order': (notices) => notices.toReversed(),
+    duplicated: (notices) => notices.flatMap((notice) => [notice, notice]),
+    'split-transaction': (notices) =>
+      notices.flatMap(([revision, changes = []]) => changes.map((change): WatchNotice => [revision, [change]])),
+    'before-start': (notices, from) =>
+      notices.map(([revision, changes], nth) => [nth === 0 ? from - 1 : revision, changes!]),
+    'after-progress': (notices) => [...notices.slice(-1).map(([revision]): WatchNotice => [revision]), ...notices],
+    phantom: (notices) => notices.map(([revision]) => [revision, [['stranger', NEVER_WRITTEN_VALUE]]]),
+    altered: (notices) => notices.map(([revision, changes]) => [revision + 1, changes!]),
+    missing: (notices) => notices.toSpliced(1, notices.length > 2 ? 1 : 0),
+  }
 
 export const watches: Store<WatchCall> = (world, bug) => {
   const server = new WatchServer(
@@ -180,9 +163,7 @@ const computeState = (type: string, updates: readonly CrdtEntry[]): unknown => {
   if (type === 'lww-register') return updates.at(-1)?.value ?? null
   if (type !== 'lww-map') return [...new Set(listLive(updates).map(({ value }) => value))]
   const latest = [...new Map(updates.map((one) => [one.entry, one])).values()]
-  return Object.fromEntries(
-    latest.flatMap(({ f, entry, value }) => (f === 'put' ? [[entry, value]] : [])),
-  )
+  return Object.fromEntries(latest.flatMap(({ f, entry, value }) => (f === 'put' ? [[entry, value]] : [])))
 }
 
 export const crdts: Store<CrdtCall> = (_, bug) => {
@@ -193,14 +174,9 @@ export const crdts: Store<CrdtCall> = (_, bug) => {
     if (f === 'read') {
       const updates = bug === 'undelivered' && node === 'n3' ? [] : all
       const isWrong = bug === 'wrong-state' || (bug === 'divergence' && isTurn())
-      const state = isWrong
-        ? NEVER_WRITTEN_VALUE
-        : computeState(String(key).split('/')[0]!, updates)
+      const state = isWrong ? NEVER_WRITTEN_VALUE : computeState(String(key).split('/')[0]!, updates)
       return {
-        updates: [
-          ...updates.map(({ id }) => id),
-          ...(bug === 'phantom' ? [NEVER_WRITTEN_VALUE] : []),
-        ],
+        updates: [...updates.map(({ id }) => id), ...(bug === 'phantom' ? [NEVER_WRITTEN_VALUE] : [])],
         state,
       }
     }

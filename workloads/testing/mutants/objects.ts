@@ -14,28 +14,16 @@ import {
   type SetCall,
   type WatchedRegisterCall,
 } from '../../../harness/index.ts'
-import {
-  type Caller,
-  every,
-  lazyMap,
-  NEVER_WRITTEN_VALUE,
-  type Store,
-  type World,
-} from './store.ts'
+import { type Caller, every, lazyMap, NEVER_WRITTEN_VALUE, type Store, type World } from './store.ts'
 
 type Value = number | null
 
 /** The rules that a replica breaks if it sometimes answers from the past. */
-const BROKEN_BY_LAG = [
-  'stale-read',
-  'too-stale',
-  'monotonic-reads',
-  'sequential',
-  'causal',
-  'consistent-prefix',
-]
+const BROKEN_BY_LAG = ['stale-read', 'too-stale', 'monotonic-reads', 'sequential', 'causal', 'consistent-prefix']
 
-/** A register that keeps its first two writes open. Meanwhile, reads return the first, the second and the first again. */
+/**
+ * A register that keeps its first two writes open. Meanwhile, reads return the first, the second and the first again.
+ */
 const createFlickeringRegister = (world: World) => {
   const written: Value[] = []
   let phase = 0
@@ -69,9 +57,7 @@ export const registers: Store<ObjectCall> = (world, bug) => {
     if (bug === 'malformed-answer' && isTurn()) return 'rubbish'
     if (bug === 'read-your-writes') return versions.findLast(({ by }) => by !== id)!.value
     const isBehind =
-      bug === 'lost' ||
-      (bug === 'divergence' && node === 'n3') ||
-      (BROKEN_BY_LAG.includes(bug!) && isTurn())
+      bug === 'lost' || (bug === 'divergence' && node === 'n3') || (BROKEN_BY_LAG.includes(bug!) && isTurn())
     return versions.at(isBehind ? 0 : -1)!.value
   }
   return async ({ f, key, value }, caller) => {
@@ -150,11 +136,7 @@ export const removableSets: Store<RemovableSetCall> = (_, bug) => {
     if (f !== 'read') return value
     const all = [...elements]
     if (bug === 'divergence' && node === 'n3') return []
-    return [
-      ...all,
-      ...(bug === 'phantom' ? [NEVER_WRITTEN_VALUE] : []),
-      ...(bug === 'duplicated' ? all : []),
-    ]
+    return [...all, ...(bug === 'phantom' ? [NEVER_WRITTEN_VALUE] : []), ...(bug === 'duplicated' ? all : [])]
   }
 }
 
@@ -168,8 +150,7 @@ export const queues: Store<QueueCall> = (world, bug) => {
       if (queue[0] === head) queue.shift()
       return head
     }
-    if (f === 'dequeue')
-      return bug === 'wrong-result' && isTurn() ? NEVER_WRITTEN_VALUE : (queue.shift() ?? null)
+    if (f === 'dequeue') return bug === 'wrong-result' && isTurn() ? NEVER_WRITTEN_VALUE : (queue.shift() ?? null)
     const wrong: Record<string, number[]> = {
       lost: [],
       phantom: [value, NEVER_WRITTEN_VALUE],
@@ -184,9 +165,7 @@ export const counters: Store<Call> = (_, bug) => {
   let sum = 0
   return ({ f, value }) => {
     if (f === 'add') sum += value as number
-    return f === 'add'
-      ? value
-      : sum + ({ 'too-low': -NEVER_WRITTEN_VALUE, 'too-high': NEVER_WRITTEN_VALUE }[bug!] ?? 0)
+    return f === 'add' ? value : sum + ({ 'too-low': -NEVER_WRITTEN_VALUE, 'too-high': NEVER_WRITTEN_VALUE }[bug!] ?? 0)
   }
 }
 
@@ -260,15 +239,12 @@ export const files: Store<FileCall> = (world, bug) => {
     )
     const cells: number[] = []
     for (const batch of batches)
-      for (const { record, size, offset } of bug === 'inconsistent' && node === 'n3'
-        ? batch.toReversed()
-        : batch)
+      for (const { record, size, offset } of bug === 'inconsistent' && node === 'n3' ? batch.toReversed() : batch)
         for (let cell = offset; cell < offset + size; cell++) cells[cell] = record
     return Array.from(cells, (cell) => cell ?? null)
   }
   return async ({ f, key, value }, { node }) => {
-    if (f === 'read')
-      return [...read(key, node), ...(bug === 'phantom' ? [NEVER_WRITTEN_VALUE] : [])]
+    if (f === 'read') return [...read(key, node), ...(bug === 'phantom' ? [NEVER_WRITTEN_VALUE] : [])]
     const open = writing(key)
     if (open.count++ === 0) open.batch = {}
     const place = () => ({ ...value, offset: value.offset ?? read(key).length, batch: open.batch })

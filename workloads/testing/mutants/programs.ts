@@ -1,11 +1,10 @@
-/** For tests: the mutants of the rules about processes and messages. Each is a mode of `harness/testing/lin-kv-node.mjs`. */
+/**
+ * For tests: the mutants of the rules about processes and messages. Each is a mode of
+ * `harness/testing/lin-kv-node.mjs`.
+ */
 import type { runRules } from '../../../checkers/rules/run.ts'
 
-export const programMutants: readonly (readonly [
-  rule: keyof typeof runRules,
-  mode: string,
-  options?: string,
-])[] = [
+export const programMutants: readonly (readonly [rule: keyof typeof runRules, mode: string, options?: string])[] = [
   ['crash', 'crash'],
   ['protocol-error', 'print-garbage'],
   ['assertion', 'assertion'],

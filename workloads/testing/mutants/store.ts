@@ -1,6 +1,6 @@
 /**
- * For tests: small stores with one mutant for each rule. A store is correct unless `bug` names a rule; then it breaks that rule.
- * `workloads/mutants.test.ts` runs them.
+ * For tests: small stores with one mutant for each rule. A store is correct unless `bug` names a rule; then it breaks
+ * that rule. `workloads/mutants.test.ts` runs them.
  */
 import { type Call, DefiniteError } from '../../../harness/index.ts'
 
@@ -21,10 +21,7 @@ export interface Caller {
 /** Answers a call. It is atomic unless it sleeps. */
 export type CallHandler<C extends Call> = (call: C, caller: Caller) => unknown
 
-export type Store<C extends Call = never> = (
-  world: World,
-  bug: string | undefined,
-) => CallHandler<C>
+export type Store<C extends Call = never> = (world: World, bug: string | undefined) => CallHandler<C>
 
 /** A value that no workload writes. */
 export const NEVER_WRITTEN_VALUE = 999_999

@@ -69,8 +69,8 @@ export interface Row {
 const catalog = await loadCatalog()
 
 /**
- * All options have their defaults, but a run ends after this many calls, where a default run makes 12,000. That gives a mutant
- * fewer chances to show, and as many on a slow host as on a fast one.
+ * All options have their defaults, but a run ends after this many calls, where a default run makes 12,000. That gives a
+ * mutant fewer chances to show, and as many on a slow host as on a fast one.
  */
 const CALLS = Number(process.env.SCHISM_MUTANT_CALLS ?? 1000)
 
@@ -88,9 +88,7 @@ const shorten = (workload: Workload, calls: number): Workload => ({
     const pause = (inner: Generator, left: number): Generator => ({
       step(now) {
         const step = left > 0 || isOver ? inner.step(now) : { kind: 'done' as const }
-        return step.kind === 'done'
-          ? step
-          : { ...step, next: pause(step.next, left - Number(step.kind === 'call')) }
+        return step.kind === 'done' ? step : { ...step, next: pause(step.next, left - Number(step.kind === 'call')) }
       },
       update: (now, event) => pause(inner.update(now, event), left),
     })
@@ -115,11 +113,7 @@ const toRow = (name: string, workload: Workload): Row => {
 }
 
 /** A row for rules that no run with default options has, or that all workloads share. */
-const toExtraRow = (
-  name: string,
-  rules: readonly string[],
-  options: Record<string, string> = {},
-): Row => {
+const toExtraRow = (name: string, rules: readonly string[], options: Record<string, string> = {}): Row => {
   const row = toRow(name, catalog.workloads.get(name)!)
   return {
     ...row,
@@ -148,14 +142,14 @@ const describeVerdict = ({ outcome, anomalies, reasons }: VerdictRecord): string
   ].join('; ')
 
 /**
- * Runs the correct store at each level of the workload. For each rule that held, it then runs that rule's mutant at the weakest
- * level that has the rule.
+ * Runs the correct store at each level of the workload. For each rule that held, it then runs that rule's mutant at the
+ * weakest level that has the rule.
  * @returns the rules that their mutants broke, and what went wrong
  */
 export const testRow = async ({ workload, store, request, rules }: Row, time: TimeMode) => {
-  // A control is as long as the run of a mutant, unless its rules need rare situations. With jitter, each store has a long run.
-  const isControlLong =
-    time !== 'virtual' || [stores['list-append'], stores['rw-register']].includes(store)
+  // A control is as long as the run of a mutant, unless its rules need rare situations. With jitter, each store has a
+  // long run.
+  const isControlLong = time !== 'virtual' || [stores['list-append'], stores['rw-register']].includes(store)
   const run = (promise: ConsistencyModel, bug?: string) =>
     runStore({
       time,
@@ -171,28 +165,20 @@ export const testRow = async ({ workload, store, request, rules }: Row, time: Ti
   const all = Object.keys(workload.promises ?? { linearizable: [] }) as ConsistencyModel[]
   const isTransactional = ['list-append', 'rw-register'].includes(workload.client)
   // A long fork also breaks the order of real time, so its mutant needs a promise without that order.
-  if (isTransactional && !all.includes('snapshot-isolation'))
-    all.splice(-1, 0, 'snapshot-isolation')
+  if (isTransactional && !all.includes('snapshot-isolation')) all.splice(-1, 0, 'snapshot-isolation')
   const levels = rules === undefined ? all : all.slice(0, 1)
   const problems: string[] = []
   const held = new Map<string, readonly [ConsistencyModel, JudgedRule]>()
   for (const [nth, verdict] of (await Promise.all(levels.map((level) => run(level)))).entries()) {
-    if (verdict.outcome !== 'valid')
-      problems.push(`the correct store, ${levels[nth]}: ${describeVerdict(verdict)}`)
+    if (verdict.outcome !== 'valid') problems.push(`the correct store, ${levels[nth]}: ${describeVerdict(verdict)}`)
     for (const rule of verdict.rules ?? [])
-      if (
-        rule.status === 'held' &&
-        (rules?.includes(rule.name) ?? !rule.checker.startsWith('run-'))
-      )
+      if (rule.status === 'held' && (rules?.includes(rule.name) ?? !rule.checker.startsWith('run-')))
         held.set(isTransactional ? rule.name : `${rule.checker} ${rule.name}`, [levels[nth]!, rule])
   }
   // Several checkers of one run may have the same rule, such as one for each channel.
   const runs = new Map<string, Promise<VerdictRecord>>()
   const caught: JudgedRule[] = []
-  const testMutant = async ([level, rule]: readonly [
-    ConsistencyModel,
-    JudgedRule,
-  ]): Promise<void> => {
+  const testMutant = async ([level, rule]: readonly [ConsistencyModel, JudgedRule]): Promise<void> => {
     const mutant = `the mutant ${rule.name}, ${level}`
     const isCaught = ({ anomalies }: VerdictRecord): boolean =>
       anomalies.some((one) => one.checker === rule.checker && one.rule === rule.name)

@@ -1,19 +1,10 @@
-/** For tests: databases with a mutant for each rule of isolation. Most mutants are races between overlapping transactions. */
-import {
-  type BankCall,
-  DefiniteError,
-  type MultiRegisterCall,
-  type PredicateCall,
-} from '../../../harness/index.ts'
+/**
+ * For tests: databases with a mutant for each rule of isolation. Most mutants are races between overlapping
+ * transactions.
+ */
+import { type BankCall, DefiniteError, type MultiRegisterCall, type PredicateCall } from '../../../harness/index.ts'
 import type { TransactionCall } from '../../../harness/run/generators/index.ts'
-import {
-  every,
-  lazyMap,
-  NEVER_WRITTEN_VALUE,
-  type Store,
-  type World,
-  withFailures,
-} from './store.ts'
+import { every, lazyMap, NEVER_WRITTEN_VALUE, type Store, type World, withFailures } from './store.ts'
 
 type Step = readonly [kind: string, key: unknown, value: unknown]
 
@@ -34,8 +25,7 @@ const LAG = 20
 /** How long the mutants with a race stay between two steps. */
 const RACE_MS = 10
 
-const listWrites = (steps: readonly Step[]): readonly Step[] =>
-  steps.filter(([kind]) => kind !== 'r')
+const listWrites = (steps: readonly Step[]): readonly Step[] => steps.filter(([kind]) => kind !== 'r')
 
 class Database {
   private readonly versionsOf = lazyMap<Version[]>(() => [])
@@ -82,21 +72,14 @@ class Database {
     const key = reader.steps[nth]![1]
     const others = this.versionsOf(key).filter(({ writer }) => writer !== reader)
     const seen = listWrites(reader.steps).length > 0 ? others : this.distort(others, reader, key)
-    const own =
-      this.bug === 'internal'
-        ? []
-        : listWrites(reader.steps.slice(0, nth)).filter((step) => step[1] === key)
+    const own = this.bug === 'internal' ? [] : listWrites(reader.steps.slice(0, nth)).filter((step) => step[1] === key)
     const values = [...seen.map(({ value }) => value), ...own.map(([, , value]) => value)]
     if (this.bug === 'phantom' && values.length > 0) values[0] = NEVER_WRITTEN_VALUE
     return this.hasLists ? values : (values.at(-1) ?? null)
   }
 
   /** The versions that a mutant shows to a transaction that only reads. */
-  private distort(
-    versions: readonly Version[],
-    reader: Transaction,
-    key: unknown,
-  ): readonly Version[] {
+  private distort(versions: readonly Version[], reader: Transaction, key: unknown): readonly Version[] {
     const upTo = (last: number) => versions.filter(({ writer }) => writer.number <= last)
     const isFirstKey = key === reader.steps[0]![1]
     switch (this.bug) {
@@ -109,8 +92,7 @@ class Database {
       case 'intermediate-read':
         return versions.slice(
           0,
-          versions.findLastIndex(({ writer }, at) => writer === versions[at + 1]?.writer) + 1 ||
-            undefined,
+          versions.findLastIndex(({ writer }, at) => writer === versions[at + 1]?.writer) + 1 || undefined,
         )
       case 'vanishing-transaction':
         return isFirstKey ? versions : upTo(reader.number - LAG)
@@ -123,7 +105,10 @@ class Database {
     }
   }
 
-  /** Chooses the transactions to hide from a reader: the earlier of two independent writers, and from the next reader the later. */
+  /**
+   * Chooses the transactions to hide from a reader: the earlier of two independent writers, and from the next reader
+   * the later.
+   */
   private fork(reads: readonly Step[]): readonly Transaction[] {
     const keys = [...new Set(reads.map(([, key]) => key))].slice(0, 2).sort()
     const known = this.forks.get(keys.join())
@@ -153,9 +138,7 @@ const defineDatabase =
   (world, bug) => {
     const database = new Database(world, bug, hasLists)
     const isUpdate = ({ value }: TransactionCall<Step>) => value.some(([kind]) => kind !== 'r')
-    return withFailures(isUpdate, bug === 'aborted-read', ({ value }, { id }) =>
-      database.run(value, id),
-    )
+    return withFailures(isUpdate, bug === 'aborted-read', ({ value }, { id }) => database.run(value, id))
   }
 
 export const lists = defineDatabase(true)
@@ -171,9 +154,7 @@ export const registerGroups: Store<MultiRegisterCall> = (world, bug) => {
       results.push([
         kind,
         name,
-        kind === 'w'
-          ? written
-          : (group.get(name) ?? (bug === 'wrong-result' ? NEVER_WRITTEN_VALUE : null)),
+        kind === 'w' ? written : (group.get(name) ?? (bug === 'wrong-result' ? NEVER_WRITTEN_VALUE : null)),
       ])
       if (kind === 'w' && bug === 'linearizable') await world.sleep()
     }
@@ -192,8 +173,7 @@ export const banks: Store<BankCall> = (world, bug) => {
     }
     if (f === 'open') return void Object.assign(balances, { ...value, ...balances })
     const { from, to, amount } = value
-    if (!(balances[from]! >= amount) && bug !== 'negative-value')
-      throw new DefiniteError('too little')
+    if (!(balances[from]! >= amount) && bug !== 'negative-value') throw new DefiniteError('too little')
     if (bug === 'wrong-balance' && isTurn()) return value
     balances[from]! -= amount
     if (bug === 'wrong-total') await world.sleep()

@@ -32,8 +32,7 @@ const serveWork = <C extends Call, V>(
   const started = new Map<unknown, { readonly request: V; readonly atMs: number; reads: number }>()
   const serve: CallHandler<C> = ({ f, key, value }) => {
     const known = started.get(key)
-    if (f !== 'read')
-      return void started.set(key, known ?? { request: value as V, atMs: world.now(), reads: 0 })
+    if (f !== 'read') return void started.set(key, known ?? { request: value as V, atMs: world.now(), reads: 0 })
     if (known === undefined || (bug === 'lost' && key === 1)) return describe('unknown')
     if (bug === 'unfinished' && key === 1) return describe('running')
     return describe({
@@ -52,9 +51,7 @@ const serveWork = <C extends Call, V>(
 export const batchJobs: Store<JobCall> = (world, bug) =>
   serveWork<JobCall, readonly string[]>(world, bug, (work) => {
     if (typeof work === 'string') return { state: work }
-    const words = work.request
-      .slice(bug === 'wrong-output' ? 1 : 0)
-      .flatMap((split) => split.split(' '))
+    const words = work.request.slice(bug === 'wrong-output' ? 1 : 0).flatMap((split) => split.split(' '))
     return {
       state: 'done',
       output: [...new Set(words)].map((word) => [word, words.filter((one) => one === word).length]),
@@ -79,11 +76,7 @@ export const sagas: Store<SagaCall> = (world, bug) =>
   })
 
 /** Runs the stages of a workflow as far as its timers allow. Steps take no time. */
-const runWorkflow = (
-  stages: readonly StageKind[],
-  ageMs: number,
-  bug: string | undefined,
-): WorkflowStatus => {
+const runWorkflow = (stages: readonly StageKind[], ageMs: number, bug: string | undefined): WorkflowStatus => {
   const runs: StepRun[] = []
   const results: Record<string, number> = {}
   const run = (step: string): number =>
@@ -92,9 +85,7 @@ const runWorkflow = (
   for (const [nth, kind] of stages.entries()) {
     if (kind === 'sleep' && bug !== 'woke-early') dueMs += TIMER_MS
     if (dueMs > ageMs) return { state: 'running', runs }
-    for (const step of { sleep: [], parallel: [`${nth}a`, `${nth}b`] }[kind as string] ?? [
-      `${nth}`,
-    ]) {
+    for (const step of { sleep: [], parallel: [`${nth}a`, `${nth}b`] }[kind as string] ?? [`${nth}`]) {
       if (kind === 'retry') run(step)
       const result = run(step)
       results[step] = bug === 'invented-result' ? NEVER_WRITTEN_VALUE : result
@@ -116,9 +107,7 @@ export const workflows: Store<WorkflowCall> = (world, bug) =>
     const status = runWorkflow(work.request.stages, work.ageMs, bug)
     if (status.state === 'running') return status
     if (bug === 'failed') return { state: 'failed', error: 'connection reset', runs: status.runs }
-    return bug === 'changed-outcome' && work.reads === 1
-      ? { state: 'running', runs: status.runs }
-      : status
+    return bug === 'changed-outcome' && work.reads === 1 ? { state: 'running', runs: status.runs } : status
   })
 
 export const templates: Store<AntithesisCall> = (_, bug) => {

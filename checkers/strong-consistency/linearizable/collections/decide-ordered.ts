@@ -1,16 +1,16 @@
 /**
  * Decides whether a queue, stack or priority queue is linearizable when no element is inserted twice.
  *
- * The algorithm for each collection needs to know which element each removal took. A removal of unknown outcome may have
- * taken any element that was never returned, so there are up to three passes:
+ * The algorithm for each collection needs to know which element each removal took. A removal of unknown outcome may
+ * have taken any element that was never returned, so there are up to three passes:
  * 1. Ignore these removals. If the history passes, it is linearizable.
- * 2. Let every unreturned element leave at any time after the first such removal begins. If the history still fails, it is a
- * violation.
- * 3. Give each such removal one element, earliest deadline first. If the history passes, it is linearizable. Otherwise the
- * general search decides.
+ * 2. Let every unreturned element leave at any time after the first such removal begins. If the history still fails, it
+ *    is a violation.
+ * 3. Give each such removal one element, earliest deadline first. If the history passes, it is linearizable. Otherwise
+ *    the general search decides.
  *
- * Example: enqueue 1, enqueue 2, a dequeue that times out, a dequeue that returns 2. Pass 1 fails because 2 overtakes 1.
- * Pass 3 gives 1 to the dequeue that timed out, and succeeds.
+ * Example: enqueue 1, enqueue 2, a dequeue that times out, a dequeue that returns 2. Pass 1 fails because 2
+ * overtakes 1. Pass 3 gives 1 to the dequeue that timed out, and succeeds.
  */
 import type { Model, Part } from '../../../core/model.ts'
 import type { CollectionOp } from '../../../models/shared/collection-op.ts'
@@ -19,12 +19,7 @@ import { filterIndices } from '../../../shared/sorting.ts'
 import { decidePriorityQueue, findPriorityQueueDeadlines } from './decide-priority-queue.ts'
 import { decideQueue, findQueueDeadlines } from './decide-queue.ts'
 import { decideStack, findStackDeadlines } from './decide-stack.ts'
-import {
-  computeLifetimes,
-  type ElementLifetimes,
-  NO_OPERATION,
-  type ViolatingElements,
-} from './lifetimes.ts'
+import { computeLifetimes, type ElementLifetimes, NO_OPERATION, type ViolatingElements } from './lifetimes.ts'
 import { SuffixMinTree } from './trees.ts'
 
 /** Checks the limits between steps; `bytes` is the size of the tables. @throws LimitExceededError */
@@ -90,9 +85,7 @@ const assignRemovals = (
     empties.put(from, all.emptyTo[d]!)
   })
   for (const i of unreturned) deadlines[i] = Math.min(deadlines[i]!, empties.from(all.insertTo[i]!))
-  const urgent = unreturned
-    .filter((i) => deadlines[i] !== NEVER)
-    .sort((a, b) => deadlines[a]! - deadlines[b]!)
+  const urgent = unreturned.filter((i) => deadlines[i] !== NEVER).sort((a, b) => deadlines[a]! - deadlines[b]!)
   return withRemovals(all, urgent.slice(0, all.takes.length), (place) => all.takes[place]!)
 }
 
@@ -109,10 +102,7 @@ const withRemovals = (
   return { ...all, removeFrom }
 }
 
-const toViolation = (
-  all: ElementLifetimes,
-  { elements, empties }: ViolatingElements,
-): OrderedViolation => ({
+const toViolation = (all: ElementLifetimes, { elements, empties }: ViolatingElements): OrderedViolation => ({
   units: [
     ...elements
       .toSorted((a, b) => a - b)

@@ -15,9 +15,7 @@ import { decidePart } from './decide-part.ts'
 const numRuns = propertyRuns(240)
 
 const isLinearizableBySearch = (history: History, model: Model): boolean =>
-  splitIntoParts(history, model).every(
-    (part) => createSearch(createProblem(part, model)).run(1e9) === 'linearizable',
-  )
+  splitIntoParts(history, model).every((part) => createSearch(createProblem(part, model)).run(1e9) === 'linearizable')
 
 const loads = {
   'with few faults': { wrong: 8, unknown: 4 },
@@ -40,12 +38,7 @@ for (const kind of collectionKinds)
               if ('prove' in decision) {
                 seen.wrong++
                 expect(expected).toBe(false)
-                expect(
-                  isLinearizableBySearch(
-                    restrictToOperations(history, decision.prove().ops),
-                    model,
-                  ),
-                ).toBe(false)
+                expect(isLinearizableBySearch(restrictToOperations(history, decision.prove().ops), model)).toBe(false)
               } else if (decision.left.length === 0) {
                 seen.right++
                 expect(expected).toBe(true)

@@ -26,9 +26,7 @@ import { splitByObject } from './split-by-object.ts'
  * Either a function that proves a violation, or the parts that still need the search. No parts are left if the input is
  * linearizable.
  */
-export type PartDecision<O> =
-  | { readonly prove: () => Anomaly }
-  | { readonly left: readonly Part<O>[] }
+export type PartDecision<O> = { readonly prove: () => Anomaly } | { readonly left: readonly Part<O>[] }
 
 export const decidePart = <S, O>(
   history: History,
@@ -46,20 +44,14 @@ export const decidePart = <S, O>(
   const decision =
     collection === 'set'
       ? decideSetPart(history, part as Part<never>, model as Model, limits)
-      : decideOrderedPart(
-          history,
-          part as Part<never>,
-          model as Model<unknown, never>,
-          collection,
-          limits,
-        )
+      : decideOrderedPart(history, part as Part<never>, model as Model<unknown, never>, collection, limits)
   return 'left' in decision ? undecided((decision as { left: readonly Part<O>[] }).left) : decision
 }
 
 /**
- * Runs a short search on an incomplete reduction of the problem (`Model.reduced`), and returns what still needs the full
- * search. That is nothing if a linearization is found, the operations `reduced.certain` if they alone violate the model, and
- * otherwise all operations.
+ * Runs a short search on an incomplete reduction of the problem (`Model.reduced`), and returns what still needs the
+ * full search. That is nothing if a linearization is found, the operations `reduced.certain` if they alone violate the
+ * model, and otherwise all operations.
  */
 const searchReduced = <S, O>(
   { columns: { index } }: History,
@@ -125,8 +117,8 @@ const decideOrderedPart = (
 }
 
 /**
- * Runs the two short searches of peeks.ts, and returns what still needs the full search. That is a few operations if they
- * violate the model, nothing if a linearization is found, and otherwise all operations.
+ * Runs the two short searches of peeks.ts, and returns what still needs the full search. That is a few operations if
+ * they violate the model, nothing if a linearization is found, and otherwise all operations.
  */
 const searchWithPeeks = (
   part: Part<CollectionOp>,
@@ -149,16 +141,9 @@ const searchWithPeeks = (
 const SHORT_SEARCH_OPERATIONS = 64
 const SHORT_SEARCH_CONFIGURATIONS = 100_000
 
-const decideSetPart = (
-  history: History,
-  part: Part<SetOp>,
-  model: Model,
-  limits: Limits,
-): PartDecision<SetOp> => {
+const decideSetPart = (history: History, part: Part<SetOp>, model: Model, limits: Limits): PartDecision<SetOp> => {
   const hasFullReads = part.ops.some(({ f }) => f === 'read')
-  const setDecision: SetDecision<SetOp> = hasFullReads
-    ? decideGrowOnlySet(part)
-    : decideSetByElement(part)
+  const setDecision: SetDecision<SetOp> = hasFullReads ? decideGrowOnlySet(part) : decideSetByElement(part)
   if ('undecided' in setDecision) return { left: setDecision.undecided }
   const prove = (): Anomaly => {
     const proof = minimizeBySearch(restrictPart(part, setDecision.impossible), model, limits)

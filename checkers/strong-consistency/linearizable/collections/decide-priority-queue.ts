@@ -2,16 +2,16 @@
  * Decides whether a priority queue is linearizable when no number is inserted twice.
  *
  * A number can be extracted only while no smaller number is in the queue. So go through the numbers from smallest to
- * largest, and extract each in the earliest gap (see lifetimes.ts) that no smaller number covers. The number then covers the
- * gaps from the completion of its insert to that extraction. An extraction that finds no uncovered gap within its interval
- * is a violation. That includes extractions that found the queue empty.
+ * largest, and extract each in the earliest gap (see lifetimes.ts) that no smaller number covers. The number then
+ * covers the gaps from the completion of its insert to that extraction. An extraction that finds no uncovered gap
+ * within its interval is a violation. That includes extractions that found the queue empty.
  *
- * Example: insert 1, insert 2, extract 2 and extract 1 run one after another. 1 covers the whole extraction of 2, so the
- * history is not linearizable.
+ * Example: insert 1, insert 2, extract 2 and extract 1 run one after another. 1 covers the whole extraction of 2, so
+ * the history is not linearizable.
  *
  * Cost: O(n log n).
- * Source: Lee and Mathur, "Efficient Decrease-and-Conquer Linearizability Monitoring" (OOPSLA 2025), but working from the
- * smallest number up. docs/concepts/algorithms.md has the proof.
+ * Source: Lee and Mathur, "Efficient Decrease-and-Conquer Linearizability Monitoring" (OOPSLA 2025), but working from
+ * the smallest number up. docs/concepts/algorithms.md has the proof.
  */
 import { NEVER } from '../../../shared/part.ts'
 import type { ElementLifetimes, ViolatingElements } from './lifetimes.ts'
@@ -34,16 +34,7 @@ export const decidePriorityQueue = (
     if (extractionGap >= removeTo[i]!) {
       extractionGaps[i] = removeTo[i]!
       return {
-        elements: [
-          i,
-          ...findCoverers(
-            all,
-            coverer,
-            extractionGaps,
-            earliestExtraction(all, i),
-            extractionGaps[i]!,
-          ),
-        ],
+        elements: [i, ...findCoverers(all, coverer, extractionGaps, earliestExtraction(all, i), extractionGaps[i]!)],
         empties: [],
       }
     }
@@ -93,7 +84,9 @@ const findCoverers = (
   return [...found]
 }
 
-/** Returns each number's deadline: it must be gone before a larger number is extracted. NEVER if there is no deadline. */
+/**
+ * Returns each number's deadline: it must be gone before a larger number is extracted. NEVER if there is no deadline.
+ */
 export const findPriorityQueueDeadlines = (all: ElementLifetimes): Int32Array => {
   const larger = new SuffixMinTree(all.span + 1, NEVER)
   const deadlines = new Int32Array(all.size).fill(NEVER)

@@ -1,17 +1,17 @@
 /**
  * Decides whether a stack is linearizable when no element is pushed twice.
  *
- * An element is certainly on the stack from the completion of its push to the invocation of its pop; this interval is its
- * core. Overlapping cores form a run, during which the stack is never empty, so one element must stay at the bottom
- * throughout. Its push must begin before the run and its pop must end after it. Remove that element and repeat on the runs
- * that remain. A run without such an element is a violation.
+ * An element is certainly on the stack from the completion of its push to the invocation of its pop; this interval is
+ * its core. Overlapping cores form a run, during which the stack is never empty, so one element must stay at the bottom
+ * throughout. Its push must begin before the run and its pop must end after it. Remove that element and repeat on the
+ * runs that remain. A run without such an element is a violation.
  *
- * Example: push 1, push 2, pop 1 and pop 2 run one after another, and the two cores form one run. 1 is popped too early to
- * be the bottom element and 2 is pushed too late, so the history is not linearizable.
+ * Example: push 1, push 2, pop 1 and pop 2 run one after another, and the two cores form one run. 1 is popped too early
+ * to be the bottom element and 2 is pushed too late, so the history is not linearizable.
  *
  * Cost: O(n c log n) with c concurrent pushes.
- * Source: docs/concepts/algorithms.md has the proof. Lee and Mathur (OOPSLA 2025) and Abdulla et al., "Efficient Linearizability
- * Monitoring" (PLDI 2025), use similar ideas.
+ * Source: docs/concepts/algorithms.md has the proof. Lee and Mathur (OOPSLA 2025) and Abdulla et al., "Efficient
+ * Linearizability Monitoring" (PLDI 2025), use similar ideas.
  */
 import { NEVER } from '../../../shared/part.ts'
 import { findFalseEmpty } from './false-empty.ts'
@@ -20,15 +20,18 @@ import { RangeMinTree, SuffixMinTree } from './trees.ts'
 
 const ABSENT = 2 ** 30
 
-export const decideStack = (
-  all: ElementLifetimes,
-  poll: (bytes: number) => void,
-): ViolatingElements | undefined => findFalseEmpty(all) ?? new StackDecision(all, poll).decide()
+export const decideStack = (all: ElementLifetimes, poll: (bytes: number) => void): ViolatingElements | undefined =>
+  findFalseEmpty(all) ?? new StackDecision(all, poll).decide()
 
 class StackDecision {
-  /** Maps the rank at which a push completes to its element. It is -1 if the element is never certainly on the stack. */
+  /**
+   * Maps the rank at which a push completes to its element. It is -1 if the element is never certainly on the stack.
+   */
   private readonly elementAt: Int32Array
-  /** Maps the rank at which a push completes to the rank at which it began. ABSENT for other ranks and for removed elements. */
+  /**
+   * Maps the rank at which a push completes to the rank at which it began. ABSENT for other ranks and for removed
+   * elements.
+   */
   private readonly pushStart: RangeMinTree
   /** For each gap between events, the number of elements that are certainly on the stack. */
   private readonly cover: RangeMinTree
@@ -94,13 +97,14 @@ class StackDecision {
   private listElementsWithin(from: number, to: number): number[] {
     const elements: number[] = []
     let rank = this.pushStart.firstBelow(from, to, ABSENT)
-    for (; rank >= 0; rank = this.pushStart.firstBelow(rank + 1, to, ABSENT))
-      elements.push(this.elementAt[rank]!)
+    for (; rank >= 0; rank = this.pushStart.firstBelow(rank + 1, to, ABSENT)) elements.push(this.elementAt[rank]!)
     return elements
   }
 }
 
-/** Returns each element's deadline: it must be gone before an element below it is popped. NEVER if there is no deadline. */
+/**
+ * Returns each element's deadline: it must be gone before an element below it is popped. NEVER if there is no deadline.
+ */
 export const findStackDeadlines = (all: ElementLifetimes): Int32Array => {
   const { size, span, insertFrom, insertTo, removeFrom, removeTo } = all
   const endsAt = new Int32Array(span).fill(-1)

@@ -56,9 +56,7 @@ test('an element that is dequeued before it is enqueued is reported as unexpecte
   const found = anomaly(queue, '1 invoke dequeue', '1 ok dequeue 5', ...put(5))
   expect(found).toEqual({
     type: 'unexpected',
-    summary:
-      'process 1 dequeued 5 between event 0 and event 1, ' +
-      'although 5 had not been put in by then',
+    summary: 'process 1 dequeued 5 between event 0 and event 1, ' + 'although 5 had not been put in by then',
     ops: [0],
   })
 })

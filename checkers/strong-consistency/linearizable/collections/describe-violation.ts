@@ -10,7 +10,9 @@ import { OperationFormatter } from '../operation-formatter.ts'
 
 const MAX_INSERTS_SHOWN = 4
 
-/** Returns the anomaly type and summary of a minimized violation. Undefined if it involves removals of unknown outcome. */
+/**
+ * Returns the anomaly type and summary of a minimized violation. Undefined if it involves removals of unknown outcome.
+ */
 export const describeCollectionViolation = (
   history: History,
   proof: Part<CollectionOp>,
@@ -28,14 +30,10 @@ class CollectionFormatter extends OperationFormatter<unknown, CollectionOp> {
     const [removes, inserts, empties] = [numbers('remove'), numbers('insert'), numbers('empty')]
     const removed = new Set(removes.map((one) => this.value(one)))
     if (empties.length === 1) return ['not-empty', this.describeNotEmpty(empties[0]!, inserts)]
-    if (removes.length === 2 && removed.size === 1)
-      return ['duplicated', this.describeDuplicated(removes, inserts)]
+    if (removes.length === 2 && removed.size === 1) return ['duplicated', this.describeDuplicated(removes, inserts)]
     if (removes.length === 1 && inserts.every((one) => removed.has(this.value(one))))
       return ['unexpected', this.describeUnexpected(removes[0]!, inserts)]
-    return [
-      'out-of-order',
-      inserts.length === 2 ? this.describeOvertaken(inserts, removes) : this.describeAll(),
-    ]
+    return ['out-of-order', inserts.length === 2 ? this.describeOvertaken(inserts, removes) : this.describeAll()]
   }
 
   private value(number: number): string {
@@ -46,10 +44,7 @@ class CollectionFormatter extends OperationFormatter<unknown, CollectionOp> {
   private describeUnexpected(remove: number, inserts: readonly number[]): string {
     const later = inserts.map((insert) => `: ${this.describeWithTimes(insert)}`).join()
     const value = this.value(remove)
-    const failed = this.describeFailedAttempt(
-      remove,
-      (op) => op.f === 'insert' && show(op.value) === value,
-    )
+    const failed = this.describeFailedAttempt(remove, (op) => op.f === 'insert' && show(op.value) === value)
     return `${this.describeWithTimes(remove)}, although ${value} had not been put in by then${later}${failed}`
   }
 
@@ -84,9 +79,7 @@ class CollectionFormatter extends OperationFormatter<unknown, CollectionOp> {
 
   private findRemoval(insert: number): number | undefined {
     const value = this.value(insert)
-    const at = this.proof.ops.findIndex(
-      (op, number) => op.f === 'remove' && this.value(number) === value,
-    )
+    const at = this.proof.ops.findIndex((op, number) => op.f === 'remove' && this.value(number) === value)
     return at < 0 ? undefined : at
   }
 }

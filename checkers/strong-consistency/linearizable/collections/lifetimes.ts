@@ -2,9 +2,9 @@
  * Pairs each element's insertion with its removal, for a queue, stack or priority queue in which no element is inserted
  * twice. The result is stored in columns indexed by element.
  *
- * Times are ranks: the part's invocations and completions, numbered in order. Gap g lies between ranks g and g+1, and an
- * operation takes effect in a gap between its invocation and its completion. An insertion of unknown outcome counts only if
- * its element was removed.
+ * Times are ranks: the part's invocations and completions, numbered in order. Gap g lies between ranks g and g+1, and
+ * an operation takes effect in a gap between its invocation and its completion. An insertion of unknown outcome counts
+ * only if its element was removed.
  */
 import { internKey } from '../../../core/maps.ts'
 import type { Part, Primitive } from '../../../core/model.ts'
@@ -27,7 +27,9 @@ export interface ElementLifetimes {
   /** Ranks of the invocation and completion of the insertion; the latter is NEVER for an unknown outcome. */
   readonly insertFrom: Int32Array
   readonly insertTo: Int32Array
-  /** Ranks of the invocation and completion of the removal. They are `span` and NEVER if the element was not removed. */
+  /**
+   * Ranks of the invocation and completion of the removal. They are `span` and NEVER if the element was not removed.
+   */
   readonly removeFrom: Int32Array
   readonly removeTo: Int32Array
   /** The removals that found nothing, and the ranks of their events. */
@@ -46,15 +48,15 @@ export interface ViolatingElements {
   readonly empties: readonly number[]
 }
 
-/** Operations that are a violation in any kind of collection: an element was removed twice, or before it was inserted. */
+/**
+ * Operations that are a violation in any kind of collection: an element was removed twice, or before it was inserted.
+ */
 export interface ImpossibleRemoval {
   readonly impossible: readonly number[]
 }
 
 /** Pairs each element's insertion with its removal. Returns undefined if an element was inserted twice. O(n). */
-export const computeLifetimes = (
-  part: Part<CollectionOp>,
-): ElementLifetimes | ImpossibleRemoval | undefined => {
+export const computeLifetimes = (part: Part<CollectionOp>): ElementLifetimes | ImpossibleRemoval | undefined => {
   const pairs = pairOperations(part)
   if (pairs === undefined) return undefined
   const { insertOf, removeOf, twice } = pairs
@@ -105,10 +107,7 @@ const pairOperations = (part: Part<CollectionOp>): Pairs | undefined => {
   return { insertOf, removeOf, elementOf, twice }
 }
 
-const fillColumns = (
-  part: Part<CollectionOp>,
-  { removeOf, elementOf }: Pairs,
-): ElementLifetimes => {
+const fillColumns = (part: Part<CollectionOp>, { removeOf, elementOf }: Pairs): ElementLifetimes => {
   const { from, to, span } = rankEvents(part)
   const element: Primitive[] = []
   const empties: number[] = []
@@ -157,8 +156,7 @@ export const rankEvents = ({ start, end, returns }: Part<CollectionOp>) => {
   let span = 0
   let invoked = 0
   for (const number of returns) {
-    for (; invoked < start.length && start[invoked]! < end[number]!; invoked++)
-      from[invoked] = span++
+    for (; invoked < start.length && start[invoked]! < end[number]!; invoked++) from[invoked] = span++
     to[number] = span++
   }
   for (; invoked < start.length; invoked++) from[invoked] = span++
@@ -166,11 +164,15 @@ export const rankEvents = ({ start, end, returns }: Part<CollectionOp>) => {
 }
 
 /**
- * Returns the rank from which element `i` is certainly in the collection: the first completion of its insertion or removal.
+ * Returns the rank from which element `i` is certainly in the collection: the first completion of its insertion or
+ * removal.
  */
 export const getPresenceStart = ({ insertTo, removeTo }: ElementLifetimes, i: number): number =>
   Math.min(insertTo[i]!, removeTo[i]!)
 
-/** Returns the rank until which element `i` is certainly in the collection: the last invocation of its insertion or removal. */
+/**
+ * Returns the rank until which element `i` is certainly in the collection: the last invocation of its insertion or
+ * removal.
+ */
 export const getPresenceEnd = ({ insertFrom, removeFrom }: ElementLifetimes, i: number): number =>
   Math.max(insertFrom[i]!, removeFrom[i]!)

@@ -9,8 +9,8 @@ import { uniqueElementHistories } from '../../../testing/unique-collections.ts'
 import { linearizable } from '../index.ts'
 
 /**
- * Builds a history of four clients on a correct collection that grows to hundreds of elements. With `hasWrongPeek`, one peek
- * returns an element from the middle.
+ * Builds a history of four clients on a correct collection that grows to hundreds of elements. With `hasWrongPeek`, one
+ * peek returns an element from the middle.
  */
 const longHistory = ({ insert, remove, next }: CollectionKind, hasWrongPeek: boolean): History => {
   const events: EventInput[] = []
@@ -57,12 +57,9 @@ describe.each(collectionKinds)('a $model.name with peeks', (kind) => {
         seen[`${expected}`]++
         expect(verdict.valid).toBe(expected)
         if (verdict.valid === false)
-          expect(
-            bruteForceLinearizable(
-              restrictToOperations(history, verdict.anomalies[0].ops),
-              kind.model,
-            ),
-          ).toBe(false)
+          expect(bruteForceLinearizable(restrictToOperations(history, verdict.anomalies[0].ops), kind.model)).toBe(
+            false,
+          )
       }),
       { numRuns: propertyRuns(250) },
       () => expect(Math.min(seen.true, seen.false)).toBeGreaterThan(12),

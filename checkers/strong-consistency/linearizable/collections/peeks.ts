@@ -1,7 +1,7 @@
 /**
- * Heuristics for a queue, stack or priority queue with peeks, in which no element is inserted twice. Each sets up a short
- * search: `findSuspects` picks a few operations that probably violate the model, and `guide` prunes insertion orders that
- * would fail only much later. A bug here can cost time, but cannot change a verdict.
+ * Heuristics for a queue, stack or priority queue with peeks, in which no element is inserted twice. Each sets up a
+ * short search: `findSuspects` picks a few operations that probably violate the model, and `guide` prunes insertion
+ * orders that would fail only much later. A bug here can cost time, but cannot change a verdict.
  */
 import type { Model, Part, Primitive } from '../../../core/model.ts'
 import type { CollectionOp } from '../../../models/shared/collection-op.ts'
@@ -71,12 +71,8 @@ export class PeekHeuristics {
    */
   findSuspects(): readonly number[] | undefined {
     const { from, to, span } = this
-    const ranked = [...this.elements.values()].sort(
-      (a, b) => this.removalPriority(a) - this.removalPriority(b),
-    )
-    const arrivals = [...ranked.keys()].sort(
-      (a, b) => this.insertedBy(ranked[a]!) - this.insertedBy(ranked[b]!),
-    )
+    const ranked = [...this.elements.values()].sort((a, b) => this.removalPriority(a) - this.removalPriority(b))
+    const arrivals = [...ranked.keys()].sort((a, b) => this.insertedBy(ranked[a]!) - this.insertedBy(ranked[b]!))
     const present = new SuffixMinTree(span + 1, NEVER)
     let arrived = 0
     for (const [observation, op] of this.part.ops.entries()) {
@@ -93,18 +89,16 @@ export class PeekHeuristics {
       }
       const own = this.elements.get(op.value)
       if (own === undefined) return [observation]
-      const isAbsent =
-        to[observation]! < from[own.insert]! || (to[own.remove ?? -1] ?? NEVER) < from[observation]!
+      const isAbsent = to[observation]! < from[own.insert]! || (to[own.remove ?? -1] ?? NEVER) < from[observation]!
       if (isAbsent) return this.withOperationsOf(observation, [own])
-      if (next !== undefined && this.isAheadOf(next, own))
-        return this.withOperationsOf(observation, [own, next])
+      if (next !== undefined && this.isAheadOf(next, own)) return this.withOperationsOf(observation, [own, next])
     }
     return undefined
   }
 
   /**
-   * Wraps the model to prune the search. The wrapper rejects an insertion if a later peek or removal shows that it cannot
-   * follow one of the recent insertions.
+   * Wraps the model to prune the search. The wrapper rejects an insertion if a later peek or removal shows that it
+   * cannot follow one of the recent insertions.
    */
   guide<S>(model: Model<S, CollectionOp>): Model<GuidedState<S>, CollectionOp> {
     const { name, summary, operation, pure, opKey, explains, describe } = model
@@ -135,7 +129,10 @@ export class PeekHeuristics {
     return Math.min(this.to[insert]!, this.to[observations[0] ?? -1] ?? NEVER)
   }
 
-  /** Returns a sort key that approximates removal order: an element with a lower key comes out before more other elements. */
+  /**
+   * Returns a sort key that approximates removal order: an element with a lower key comes out before more other
+   * elements.
+   */
   private removalPriority(element: Element): number {
     if (this.kind === 'priority-queue') return element.value as number
     return this.kind === 'queue' ? this.insertedBy(element) : -this.from[element.insert]!
@@ -143,20 +140,20 @@ export class PeekHeuristics {
 
   /** Whether `one` must be removed before `other` when both are in the collection. */
   private isAheadOf(one: Element, other: Element): boolean {
-    if (this.kind === 'priority-queue')
-      return this.removalPriority(one) < this.removalPriority(other)
+    if (this.kind === 'priority-queue') return this.removalPriority(one) < this.removalPriority(other)
     const [older, newer] = this.kind === 'queue' ? [one, other] : [other, one]
     return this.insertedBy(older) < this.from[newer.insert]!
   }
 
-  /** Whether `newer` cannot have been inserted after `older`, because a peek or removal would then return the wrong element. */
+  /**
+   * Whether `newer` cannot have been inserted after `older`, because a peek or removal would then return the wrong
+   * element.
+   */
   private cannotFollow(older: Element, newer: Element): boolean {
     const { from, to, kind } = this
-    if (kind === 'queue')
-      return newer.observations.some((observation) => to[observation]! < older.until)
+    if (kind === 'queue') return newer.observations.some((observation) => to[observation]! < older.until)
     const since = this.insertedBy(newer)
-    const isHidden = (observation: number): boolean =>
-      from[observation]! > since && to[observation]! < newer.until
+    const isHidden = (observation: number): boolean => from[observation]! > since && to[observation]! < newer.until
     return kind === 'stack' && older.observations.some(isHidden)
   }
 

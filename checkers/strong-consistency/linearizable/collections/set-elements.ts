@@ -1,6 +1,6 @@
 /**
- * Decides whether a set is linearizable, one element at a time. No operation may read the whole set. Elements that are added
- * or removed more than once are left to the search.
+ * Decides whether a set is linearizable, one element at a time. No operation may read the whole set. Elements that are
+ * added or removed more than once are left to the search.
  *
  * Every other operation observes the element as present or absent. Let the add take effect as late, and the removal as
  * early, as the operations that saw the element allow. The element is certainly present between these two points, so an
@@ -17,9 +17,7 @@ import type { SetOp } from '../../../models/set.ts'
 import { NEVER, splitByGroup } from '../../../shared/part.ts'
 
 /** Either the operations of a violation, or the groups of operations that still need the search. */
-export type SetDecision<O> =
-  | { readonly impossible: readonly number[] }
-  | { readonly undecided: readonly Part<O>[] }
+export type SetDecision<O> = { readonly impossible: readonly number[] } | { readonly undecided: readonly Part<O>[] }
 
 const NO_OPERATION = -1
 /** Marks an element in the `add` column as left to the general search. */
@@ -101,8 +99,7 @@ class SetElements {
       if (add === UNDECIDED || first === NO_OPERATION) continue
       if (add === NO_OPERATION) return [first]
       if (end[first]! < start[add]!) return [add, first]
-      if (remove !== NO_OPERATION && last !== NO_OPERATION && end[remove]! < start[last]!)
-        return [add, remove, last]
+      if (remove !== NO_OPERATION && last !== NO_OPERATION && end[remove]! < start[last]!) return [add, remove, last]
     }
     return undefined
   }

@@ -1,13 +1,13 @@
 /**
  * Decides whether a grow-only set with whole-set reads is linearizable when no element is added twice.
  *
- * The set only grows, so of any two reads one must be a subset of the other. That sorts all operations into layers: the adds
- * of the elements in the smallest read, the reads that returned exactly those, the adds of the new elements in the next
- * larger read, and so on. The history is linearizable if and only if no operation completes before an operation of an
- * earlier layer is invoked.
+ * The set only grows, so of any two reads one must be a subset of the other. That sorts all operations into layers: the
+ * adds of the elements in the smallest read, the reads that returned exactly those, the adds of the new elements in the
+ * next larger read, and so on. The history is linearizable if and only if no operation completes before an operation of
+ * an earlier layer is invoked.
  *
- * Example: reads of {1} and {1, 2} give the layers add 1, read {1}, add 2, read {1, 2}. If add 2 completed before the read
- * of {1} began, the history is not linearizable.
+ * Example: reads of {1} and {1, 2} give the layers add 1, read {1}, add 2, read {1, 2}. If add 2 completed before the
+ * read of {1} began, the history is not linearizable.
  *
  * Cost: O(n log n + the total size of the reads).
  */
@@ -44,7 +44,10 @@ class ReadLayers {
     private readonly reads: readonly number[],
   ) {}
 
-  /** Sorts the operations into layers by the size of the reads. Returns reads that contradict each other, if there are any. */
+  /**
+   * Sorts the operations into layers by the size of the reads. Returns reads that contradict each other, if there are
+   * any.
+   */
   build(): readonly number[] | undefined {
     const bySize = this.reads.toSorted((a, b) => this.seen(a).size - this.seen(b).size)
     for (const read of bySize) {
@@ -69,8 +72,7 @@ class ReadLayers {
     }
     if (before !== undefined && known < size) return [before, read]
     if (seen.size > size) {
-      for (const value of seen)
-        if (!this.layerOf.has(value)) this.layerOf.set(value, this.readOf.length)
+      for (const value of seen) if (!this.layerOf.has(value)) this.layerOf.set(value, this.readOf.length)
       const fresh = [...seen].filter((value) => this.layerOf.get(value) === this.readOf.length)
       this.layers.push(fresh.map((value) => this.adds.get(value)!))
       this.layers.push([])

@@ -21,10 +21,7 @@ import { decidePart } from './decide-part.ts'
 const numRuns = propertyRuns(300)
 
 /** Runs `decidePart` and searches the parts that it leaves undecided. `left` counts those parts. */
-const decideAndSearch = (
-  history: History,
-  model: Model,
-): { valid: boolean; left: number; ops: number[] } => {
+const decideAndSearch = (history: History, model: Model): { valid: boolean; left: number; ops: number[] } => {
   let left = 0
   let valid = true
   const ops: number[] = []
@@ -36,17 +33,14 @@ const decideAndSearch = (
       continue
     }
     left += result.left.length
-    for (const one of result.left)
-      if (createSearch(createProblem(one, model)).run(1e9) === 'violation') valid = false
+    for (const one of result.left) if (createSearch(createProblem(one, model)).run(1e9) === 'violation') valid = false
   }
   return { valid, left, ops }
 }
 
 /** A set workload that rarely adds an element twice, so that most elements are decided without a search. */
 const elementwise: TestedDataType<readonly number[]> = {
-  ...(collectionDataTypes.find(({ model }) => model.name === 'set') as TestedDataType<
-    readonly number[]
-  >),
+  ...(collectionDataTypes.find(({ model }) => model.name === 'set') as TestedDataType<readonly number[]>),
   call: fc.record({
     f: fc.constantFrom('add', 'remove', 'contains', 'contains', 'contains'),
     value: fc.nat(4),

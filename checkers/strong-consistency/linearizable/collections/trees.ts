@@ -97,8 +97,7 @@ export class SuffixMinTree {
 
   from(place: number): number {
     let least = this.least[0]!
-    for (let at = this.size - place; at > 0; at -= at & -at)
-      least = Math.min(least, this.least[at]!)
+    for (let at = this.size - place; at > 0; at -= at & -at) least = Math.min(least, this.least[at]!)
     return least
   }
 }

@@ -15,10 +15,7 @@ export const explainAppendDependency = (
   return step.relation === RW ? explainReadWrite(versions, step) : explainWriteWrite(versions, step)
 }
 
-const explainWriteRead = (
-  versions: ListVersionOrders,
-  { from, to }: DependencyEdge,
-): DependencyReason | undefined => {
+const explainWriteRead = (versions: ListVersionOrders, { from, to }: DependencyEdge): DependencyReason | undefined => {
   const { transactions, writers } = versions
   for (const read of listMicroOperationsOfKind(transactions, to, READ)) {
     const { length } = readCodes(transactions, read)
@@ -36,10 +33,7 @@ const explainWriteRead = (
   return undefined
 }
 
-const explainReadWrite = (
-  versions: ListVersionOrders,
-  { from, to }: DependencyEdge,
-): DependencyReason | undefined => {
+const explainReadWrite = (versions: ListVersionOrders, { from, to }: DependencyEdge): DependencyReason | undefined => {
   const { transactions, following, end } = versions
   for (const read of listMicroOperationsOfKind(transactions, from, READ)) {
     const key = transactions.key[read]!
@@ -63,24 +57,16 @@ const explainReadWrite = (
   return undefined
 }
 
-const explainWriteWrite = (
-  versions: ListVersionOrders,
-  { from, to }: DependencyEdge,
-): DependencyReason | undefined => {
+const explainWriteWrite = (versions: ListVersionOrders, { from, to }: DependencyEdge): DependencyReason | undefined => {
   const { transactions, item, begin } = versions
   for (const append of listMicroOperationsOfKind(transactions, to, APPEND)) {
     const key = transactions.key[append]!
     if (item[append] === NONE && !isUnread(versions, append)) continue
     const before = appendBefore(versions, append)
     if (before === NONE || transactions.owner[before] !== from) continue
-    const [first, second] = [before, append].map((at) =>
-      formatValue(transactions, transactions.value[at]!),
-    )
+    const [first, second] = [before, append].map((at) => formatValue(transactions, transactions.value[at]!))
     const shown = transactions.names.lists.items.subarray(begin[key]!, item[append]! + 1)
-    const evidence =
-      item[append] === NONE
-        ? ', which no read saw'
-        : `, as ${formatList(transactions, shown)} shows`
+    const evidence = item[append] === NONE ? ', which no read saw' : `, as ${formatList(transactions, shown)} shows`
     return {
       witnesses: longestReader(versions, key),
       why: (one, other) =>
@@ -100,7 +86,5 @@ const appendBefore = (versions: ListVersionOrders, append: number): number => {
   return NONE
 }
 
-const longestReader = (
-  { transactions, longest }: ListVersionOrders,
-  key: number,
-): readonly number[] => (longest[key] === NONE ? [] : [transactions.owner[longest[key]!]!])
+const longestReader = ({ transactions, longest }: ListVersionOrders, key: number): readonly number[] =>
+  longest[key] === NONE ? [] : [transactions.owner[longest[key]!]!]

@@ -1,6 +1,7 @@
 /**
- * Finds anomalies within one transaction: a read that contradicts its earlier reads and appends (INT in Cerone, Bernardi and
- * Gotsman 2015), a read of an element that it appends only later, and appends that took effect out of order.
+ * Finds anomalies within one transaction: a read that contradicts its earlier reads and appends (INT in Cerone,
+ * Bernardi and Gotsman 2015), a read of an element that it appends only later, and appends that took effect out of
+ * order.
  */
 import { FAIL, NONE } from '../../../core/history/history.ts'
 import type { AnomalyTally } from '../anomaly-tally.ts'
@@ -17,8 +18,8 @@ import {
 import { forEachAppend, forEachRead, isUnread, type ListVersionOrders } from './versions.ts'
 
 /**
- * Adds `internal`, `future-read` and `cyclic-versions` anomalies to the tally. O(micro-operations) , unless a transaction
- * accesses one key many times.
+ * Adds `internal`, `future-read` and `cyclic-versions` anomalies to the tally. O(micro-operations) , unless a
+ * transaction accesses one key many times.
  */
 export const findInternalAnomalies = (versions: ListVersionOrders, tally: AnomalyTally): void => {
   const { transactions, previous } = versions
@@ -31,9 +32,7 @@ export const findInternalAnomalies = (versions: ListVersionOrders, tally: Anomal
       ops: toInvocationIndexes(transactions, [reader]),
     }))
   })
-  forEachAppend(transactions, (append, writer) =>
-    findReversedAppends(versions, append, writer, tally),
-  )
+  forEachAppend(transactions, (append, writer) => findReversedAppends(versions, append, writer, tally))
   findFutureReads(versions, tally)
 }
 
@@ -69,13 +68,14 @@ const reportFutureRead = (
   const one = owner[append]!
   tally.add('future-read', () => ({
     summary:
-      `${describeRead(transactions, read)} before it appended ` +
-      `${formatValue(transactions, value[append]!)} itself`,
+      `${describeRead(transactions, read)} before it appended ` + `${formatValue(transactions, value[append]!)} itself`,
     ops: toInvocationIndexes(transactions, [one]),
   }))
 }
 
-/** Reports a transaction that appended a and then b to one key, if the longest read shows b before a, or b without a. */
+/**
+ * Reports a transaction that appended a and then b to one key, if the longest read shows b before a, or b without a.
+ */
 const findReversedAppends = (
   versions: ListVersionOrders,
   append: number,
@@ -91,9 +91,7 @@ const findReversedAppends = (
   const key = transactions.key[append]!
   const read = versions.longest[key]!
   const reader = transactions.owner[read]!
-  const [one, other] = [first, append].map((at) =>
-    formatValue(transactions, transactions.value[at]!),
-  )
+  const [one, other] = [first, append].map((at) => formatValue(transactions, transactions.value[at]!))
   tally.add('cyclic-versions', () => ({
     summary:
       `${operation(transactions, writer)} appended ${one} to ${formatKey(transactions, key)} before ${other}, ` +
@@ -103,8 +101,8 @@ const findReversedAppends = (
 }
 
 /**
- * What a read must return, given the earlier operations of its transaction: the previous read's list (if any), followed by
- * the transaction's appends since then.
+ * What a read must return, given the earlier operations of its transaction: the previous read's list (if any), followed
+ * by the transaction's appends since then.
  */
 interface Expectation {
   /** The previous read of the key, or NONE. */
@@ -113,10 +111,7 @@ interface Expectation {
   readonly appended: readonly number[]
 }
 
-const computeExpectation = (
-  { transactions, previous }: ListVersionOrders,
-  read: number,
-): Expectation => {
+const computeExpectation = ({ transactions, previous }: ListVersionOrders, read: number): Expectation => {
   const appended: number[] = []
   let before = previous[read]!
   for (; before !== NONE && transactions.kind[before] === APPEND; before = previous[before]!)
@@ -140,10 +135,7 @@ const meetsExpectation = (
   return known.every((code, index) => found[index] === code)
 }
 
-const describeExpectation = (
-  versions: ListVersionOrders,
-  { read, appended }: Expectation,
-): string => {
+const describeExpectation = (versions: ListVersionOrders, { read, appended }: Expectation): string => {
   const { transactions } = versions
   if (read === NONE)
     return `it had appended ${appended.map((code) => formatValue(transactions, code)).join(', ')} before`

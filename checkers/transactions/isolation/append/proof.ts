@@ -1,14 +1,7 @@
 /** Verifies a list-append dependency from the transactions alone, independently of the code that inferred it. */
 import { OK } from '../../../core/history/history.ts'
 import { RW, WR } from '../../../shared/relations.ts'
-import {
-  APPEND,
-  listMicroOperationsOfKind,
-  READ,
-  readCodes,
-  SCALAR,
-  type TransactionColumns,
-} from '../columns.ts'
+import { APPEND, listMicroOperationsOfKind, READ, readCodes, SCALAR, type TransactionColumns } from '../columns.ts'
 import type { DependencyEdge } from '../paths.ts'
 
 /**
@@ -21,42 +14,33 @@ export const provesAppendDependency = (
   witnesses: readonly number[],
 ): boolean => {
   const { value, key } = transactions
-  return listMicroOperationsOfKind(transactions, relation === WR ? from : to, APPEND).some(
-    (append) => {
-      const [code, listKey] = [value[append]!, key[append]!]
-      if (relation === WR)
-        return listsReadBy(transactions, to, listKey).some((list) => list.at(-1) === code)
-      const shown = witnesses.flatMap((one) => listsReadBy(transactions, one, listKey))
-      const comesAfter = (
-        before: number | undefined,
-        readerLists: readonly Int32Array[],
-      ): boolean =>
-        shown.some((list) => list.includes(code))
-          ? shown.some((list) => occursBefore(list, before, list.indexOf(code)))
-          : (before === undefined ||
-              [...shown, ...readerLists].some((list) => list.includes(before))) &&
-            isUnread(transactions, listKey, code)
-      if (relation === RW) {
-        const lists = listsReadBy(transactions, from, listKey)
-        return lists.some((list) => !list.includes(code) && comesAfter(list.at(-1), [list]))
-      }
-      return listMicroOperationsOfKind(transactions, from, APPEND).some(
-        (first) => key[first] === listKey && first !== append && comesAfter(value[first]!, []),
-      )
-    },
-  )
+  return listMicroOperationsOfKind(transactions, relation === WR ? from : to, APPEND).some((append) => {
+    const [code, listKey] = [value[append]!, key[append]!]
+    if (relation === WR) return listsReadBy(transactions, to, listKey).some((list) => list.at(-1) === code)
+    const shown = witnesses.flatMap((one) => listsReadBy(transactions, one, listKey))
+    const comesAfter = (before: number | undefined, readerLists: readonly Int32Array[]): boolean =>
+      shown.some((list) => list.includes(code))
+        ? shown.some((list) => occursBefore(list, before, list.indexOf(code)))
+        : (before === undefined || [...shown, ...readerLists].some((list) => list.includes(before))) &&
+          isUnread(transactions, listKey, code)
+    if (relation === RW) {
+      const lists = listsReadBy(transactions, from, listKey)
+      return lists.some((list) => !list.includes(code) && comesAfter(list.at(-1), [list]))
+    }
+    return listMicroOperationsOfKind(transactions, from, APPEND).some(
+      (first) => key[first] === listKey && first !== append && comesAfter(value[first]!, []),
+    )
+  })
 }
 
-/** Whether the element `code` occurs in the list before `index`. An undefined `code` stands for the start of the list. */
+/**
+ * Whether the element `code` occurs in the list before `index`. An undefined `code` stands for the start of the list.
+ */
 const occursBefore = (list: Int32Array, code: number | undefined, index: number): boolean =>
   index >= 0 && (code === undefined || (list.includes(code) && list.indexOf(code) < index))
 
 /** The lists that a transaction read from one key. Empty unless the transaction committed. */
-const listsReadBy = (
-  transactions: TransactionColumns,
-  txn: number,
-  listKey: number,
-): Int32Array[] =>
+const listsReadBy = (transactions: TransactionColumns, txn: number, listKey: number): Int32Array[] =>
   transactions.outcome[txn] === OK
     ? listMicroOperationsOfKind(transactions, txn, READ)
         .filter((read) => transactions.key[read] === listKey)

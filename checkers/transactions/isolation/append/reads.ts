@@ -21,11 +21,7 @@ import { forEachRead, type ListVersionOrders, lastElement } from './versions.ts'
  * Adds an anomaly to the tally for each read that is invalid in every order. O(micro-operations + elements) @throws
  * LimitExceededError
  */
-export const findWrongReads = (
-  versions: ListVersionOrders,
-  tally: AnomalyTally,
-  meter: ResourceMeter,
-): void => {
+export const findWrongReads = (versions: ListVersionOrders, tally: AnomalyTally, meter: ResourceMeter): void => {
   const invalid = findInvalidElements(versions, meter)
   const { transactions, common } = versions
   const { garbage, aborted, repeated } = invalid
@@ -75,11 +71,7 @@ const reportInvalidElements = (
   tally: AnomalyTally,
 ): void => {
   const { key, owner, value, names } = transactions
-  const report = (
-    column: Int32Array,
-    type: string,
-    why: (element: string, writer: string) => string,
-  ): void => {
+  const report = (column: Int32Array, type: string, why: (element: string, writer: string) => string): void => {
     const index = column[value[read]!]!
     if (index === NONE || index >= length) return
     tally.add(type, () => {
@@ -93,11 +85,7 @@ const reportInvalidElements = (
       }
     })
   }
-  report(
-    invalid.aborted,
-    'G1a',
-    (element, writer) => `, although ${writer}, which appended ${element}, failed`,
-  )
+  report(invalid.aborted, 'G1a', (element, writer) => `, although ${writer}, which appended ${element}, failed`)
   report(invalid.garbage, 'garbage-read', (element) => `, although nobody appended ${element}`)
   report(invalid.repeated, 'duplicate-elements', (element) => `: ${element} stands there twice`)
 }
@@ -129,9 +117,7 @@ const findIntermediateRead = (
   const listKey = key[read]!
   const at = begin[listKey]! + length - 1
   const isFromLongestRead = value[read] === value[longest[listKey]!] && item[following[at]!] === at
-  const append = isFromLongestRead
-    ? following[at]!
-    : writers.of(listKey, lastElement(transactions, read, length))
+  const append = isFromLongestRead ? following[at]! : writers.of(listKey, lastElement(transactions, read, length))
   if (append === NONE || intermediate[append] === 0 || owner[append] === reader) return
   const writer = owner[append]!
   if (outcome[writer] === FAIL || versions.ambiguous[append] === 1) return
@@ -145,8 +131,8 @@ const findIntermediateRead = (
 }
 
 /**
- * For each stored list: the index of its first invalid element of each kind, or NONE. Many reads share one stored list as
- * prefixes of it, so scanning the stored lists is cheaper than scanning every read.
+ * For each stored list: the index of its first invalid element of each kind, or NONE. Many reads share one stored list
+ * as prefixes of it, so scanning the stored lists is cheaper than scanning every read.
  */
 interface InvalidElements {
   /** No transaction appended the element. */
@@ -157,19 +143,18 @@ interface InvalidElements {
   readonly repeated: Int32Array
 }
 
-/** Scans every stored list for garbage, aborted and duplicate elements. O(micro-operations + elements) @throws LimitExceededError */
-const findInvalidElements = (
-  versions: ListVersionOrders,
-  meter: ResourceMeter,
-): InvalidElements => {
+/**
+ * Scans every stored list for garbage, aborted and duplicate elements. O(micro-operations + elements)
+ * @throws LimitExceededError
+ */
+const findInvalidElements = (versions: ListVersionOrders, meter: ResourceMeter): InvalidElements => {
   const { transactions } = versions
   const { lists } = transactions.names
   const column = (): Int32Array => new Int32Array(lists.size).fill(NONE)
   const invalid = { garbage: column(), aborted: column(), repeated: column() }
   const seen = new Int32Array(transactions.owner.length).fill(NONE)
   meter.hold(seen.byteLength + lists.size * 12)
-  for (let list = 0; list < lists.size; list++)
-    scanList(versions, invalid, seen, list, versions.read[list]!, meter)
+  for (let list = 0; list < lists.size; list++) scanList(versions, invalid, seen, list, versions.read[list]!, meter)
   return invalid
 }
 
@@ -204,8 +189,7 @@ const scanList = (
     }
     if (ambiguous[append] === 1) continue
     if (outcome[owner[append]!] === FAIL) first(invalid.aborted, index)
-    if (isLongestList ? item[append] !== start + index : seen[append] === list)
-      first(invalid.repeated, index)
+    if (isLongestList ? item[append] !== start + index : seen[append] === list) first(invalid.repeated, index)
     seen[append] = list
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Finds lost updates, where two transactions read the same version of a list and both append to it (P4 in Berenson et al.
- * 1995), and dirty updates, where a committed append follows an aborted one.
+ * Finds lost updates, where two transactions read the same version of a list and both append to it (P4 in Berenson et
+ * al. 1995), and dirty updates, where a committed append follows an aborted one.
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import type { AnomalyTally } from '../anomaly-tally.ts'
@@ -15,8 +15,8 @@ import { forEachAppend, itemAfter, type ListVersionOrders } from './versions.ts'
 export const findLostUpdates = (versions: ListVersionOrders, tally: AnomalyTally): void => {
   const { transactions, end, following, item } = versions
   const { key, length, outcome, keys } = transactions
-  // For each version of a list: the first read of that version whose transaction then appended to the list. A version is
-  // identified by the position of the next element. The final version has no next element, so it is stored by key.
+  // For each version of a list: the first read of that version whose transaction then appended to the list. A version
+  // is identified by the position of the next element. The final version has no next element, so it is stored by key.
   const updaterRead = new Int32Array(following.length).fill(NONE)
   const updaterReadOfLast = new Int32Array(keys).fill(NONE)
   forEachAppend(transactions, (append, writer) => {
@@ -45,13 +45,10 @@ export const findLostUpdates = (versions: ListVersionOrders, tally: AnomalyTally
 }
 
 /**
- * Returns the first read of `append`'s key in the same transaction. NONE if there is no such read before `append`, or if the
- * transaction already appended to the key.
+ * Returns the first read of `append`'s key in the same transaction. NONE if there is no such read before `append`, or
+ * if the transaction already appended to the key.
  */
-const findReadBeforeAppend = (
-  { transactions, previous }: ListVersionOrders,
-  append: number,
-): number => {
+const findReadBeforeAppend = ({ transactions, previous }: ListVersionOrders, append: number): number => {
   let first = NONE
   for (let at = previous[append]!; at !== NONE; at = previous[at]!) {
     if (transactions.kind[at] !== READ) return NONE
@@ -60,7 +57,9 @@ const findReadBeforeAppend = (
   return first
 }
 
-/** Adds a `dirty-update` anomaly for each committed append that follows an aborted one. O(micro-operations + elements) */
+/**
+ * Adds a `dirty-update` anomaly for each committed append that follows an aborted one. O(micro-operations + elements)
+ */
 export const findDirtyUpdates = (versions: ListVersionOrders, tally: AnomalyTally): void => {
   const { transactions, item } = versions
   const { outcome, key } = transactions
@@ -71,11 +70,7 @@ export const findDirtyUpdates = (versions: ListVersionOrders, tally: AnomalyTall
   for (const one of keys) findDirtyUpdatesOfKey(versions, one, tally)
 }
 
-const findDirtyUpdatesOfKey = (
-  versions: ListVersionOrders,
-  key: number,
-  tally: AnomalyTally,
-): void => {
+const findDirtyUpdatesOfKey = (versions: ListVersionOrders, key: number, tally: AnomalyTally): void => {
   const { transactions, begin, end, item, writers, longest } = versions
   const { outcome, owner, names, value } = transactions
   let failed = NONE

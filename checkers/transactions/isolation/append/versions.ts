@@ -1,11 +1,11 @@
 /**
- * Infers the version order of each list (Elle, section 4). Lists only grow at the end, so the longest read of a key gives
- * the order of its appends. Unread appends come after all others, in unknown order.
+ * Infers the version order of each list (Elle, section 4). Lists only grow at the end, so the longest read of a key
+ * gives the order of its appends. Unread appends come after all others, in unknown order.
  *
  * Example: 1, 2 and 3 are appended, and the reads are [2] and [2 1]. The order is 2, 1, and then the unread 3.
  *
- * Reads are stored compactly: many reads share one stored list, and each is a prefix of it (`core/history/lists.ts`). The
- * elements of all stored lists are in one array, `lists.items`.
+ * Reads are stored compactly: many reads share one stored list, and each is a prefix of it (`core/history/lists.ts`).
+ * The elements of all stored lists are in one array, `lists.items`.
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import type { SharedPrefixLists } from '../../../core/history/lists.ts'
@@ -23,11 +23,13 @@ export interface ListVersionOrders extends SameKeyLinks {
   readonly begin: Int32Array
   readonly end: Int32Array
   /**
-   * For each index into `lists.items`: the append of that element, or else the next append in the list that did not fail, or
-   * NONE. An element that occurs twice counts only at its first position.
+   * For each index into `lists.items`: the append of that element, or else the next append in the list that did not
+   * fail, or NONE. An element that occurs twice counts only at its first position.
    */
   readonly following: Int32Array
-  /** For each append: the index of its element in `lists.items`, or NONE if the key's longest read does not contain it. */
+  /**
+   * For each append: the index of its element in `lists.items`, or NONE if the key's longest read does not contain it.
+   */
   readonly item: Int32Array
   /** For each stored list: how many leading elements it shares with the longest read of its key. */
   readonly common: Int32Array
@@ -40,10 +42,7 @@ export interface ListVersionOrders extends SameKeyLinks {
 }
 
 /** Infers the version order of every key. O(micro-operations + elements) @throws LimitExceededError */
-export const inferListVersionOrders = (
-  transactions: TransactionColumns,
-  meter: ResourceMeter,
-): ListVersionOrders => {
+export const inferListVersionOrders = (transactions: TransactionColumns, meter: ResourceMeter): ListVersionOrders => {
   const { names, keys, owner, outcome } = transactions
   const writers = new WriterIndex(transactions)
   const { longest, read } = longestReads(transactions)
@@ -66,8 +65,7 @@ export const inferListVersionOrders = (
       item[append] = at
       if (outcome[owner[append]!] !== FAIL) following[at] = append
     }
-    for (let at = end[key]! - 2; at >= begin[key]!; at--)
-      if (following[at] === NONE) following[at] = following[at + 1]!
+    for (let at = end[key]! - 2; at >= begin[key]!; at--) if (following[at] === NONE) following[at] = following[at + 1]!
   }
   const common = Int32Array.from({ length: lists.size }, (_, list) =>
     commonPrefixLength(lists, list, begin[lists.key.items[list]!]!, end[lists.key.items[list]!]!),
@@ -141,11 +139,8 @@ const longestReads = (
 }
 
 /** The code of the last element of a list that was read. */
-export const lastElement = (
-  { names, value }: TransactionColumns,
-  read: number,
-  length: number,
-): number => names.lists.items[names.lists.start.items[value[read]!]! + length - 1]!
+export const lastElement = ({ names, value }: TransactionColumns, read: number, length: number): number =>
+  names.lists.items[names.lists.start.items[value[read]!]! + length - 1]!
 
 /**
  * The index in `lists.items` just after a read's last element; it may equal the key's `end`. NONE if the read is not a

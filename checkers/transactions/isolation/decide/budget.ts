@@ -1,4 +1,6 @@
-/** Limits part of a check by counting steps instead of time, so that a history gives the same result on every machine. */
+/**
+ * Limits part of a check by counting steps instead of time, so that a history gives the same result on every machine.
+ */
 import type { ResourceMeter } from '../../../shared/limits.ts'
 
 /** How many steps pass between polls of the time and memory limits. */
@@ -20,7 +22,10 @@ export class SearchBudget {
     this.nextPoll = Math.min(POLL_STEPS, steps)
   }
 
-  /** Counts steps of work, about ten nanoseconds each, and aborts `run` when the budget is used up. @throws LimitExceededError */
+  /**
+   * Counts steps of work, about ten nanoseconds each, and aborts `run` when the budget is used up.
+   * @throws LimitExceededError
+   */
   spend(steps: number): void {
     this.spent += steps
     if (this.spent < this.nextPoll) return

@@ -1,6 +1,6 @@
 /**
- * Lists every constraint that a level puts on the order of a few transactions, each with a readable reason. The transactions
- * are named T1, T2, … in invocation order. O(transactions² + reads · writers)
+ * Lists every constraint that a level puts on the order of a few transactions, each with a readable reason. The
+ * transactions are named T1, T2, … in invocation order. O(transactions² + reads · writers)
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import { pluralize } from '../../../shared/format.ts'
@@ -12,8 +12,8 @@ import { EventNumbering, type LevelDefinition, SESSION } from './levels.ts'
 import type { CommitOrderProblem } from './read-footprints.ts'
 
 /**
- * An ordering constraint: event `from` precedes event `to`. The events are begins and commits, numbered by `EventNumbering`. If
- * `from` equals `to`, the fact only contributes its text to the proof.
+ * An ordering constraint: event `from` precedes event `to`. The events are begins and commits, numbered by
+ * `EventNumbering`. If `from` equals `to`, the fact only contributes its text to the proof.
  */
 export interface OrderingFact {
   readonly from: number
@@ -27,8 +27,8 @@ export interface ChoiceAlternative extends OrderingFact {
   /** The text used when a case split assumes this alternative. */
   readonly assumed: string
   /**
-   * Set if the alternative must not be added as an edge. Under parallel snapshot isolation, "R did not see V" does not order
-   * R before V.
+   * Set if the alternative must not be added as an edge. Under parallel snapshot isolation, "R did not see V" does not
+   * order R before V.
    */
   readonly isNoEdge?: boolean
   /** Further constraints that apply only if this alternative is chosen. */
@@ -70,8 +70,7 @@ export class OrderingConstraints {
       for (const read of listRowIndexes(part.firstRead, one)) this.addRead(read, one)
     }
     for (let one = part.keys; one < part.key.length; one++)
-      for (const other of this.writtenVersions[part.key[one]!]!)
-        if (one < other) this.addWriters(one, other)
+      for (const other of this.writtenVersions[part.key[one]!]!) if (one < other) this.addWriters(one, other)
   }
 
   /** Builds the fact "`one` commits before `other` begins". */
@@ -85,12 +84,7 @@ export class OrderingConstraints {
     const [first, second] = [transactionName(one), transactionName(other)]
     facts.push(
       mustPrecede(part, SESSION, one, other)
-        ? this.follows(
-            one,
-            other,
-            PROCESS,
-            `process ${part.process[one]} performed ${first} before ${second}`,
-          )
+        ? this.follows(one, other, PROCESS, `process ${part.process[one]} performed ${first} before ${second}`)
         : this.follows(one, other, REALTIME, `${first} had ended before ${second} began`),
     )
   }

@@ -33,8 +33,7 @@ const seeds = (count: number, first = readTestSeed()): number[] =>
 const fixedAndNewSeeds = (count: number): number[] => [...seeds(count, 0), ...seeds(count)]
 const names = Object.keys(storeLevels) as StoreLevel[]
 
-const historyOf = (database: DatabaseOptions): History =>
-  History.from(generateDatabaseEvents(database))
+const historyOf = (database: DatabaseOptions): History => History.from(generateDatabaseEvents(database))
 
 const smallHistory = (seed: number, more: Partial<DatabaseOptions> = {}): History => {
   const randomBelow = seededRandom(~seed)
@@ -54,13 +53,7 @@ const smallHistory = (seed: number, more: Partial<DatabaseOptions> = {}): Histor
 const meter = new ResourceMeter(unlimited)
 const problemOf = (history: History): CommitOrderProblem => {
   const transactions = buildTransactionColumns(history, 'rw-register', {}, { deletes: true })
-  return buildCommitOrderProblem(
-    transactions,
-    'rw-register',
-    [],
-    new WriterIndex(transactions),
-    meter,
-  )
+  return buildCommitOrderProblem(transactions, 'rw-register', [], new WriterIndex(transactions), meter)
 }
 
 const proofOf = (verdict: Verdict) => (verdict.valid === false ? verdict.anomalies[0] : undefined)
@@ -71,43 +64,32 @@ describe('short histories', () => {
     ['repeated values and deletes', { values: 3 }],
     ['predicate reads', { scans: true }],
     ['repeated values and predicate reads', { values: 4, scans: true }],
-  ])(
-    'with %s get the same verdict as brute force, and each proof violates the level by itself',
-    (_, more) => {
-      const verdicts = fixedAndNewSeeds(RUNS).map((seed) => {
-        const [history, level] = [smallHistory(seed, more), names[seed % names.length]!]
-        const verdict = createRwRegisterChecker(level)(history, unlimited)
-        if (!isVacuous(verdict))
-          expect([seed, verdict.valid]).toEqual([seed, hasValidExecution(history, level)])
-        const ops = proofOf(verdict)?.ops
-        if (ops)
-          expect([seed, hasValidExecution(restrictToOperations(history, ops), level)]).toEqual([
-            seed,
-            false,
-          ])
-        return verdict.valid
-      })
-      expect(verdicts.filter((valid) => valid === false).length).toBeGreaterThan(RUNS / 10)
-    },
-  )
+  ])('with %s get the same verdict as brute force, and each proof violates the level by itself', (_, more) => {
+    const verdicts = fixedAndNewSeeds(RUNS).map((seed) => {
+      const [history, level] = [smallHistory(seed, more), names[seed % names.length]!]
+      const verdict = createRwRegisterChecker(level)(history, unlimited)
+      if (!isVacuous(verdict)) expect([seed, verdict.valid]).toEqual([seed, hasValidExecution(history, level)])
+      const ops = proofOf(verdict)?.ops
+      if (ops) expect([seed, hasValidExecution(restrictToOperations(history, ops), level)]).toEqual([seed, false])
+      return verdict.valid
+    })
+    expect(verdicts.filter((valid) => valid === false).length).toBeGreaterThan(RUNS / 10)
+  })
 
   test.each([
     ['read-committed', 'read-committed', 'nothing'],
     ['strong-read-committed', 'read-committed', 'realtime'],
     ['parallel-snapshot-isolation', 'parallel-snapshot-isolation', 'nothing'],
     ['prefix', 'prefix', 'nothing'],
-  ] as const)(
-    'with repeated values get the same verdict as the definition of %s',
-    (level, kind, given) => {
-      // With the first seed, the solver changes the source of a read that the sweep has passed.
-      for (const seed of [587_403_275, ...seeds(RUNS / 3)]) {
-        const history = smallHistory(seed, { values: 3, transactions: 5 })
-        const verdict = createRwRegisterChecker(level)(history, unlimited)
-        if (isVacuous(verdict)) continue
-        expect([seed, verdict.valid]).toEqual([seed, satisfiesLevel(history, { kind, given })])
-      }
-    },
-  )
+  ] as const)('with repeated values get the same verdict as the definition of %s', (level, kind, given) => {
+    // With the first seed, the solver changes the source of a read that the sweep has passed.
+    for (const seed of [587_403_275, ...seeds(RUNS / 3)]) {
+      const history = smallHistory(seed, { values: 3, transactions: 5 })
+      const verdict = createRwRegisterChecker(level)(history, unlimited)
+      if (isVacuous(verdict)) continue
+      expect([seed, verdict.valid]).toEqual([seed, satisfiesLevel(history, { kind, given })])
+    }
+  })
 
   test('get the brute-force verdict with pruning on, and no reported unsatisfiable core has a valid order', () => {
     for (const seed of seeds(RUNS * 2)) {
@@ -117,18 +99,10 @@ describe('short histories', () => {
       if (ignored.size > 0) continue
       const level = levelDefinitions.get(name)!
       const findings: SearchResult = { cores: new Map(), steps: 0 }
-      new CommitOrderSearchAttempt(
-        footprints,
-        level,
-        level.given,
-        findings,
-        new SearchBudget(meter, 1e9),
-      ).run(true)
+      new CommitOrderSearchAttempt(footprints, level, level.given, findings, new SearchBudget(meter, 1e9)).run(true)
       expect([seed, findings.order !== undefined]).toEqual([seed, hasValidExecution(history, name)])
       for (const core of findings.cores.values())
-        expect(
-          searchCommitOrder(restrictFootprints(footprints, core, level), level, 1e9, meter).order,
-        ).toBeUndefined()
+        expect(searchCommitOrder(restrictFootprints(footprints, core, level), level, 1e9, meter).order).toBeUndefined()
     }
   })
 
@@ -136,18 +110,14 @@ describe('short histories', () => {
     const orders = (events: readonly number[]): number[][] =>
       events.length === 0
         ? [[]]
-        : events.flatMap((event) =>
-            orders(events.filter((other) => other !== event)).map((rest) => [event, ...rest]),
-          )
+        : events.flatMap((event) => orders(events.filter((other) => other !== event)).map((rest) => [event, ...rest]))
     const all = orders([0, ~0, 1, ~1, 2, ~2]).map((events) => Int32Array.from(events))
     for (const seed of seeds(RUNS / 2)) {
       const name = names[seed % names.length]!
       const history = smallHistory(seed, { transactions: 3, faults: 0, clients: 2, keys: 2 })
       if ([...history.operations()].some(({ outcome }) => outcome !== 'ok')) continue
       const problem = problemOf(history)
-      const isAccepted = all.some((events) =>
-        isValidCommitOrder(problem, levelDefinitions.get(name)!, events, meter),
-      )
+      const isAccepted = all.some((events) => isValidCommitOrder(problem, levelDefinitions.get(name)!, events, meter))
       expect([seed, isAccepted]).toEqual([seed, hasValidExecution(history, name)])
     }
   })
@@ -164,9 +134,7 @@ describe('long histories', () => {
     ['strong-session-serializable', { lag: 30 }],
     ['snapshot-isolation', { snapshots: true, lag: 30 }],
   ])('from a correct database satisfy %s: %j', (level, more) => {
-    expect(createRwRegisterChecker(level)(historyOf({ ...long, ...more }), unlimited).valid).toBe(
-      true,
-    )
+    expect(createRwRegisterChecker(level)(historyOf({ ...long, ...more }), unlimited).valid).toBe(true)
   })
 
   test('get the same verdict as the short history that is embedded in them', () => {
@@ -175,9 +143,7 @@ describe('long histories', () => {
       const short = smallHistory(seed, { transactions: 8, keys: 3, staleReads: 4, faults: 0 })
       const committed = [...short.operations()].filter(({ outcome }) => outcome === 'ok')
       const planted = committed.map(({ completion }) =>
-        (completion!.value as TransactionStep[]).map(
-          ([f, key, value]): TransactionStep => [f, `p${key}`, value],
-        ),
+        (completion!.value as TransactionStep[]).map(([f, key, value]): TransactionStep => [f, `p${key}`, value]),
       )
       const history = historyOf({ ...long, seed, transactions: 500, lag: 10, planted })
       const { valid } = createRwRegisterChecker(level)(history, unlimited)
@@ -191,16 +157,10 @@ describe('long histories', () => {
     'with eight planted transactions that violate %s get a proof by cases that names only eight',
     (level) => {
       const proof = proofOf(
-        createRwRegisterChecker(level)(
-          historyOf({ ...long, planted: CYCLE_IN_EVERY_VERSION_ORDER }),
-          unlimited,
-        ),
+        createRwRegisterChecker(level)(historyOf({ ...long, planted: CYCLE_IN_EVERY_VERSION_ORDER }), unlimited),
       )
       expect(proof?.ops).toHaveLength(8)
-      expect(proof?.reasoning?.filter((line) => line.startsWith('Case'))).toEqual([
-        'Case 1:',
-        'Case 2:',
-      ])
+      expect(proof?.reasoning?.filter((line) => line.startsWith('Case'))).toEqual(['Case 1:', 'Case 2:'])
     },
   )
 
@@ -236,26 +196,18 @@ test('thousands of reads of the initial state and thousands of unread appends ar
   })
   let polls = 0
   const exceeded = () => (++polls > 300 ? 'out of time' : undefined)
-  expect(createListAppendChecker('serializable')(History.from(events), { exceeded }).valid).toBe(
-    true,
-  )
+  expect(createListAppendChecker('serializable')(History.from(events), { exceeded }).valid).toBe(true)
 })
 
 test.each([
-  [
-    'a read that misses its own write, at repeatable read',
-    createRwRegisterChecker('repeatable-read'),
-    ['wx1rx'],
-  ],
+  ['a read that misses its own write, at repeatable read', createRwRegisterChecker('repeatable-read'), ['wx1rx']],
   [
     'a value written twice, with linearizable keys',
     createRwRegisterChecker('serializable', ['linearizable-keys']),
     ['wx1', 'wx2', 'rx1', 'wx2'],
   ],
 ])('the verdict is unknown for %s', (_, check, texts) => {
-  expect(check(createHistoryBuilders('rw-register').oneByOne(...texts), unlimited).valid).toBe(
-    'unknown',
-  )
+  expect(check(createHistoryBuilders('rw-register').oneByOne(...texts), unlimited).valid).toBe('unknown')
 })
 
 test('two transactions with unread appends to one key must not overlap under snapshot isolation', () => {
@@ -294,9 +246,6 @@ describe('a tolerated anomaly', () => {
       snapshots: true,
       planted: CYCLE_IN_EVERY_VERSION_ORDER,
     })
-    expect(
-      createRwRegisterChecker('serializable', [], { tolerate: ['G2-item'] })(planted, unlimited)
-        .valid,
-    ).toBe(false)
+    expect(createRwRegisterChecker('serializable', [], { tolerate: ['G2-item'] })(planted, unlimited).valid).toBe(false)
   })
 })

@@ -4,13 +4,7 @@ import type { ResourceMeter } from '../../../shared/limits.ts'
 import type { AnomalyTally } from '../anomaly-tally.ts'
 import { anomalyType, explainRefutation, type Refutation } from './explain.ts'
 import { restrictFootprints, type TransactionFootprints } from './footprints.ts'
-import {
-  EventNumbering,
-  type LevelDefinition,
-  levelDefinitions,
-  NO_ORDER,
-  readsLatest,
-} from './levels.ts'
+import { EventNumbering, type LevelDefinition, levelDefinitions, NO_ORDER, readsLatest } from './levels.ts'
 import type { CommitOrderProblem } from './read-footprints.ts'
 import { isValidCommitOrder } from './replay.ts'
 import { type SearchResult, searchCommitOrder } from './search.ts'
@@ -67,19 +61,15 @@ export class IsolationDecider {
   }
 
   /**
-   * Adds an anomaly for each refuted level, unless a known anomaly already shows that the level is violated. Never throws
-   * LimitExceededError.
+   * Adds an anomaly for each refuted level, unless a known anomaly already shows that the level is violated. Never
+   * throws LimitExceededError.
    * @param known the types of the anomalies in other tallies
    */
   report(known: readonly string[], tally: AnomalyTally): void {
-    const strength = ({ level }: Refutation): number =>
-      -findViolatedLevels([anomalyType(level)]).size
+    const strength = ({ level }: Refutation): number => -findViolatedLevels([anomalyType(level)]).size
     for (const refutation of this.unreported.toSorted((a, b) => strength(a) - strength(b))) {
       const broken = findViolatedLevels([...known, ...tally.found.keys()])
-      if (
-        [...findViolatedLevels([anomalyType(refutation.level)])].every((name) => broken.has(name))
-      )
-        continue
+      if ([...findViolatedLevels([anomalyType(refutation.level)])].every((name) => broken.has(name))) continue
       const { type, ...anomaly } = explainRefutation(this.problem, refutation, this.meter)
       tally.add(type, () => anomaly)
     }
@@ -87,8 +77,8 @@ export class IsolationDecider {
   }
 
   /**
-   * If the history has no predicate reads, phantoms cannot occur. One search then decides both serializable and repeatable
-   * read.
+   * If the history has no predicate reads, phantoms cannot occur. One search then decides both serializable and
+   * repeatable read.
    */
   private normalize(level: LevelDefinition): LevelDefinition {
     return this.problem.scans.length === 0 ? { ...level, allowsPhantoms: true } : level
@@ -101,8 +91,8 @@ export class IsolationDecider {
   }
 
   private addRefutation(level: LevelDefinition, core: readonly number[]): void {
-    // Prefix and parallel snapshot isolation have no session or real-time variant. A contradiction that relies on one of
-    // those orders therefore violates no level.
+    // Prefix and parallel snapshot isolation have no session or real-time variant. A contradiction that relies on one
+    // of those orders therefore violates no level.
     if (level.given !== NO_ORDER && (level.view === 'prefix' || level.view === 'parallel')) return
     this.unreported.push({ level, core })
     this.refuted = new Set([...this.refuted, ...findViolatedLevels([anomalyType(level)])])

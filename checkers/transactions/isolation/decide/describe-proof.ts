@@ -11,10 +11,7 @@ const isWorthPrinting = ({ relation }: ProofClaim): boolean => relation !== PASS
 const countCases = (proof: RefutationProof): number =>
   'cycle' in proof ? 1 : proof.cases.reduce((sum, one) => sum + countCases(one.proof), 0)
 
-export const summarizeProof = (
-  proof: RefutationProof | undefined,
-  moments: EventNumbering,
-): string => {
+export const summarizeProof = (proof: RefutationProof | undefined, moments: EventNumbering): string => {
   const general = 'no order of commits explains what these transactions read'
   if (proof === undefined) return general
   if ('cases' in proof) {
@@ -30,16 +27,12 @@ export const summarizeProof = (
 }
 
 /**
- * Formats the proof as the numbered steps of `Anomaly.reasoning`. Returns no steps if the summary already holds the entire
- * proof.
+ * Formats the proof as the numbered steps of `Anomaly.reasoning`. Returns no steps if the summary already holds the
+ * entire proof.
  */
-export const listReasoning = (
-  proof: RefutationProof | undefined,
-  moments: EventNumbering,
-): readonly string[] => {
+export const listReasoning = (proof: RefutationProof | undefined, moments: EventNumbering): readonly string[] => {
   if (proof === undefined || countCases(proof) === 0) return []
-  if ('cycle' in proof && proof.cycle.every((claim) => !claim.since().some(isWorthPrinting)))
-    return []
+  if ('cycle' in proof && proof.cycle.every((claim) => !claim.since().some(isWorthPrinting))) return []
   const writer = new ProofWriter(moments)
   writer.write(proof, [], new Map())
   return writer.lines
@@ -62,13 +55,10 @@ class ProofWriter {
       this.lines.push(`${indent}${cycle} form a cycle: a contradiction.`)
       return
     }
-    this.lines.push(
-      `${indent}${proof.question}${proof.cases.length === 0 ? ': a contradiction' : ''}.`,
-    )
+    this.lines.push(`${indent}${proof.question}${proof.cases.length === 0 ? ': a contradiction' : ''}.`)
     for (const [at, { assumption, proof: rest }] of proof.cases.entries()) {
       const inner = [...path, at + 1]
-      const order =
-        assumption.from === assumption.to ? '' : `, so ${this.describeOrder(assumption)}`
+      const order = assumption.from === assumption.to ? '' : `, so ${this.describeOrder(assumption)}`
       this.lines.push(`${indent}Case ${inner.join('.')}:`)
       this.lines.push(`${indent}  (${++this.steps}) Suppose that ${assumption.why}${order}.`)
       this.write(rest, inner, new Map([...numbers, [assumption, this.steps]]))
@@ -76,11 +66,7 @@ class ProofWriter {
   }
 
   /** Prints each claim once, after its premises. @returns the step numbers of the claims */
-  private printClaims(
-    claims: readonly ProofClaim[],
-    indent: string,
-    numbers: Map<ProofClaim, number>,
-  ): string {
+  private printClaims(claims: readonly ProofClaim[], indent: string, numbers: Map<ProofClaim, number>): string {
     const references = [...new Set(claims)].filter(isWorthPrinting).map((claim) => {
       if (!numbers.has(claim)) {
         const premises = this.printClaims(claim.since(), indent, numbers)
@@ -96,10 +82,8 @@ class ProofWriter {
   private describeOrder({ from, to }: ProofClaim): string {
     const { moments } = this
     const [one, other] = [moments.transaction(from), moments.transaction(to)]
-    if (moments.begin(one) === moments.commit(one))
-      return `${transactionName(one)} < ${transactionName(other)}`
-    const verb = (moment: number, of: number) =>
-      moment === moments.begin(of) ? 'begins' : 'commits'
+    if (moments.begin(one) === moments.commit(one)) return `${transactionName(one)} < ${transactionName(other)}`
+    const verb = (moment: number, of: number) => (moment === moments.begin(of) ? 'begins' : 'commits')
     return `${transactionName(one)} ${verb(from, one)} before ${transactionName(other)} ${verb(to, other)}`
   }
 }

@@ -1,11 +1,7 @@
 /** Turns an unsatisfiable core into an anomaly: minimizes its transactions, proves the contradiction and names it. */
 import type { Anomaly } from '../../../core/checker.ts'
 import { NONE, OK } from '../../../core/history/history.ts'
-import {
-  LimitExceededError,
-  type ResourceMeter,
-  withLimitFallback,
-} from '../../../shared/limits.ts'
+import { LimitExceededError, type ResourceMeter, withLimitFallback } from '../../../shared/limits.ts'
 import { minimize } from '../../../shared/minimize.ts'
 import { PASS, relationName } from '../../../shared/relations.ts'
 import { getInvocationIndex, READ, type TransactionColumns } from '../columns.ts'
@@ -14,14 +10,7 @@ import { SearchBudget } from './budget.ts'
 import { OrderingConstraints, transactionName } from './constraints.ts'
 import { listReasoning, summarizeProof } from './describe-proof.ts'
 import { restrictFootprints, type TransactionFootprints } from './footprints.ts'
-import {
-  EventNumbering,
-  type LevelDefinition,
-  NO_ORDER,
-  REAL_TIME,
-  SESSION,
-  type VisibilityRule,
-} from './levels.ts'
+import { EventNumbering, type LevelDefinition, NO_ORDER, REAL_TIME, SESSION, type VisibilityRule } from './levels.ts'
 import type { CommitOrderProblem } from './read-footprints.ts'
 import { type RefutationProof, refuteConstraints } from './refute.ts'
 import { searchCommitOrder } from './search.ts'
@@ -67,11 +56,7 @@ export const explainRefutation = (
   const members = minimizeCore(footprints, refutation, meter)
   const prove = (level: LevelDefinition): RefutationProof | 'has an order' | undefined => {
     if (members.length > LONGEST_PROOF) return undefined
-    const constraints = new OrderingConstraints(
-      problem,
-      restrictFootprints(footprints, members, level),
-      level,
-    )
+    const constraints = new OrderingConstraints(problem, restrictFootprints(footprints, members, level), level)
     const budget = new SearchBudget(meter, PROOF_STEPS)
     return withLimitFallback(
       () => budget.run(() => refuteConstraints(constraints, budget) ?? 'has an order'),
@@ -85,25 +70,19 @@ export const explainRefutation = (
     level = weaker.find((one) => typeof prove(one) === 'object') ?? level
   }
   if (!level.allowsPhantoms) weaken([{ allowsPhantoms: true }])
-  weaken(
-    ([NO_ORDER, SESSION, REAL_TIME] as const).slice(0, level.given).map((given) => ({ given })),
-  )
+  weaken(([NO_ORDER, SESSION, REAL_TIME] as const).slice(0, level.given).map((given) => ({ given })))
   const proof = prove(level)
   if (proof === 'has an order')
     throw new Error(`the search found no order for ${members.length} transactions that have one`)
   const moments = new EventNumbering(level.view)
-  if (level.view === 'serializable')
-    weaken([{ view: 'committed' }, { view: 'parallel' }, { view: 'snapshot' }])
+  if (level.view === 'serializable') weaken([{ view: 'committed' }, { view: 'parallel' }, { view: 'snapshot' }])
   else if (level.view === 'snapshot') weaken([{ view: 'committed' }, { view: 'parallel' }])
   else if (level.view !== 'committed') weaken([{ view: 'committed' }])
 
   const originals = members.map((one) => footprints.original[one]!)
-  const names = originals.map(
-    (one, at) => `${transactionName(at)} is ${operation(transactions, one)}`,
-  )
+  const names = originals.map((one, at) => `${transactionName(at)} is ${operation(transactions, one)}`)
   const reasoning = listReasoning(proof, moments)
-  const indexAt = (moment: number): number =>
-    getInvocationIndex(transactions, originals[moments.transaction(moment)]!)
+  const indexAt = (moment: number): number => getInvocationIndex(transactions, originals[moments.transaction(moment)]!)
   const edges = (proof !== undefined && 'cycle' in proof ? proof.cycle : [])
     .filter(({ relation }) => relation !== PASS)
     .map(({ from, to, relation, why }) => ({
@@ -123,18 +102,13 @@ export const explainRefutation = (
 }
 
 /**
- * Names the anomaly if the proof is a single transaction with an impossible read: G1b, a future read, or a missed predicate
- * row.
+ * Names the anomaly if the proof is a single transaction with an impossible read: G1b, a future read, or a missed
+ * predicate row.
  */
-const findWrongRead = (
-  part: TransactionFootprints,
-  { given }: LevelDefinition,
-): string | undefined => {
+const findWrongRead = (part: TransactionFootprints, { given }: LevelDefinition): string | undefined => {
   if (part.size > 1 || given !== NO_ORDER) return undefined
   const versionsOf = (source: number) => (source < 0 ? part.candidates[~source]! : [source])
-  const read = part.source.findIndex((source) =>
-    versionsOf(source).every((one) => one >= part.keys),
-  )
+  const read = part.source.findIndex((source) => versionsOf(source).every((one) => one >= part.keys))
   if (read === -1) return undefined
   if (part.readAt[read]! < 0) return 'predicate-read-miss'
   return versionsOf(part.source[read]!).length === 0 ? 'G1b' : 'future-read'
@@ -150,24 +124,16 @@ const minimizeCore = (
     left -= members.length
     if (left < 0) throw new LimitExceededError('the minimizer has used up its transactions')
     meter.poll()
-    const { cores } = searchCommitOrder(
-      restrictFootprints(footprints, members, level),
-      level,
-      SEARCH_STEPS,
-      meter,
-    )
+    const { cores } = searchCommitOrder(restrictFootprints(footprints, members, level), level, SEARCH_STEPS, meter)
     return [...cores.keys()].some((given) => given <= level.given)
   })
 }
 
 /**
- * Finds the extra transactions that a proof needs to show the order of appends. For each list with two appends in the proof,
- * that is the transaction with the longest read.
+ * Finds the extra transactions that a proof needs to show the order of appends. For each list with two appends in the
+ * proof, that is the transaction with the longest read.
  */
-const findListReaders = (
-  transactions: TransactionColumns,
-  part: TransactionFootprints,
-): readonly number[] => {
+const findListReaders = (transactions: TransactionColumns, part: TransactionFootprints): readonly number[] => {
   const { owner, kind, key, length, outcome } = transactions
   if (part.rank === undefined) return []
   const written = [...part.key.subarray(part.keys)].map((one) => part.originalKey[one]!)

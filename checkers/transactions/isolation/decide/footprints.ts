@@ -1,6 +1,6 @@
 /**
- * The input of the search: the versions that each transaction installs, and the versions that each of its reads may have
- * seen. Registers, lists and predicate reads are all reduced to this form.
+ * The input of the search: the versions that each transaction installs, and the versions that each of its reads may
+ * have seen. Registers, lists and predicate reads are all reduced to this form.
  *
  * Failed transactions are left out. A transaction of unknown outcome has no reads and never completes, so it can always
  * commit last, which is equivalent to not committing.
@@ -10,8 +10,8 @@ import { appendTo, internKey } from '../../../core/maps.ts'
 import { type LevelDefinition, REAL_TIME, type RequiredOrder, SESSION } from './levels.ts'
 
 /**
- * A sentinel that sorts last. It is the completion time of a transaction of unknown outcome, and the rank of an append that
- * no read saw.
+ * A sentinel that sorts last. It is the completion time of a transaction of unknown outcome, and the rank of an append
+ * that no read saw.
  */
 export const NEVER = 2 ** 31 - 1
 
@@ -47,8 +47,8 @@ export interface TransactionFootprints {
   /** The version that a read saw. If it is negative, the read saw one of `candidates[~source]`. */
   readonly source: Int32Array
   /**
-   * The micro-operation of each read. A negative entry stands for a row that the predicate read number `~readAt` did not
-   * return.
+   * The micro-operation of each read. A negative entry stands for a row that the predicate read number `~readAt` did
+   * not return.
    */
   readonly readAt: Int32Array
   /**
@@ -58,19 +58,21 @@ export interface TransactionFootprints {
   readonly candidates: readonly (readonly number[])[]
 }
 
-/** Whether transaction `one` must precede `other` because of session order or real-time order, whichever `given` selects. */
+/**
+ * Whether transaction `one` must precede `other` because of session order or real-time order, whichever `given`
+ * selects.
+ */
 export const mustPrecede = (
   { process, invoked, completed }: TransactionFootprints,
   given: RequiredOrder,
   one: number,
   other: number,
 ): boolean =>
-  completed[one]! < invoked[other]! &&
-  (given === REAL_TIME || (given === SESSION && process[one] === process[other]))
+  completed[one]! < invoked[other]! && (given === REAL_TIME || (given === SESSION && process[one] === process[other]))
 
 /**
- * Whether session or real-time order makes it impossible that `reader` saw `version`. That is the case if the version was
- * written after the read, or overwritten before it.
+ * Whether session or real-time order makes it impossible that `reader` saw `version`. That is the case if the version
+ * was written after the read, or overwritten before it.
  * @param others transactions that write the version's key
  */
 export const isVersionInvisible = (
@@ -91,8 +93,8 @@ export const isVersionInvisible = (
 }
 
 /**
- * If a read could have seen at most this many versions, a proof has a case for each. With more versions, the proof skips
- * those that session or real-time order rules out.
+ * If a read could have seen at most this many versions, a proof has a case for each. With more versions, the proof
+ * skips those that session or real-time order rules out.
  */
 export const MAX_ENUMERATED_VERSIONS = 4
 
@@ -130,10 +132,7 @@ export class ReadColumns {
     this.first[one + 1] = this.key.length
   }
 
-  finish(): Pick<
-    TransactionFootprints,
-    'firstRead' | 'readKey' | 'source' | 'readAt' | 'candidates'
-  > {
+  finish(): Pick<TransactionFootprints, 'firstRead' | 'readKey' | 'source' | 'readAt' | 'candidates'> {
     const used = ({ items, length }: IntList): Int32Array => items.subarray(0, length)
     return {
       firstRead: this.first,
@@ -155,8 +154,8 @@ export interface FootprintSubset extends TransactionFootprints {
 }
 
 /**
- * Keeps only the transactions in `members`. A read is dropped if it may have seen a write by another transaction. Dropping
- * constraints is safe: if the subset has no valid commit order, neither has the full history.
+ * Keeps only the transactions in `members`. A read is dropped if it may have seen a write by another transaction.
+ * Dropping constraints is safe: if the subset has no valid commit order, neither has the full history.
  * @param members in ascending order
  */
 export const restrictFootprints = (
@@ -167,8 +166,7 @@ export const restrictFootprints = (
   const written = members.flatMap((one) => listRowIndexes(all.firstVersion, one))
   const keys = new Map<number, number>()
   for (const version of written) internKey(keys, all.key[version]!)
-  for (const one of members)
-    for (const read of listRowIndexes(all.firstRead, one)) internKey(keys, all.readKey[read]!)
+  for (const one of members) for (const read of listRowIndexes(all.firstRead, one)) internKey(keys, all.readKey[read]!)
   const versions = [...keys.keys(), ...written]
   const renumbered = new Map(versions.map((version, at) => [version, at]))
   const numbers = new Map(members.map((one, at) => [one, at]))
@@ -186,10 +184,7 @@ export const restrictFootprints = (
     const candidates = all.candidates[~source]!
     for (const version of candidates) {
       if (renumbered.has(version)) kept.push(renumbered.get(version)!)
-      else if (
-        candidates.length <= MAX_ENUMERATED_VERSIONS ||
-        !isVersionInvisible(all, given, version, reader, others)
-      )
+      else if (candidates.length <= MAX_ENUMERATED_VERSIONS || !isVersionInvisible(all, given, version, reader, others))
         return undefined
     }
     if (kept.length < candidates.length) hidden.set(reads.length, candidates.length - kept.length)
@@ -205,8 +200,7 @@ export const restrictFootprints = (
     reads.endTransaction(at)
   }
 
-  const pick = (column: Int32Array, rows: readonly number[]): Int32Array =>
-    Int32Array.from(rows, (row) => column[row]!)
+  const pick = (column: Int32Array, rows: readonly number[]): Int32Array => Int32Array.from(rows, (row) => column[row]!)
   return {
     size: members.length,
     original: pick(all.original, members),

@@ -4,20 +4,13 @@ import { appendTo } from '../../../core/maps.ts'
 import { bucketSort, sortedIndices } from '../../../shared/sorting.ts'
 import type { SearchBudget } from './budget.ts'
 import { NEVER, type TransactionFootprints } from './footprints.ts'
-import {
-  EventNumbering,
-  REAL_TIME,
-  type RequiredOrder,
-  readsLatest,
-  SESSION,
-  type VisibilityRule,
-} from './levels.ts'
+import { EventNumbering, REAL_TIME, type RequiredOrder, readsLatest, SESSION, type VisibilityRule } from './levels.ts'
 import { KNOWN_EDGE, OrderedGraph, REAL_TIME_EDGE, SESSION_EDGE } from './ordered-graph.ts'
 
 export interface InitialGraph {
   /**
-   * The graph, not yet sorted. Its nodes are numbered in this order: begins and commits, points in real time, hub nodes (see
-   * `findCrowdedVersions`).
+   * The graph, not yet sorted. Its nodes are numbered in this order: begins and commits, points in real time, hub nodes
+   * (see `findCrowdedVersions`).
    */
   readonly graph: OrderedGraph
   /** All nodes, in the order in which the database probably executed them. */
@@ -40,10 +33,7 @@ export const buildGraph = (
   const graph = new OrderedGraph(firstHub + crowded.length, edges, budget)
   const preferred = addEvents(graph, events, moments, footprints, given === REAL_TIME)
   if (given >= SESSION) addSessions(graph, footprints, moments)
-  const next =
-    rank === undefined
-      ? findUpdates(footprints, view)
-      : addVersionOrder(graph, footprints, rank, view)
+  const next = rank === undefined ? findUpdates(footprints, view) : addVersionOrder(graph, footprints, rank, view)
   addReads(graph, footprints, view, next)
   for (const [at, { readers, writers }] of crowded.entries()) {
     const hub = firstHub + at
@@ -58,9 +48,9 @@ export const buildGraph = (
 const HUB_THRESHOLD = 8
 
 /**
- * Finds keys where many transactions read the last version whose position is known (for a register, the initial version),
- * and many others write later versions. Each of those readers precedes each of those writers. The caller links them through
- * one hub node, to avoid a quadratic number of edges.
+ * Finds keys where many transactions read the last version whose position is known (for a register, the initial
+ * version), and many others write later versions. Each of those readers precedes each of those writers. The caller
+ * links them through one hub node, to avoid a quadratic number of edges.
  */
 const findCrowdedVersions = (
   footprints: TransactionFootprints,
@@ -77,8 +67,7 @@ const findCrowdedVersions = (
     for (let at = firstRead[one]!; at < firstRead[one + 1]!; at++)
       if (source[at] === last[readKey[at]!]) appendTo(readers, readKey[at]!, one)
   const isCrowded = new Uint8Array(keys)
-  for (const [one, { length }] of readers)
-    if (length > HUB_THRESHOLD && later[one]! > HUB_THRESHOLD) isCrowded[one] = 1
+  for (const [one, { length }] of readers) if (length > HUB_THRESHOLD && later[one]! > HUB_THRESHOLD) isCrowded[one] = 1
   const writers = new Map<number, number[]>()
   for (let at = keys; at < key.length; at++)
     if (isCrowded[key[at]!] === 1 && isLater(at)) appendTo(writers, key[at]!, writer[at]!)
@@ -89,13 +78,12 @@ const findCrowdedVersions = (
 }
 
 /**
- * Lists all invocations and completions in history order. Transaction `t` appears as `t` when invoked and as `~t` when it
- * completes.
+ * Lists all invocations and completions in history order. Transaction `t` appears as `t` when invoked and as `~t` when
+ * it completes.
  */
 const sortEvents = ({ size, invoked, completed }: TransactionFootprints): Int32Array => {
   let last = 0
-  for (let one = 0; one < size; one++)
-    last = Math.max(last, completed[one] === NEVER ? invoked[one]! : completed[one]!)
+  for (let one = 0; one < size; one++) last = Math.max(last, completed[one] === NEVER ? invoked[one]! : completed[one]!)
   // For a small subset of a long history, a comparison sort is cheaper than an array indexed by position.
   if (last > size * 64) {
     const times = [...invoked, ...completed]
@@ -113,8 +101,7 @@ const sortEvents = ({ size, invoked, completed }: TransactionFootprints): Int32A
 }
 
 /** Whether the event at `at` starts a new real-time node. Consecutive completions share one node. */
-const startsPoint = (events: Int32Array, at: number): boolean =>
-  events[at]! < 0 && events[at - 1]! >= 0
+const startsPoint = (events: Int32Array, at: number): boolean => events[at]! < 0 && events[at - 1]! >= 0
 
 const countPoints = (events: Int32Array): number => {
   let count = 0
@@ -172,8 +159,8 @@ const addSessions = (
 }
 
 /**
- * Finds read-modify-writes. If a transaction reads a register and writes it, its write must be the next version, unless the
- * level allows lost updates.
+ * Finds read-modify-writes. If a transaction reads a register and writes it, its write must be the next version, unless
+ * the level allows lost updates.
  * @returns for each version, the transaction that writes the next version, or NONE
  */
 const findUpdates = (footprints: TransactionFootprints, view: VisibilityRule): Int32Array => {
@@ -202,8 +189,7 @@ const addVersionOrder = (
   const moments = new EventNumbering(view)
   const next = new Int32Array(key.length).fill(NONE)
   let highest = 0
-  for (let at = keys; at < key.length; at++)
-    if (rank[at] !== NEVER && rank[at]! > highest) highest = rank[at]!
+  for (let at = keys; at < key.length; at++) if (rank[at] !== NEVER && rank[at]! > highest) highest = rank[at]!
   const buckets = rank.slice()
   for (let at = keys; at < key.length; at++) if (rank[at] === NEVER) buckets[at] = highest + 1
   const { items } = bucketSort(buckets, highest + 2)
@@ -222,8 +208,8 @@ const addVersionOrder = (
 }
 
 /**
- * Adds the wr and rw edges: a reader comes after the writer of the version that it read, and before the writer of the next
- * version.
+ * Adds the wr and rw edges: a reader comes after the writer of the version that it read, and before the writer of the
+ * next version.
  */
 const addReads = (
   graph: OrderedGraph,
@@ -236,8 +222,7 @@ const addReads = (
     for (let at = firstRead[one]!; at < firstRead[one + 1]!; at++) {
       const version = source[at]!
       if (version < 0) continue
-      if (version >= keys)
-        graph.add(moments.commit(writer[version]!), moments.begin(one), KNOWN_EDGE)
+      if (version >= keys) graph.add(moments.commit(writer[version]!), moments.begin(one), KNOWN_EDGE)
       if (readsLatest(view) && next[version] !== NONE && next[version] !== one)
         graph.add(moments.begin(one), moments.commit(next[version]!), KNOWN_EDGE)
     }

@@ -10,7 +10,9 @@
  */
 export type VisibilityRule = 'committed' | 'parallel' | 'prefix' | 'snapshot' | 'serializable'
 
-/** The order that a commit order must respect: none, session order, or real-time order (which includes session order). */
+/**
+ * The order that a commit order must respect: none, session order, or real-time order (which includes session order).
+ */
 export const NO_ORDER = 0
 export const SESSION = 1
 export const REAL_TIME = 2
@@ -24,10 +26,7 @@ export interface LevelDefinition {
 }
 
 /** Maps the name of each level to its definition, from the strongest level to the weakest. */
-export const levelDefinitions: ReadonlyMap<string, LevelDefinition> = new Map<
-  string,
-  LevelDefinition
->([
+export const levelDefinitions: ReadonlyMap<string, LevelDefinition> = new Map<string, LevelDefinition>([
   ['strict-serializable', { view: 'serializable', given: REAL_TIME }],
   ['strong-snapshot-isolation', { view: 'snapshot', given: REAL_TIME }],
   ['strong-session-serializable', { view: 'serializable', given: SESSION }],
@@ -44,8 +43,7 @@ export const levelDefinitions: ReadonlyMap<string, LevelDefinition> = new Map<
 ])
 
 /** Whether each read returns the latest version that was committed when its transaction began. */
-export const readsLatest = (view: VisibilityRule): boolean =>
-  view !== 'parallel' && view !== 'committed'
+export const readsLatest = (view: VisibilityRule): boolean => view !== 'parallel' && view !== 'committed'
 
 /**
  * Numbers the events that the search puts in order, called moments. At snapshot isolation and prefix consistency, a

@@ -3,8 +3,8 @@
  * Rohnert 1996; Pearce and Kelly 2006).
  *
  * A new edge that points backwards needs a search only between the positions of its ends. If the search from its target
- * reaches its source, the edge would close a cycle. Otherwise the nodes found move past the source, or the source and its
- * ancestors move before the target if they are fewer.
+ * reaches its source, the edge would close a cycle. Otherwise the nodes found move past the source, or the source and
+ * its ancestors move before the target if they are fewer.
  *
  * Example: the order is a, b, c, d, with the edge a -> b. Inserting c -> a gives c, a, b, d.
  *
@@ -41,8 +41,8 @@ export class OrderedGraph {
   private nextOut: Int32Array
 
   /**
-   * The visited marks of graph searches. A node is visited if its entry equals the current `search` number, so the array is
-   * never cleared.
+   * The visited marks of graph searches. A node is visited if its entry equals the current `search` number, so the
+   * array is never cleared.
    */
   private readonly mark: Int32Array
   private search = 0
@@ -84,7 +84,9 @@ export class OrderedGraph {
     this.firstIn[to] = edge
   }
 
-  /** Adds an edge and repairs the order. If the edge would close a cycle, it returns the cycle's other edges instead. */
+  /**
+   * Adds an edge and repairs the order. If the edge would close a cycle, it returns the cycle's other edges instead.
+   */
   insert(from: number, to: number, label: number): number[] | undefined {
     const low = this.position[to]!
     const high = this.position[from]!
@@ -92,8 +94,7 @@ export class OrderedGraph {
       const path = this.findPath(to, from)
       if (path !== undefined) return path
       const descendants = this.search
-      if (this.found > 1 && this.markAncestors(from, low, this.found))
-        this.moveMarked(high, low, -1, this.search)
+      if (this.found > 1 && this.markAncestors(from, low, this.found)) this.moveMarked(high, low, -1, this.search)
       else this.moveMarked(low, high, 1, descendants)
       this.changedFrom = Math.min(this.changedFrom, low)
     }
@@ -137,8 +138,7 @@ export class OrderedGraph {
     this.budget.spend(steps)
     if (mark[goal] !== search) return undefined
     const path: number[] = []
-    for (let node = goal; node !== start; node = this.from[reachedBy[node]!]!)
-      path.push(reachedBy[node]!)
+    for (let node = goal; node !== start; node = this.from[reachedBy[node]!]!) path.push(reachedBy[node]!)
     return path
   }
 
@@ -162,8 +162,7 @@ export class OrderedGraph {
           mark[next] = open
         }
         let edge = edgeAt[depth]!
-        while (edge !== NONE && (mark[from[edge]!] === placed || label[edge] === REMOVED))
-          edge = nextIn[edge]!
+        while (edge !== NONE && (mark[from[edge]!] === placed || label[edge] === REMOVED)) edge = nextIn[edge]!
         edgeAt[depth] = edge
         next = edge === NONE ? NONE : from[edge]!
         if (next === NONE) {
@@ -183,7 +182,10 @@ export class OrderedGraph {
     return true
   }
 
-  /** Marks `start` and its ancestors at positions >= `low`. @returns false if it gave up after marking `maxNodes` nodes */
+  /**
+   * Marks `start` and its ancestors at positions >= `low`.
+   * @returns false if it gave up after marking `maxNodes` nodes
+   */
   private markAncestors(start: number, low: number, maxNodes: number): boolean {
     const { mark, queue, position, firstIn, nextIn, from, label } = this
     const search = ++this.search
@@ -202,8 +204,8 @@ export class OrderedGraph {
   }
 
   /**
-   * Moves the marked nodes at positions `first` to `last` to the `last` end of that range. Marked nodes keep their relative
-   * order, and so do unmarked nodes.
+   * Moves the marked nodes at positions `first` to `last` to the `last` end of that range. Marked nodes keep their
+   * relative order, and so do unmarked nodes.
    */
   private moveMarked(first: number, last: number, step: 1 | -1, search: number): void {
     const { nodeAt, position, mark, queue } = this

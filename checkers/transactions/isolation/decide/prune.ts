@@ -1,14 +1,15 @@
 /**
- * Infers edges before the search starts, to leave fewer choices (the pruning of Tan et al., Cobra, OSDI 2020). If R read x
- * from W, and V also writes x, then V cannot lie between W and R. Two rules follow, and are applied until nothing changes:
+ * Infers edges before the search starts, to leave fewer choices (the pruning of Tan et al., Cobra, OSDI 2020). If R
+ * read x from W, and V also writes x, then V cannot lie between W and R. Two rules follow, and are applied until
+ * nothing changes:
  *
  * - If V precedes R, then V precedes W.
  * - If W precedes V, then R precedes V.
  *
  * Example: R reads x from W and y from V, and V also writes x. The read of y puts V before R, so V precedes W.
  *
- * The graph is split into chains, and vector clocks over the chains answer "precedes". Of the writers in one chain, only the
- * last before R and the first after W matter. A pass takes O((edges + reads · log writers) · chains).
+ * The graph is split into chains, and vector clocks over the chains answer "precedes". Of the writers in one chain,
+ * only the last before R and the first after W matter. A pass takes O((edges + reads · log writers) · chains).
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import { bucketSort } from '../../../shared/sorting.ts'
@@ -18,8 +19,8 @@ import { EventNumbering, type VisibilityRule } from './levels.ts'
 import { INFERRED, type OrderedGraph, SESSION_EDGE } from './ordered-graph.ts'
 
 /**
- * Caps the vector clocks at 400 MB. Larger graphs are not pruned further, which slows the search but does not change its
- * result.
+ * Caps the vector clocks at 400 MB. Larger graphs are not pruned further, which slows the search but does not change
+ * its result.
  */
 const MAX_CLOCK_ENTRIES = 100_000_000
 
@@ -39,8 +40,8 @@ export class ConstraintPruner {
   private readonly chain: Int32Array
   private chains = 0
   /**
-   * One vector clock per node. The entry for a chain is 1 + the position of the chain's last node that has a path to this
-   * node.
+   * One vector clock per node. The entry for a chain is 1 + the position of the chain's last node that has a path to
+   * this node.
    */
   private clocks = new Int32Array(0)
   private passStart = 0
@@ -88,16 +89,13 @@ export class ConstraintPruner {
   }
 
   premiseOf(edge: number): InferredEdgeReason {
-    const [from, to, below] = this.premises.slice(
-      (edge - this.firstEdge) * 3,
-      (edge - this.firstEdge) * 3 + 3,
-    )
+    const [from, to, below] = this.premises.slice((edge - this.firstEdge) * 3, (edge - this.firstEdge) * 3 + 3)
     return { from: from!, to: to!, below: below! }
   }
 
   /**
-   * Greedily splits the graph into chains (paths). Each node extends the chain of one predecessor, preferably a predecessor
-   * from the same transaction or session.
+   * Greedily splits the graph into chains (paths). Each node extends the chain of one predecessor, preferably a
+   * predecessor from the same transaction or session.
    */
   private findChains(): void {
     const { graph, chain, moments } = this
@@ -168,8 +166,7 @@ export class ConstraintPruner {
     this.groupStart = []
     for (let one = 0; one < keys; one++) {
       for (let at = offset[one]!; at < offset[one + 1]!; at++)
-        if (at === offset[one] || chain[commits[at]!] !== chain[commits[at - 1]!])
-          this.groupStart.push(at)
+        if (at === offset[one] || chain[commits[at]!] !== chain[commits[at - 1]!]) this.groupStart.push(at)
       firstGroup[one + 1] = this.groupStart.length
     }
     this.groupStart.push(commits.length)
@@ -213,8 +210,8 @@ export class ConstraintPruner {
   }
 
   /**
-   * Binary-searches a group of commits for the last one with a path to `moment`, other than `moment` itself. With `byBegin`,
-   * the path may start at the writer's begin instead.
+   * Binary-searches a group of commits for the last one with a path to `moment`, other than `moment` itself. With
+   * `byBegin`, the path may start at the writer's begin instead.
    */
   private findLastBefore(group: number, moment: number, byBegin: boolean): number {
     const { commits, groupStart } = this
@@ -229,8 +226,8 @@ export class ConstraintPruner {
   }
 
   /**
-   * Binary-searches a group of commits for the first one that is reachable from `commit`. If `commit` is NONE (the initial
-   * state), all are reachable.
+   * Binary-searches a group of commits for the first one that is reachable from `commit`. If `commit` is NONE (the
+   * initial state), all are reachable.
    */
   private findFirstAfter(group: number, commit: number): number {
     const { commits, groupStart } = this

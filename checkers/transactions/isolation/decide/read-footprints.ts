@@ -2,14 +2,7 @@
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import { appendTo } from '../../../core/maps.ts'
 import type { ResourceMeter } from '../../../shared/limits.ts'
-import {
-  getKeyName,
-  initialElements,
-  READ,
-  SCALAR,
-  type TransactionColumns,
-  valueOfCode,
-} from '../columns.ts'
+import { getKeyName, initialElements, READ, SCALAR, type TransactionColumns, valueOfCode } from '../columns.ts'
 import type { DataType } from '../initial.ts'
 import type { PredicateScan } from '../scans.ts'
 import type { WriterIndex } from '../writers.ts'
@@ -21,11 +14,17 @@ export interface CommitOrderProblem {
   readonly type: DataType
   readonly scans: readonly PredicateScan[]
   readonly footprints: TransactionFootprints
-  /** Reads that are invalid in every order, such as aborted reads. They are reported separately, and the search ignores them. */
+  /**
+   * Reads that are invalid in every order, such as aborted reads. They are reported separately, and the search ignores
+   * them.
+   */
   readonly ignored: ReadonlySet<number>
 }
 
-/** Prepares a history for the commit-order search. No value may be appended to a list twice. @throws LimitExceededError */
+/**
+ * Prepares a history for the commit-order search. No value may be appended to a list twice.
+ * @throws LimitExceededError
+ */
 export const buildCommitOrderProblem = (
   transactions: TransactionColumns,
   type: DataType,
@@ -46,12 +45,15 @@ class FootprintBuilder {
   private readonly writer: Int32Array
   private readonly key: Int32Array
   private readonly writtenAt: Int32Array
-  /** For each write: the version that its transaction installs. Several writes of one key in one transaction share a version. */
+  /**
+   * For each write: the version that its transaction installs. Several writes of one key in one transaction share a
+   * version.
+   */
   private readonly versionAt: Int32Array
   private readonly reads: ReadColumns
   /**
-   * Tracks a transaction's own writes while its reads are collected. For each key: the last writer so far, and the value's
-   * code.
+   * Tracks a transaction's own writes while its reads are collected. For each key: the last writer so far, and the
+   * value's code.
    */
   private readonly ownWriter: Int32Array
   private readonly ownValue: Int32Array
@@ -148,8 +150,7 @@ class FootprintBuilder {
     for (let at = 0; at < owner.length; at++) {
       if (kind[at] !== READ || owner[at] === NONE || length[at]! <= 0) continue
       const known = longest[key[at]!]!
-      if (outcome[owner[at]!] === OK && (known === NONE || length[at]! > length[known]!))
-        longest[key[at]!] = at
+      if (outcome[owner[at]!] === OK && (known === NONE || length[at]! > length[known]!)) longest[key[at]!] = at
     }
     const rank = new Int32Array(versions).fill(NEVER).fill(0, 0, keys)
     for (const read of longest) {
@@ -157,8 +158,7 @@ class FootprintBuilder {
       const codes = names.lists.codes(value[read]!, length[read]!)
       for (let index = codes.length - 1; index >= 0; index--) {
         const append = this.writers.of(key[read]!, codes[index]!)
-        if (append !== NONE && this.versionAt[append] !== NONE)
-          rank[this.versionAt[append]!] = index + 1
+        if (append !== NONE && this.versionAt[append] !== NONE) rank[this.versionAt[append]!] = index + 1
       }
     }
     return rank
@@ -209,10 +209,7 @@ class FootprintBuilder {
       this.meter.step()
       if (outcome[originalTxn] === OK)
         for (let at = first[originalTxn]!; at <= end[originalTxn]!; at++) {
-          while (
-            scans[scan]?.transaction === originalTxn &&
-            scans[scan]!.step === at - first[originalTxn]!
-          )
+          while (scans[scan]?.transaction === originalTxn && scans[scan]!.step === at - first[originalTxn]!)
             this.addScan(scan++, one)
           if (at < end[originalTxn]!) this.addRegisterStep(at, one, isRepeated)
         }
@@ -257,8 +254,7 @@ class FootprintBuilder {
       }
       const source = this.findCandidates(key, text, failsPredicate, one)
       const count = source >= 0 ? 1 : reads.candidates[~source]!.length
-      if (source >= 0 || count < this.versionsOfKey!.get(key)!.length)
-        reads.add(key, source, ~number)
+      if (source >= 0 || count < this.versionsOfKey!.get(key)!.length) reads.add(key, source, ~number)
     }
   }
 
@@ -266,21 +262,14 @@ class FootprintBuilder {
    * Finds the versions of a key whose values satisfy `explains`, and returns them as a `source` value.
    * @param name a cache key, equal for all reads of this key that accept the same values
    */
-  private findCandidates(
-    key: number,
-    name: string,
-    explains: (code: number) => boolean,
-    reader: number,
-  ): number {
+  private findCandidates(key: number, name: string, explains: (code: number) => boolean, reader: number): number {
     const { value, encodedInitials } = this.transactions
     let source = this.groups.get(`${key} ${name}`)
     if (source === undefined) {
       this.versionsOfKey ??= this.groupVersions()
       const versions = this.versionsOfKey.get(key)!.filter((version) => {
         this.meter.step()
-        return explains(
-          version === key ? encodedInitials.initial[key]! : value[this.writtenAt[version]!]!,
-        )
+        return explains(version === key ? encodedInitials.initial[key]! : value[this.writtenAt[version]!]!)
       })
       source = this.reads.addCandidates(versions)
       this.groups.set(`${key} ${name}`, source)

@@ -1,21 +1,16 @@
 /**
  * Builds a readable proof that a few transactions have no valid commit order.
  *
- * It starts from the known facts. Whenever all but one alternative of a choice would close a cycle, it adds the remaining
- * one. If that stalls before a cycle appears, it splits into cases.
+ * It starts from the known facts. Whenever all but one alternative of a choice would close a cycle, it adds the
+ * remaining one. If that stalls before a cycle appears, it splits into cases.
  *
- * Example, under serializability: T1 writes x and y; T2 reads x from T1 and writes y; T3 reads y from T1 and writes x. T3
- * follows T1, so it overwrote the x that T2 read: T2 < T3. Likewise T3 < T2, which is a cycle.
+ * Example, under serializability: T1 writes x and y; T2 reads x from T1 and writes y; T3 reads y from T1 and writes x.
+ * T3 follows T1, so it overwrote the x that T2 read: T2 < T3. Likewise T3 < T2, which is a cycle.
  *
  * It does not use the search, so it also confirms the search's result. Exponential in the number of case splits.
  */
 import type { SearchBudget } from './budget.ts'
-import type {
-  ChoiceAlternative,
-  OrderingChoice,
-  OrderingConstraints,
-  OrderingFact,
-} from './constraints.ts'
+import type { ChoiceAlternative, OrderingChoice, OrderingConstraints, OrderingFact } from './constraints.ts'
 
 export interface ProofClaim extends OrderingFact {
   /** Returns the premises: the earlier claims that imply this claim. */
@@ -60,7 +55,9 @@ interface OpenChoice {
 
 class ProofState {
   constructor(
-    /** The transitive closure of the claims. For each begin or commit: a bit set of the events that must come after it. */
+    /**
+     * The transitive closure of the claims. For each begin or commit: a bit set of the events that must come after it.
+     */
     private readonly later: bigint[],
     private readonly claims: ProofClaim[],
     private choices: readonly OpenChoice[],
@@ -80,8 +77,7 @@ class ProofState {
     if (from === to || this.precedes(from, to)) return undefined
     this.budget.spend(later.length * 5)
     const added = later[to]! | (1n << BigInt(to))
-    for (const moment of later.keys())
-      if (moment === from || this.precedes(moment, from)) later[moment]! |= added
+    for (const moment of later.keys()) if (moment === from || this.precedes(moment, from)) later[moment]! |= added
     return undefined
   }
 
@@ -163,20 +159,18 @@ class ProofState {
   }
 
   /**
-   * Finds a shortest path that uses only the first `below` claims. This is not charged to the budget, because it also runs
-   * later, when the proof is printed.
+   * Finds a shortest path that uses only the first `below` claims. This is not charged to the budget, because it also
+   * runs later, when the proof is printed.
    */
   private findPath(from: number, to: number, below: number): readonly ProofClaim[] {
     const claims = this.claims.slice(0, below)
     const reachedBy = new Map<number, ProofClaim | undefined>([[from, undefined]])
     for (const moment of reachedBy.keys()) {
       if (reachedBy.has(to)) break
-      for (const claim of claims)
-        if (claim.from === moment && !reachedBy.has(claim.to)) reachedBy.set(claim.to, claim)
+      for (const claim of claims) if (claim.from === moment && !reachedBy.has(claim.to)) reachedBy.set(claim.to, claim)
     }
     const path: ProofClaim[] = []
-    for (let claim = reachedBy.get(to); claim !== undefined; claim = reachedBy.get(claim.from))
-      path.unshift(claim)
+    for (let claim = reachedBy.get(to); claim !== undefined; claim = reachedBy.get(claim.from)) path.unshift(claim)
     return path
   }
 }

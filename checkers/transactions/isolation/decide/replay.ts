@@ -1,18 +1,11 @@
 /**
- * Verifies a commit order before a level is reported as valid, by replaying the transactions against an in-memory store. It
- * shares no code with the search. O(micro-operations + elements of lists + scans · keys)
+ * Verifies a commit order before a level is reported as valid, by replaying the transactions against an in-memory
+ * store. It shares no code with the search. O(micro-operations + elements of lists + scans · keys)
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import { appendTo } from '../../../core/maps.ts'
 import type { ResourceMeter } from '../../../shared/limits.ts'
-import {
-  getKeyName,
-  initialElements,
-  READ,
-  SCALAR,
-  type TransactionColumns,
-  valueOfCode,
-} from '../columns.ts'
+import { getKeyName, initialElements, READ, SCALAR, type TransactionColumns, valueOfCode } from '../columns.ts'
 import type { PredicateScan } from '../scans.ts'
 import { type LevelDefinition, REAL_TIME, SESSION } from './levels.ts'
 import type { CommitOrderProblem } from './read-footprints.ts'
@@ -30,8 +23,7 @@ export const isValidCommitOrder = (
 ): boolean => {
   const { size, first, end, kind, key, outcome } = transactions
   if (given === REAL_TIME && !keepsRealTime(transactions, events)) return false
-  const store =
-    type === 'list-append' ? new ListStore(transactions) : new RegisterStore(transactions)
+  const store = type === 'list-append' ? new ListStore(transactions) : new RegisterStore(transactions)
   const scansOf = new Map<number, PredicateScan[]>()
   for (const scan of allowsPhantoms ? [] : scans) appendTo(scansOf, scan.transaction, scan)
   const begun = new Int32Array(size).fill(NONE)
@@ -73,16 +65,12 @@ export const isValidCommitOrder = (
     meter.step()
     if (!(event >= 0 ? begin(event, now) : commit(~event, now))) return false
   }
-  for (let one = 0; one < size; one++)
-    if (outcome[one] === OK && committed[one] === NONE) return false
+  for (let one = 0; one < size; one++) if (outcome[one] === OK && committed[one] === NONE) return false
   return given !== SESSION || keepsSessions(transactions, begun, committed)
 }
 
 /** Whether the order respects real time: if T1 completed before T2 was invoked, T1 commits before T2 begins. */
-const keepsRealTime = (
-  { invoked, completed, outcome }: TransactionColumns,
-  events: Int32Array,
-): boolean => {
+const keepsRealTime = ({ invoked, completed, outcome }: TransactionColumns, events: Int32Array): boolean => {
   let latest = NONE
   for (let now = 0; now < events.length; now++) {
     const event = events[now]!
@@ -107,8 +95,8 @@ const keepsSessions = (
 }
 
 /**
- * An in-memory register store for the replay. Each transaction runs all its operations when it begins, and its writes stay
- * private until it commits.
+ * An in-memory register store for the replay. Each transaction runs all its operations when it begins, and its writes
+ * stay private until it commits.
  */
 class RegisterStore {
   private readonly values: Int32Array
@@ -140,8 +128,7 @@ class RegisterStore {
     const { transactions } = this
     return this.values.some(
       (_, key) =>
-        matches(valueOfCode(transactions, this.get(key, one))) &&
-        !rows.has(String(getKeyName(transactions, key))),
+        matches(valueOfCode(transactions, this.get(key, one))) && !rows.has(String(getKeyName(transactions, key))),
     )
   }
 
@@ -156,24 +143,25 @@ class RegisterStore {
  */
 class ListStore {
   private readonly items: Int32Array
-  /** For each key: where its list starts in `items`, where the committed elements end, and where the uncommitted ones end. */
+  /**
+   * For each key: where its list starts in `items`, where the committed elements end, and where the uncommitted ones
+   * end.
+   */
   private readonly start: Int32Array
   private readonly end: Int32Array
   private readonly ownEnd: Int32Array
   private readonly ownWriter: Int32Array
   /**
-   * For each list stored in the history: how many leading elements were already compared with the store. Reads share stored
-   * lists, so this avoids comparing the same prefix again.
+   * For each list stored in the history: how many leading elements were already compared with the store. Reads share
+   * stored lists, so this avoids comparing the same prefix again.
    */
   private readonly compared: Int32Array
 
   constructor(private readonly transactions: TransactionColumns) {
     const { keys, key, kind, owner, names } = transactions
     const start = new Int32Array(keys + 1)
-    for (let at = 0; at < owner.length; at++)
-      if (kind[at] !== READ && owner[at] !== NONE) start[key[at]! + 1]!++
-    for (let one = 0; one < keys; one++)
-      start[one + 1]! += start[one]! + initialElements(transactions, one).length
+    for (let at = 0; at < owner.length; at++) if (kind[at] !== READ && owner[at] !== NONE) start[key[at]! + 1]!++
+    for (let one = 0; one < keys; one++) start[one + 1]! += start[one]! + initialElements(transactions, one).length
     this.items = new Int32Array(start[keys]!)
     this.start = start
     this.end = start.slice()

@@ -1,14 +1,14 @@
 /**
- * Searches for a commit order that explains all reads. The problem is NP-complete (Papadimitriou 1979), but real histories
- * are easy instances, because most transactions commit in real-time order.
+ * Searches for a commit order that explains all reads. The problem is NP-complete (Papadimitriou 1979), but real
+ * histories are easy instances, because most transactions commit in real-time order.
  *
  * `known-edges.ts` builds a graph of the known orderings. `sweep.ts` replays its topological order and turns the first
  * violation into a clause. `solver.ts` adds edges to satisfy the clause. This repeats until the replay succeeds or the
  * clauses contradict each other.
  *
  * For registers, the search first assumes real-time and session order, even if the level does not require them. After a
- * contradiction, it drops the assumption only for the transactions involved, and continues. One search thus decides up to
- * three levels. If it takes more than linear time, it restarts and runs `prune.ts` first.
+ * contradiction, it drops the assumption only for the transactions involved, and continues. One search thus decides up
+ * to three levels. If it takes more than linear time, it restarts and runs `prune.ts` first.
  *
  * Example: three processes run w(x, 1), w(x, 2) and r(x) = 1, one after another. Real time gives a contradiction, which
  * refutes strict serializability. Without it, w(x, 1), r(x), w(x, 2) is a valid order, so the history is serializable.
@@ -42,13 +42,13 @@ const STRONGER_LEVEL_STEPS = 10_000
 /** The result of a search. If it has neither an order nor a core for the level, the search ran out of steps. */
 export interface SearchResult {
   /**
-   * A valid order of all begins and commits, if one was found. `given` tells whether it also respects session or real-time
-   * order.
+   * A valid order of all begins and commits, if one was found. `given` tells whether it also respects session or
+   * real-time order.
    */
   order?: { readonly moments: Int32Array; readonly given: RequiredOrder }
   /**
-   * Unsatisfiable cores: sets of transactions that have no valid order. The map key is the order that was assumed (none,
-   * session or real time). The cores are not minimal.
+   * Unsatisfiable cores: sets of transactions that have no valid order. The map key is the order that was assumed
+   * (none, session or real time). The cores are not minimal.
    */
   readonly cores: Map<RequiredOrder, readonly number[]>
   /** The steps that all attempts have taken. */
@@ -69,29 +69,17 @@ export const searchCommitOrder = (
   findings: SearchResult = { cores: new Map(), steps: 0 },
 ): SearchResult => {
   const length = footprints.size + footprints.key.length + footprints.source.length
-  const isRefuted = (given: RequiredOrder): boolean =>
-    [...findings.cores.keys()].some((refuted) => refuted <= given)
-  const attempt = (
-    required: RequiredOrder,
-    assumed: RequiredOrder,
-    maxSteps: number,
-    prunes: boolean,
-  ): void => {
+  const isRefuted = (given: RequiredOrder): boolean => [...findings.cores.keys()].some((refuted) => refuted <= given)
+  const attempt = (required: RequiredOrder, assumed: RequiredOrder, maxSteps: number, prunes: boolean): void => {
     if (findings.order !== undefined || isRefuted(required)) return
     const budget = new SearchBudget(meter, maxSteps)
     budget.run(() =>
-      new CommitOrderSearchAttempt(
-        footprints,
-        { ...level, given: required },
-        assumed,
-        findings,
-        budget,
-      ).run(prunes),
+      new CommitOrderSearchAttempt(footprints, { ...level, given: required }, assumed, findings, budget).run(prunes),
     )
     findings.steps += budget.spent
   }
-  // For registers, start by assuming real-time (or session) order, to narrow the search. Lists do not need this, because
-  // their reads already reveal most of the order.
+  // For registers, start by assuming real-time (or session) order, to narrow the search. Lists do not need this,
+  // because their reads already reveal most of the order.
   const likely = footprints.hasRealTime ? REAL_TIME : SESSION
   const strongest = footprints.rank === undefined && likely > level.given ? likely : level.given
   const linear = (length + 1000) * LINEAR_STEPS
@@ -100,8 +88,7 @@ export const searchCommitOrder = (
   if (steps === 'linear' || steps === 0) return findings
   for (const given of [REAL_TIME, SESSION, NO_ORDER] as const) {
     if (given < level.given || given > strongest) continue
-    const maxSteps =
-      given === level.given ? steps / 2 : Math.min(steps / 4, length * STRONGER_LEVEL_STEPS)
+    const maxSteps = given === level.given ? steps / 2 : Math.min(steps / 4, length * STRONGER_LEVEL_STEPS)
     attempt(given, given, maxSteps, readsLatest(level.view))
   }
   return findings
@@ -124,7 +111,10 @@ export class CommitOrderSearchAttempt {
   /** For each transaction: whether real-time order, session order or neither is still assumed for it. */
   private readonly assumedOrders: Uint8Array
 
-  /** @param kept the order (real time, session or none) to assume at first; `relax` weakens it, but never below `level.given` */
+  /**
+   * @param kept the order (real time, session or none) to assume at first; `relax` weakens it, but never below
+   * `level.given`
+   */
   constructor(
     private readonly footprints: TransactionFootprints,
     private readonly level: LevelDefinition,
@@ -148,35 +138,26 @@ export class CommitOrderSearchAttempt {
       const edges = this.pruner.prune()
       if (edges !== undefined && !this.relax({ literals: [], edges })) return
     }
-    const sweep = new OrderReplayer(
-      footprints,
-      level.view,
-      this.assumedOrders,
-      graph,
-      solver,
-      budget,
-    )
+    const sweep = new OrderReplayer(footprints, level.view, this.assumedOrders, graph, solver, budget)
     for (let clause = sweep.findBrokenClause(); clause; clause = sweep.findBrokenClause()) {
       const refutation = solver.enforce(clause)
       if (refutation !== undefined && !this.relax(refutation)) return
     }
     const end = this.moments.begin(footprints.size)
     const moments = new Int32Array(end)
-    for (let at = 0, count = 0; count < end; at++)
-      if (graph.nodeAt[at]! < end) moments[count++] = graph.nodeAt[at]!
+    for (let at = 0, count = 0; count < end; at++) if (graph.nodeAt[at]! < end) moments[count++] = graph.nodeAt[at]!
     this.findings.order = { moments, given: this.kept }
   }
 
   /**
-   * Records a contradiction. If it relies on real-time or session order that the level does not require, drops that order
-   * for the transactions involved.
+   * Records a contradiction. If it relies on real-time or session order that the level does not require, drops that
+   * order for the transactions involved.
    * @returns whether the search can continue
    */
   private relax(refutation: Clause): boolean {
     const { graph, moments, findings } = this
     const { transactions, assumptions } = this.findCore(refutation)
-    const given =
-      ([REAL_TIME, SESSION] as const).find((one) => assumptions[one].size > 0) ?? NO_ORDER
+    const given = ([REAL_TIME, SESSION] as const).find((one) => assumptions[one].size > 0) ?? NO_ORDER
     if (!findings.cores.has(given)) findings.cores.set(given, this.withSources(transactions))
     if (given <= this.level.given) return false
     this.solver.reset()
@@ -215,8 +196,7 @@ export class CommitOrderSearchAttempt {
     }
     for (const edge of edges) {
       const label = graph.label[edge]
-      const given =
-        label === REAL_TIME_EDGE ? REAL_TIME : label === SESSION_EDGE ? SESSION : NO_ORDER
+      const given = label === REAL_TIME_EDGE ? REAL_TIME : label === SESSION_EDGE ? SESSION : NO_ORDER
       add(graph.from[edge]!, given)
       add(graph.to[edge]!, given)
       if (label !== INFERRED) continue

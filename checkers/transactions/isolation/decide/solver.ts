@@ -1,13 +1,13 @@
 /**
- * Conflict-driven clause learning (Marques-Silva and Sakallah 1999) over literals of the form "moment a precedes moment b".
- * A true literal is an edge of the graph, so a cycle is a conflict.
+ * Conflict-driven clause learning (Marques-Silva and Sakallah 1999) over literals of the form "moment a precedes moment
+ * b". A true literal is an edge of the graph, so a cycle is a conflict.
  *
  * Clauses arrive lazily: the solver gets one only when the graph's current order violates it, and guesses one of its
  * literals. After a conflict, it learns a clause at the first unique implication point and backjumps over the unrelated
  * guesses. The graph keeps its order after a backjump, so those guesses need not be repeated.
  *
- * Example: the graph has the known edge b -> a, and the clause is "a < b or c < d". Guessing a < b closes a cycle, so the
- * solver learns b < a, and when the clause arrives again it forces c < d.
+ * Example: the graph has the known edge b -> a, and the clause is "a < b or c < d". Guessing a < b closes a cycle, so
+ * the solver learns b < a, and when the clause arrives again it forces c < d.
  *
  * A literal is `2 · variable`, or `2 · variable + 1` for its negation. The negation of "a < b" is "b < a".
  */
@@ -21,7 +21,9 @@ export interface Clause {
   readonly literals: number[]
   /** The clauses from which it follows. */
   readonly antecedents?: readonly Clause[]
-  /** For a clause that forbids a cycle: the cycle's fixed edges. Edges that the solver chose are in `literals` instead. */
+  /**
+   * For a clause that forbids a cycle: the cycle's fixed edges. Edges that the solver chose are in `literals` instead.
+   */
   readonly edges?: readonly number[]
   /** Further transactions that the clause depends on, besides those in its literals. */
   readonly transactions?: readonly number[]
@@ -71,8 +73,8 @@ export class ClauseLearningSolver {
   }
 
   /**
-   * Creates a variable for "`from` precedes `to`" and returns its positive literal. Without arguments, it creates a plain
-   * boolean variable.
+   * Creates a variable for "`from` precedes `to`" and returns its positive literal. Without arguments, it creates a
+   * plain boolean variable.
    */
   addVariable(from = NONE, to = NONE): number {
     this.budget.hold(BYTES_PER_VARIABLE)
@@ -101,7 +103,8 @@ export class ClauseLearningSolver {
   enforce(clause: Clause): Clause | undefined {
     const open = clause.literals.filter((literal) => !this.isTrue(literal ^ 1))
     this.budget.spend(20 + clause.literals.length)
-    // Most clauses are satisfied by one guess and never matter again, so keep only those that already have a false literal.
+    // Most clauses are satisfied by one guess and never matter again, so keep only those that already have a false
+    // literal.
     if (open.length < clause.literals.length) this.keep(clause)
     if (open.length > 1) this.guesses.push(this.trail.length)
     if (open.length > 0) this.assign(open[0]!, open.length === 1 ? clause : undefined)
@@ -119,8 +122,8 @@ export class ClauseLearningSolver {
   }
 
   /**
-   * Clears all assignments and clauses. Call it after removing an edge from the graph, because learned clauses may depend on
-   * that edge.
+   * Clears all assignments and clauses. Call it after removing an edge from the graph, because learned clauses may
+   * depend on that edge.
    */
   reset(): void {
     this.undo(0)
@@ -163,7 +166,10 @@ export class ClauseLearningSolver {
     }
   }
 
-  /** Runs unit propagation, and inserts the edge of each true literal into the graph. @returns a conflict clause, if one arises */
+  /**
+   * Runs unit propagation, and inserts the edge of each true literal into the graph.
+   * @returns a conflict clause, if one arises
+   */
   private propagate(): Clause | undefined {
     while (this.propagated < this.trail.length) {
       const literal = this.trail[this.propagated]!
@@ -187,8 +193,8 @@ export class ClauseLearningSolver {
   }
 
   /**
-   * Stores a clause by watching two of its literals. It prefers literals that are not false, and then the false literals
-   * from the deepest decision levels.
+   * Stores a clause by watching two of its literals. It prefers literals that are not false, and then the false
+   * literals from the deepest decision levels.
    */
   private keep(clause: Clause): void {
     const { literals } = clause
@@ -208,8 +214,8 @@ export class ClauseLearningSolver {
   }
 
   /**
-   * Visits the clauses that watch a literal that just became false. Each clause picks another literal to watch; if it has
-   * none, its other watched literal is forced.
+   * Visits the clauses that watch a literal that just became false. Each clause picks another literal to watch; if it
+   * has none, its other watched literal is forced.
    */
   private visitWatchers(falsified: number): Clause | undefined {
     const watchers = this.watches.get(falsified)
@@ -236,8 +242,8 @@ export class ClauseLearningSolver {
   }
 
   /**
-   * Derives the clause to learn from a conflict, at the first unique implication point. Only its first literal is from the
-   * current decision level.
+   * Derives the clause to learn from a conflict, at the first unique implication point. Only its first literal is from
+   * the current decision level.
    */
   private analyze(conflict: Clause): Clause {
     const depth = this.depth.items

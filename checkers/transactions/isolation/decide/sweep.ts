@@ -1,29 +1,25 @@
 /**
- * Checks the graph's current order by replaying it against a store. The first violation becomes a clause for the solver:
+ * Checks the graph's current order by replaying it against a store. The first violation becomes a clause for the
+ * solver:
  *
  * - R read x from W, but V overwrote it before R began: V commits before W, or R begins before V commits.
  * - Under snapshot isolation, two writers of a key overlap: one commits before the other begins.
  * - Several versions have the value that R read, but none is current: R must have seen one of them.
  *
- * There are reads · writers such clauses, and most are never needed. When the order changes, the sweep rewinds only to the
- * first node that moved, so a history with local conflicts takes linear time.
+ * There are reads · writers such clauses, and most are never needed. When the order changes, the sweep rewinds only to
+ * the first node that moved, so a history with local conflicts takes linear time.
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import { binarySearch } from '../../../shared/sorting.ts'
 import type { SearchBudget } from './budget.ts'
-import {
-  isVersionInvisible,
-  MAX_ENUMERATED_VERSIONS,
-  mustPrecede,
-  type TransactionFootprints,
-} from './footprints.ts'
+import { isVersionInvisible, MAX_ENUMERATED_VERSIONS, mustPrecede, type TransactionFootprints } from './footprints.ts'
 import { EventNumbering, type RequiredOrder, type VisibilityRule } from './levels.ts'
 import type { OrderedGraph } from './ordered-graph.ts'
 import type { Clause, ClauseLearningSolver } from './solver.ts'
 
 /**
- * How many versions to walk back when looking for writers that must precede a read. This affects speed only: with a lower
- * limit, clauses get longer.
+ * How many versions to walk back when looking for writers that must precede a read. This affects speed only: with a
+ * lower limit, clauses get longer.
  */
 const LOOK_BACK = 32
 
@@ -36,7 +32,9 @@ export class OrderReplayer {
   private readonly current: Int32Array
   /** For each version: the version that it overwrote. `rewind` uses this to undo commits. */
   private readonly replaced: Int32Array
-  /** For each read with several possible sources: a map from each version to the literal "the read saw this version". */
+  /**
+   * For each read with several possible sources: a map from each version to the literal "the read saw this version".
+   */
   private readonly choices = new Map<number, Map<number, number>>()
 
   /** @param givenOf for each transaction: whether real-time order, session order or neither is assumed for it */
@@ -56,13 +54,14 @@ export class OrderReplayer {
   }
 
   /**
-   * Continues the replay, and returns the first clause that the current order violates. The clause's cheapest literal comes
-   * first. Undefined if the order is valid.
+   * Continues the replay, and returns the first clause that the current order violates. The clause's cheapest literal
+   * comes first. Undefined if the order is valid.
    */
   findBrokenClause(): Clause | undefined {
     const clause = this.replayFrom(this.graph.changedFrom)
     if (clause !== undefined || this.view !== 'parallel' || this.choices.size === 0) return clause
-    // What a transaction saw also depends on the sources of earlier reads, and the solver can change those without moving a node.
+    // What a transaction saw also depends on the sources of earlier reads, and the solver can change those without
+    // moving a node.
     return this.replayFrom(0)
   }
 
@@ -112,12 +111,7 @@ export class OrderReplayer {
       const [begin, otherCommit] = [moments.begin(one), moments.commit(other)]
       if (graph.position[otherCommit]! > graph.position[begin]!)
         return {
-          literals: this.eitherLiterals(
-            otherCommit,
-            begin,
-            moments.commit(one),
-            moments.begin(other),
-          ),
+          literals: this.eitherLiterals(otherCommit, begin, moments.commit(one), moments.begin(other)),
         }
     }
     return undefined
@@ -139,8 +133,8 @@ export class OrderReplayer {
     const versions = candidates[~source[read]!]!
     const current = this.current[readKey[read]!]!
     const found = versions[binarySearch(0, versions.length, (at) => versions[at]! >= current)]
-    // Under parallel snapshot isolation, a read's source determines what else the reader saw. The solver must therefore pick
-    // a source even if the current version matches.
+    // Under parallel snapshot isolation, a read's source determines what else the reader saw. The solver must therefore
+    // pick a source even if the current version matches.
     if (found === current && this.view !== 'parallel') return undefined
     if (this.view === 'committed' && this.hasCommitted(versions, reader)) return undefined
     const choice = this.findChoice(read)
@@ -160,20 +154,17 @@ export class OrderReplayer {
   private hasCommitted(versions: readonly number[], reader: number): boolean {
     const { writer } = this.footprints
     const { position } = this.graph
-    return versions.some(
-      (one) => writer[one] === NONE || position[writer[one]!]! < position[reader]!,
-    )
+    return versions.some((one) => writer[one] === NONE || position[writer[one]!]! < position[reader]!)
   }
 
   private findChoice(read: number): readonly [version: number, literal: number] | undefined {
-    for (const choice of this.choices.get(read) ?? [])
-      if (this.solver.isTrue(choice[1])) return choice
+    for (const choice of this.choices.get(read) ?? []) if (this.solver.isTrue(choice[1])) return choice
     return undefined
   }
 
   /**
-   * Builds the clause "the read saw one of these versions", with the nearest version first. It omits versions that session
-   * or real-time order rules out.
+   * Builds the clause "the read saw one of these versions", with the nearest version first. It omits versions that
+   * session or real-time order rules out.
    */
   private listCandidates(read: number, reader: number): Clause {
     const { footprints, moments, graph } = this
@@ -220,12 +211,7 @@ export class OrderReplayer {
     const overwritten = moments.commit(writer[this.current[key[version]!]!]!)
     if (writer[version] === NONE) return { literals: [this.solver.before(begin, overwritten)] }
     return {
-      literals: this.eitherLiterals(
-        begin,
-        overwritten,
-        overwritten,
-        moments.commit(writer[version]!),
-      ),
+      literals: this.eitherLiterals(begin, overwritten, overwritten, moments.commit(writer[version]!)),
     }
   }
 
@@ -238,9 +224,9 @@ export class OrderReplayer {
   }
 
   /**
-   * Checks a stale read under parallel snapshot isolation. The read is a violation only if the reader saw the overwriting
-   * transaction, through a path of wr and ww edges. The clause then reverses one ww edge, or changes the source of a read on
-   * the path.
+   * Checks a stale read under parallel snapshot isolation. The read is a violation only if the reader saw the
+   * overwriting transaction, through a path of wr and ww edges. The clause then reverses one ww edge, or changes the
+   * source of a read on the path.
    */
   private checkVisibility(version: number, reader: number): Clause | undefined {
     const { writer, key } = this.footprints
@@ -253,12 +239,10 @@ export class OrderReplayer {
       if (seenBy.has(overwriter)) break
       this.budget.spend(50)
       for (const edge of this.listVisibilityEdges(one, one === reader))
-        if (position[edge.seen]! >= position[overwriter]! && !seenBy.has(edge.seen))
-          seenBy.set(edge.seen, edge)
+        if (position[edge.seen]! >= position[overwriter]! && !seenBy.has(edge.seen)) seenBy.set(edge.seen, edge)
     }
     if (!seenBy.has(overwriter)) return undefined
-    const literals =
-      writer[version] === NONE ? [] : [this.solver.before(overwriter, writer[version]!)]
+    const literals = writer[version] === NONE ? [] : [this.solver.before(overwriter, writer[version]!)]
     const transactions = [overwriter]
     for (let edge = seenBy.get(overwriter); edge !== undefined; edge = seenBy.get(edge.by)) {
       transactions.push(edge.by)

@@ -1,6 +1,6 @@
 /**
- * Builds the dependency graph of a register history. A writer precedes its readers (wr). If version a precedes version b,
- * then a's writer (ww) and a's readers (rw) precede b's writer.
+ * Builds the dependency graph of a register history. A writer precedes its readers (wr). If version a precedes version
+ * b, then a's writer (ww) and a's readers (rw) precede b's writer.
  */
 import { NONE } from '../../../core/history/history.ts'
 import { EdgeList } from '../../../shared/graph.ts'
@@ -13,10 +13,7 @@ import { listReadsOfVersion } from './shown-versions.ts'
 import { findVersionWriter } from './versions.ts'
 
 /** Builds the ww, wr and rw edges between the transactions. O(n log n) @throws LimitExceededError */
-export const buildRegisterDependencies = (
-  order: RegisterVersionOrder,
-  meter: ResourceMeter,
-): EdgeList => {
+export const buildRegisterDependencies = (order: RegisterVersionOrder, meter: ResourceMeter): EdgeList => {
   const { versions, shown, pairs } = order
   const { transactions, version } = versions
   const { kind, owner } = transactions
@@ -64,13 +61,10 @@ export const buildRegisterDependencies = (
 }
 
 /**
- * Adds the edges that `linearizable-keys` implies. If version a precedes version b in real time, then a's writer (ww) and
- * a's readers (rw) precede b's writer.
+ * Adds the edges that `linearizable-keys` implies. If version a precedes version b in real time, then a's writer (ww)
+ * and a's readers (rw) precede b's writer.
  */
-const addRealTimeEdges = (
-  { versions, shown, zones, timed }: RegisterVersionOrder,
-  edges: EdgeList,
-): void => {
+const addRealTimeEdges = ({ versions, shown, zones, timed }: RegisterVersionOrder, edges: EdgeList): void => {
   if (zones === undefined) return
   const { owner, keys } = versions.transactions
   const found = zones.found((one) => findVersionWriter(versions, one) !== NONE)
@@ -83,9 +77,7 @@ const addRealTimeEdges = (
       const writer = findVersionWriter(versions, one)
       if (writer !== NONE) ranges.linkWithout(writer, WW, low, selfIndexes)
       for (const read of listReadsOfVersion(shown, one)) {
-        const without = [...selfIndexes, ...found.placesOf(shown.update[read]!)].sort(
-          (a, b) => a - b,
-        )
+        const without = [...selfIndexes, ...found.placesOf(shown.update[read]!)].sort((a, b) => a - b)
         ranges.linkWithout(owner[read]!, RW, low, without)
       }
     })

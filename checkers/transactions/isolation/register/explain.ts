@@ -16,20 +16,13 @@ export const explainRegisterDependency = (
   step.relation === WR ? explainWriteRead(order, step) : explainOverwrite(order, step)
 
 /** Yields a transaction's external reads if `reads` is true, and otherwise its final writes. */
-function* externalAccesses(
-  { versions }: RegisterVersionOrder,
-  one: number,
-  reads: boolean,
-): Iterable<number> {
+function* externalAccesses({ versions }: RegisterVersionOrder, one: number, reads: boolean): Iterable<number> {
   const { first, end, kind } = versions.transactions
   for (let at = first[one]!; at < end[one]!; at++)
     if (versions.version[at] !== NONE && (kind[at] === READ) === reads) yield at
 }
 
-const explainWriteRead = (
-  order: RegisterVersionOrder,
-  { from, to }: DependencyEdge,
-): DependencyReason | undefined => {
+const explainWriteRead = (order: RegisterVersionOrder, { from, to }: DependencyEdge): DependencyReason | undefined => {
   const { versions } = order
   for (const read of externalAccesses(order, to, true))
     if (findVersionWriter(versions, versions.version[read]!) === from) {
@@ -99,15 +92,12 @@ const explainVersionOrder = (
   return isPair(pairs, before, after) ? explainByProcessOrder(order, before, after) : undefined
 }
 
-const isPair = (
-  pairs: readonly (readonly [number, number])[],
-  before: number,
-  after: number,
-): boolean => pairs.some(([one, other]) => one === before && other === after)
+const isPair = (pairs: readonly (readonly [number, number])[], before: number, after: number): boolean =>
+  pairs.some(([one, other]) => one === before && other === after)
 
 /**
- * Explains a version order by `sequential-keys`: finds a process that saw or wrote `before`, and then `after` in its next
- * transaction on the register.
+ * Explains a version order by `sequential-keys`: finds a process that saw or wrote `before`, and then `after` in its
+ * next transaction on the register.
  */
 const explainByProcessOrder = (
   order: RegisterVersionOrder,

@@ -1,12 +1,13 @@
 /**
- * Infers a partial version order for each register. The initial version comes first. The other sources are Elle's options:
+ * Infers a partial version order for each register. The initial version comes first. The other sources are Elle's
+ * options:
  * - `wfr-keys`: the version that a transaction reads precedes the version that it then writes.
  * - `sequential-keys`: each process observes the versions of a key in order.
  * - `linearizable-keys`: the versions of a key follow real time.
  *
- * Sources are added one at a time. If one creates a cycle on a register, that is a `cyclic-versions` anomaly, and the source
- * is ignored for that register. For example, if one process runs w(x, 1), w(x, 2) and r(x) = 1 as three transactions,
- * `sequential-keys` gives both 1 < 2 and 2 < 1.
+ * Sources are added one at a time. If one creates a cycle on a register, that is a `cyclic-versions` anomaly, and the
+ * source is ignored for that register. For example, if one process runs w(x, 1), w(x, 2) and r(x) = 1 as three
+ * transactions, `sequential-keys` gives both 1 < 2 and 2 < 1.
  */
 import { FAIL, NONE } from '../../../core/history/history.ts'
 import { findCyclicComponents } from '../../../shared/components.ts'
@@ -42,7 +43,10 @@ export interface VersionOrderCycle {
   readonly sources: readonly string[]
 }
 
-/** Infers the version order of all registers from the chosen sources. O(n log n) for n versions. @throws LimitExceededError */
+/**
+ * Infers the version order of all registers from the chosen sources. O(n log n) for n versions.
+ * @throws LimitExceededError
+ */
 export const inferRegisterVersionOrder = (
   versions: RegisterVersions,
   chosen: readonly VersionOrderSource[],
@@ -85,11 +89,7 @@ interface SourceOrder {
   readonly except: ReadonlySet<number>
 }
 
-const inferFromSource = (
-  source: VersionOrderSource,
-  versions: RegisterVersions,
-  shown: VersionIndex,
-): SourceOrder => {
+const inferFromSource = (source: VersionOrderSource, versions: RegisterVersions, shown: VersionIndex): SourceOrder => {
   const except = new Set<number>()
   if (source === 'wfr-keys') return { source, pairs: readWritePairs(versions, shown), except }
   if (source === 'sequential-keys') return { source, pairs: processOrderPairs(versions), except }
@@ -106,10 +106,7 @@ const excludeKeys = (
   except,
 })
 
-const readWritePairs = (
-  { version }: RegisterVersions,
-  { update }: VersionIndex,
-): [number, number][] => {
+const readWritePairs = ({ version }: RegisterVersions, { update }: VersionIndex): [number, number][] => {
   const pairs: [number, number][] = []
   for (let read = 0; read < update.length; read++) {
     const [found, left] = [version[read]!, update[read]!]
@@ -119,8 +116,8 @@ const readWritePairs = (
 }
 
 /**
- * Infers version order from `sequential-keys`. The last version that a process read or wrote precedes the next version that
- * it accesses on the same register.
+ * Infers version order from `sequential-keys`. The last version that a process read or wrote precedes the next version
+ * that it accesses on the same register.
  */
 const processOrderPairs = (versions: RegisterVersions): [number, number][] => {
   const { size, process, outcome, keys } = versions.transactions
@@ -165,9 +162,7 @@ const findVersionCycles = (
       if (except.has(key)) continue
       const targets = found.of(key).map((one) => place[one]!)
       const ranges = new Ranges(edges, targets)
-      zones.eachLeft(shown, key, found, (one, low) =>
-        ranges.linkWithout(place[one]!, BEFORE, low, found.placesOf(one)),
-      )
+      zones.eachLeft(shown, key, found, (one, low) => ranges.linkWithout(place[one]!, BEFORE, low, found.placesOf(one)))
     }
   }
   const found = findCyclicComponents(buildDigraph(edges)).map(({ nodes }) => {

@@ -1,6 +1,6 @@
 /**
- * Verifies a register dependency from the transactions and the chosen sources of version order, independently of the code
- * that inferred it.
+ * Verifies a register dependency from the transactions and the chosen sources of version order, independently of the
+ * code that inferred it.
  */
 import { FAIL, OK } from '../../../core/history/history.ts'
 import { RW, WR } from '../../../shared/relations.ts'
@@ -18,9 +18,7 @@ export const provesRegisterDependency = (
   { from, to, relation }: DependencyEdge,
   witnesses: readonly number[],
 ): boolean => {
-  const all = new Map(
-    [from, to, ...witnesses].map((one) => [one, accessesByRegister(transactions, one)]),
-  )
+  const all = new Map([from, to, ...witnesses].map((one) => [one, accessesByRegister(transactions, one)]))
   return [...all.get(from)!].some(([key, first]) => {
     const second = all.get(to)!.get(key)
     if (second === undefined) return false
@@ -47,8 +45,7 @@ const isBefore = (
 ): boolean =>
   outcome[one] === OK &&
   completed[one]! < invoked[other]! &&
-  (chosen.includes('linearizable-keys') ||
-    (chosen.includes('sequential-keys') && process[one] === process[other]))
+  (chosen.includes('linearizable-keys') || (chosen.includes('sequential-keys') && process[one] === process[other]))
 
 /** The value codes of a transaction's external read and final write of one register. */
 interface RegisterAccess {

@@ -1,26 +1,19 @@
 /**
- * Finds register anomalies that need no cycle: aborted, intermediate, garbage and future reads, internal inconsistencies,
- * and lost updates.
+ * Finds register anomalies that need no cycle: aborted, intermediate, garbage and future reads, internal
+ * inconsistencies, and lost updates.
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import type { ResourceMeter } from '../../../shared/limits.ts'
 import type { AnomalyTally } from '../anomaly-tally.ts'
 import { READ } from '../columns.ts'
-import {
-  describeRead,
-  formatKey,
-  formatValue,
-  operation,
-  toInvocationIndexes,
-} from '../describe.ts'
+import { describeRead, formatKey, formatValue, operation, toInvocationIndexes } from '../describe.ts'
 import type { RegisterVersions } from './versions.ts'
 
-/** Adds an anomaly to the tally for each invalid read and each lost update. O(micro-operations) @throws LimitExceededError */
-export const findWrongReads = (
-  versions: RegisterVersions,
-  tally: AnomalyTally,
-  meter: ResourceMeter,
-): void => {
+/**
+ * Adds an anomaly to the tally for each invalid read and each lost update. O(micro-operations)
+ * @throws LimitExceededError
+ */
+export const findWrongReads = (versions: RegisterVersions, tally: AnomalyTally, meter: ResourceMeter): void => {
   const { size, first, end, kind, outcome } = versions.transactions
   const reads = new ReadChecker(versions, tally)
   for (let one = 0; one < size; one++) {
@@ -34,7 +27,10 @@ export const findWrongReads = (
 }
 
 class ReadChecker {
-  /** For each version: the first read of it by a transaction that then wrote the register. A second such read is a lost update. */
+  /**
+   * For each version: the first read of it by a transaction that then wrote the register. A second such read is a lost
+   * update.
+   */
   private readonly updaterRead: Int32Array
 
   constructor(
@@ -68,8 +64,7 @@ class ReadChecker {
       return
     }
     const name = operation(transactions, writer)
-    if (outcome[writer] === FAIL)
-      this.report('G1a', read, [writer], `although ${name}, which wrote that, failed`)
+    if (outcome[writer] === FAIL) this.report('G1a', read, [writer], `although ${name}, which wrote that, failed`)
     else if (intermediate[write] === 1)
       this.report('G1b', read, [writer], `although ${name}, which wrote that, wrote more after it`)
   }
@@ -80,8 +75,7 @@ class ReadChecker {
     const { kind, owner, key, value } = transactions
     let read = previous[write]!
     if (read === NONE || kind[read] !== READ) return
-    for (; previous[read] !== NONE; read = previous[read]!)
-      if (kind[previous[read]!] !== READ) return
+    for (; previous[read] !== NONE; read = previous[read]!) if (kind[previous[read]!] !== READ) return
     const found = version[read]!
     // A read of the transaction's own later write is a future read and not a lost update.
     if (found === NONE || owner[writers.of(key[read]!, value[read]!)] === writer) return

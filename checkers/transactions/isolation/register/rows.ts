@@ -45,7 +45,9 @@ export class SortedVersions {
     return this.versions.subarray(this.start[key]!, this.start[key + 1]!)
   }
 
-  /** The version's index within its register's group, as a one-element list. Empty if `version` is NONE or was left out. */
+  /**
+   * The version's index within its register's group, as a one-element list. Empty if `version` is NONE or was left out.
+   */
   placesOf(version: number): readonly number[] {
     if (this.place === undefined) {
       this.place = new Int32Array(this.all.size).fill(NONE)

@@ -9,14 +9,16 @@ import { keyOfVersion, type RegisterVersions } from './versions.ts'
 
 export interface VersionIndex {
   /**
-   * All versions, grouped by register. The range [start[key], start[key + 1]) belongs to one register, and begins with its
-   * initial version if that was read.
+   * All versions, grouped by register. The range [start[key], start[key + 1]) belongs to one register, and begins with
+   * its initial version if that was read.
    */
   readonly all: Int32Array
   readonly start: Int32Array
   /** For each version: its index in `all`, or NONE. */
   readonly place: Int32Array
-  /** All external reads, grouped by version. The reads of `all[i]` are in the range [readsFrom[i], readsFrom[i + 1]). */
+  /**
+   * All external reads, grouped by version. The reads of `all[i]` are in the range [readsFrom[i], readsFrom[i + 1]).
+   */
   readonly reads: Int32Array
   readonly readsFrom: Int32Array
   /** For each external read: the final write of the same transaction to the same register, or NONE. */
@@ -33,16 +35,13 @@ export const indexVersions = (versions: RegisterVersions): VersionIndex => {
   // Initial versions have the largest numbers, but must sort first.
   const inOrder = (at: number): number => (at < keys ? owner.length + at : at - keys)
   const keyAt = new Int32Array(size).fill(NONE)
-  for (let at = 0; at < size; at++)
-    if (isShown[inOrder(at)] === 1) keyAt[at] = keyOfVersion(versions, inOrder(at))
+  for (let at = 0; at < size; at++) if (isShown[inOrder(at)] === 1) keyAt[at] = keyOfVersion(versions, inOrder(at))
   const { offset: start, items } = bucketSort(keyAt, keys)
   const all = items.map(inOrder)
   const place = new Int32Array(size).fill(NONE)
   for (let at = 0; at < all.length; at++) place[all[at]!] = at
   const { offset: readsFrom, items: reads } = bucketSort(
-    version.map((one, at) =>
-      one !== NONE && kind[at] === READ && outcome[owner[at]!] === OK ? place[one]! : NONE,
-    ),
+    version.map((one, at) => (one !== NONE && kind[at] === READ && outcome[owner[at]!] === OK ? place[one]! : NONE)),
     all.length,
   )
   const update = new Int32Array(owner.length).fill(NONE)
@@ -56,7 +55,5 @@ export const indexVersions = (versions: RegisterVersions): VersionIndex => {
 }
 
 /** The external reads of a version. */
-export const listReadsOfVersion = (
-  { place, reads, readsFrom }: VersionIndex,
-  version: number,
-): Int32Array => reads.subarray(readsFrom[place[version]!]!, readsFrom[place[version]! + 1]!)
+export const listReadsOfVersion = ({ place, reads, readsFrom }: VersionIndex, version: number): Int32Array =>
+  reads.subarray(readsFrom[place[version]!]!, readsFrom[place[version]! + 1]!)

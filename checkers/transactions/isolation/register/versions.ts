@@ -1,9 +1,9 @@
 /**
- * Assigns a number to each version of each register. Only two accesses per key matter to other transactions: the external
- * read (the transaction's first access, if that is a read) and the final write.
+ * Assigns a number to each version of each register. Only two accesses per key matter to other transactions: the
+ * external read (the transaction's first access, if that is a read) and the final write.
  *
- * A version is numbered after the micro-operation that wrote it. A value that was never written is numbered after its first
- * read. The numbers of initial versions follow those of all micro-operations.
+ * A version is numbered after the micro-operation that wrote it. A value that was never written is numbered after its
+ * first read. The numbers of initial versions follow those of all micro-operations.
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import type { ResourceMeter } from '../../../shared/limits.ts'
@@ -17,19 +17,19 @@ export interface RegisterVersions extends SameKeyLinks {
   /** The upper bound of version numbers: the count of micro-operations plus the count of registers. */
   readonly size: number
   /**
-   * For each micro-operation: the version that it read or wrote. Set only for external reads of committed transactions, and
-   * for final writes that did not fail. NONE if the value was written more than once.
+   * For each micro-operation: the version that it read or wrote. Set only for external reads of committed transactions,
+   * and for final writes that did not fail. NONE if the value was written more than once.
    */
   readonly version: Int32Array
   /** 1 for writes of a value that was written to the register several times. */
   readonly ambiguous: Uint8Array
 }
 
-/** Finds the version that each external read saw and each final write installed. O(micro-operations) @throws LimitExceededError */
-export const findRegisterVersions = (
-  transactions: TransactionColumns,
-  meter: ResourceMeter,
-): RegisterVersions => {
+/**
+ * Finds the version that each external read saw and each final write installed. O(micro-operations)
+ * @throws LimitExceededError
+ */
+export const findRegisterVersions = (transactions: TransactionColumns, meter: ResourceMeter): RegisterVersions => {
   const { size, first, end, kind, key, value, owner, outcome, keys } = transactions
   const { initial } = transactions.encodedInitials
   const writers = new WriterIndex(transactions)
@@ -76,18 +76,15 @@ export const codeOfVersion = ({ transactions }: RegisterVersions, version: numbe
     : transactions.encodedInitials.initial[version - transactions.owner.length]!
 
 /** The transaction whose final write is this version, or NONE. */
-export const findVersionWriter = (
-  { transactions, version: versions }: RegisterVersions,
-  version: number,
-): number =>
+export const findVersionWriter = ({ transactions, version: versions }: RegisterVersions, version: number): number =>
   version < versions.length && versions[version] === version && transactions.kind[version] !== READ
     ? transactions.owner[version]!
     : NONE
 
 /**
- * Calls `visit` for each register that a transaction accessed, with the version that it read first (`found`) and the version
- * that it wrote last (`left`). If it only read or only wrote, both are that one version. Quadratic in the transaction's
- * length.
+ * Calls `visit` for each register that a transaction accessed, with the version that it read first (`found`) and the
+ * version that it wrote last (`left`). If it only read or only wrote, both are that one version. Quadratic in the
+ * transaction's length.
  */
 export const forEachVersionAccess = (
   versions: RegisterVersions,

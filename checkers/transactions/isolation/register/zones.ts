@@ -1,7 +1,7 @@
 /**
- * Infers version order from real time, assuming that each register is linearizable (the zones of Gibbons and Korach 1997).
- * Version a precedes version b if a transaction that ended with a completed before a transaction that started with b was
- * invoked. So each version needs just two times: its earliest completion and its latest invocation.
+ * Infers version order from real time, assuming that each register is linearizable (the zones of Gibbons and Korach
+ * 1997). Version a precedes version b if a transaction that ended with a completed before a transaction that started
+ * with b was invoked. So each version needs just two times: its earliest completion and its latest invocation.
  *
  * Example: w(x, 1) and w(x, 2) overlap. After both complete, a read returns 2, so version 1 precedes version 2.
  */
@@ -12,13 +12,13 @@ import { forEachVersionAccess, type RegisterVersions } from './versions.ts'
 
 export class VersionZones {
   /**
-   * For each version: the earliest-completing transaction that wrote it, or that read it without overwriting it. NONE if
-   * there is none.
+   * For each version: the earliest-completing transaction that wrote it, or that read it without overwriting it. NONE
+   * if there is none.
    */
   readonly ended: Int32Array
   /**
-   * For each version: the latest-invoked transaction that read it, or that wrote it without reading first. NONE if there is
-   * none.
+   * For each version: the latest-invoked transaction that read it, or that wrote it without reading first. NONE if
+   * there is none.
    */
   readonly began: Int32Array
 
@@ -41,7 +41,9 @@ export class VersionZones {
     this.began = began
   }
 
-  /** Returns the versions that pass `wanted`, sorted by the invocation time of their `began` transaction. O(versions) */
+  /**
+   * Returns the versions that pass `wanted`, sorted by the invocation time of their `began` transaction. O(versions)
+   */
   found(wanted: (version: number) => boolean): SortedVersions {
     const { invoked } = this.versions.transactions
     return new SortedVersions(
@@ -51,8 +53,8 @@ export class VersionZones {
   }
 
   /**
-   * Visits each version of the register that has an `ended` transaction. The register's versions in `found` from index `low`
-   * on come after the visited version in real time.
+   * Visits each version of the register that has an `ended` transaction. The register's versions in `found` from index
+   * `low` on come after the visited version in real time.
    */
   eachLeft(
     { all, start }: VersionIndex,

@@ -1,14 +1,14 @@
 /**
- * Computes the commit orderings that read atomic implies (Bailis et al., SIGMOD 2014; Cerone, Bernardi & Gotsman, CONCUR
- * 2015): a transaction sees all of another transaction's writes or none.
+ * Computes the commit orderings that read atomic implies (Bailis et al., SIGMOD 2014; Cerone, Bernardi & Gotsman,
+ * CONCUR 2015): a transaction sees all of another transaction's writes or none.
  *
- * Suppose that T reads x from T1, and T2 also writes x. If T reads any key from T2, or follows T2 in its session, then T2
- * must commit before T1. A cycle of such edges is a violation.
+ * Suppose that T reads x from T1, and T2 also writes x. If T reads any key from T2, or follows T2 in its session, then
+ * T2 must commit before T1. A cycle of such edges is a violation.
  *
  * Example: T1 and T2 both write x and y, and T reads x from T1 and y from T2. This gives T2 < T1 and T1 < T2.
  *
- * The algorithm is AWDIT's (Møldrup & Pavlogiannis, PLDI 2025). For each writer that T read from, it scans the smaller of
- * the writer's writes and T's reads, which gives O(n^1.5).
+ * The algorithm is AWDIT's (Møldrup & Pavlogiannis, PLDI 2025). For each writer that T read from, it scans the smaller
+ * of the writer's writes and T's reads, which gives O(n^1.5).
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import type { ResourceMeter } from '../../../shared/limits.ts'
@@ -19,8 +19,8 @@ import { forEachReader, type ReadDependencies, writesTo } from './dependencies.t
 import type { ListObservations } from './lists.ts'
 
 /**
- * The maximum size of the table that holds the last writer for each session and key. Sessions are processed in batches of
- * this size, so that the table stays in the CPU cache.
+ * The maximum size of the table that holds the last writer for each session and key. Sessions are processed in batches
+ * of this size, so that the table stays in the CPU cache.
  */
 const MAX_TABLE_ENTRIES = 1 << 20
 
@@ -58,8 +58,8 @@ class ReadAtomicEdges {
   }
 
   /**
-   * Adds the edges for one reading transaction. If it saw any write of T, then for every key that T wrote it must read T's
-   * version or a later one.
+   * Adds the edges for one reading transaction. If it saw any write of T, then for every key that T wrote it must read
+   * T's version or a later one.
    */
   addReaderEdges(one: number, from: number, end: number): void {
     const { transactions, read, source } = this.dependencies
@@ -82,8 +82,8 @@ class ReadAtomicEdges {
   }
 
   /**
-   * Handles two reads of one key that saw different versions in one transaction. Each writer must precede the other, which
-   * is a cycle.
+   * Handles two reads of one key that saw different versions in one transaction. Each writer must precede the other,
+   * which is a cycle.
    */
   private orderBothWays(one: number, other: number): void {
     const { source } = this.dependencies
@@ -112,19 +112,12 @@ class ReadAtomicEdges {
     if (to !== seen) this.implied.add(seen, to, read)
   }
 
-  /** Adds the edges for read-your-writes: a read must return its session's last write of the key, or a later version. */
+  /**
+   * Adds the edges for read-your-writes: a read must return its session's last write of the key, or a later version.
+   */
   addSessionEdges(meter: ResourceMeter): void {
-    const {
-      transactions,
-      sessions,
-      session,
-      sessionIndex,
-      firstRead,
-      read,
-      source,
-      firstWrite,
-      write,
-    } = this.dependencies
+    const { transactions, sessions, session, sessionIndex, firstRead, read, source, firstWrite, write } =
+      this.dependencies
     const { keys } = transactions
     const batchSize = Math.max(1, Math.min(sessions, Math.floor(MAX_TABLE_ENTRIES / keys)))
     const last = new Int32Array(batchSize * keys).fill(NONE)
@@ -137,21 +130,16 @@ class ReadAtomicEdges {
         if (seen === NONE || session[seen] !== session[one]) continue
         const to = source[at]!
         // Skip the edge if session order already implies it.
-        const known =
-          to >= 0 && session[to] === session[seen] && sessionIndex[to]! >= sessionIndex[seen]!
+        const known = to >= 0 && session[to] === session[seen] && sessionIndex[to]! >= sessionIndex[seen]!
         if (!known) this.implied.add(seen, to, at)
       }
-      for (let at = firstWrite[one]!; at < firstWrite[one + 1]!; at++)
-        last[row + transactions.key[write[at]!]!] = one
+      for (let at = firstWrite[one]!; at < firstWrite[one + 1]!; at++) last[row + transactions.key[write[at]!]!] = one
     }
   }
 }
 
 /** Sorts the committed transactions into batches of `batchSize` sessions. Each batch is in invocation order. */
-const sortIntoBatches = (
-  { happened, sessions, session }: ReadDependencies,
-  batchSize: number,
-): Int32Array =>
+const sortIntoBatches = ({ happened, sessions, session }: ReadDependencies, batchSize: number): Int32Array =>
   bucketSort(
     session.map((own, one) => (happened[one] === 1 ? Math.floor(own / batchSize) : NONE)),
     Math.ceil(sessions / batchSize),

@@ -1,22 +1,19 @@
 /**
- * The input for checking the weak levels: the committed transactions, their sessions, the writer of each read, and the keys
- * that each transaction wrote. A transaction of unknown outcome counts as committed if another transaction saw its write.
+ * The input for checking the weak levels: the committed transactions, their sessions, the writer of each read, and the
+ * keys that each transaction wrote. A transaction of unknown outcome counts as committed if another transaction saw its
+ * write.
  */
 import { FAIL, OK } from '../../../core/history/history.ts'
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import type { ResourceMeter } from '../../../shared/limits.ts'
 import { binarySearch } from '../../../shared/sorting.ts'
-import {
-  groupIntoSessions,
-  INITIAL,
-  type SessionHistory,
-} from '../../../weak-consistency/causality/session-history.ts'
+import { groupIntoSessions, INITIAL, type SessionHistory } from '../../../weak-consistency/causality/session-history.ts'
 import { initialElements, READ, SCALAR, type TransactionColumns, WRITE } from '../columns.ts'
 import type { WriterIndex } from '../writers.ts'
 
 /**
- * A transaction with at most this many writes is searched linearly. A longer one has its writes sorted by key, for binary
- * search.
+ * A transaction with at most this many writes is searched linearly. A longer one has its writes sorted by key, for
+ * binary search.
  */
 const MAX_LINEAR_SEARCH = 8
 
@@ -43,11 +40,7 @@ export const findReadDependencies = (
 }
 
 /** Whether a transaction wrote a key. O(log its writes) */
-export const writesTo = (
-  { transactions, firstWrite, write }: ReadDependencies,
-  one: number,
-  key: number,
-): boolean => {
+export const writesTo = ({ transactions, firstWrite, write }: ReadDependencies, one: number, key: number): boolean => {
   const [low, high] = [firstWrite[one]!, firstWrite[one + 1]!]
   if (high - low <= MAX_LINEAR_SEARCH) {
     for (let at = low; at < high; at++) if (transactions.key[write[at]!] === key) return true
@@ -58,8 +51,8 @@ export const writesTo = (
 }
 
 /**
- * Visits each transaction that has at least two external reads, and passes their index range [from, end) in `read`. @throws
- * LimitExceededError
+ * Visits each transaction that has at least two external reads, and passes their index range [from, end) in `read`.
+ * @throws LimitExceededError
  */
 export const forEachReader = (
   { transactions, firstRead }: ReadDependencies,
@@ -144,11 +137,9 @@ class DependencyBuilder {
   private source(at: number, reader: number): number {
     const { key, value, length, encodedInitials } = this.transactions
     if (length[at] === SCALAR) {
-      if (value[at] !== encodedInitials.initial[key[at]!])
-        return this.writer(key[at]!, value[at]!, reader)
+      if (value[at] !== encodedInitials.initial[key[at]!]) return this.writer(key[at]!, value[at]!, reader)
       // A transaction may have written the initial value again.
-      const isRepeated =
-        this.ambiguous.size > 0 && this.ambiguous.has(this.writers.of(key[at]!, value[at]!))
+      const isRepeated = this.ambiguous.size > 0 && this.ambiguous.has(this.writers.of(key[at]!, value[at]!))
       return isRepeated ? NONE : INITIAL
     }
     const { start, items } = this.transactions.names.lists
@@ -198,8 +189,7 @@ class DependencyBuilder {
           this.wrote[key[at]!] = one + 1
           write[place++] = at
         }
-      if (place - from > MAX_LINEAR_SEARCH)
-        write.subarray(from, place).sort((a, b) => key[a]! - key[b]!)
+      if (place - from > MAX_LINEAR_SEARCH) write.subarray(from, place).sort((a, b) => key[a]! - key[b]!)
       firstWrite[one + 1] = place
     }
     return { firstWrite, write: write.subarray(0, place) }
@@ -207,12 +197,7 @@ class DependencyBuilder {
 }
 
 /** The visibility guarantees, from weakest to strongest. */
-export const visibilityGuarantees = [
-  'read-committed',
-  'monotonic-atomic-view',
-  'read-atomic',
-  'causal',
-] as const
+export const visibilityGuarantees = ['read-committed', 'monotonic-atomic-view', 'read-atomic', 'causal'] as const
 
 export interface WeakLevel {
   readonly view: (typeof visibilityGuarantees)[number]

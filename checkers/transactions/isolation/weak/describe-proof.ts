@@ -9,8 +9,8 @@ import { formatKey, formatRead, formatValue, operation } from '../describe.ts'
 import type { WeakLevelProof } from './proof.ts'
 
 /**
- * Formats a proof as an anomaly. Its `edges` list the cycle first, and then the paths by which each reader saw the write
- * that it missed.
+ * Formats a proof as an anomaly. Its `edges` list the cycle first, and then the paths by which each reader saw the
+ * write that it missed.
  */
 export const describeProof = (proof: WeakLevelProof): Omit<Anomaly, 'type'> => {
   const text = new ProofText(proof)
@@ -36,9 +36,7 @@ class ProofText {
 
   summary(finding: readonly ProofEdge[]): string {
     if (finding[0]!.to === INITIAL) return this.why(finding[0]!)
-    const claims = finding.map(
-      (step) => `${this.name(step.from)} < ${this.name(step.to)}, because ${this.why(step)}`,
-    )
+    const claims = finding.map((step) => `${this.name(step.from)} < ${this.name(step.to)}, because ${this.why(step)}`)
     return `${claims.join('; ')}: a contradiction`
   }
 
@@ -94,9 +92,7 @@ class ProofText {
   private appends(one: number, read: number): readonly number[] {
     const { transactions } = this.dependencies
     const { key } = transactions
-    return listMicroOperationsOfKind(transactions, one, APPEND).filter(
-      (at) => key[at] === key[read],
-    )
+    return listMicroOperationsOfKind(transactions, one, APPEND).filter((at) => key[at] === key[read])
   }
 
   /** Explains an implied edge, e.g. "T3 read x = 1 from T1 although it had seen T2, which wrote 2 to x (…)". */

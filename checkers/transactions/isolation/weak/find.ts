@@ -1,6 +1,6 @@
 /**
- * Finds violations of the weak isolation levels, from read committed to causal consistency. Each anomaly is named after the
- * weakest level that it violates. Causal consistency is checked first: if it holds, so do all the others.
+ * Finds violations of the weak isolation levels, from read committed to causal consistency. Each anomaly is named after
+ * the weakest level that it violates. Causal consistency is checked first: if it holds, so do all the others.
  */
 import type { ResourceMeter } from '../../../shared/limits.ts'
 import type { AnomalyTally } from '../anomaly-tally.ts'
@@ -13,8 +13,8 @@ import { searchWeakLevel } from './search.ts'
 
 const causal: WeakLevel = { view: 'causal', sessions: true }
 /**
- * Causal consistency without session order. This search is slow, because every transaction counts as its own session, so it
- * runs only on request or on short histories.
+ * Causal consistency without session order. This search is slow, because every transaction counts as its own session,
+ * so it runs only on request or on short histories.
  */
 const causalWithoutSessions: WeakLevel = { view: 'causal', sessions: false }
 const readAtomicWithSessions: WeakLevel = { view: 'read-atomic', sessions: true }
@@ -59,8 +59,7 @@ export const findWeakLevelViolations = (
   findFracturedReads(transactions, type, tally, meter)
   if (requested !== 'causal-cerone' && transactions.size > MAX_SHORT_HISTORY)
     return ['strong-session-read-atomic', 'update-atomic']
-  if (tally.of('causality-violation') === 0)
-    tallyViolations(causalWithoutSessions, transactions, type, tally, meter)
+  if (tally.of('causality-violation') === 0) tallyViolations(causalWithoutSessions, transactions, type, tally, meter)
   return all
 }
 
@@ -72,13 +71,12 @@ const findFracturedReads = (
   meter: ResourceMeter,
 ): void => {
   if (!tallyViolations(readAtomicWithSessions, transactions, type, tally, meter)) return
-  for (const level of levelsBelowReadAtomic)
-    tallyViolations(level, transactions, type, tally, meter)
+  for (const level of levelsBelowReadAtomic) tallyViolations(level, transactions, type, tally, meter)
 }
 
 /**
- * Adds the violations of one level to the tally, and returns whether there were any. It skips violations that also break a
- * weaker level, because that level's search reports them.
+ * Adds the violations of one level to the tally, and returns whether there were any. It skips violations that also
+ * break a weaker level, because that level's search reports them.
  */
 const tallyViolations = (
   level: WeakLevel,

@@ -1,6 +1,6 @@
 /**
- * Computes which transactions a list read has seen: the writers of all its elements, not only of the last one. Keys whose
- * reads disagree about the order are ignored.
+ * Computes which transactions a list read has seen: the writers of all its elements, not only of the last one. Keys
+ * whose reads disagree about the order are ignored.
  */
 import { FAIL } from '../../../core/history/history.ts'
 import { NONE } from '../../../core/history/typed-arrays.ts'
@@ -16,8 +16,8 @@ export class ListObservations {
   /** The transaction that appended each element, or NONE. */
   readonly writer: Int32Array
   /**
-   * For each element: `latest` is the highest transaction number among the writers up to this element. `earliest` is the
-   * lowest among the writers from this element on, including writers of unread appends.
+   * For each element: `latest` is the highest transaction number among the writers up to this element. `earliest` is
+   * the lowest among the writers from this element on, including writers of unread appends.
    */
   private readonly latest: Int32Array
   private readonly earliest: Int32Array
@@ -45,11 +45,7 @@ export class ListObservations {
     for (const storedList of longest) {
       const list = key.items[storedList]!
       this.begin[list] = place
-      for (
-        let at = start.items[storedList]!;
-        at < start.items[storedList]! + observed[storedList]!;
-        at++, place++
-      ) {
+      for (let at = start.items[storedList]!; at < start.items[storedList]! + observed[storedList]!; at++, place++) {
         const append = writers.of(list, items[at]!)
         if (append === NONE || ambiguous.has(append) || outcome[owner[append]!] === FAIL) continue
         this.writer[place] = owner[append]!
@@ -58,10 +54,8 @@ export class ListObservations {
       this.end[list] = place
     }
     for (const at of write)
-      if (shown[at] === 0 && owner[at]! < this.unread[keyOf[at]!]!)
-        this.unread[keyOf[at]!] = owner[at]!
-    for (let list = 0; list < keys; list++)
-      this.computeWriterBounds(this.begin[list]!, this.end[list]!, list)
+      if (shown[at] === 0 && owner[at]! < this.unread[keyOf[at]!]!) this.unread[keyOf[at]!] = owner[at]!
+    for (let list = 0; list < keys; list++) this.computeWriterBounds(this.begin[list]!, this.end[list]!, list)
   }
 
   private keyOf(read: number): number {
@@ -96,8 +90,8 @@ export class ListObservations {
   }
 
   /**
-   * The lowest-numbered transaction whose append the read may have missed. The read saw the appends of all lower-numbered
-   * transactions to this key.
+   * The lowest-numbered transaction whose append the read may have missed. The read saw the appends of all
+   * lower-numbered transactions to this key.
    */
   missed(read: number): number {
     const { transactions, read: at } = this.dependencies
@@ -114,8 +108,8 @@ export class ListObservations {
   }
 
   /**
-   * Visits the writers of all elements of a read before the last one. It skips the reader and transactions numbered below
-   * `since`.
+   * Visits the writers of all elements of a read before the last one. It skips the reader and transactions numbered
+   * below `since`.
    */
   forEachEarlierWriter(read: number, since: number, visit: (seen: number) => void): void {
     const { transactions, read: at } = this.dependencies
@@ -130,13 +124,10 @@ export class ListObservations {
 }
 
 /**
- * The ww edges of lists: from each writer to the writer of the next element. Unread appends follow all appends that were
- * read, as in Elle. Registers yield no edges. O(elements + writes)
+ * The ww edges of lists: from each writer to the writer of the next element. Unread appends follow all appends that
+ * were read, as in Elle. Registers yield no edges. O(elements + writes)
  */
-export const listWriteOrder = (
-  dependencies: ReadDependencies,
-  writers: WriterIndex,
-): OrderConstraints => {
+export const listWriteOrder = (dependencies: ReadDependencies, writers: WriterIndex): OrderConstraints => {
   const { transactions, write, observed } = dependencies
   const { names, key, value, owner, outcome } = transactions
   const { items, start, key: keyOf } = names.lists
@@ -147,11 +138,7 @@ export const listWriteOrder = (
   const seen = new Uint8Array(longest.length === 0 ? 0 : owner.length)
   for (const storedList of longest) {
     const list = keyOf.items[storedList]!
-    for (
-      let at = start.items[storedList]!;
-      at < start.items[storedList]! + observed[storedList]!;
-      at++
-    ) {
+    for (let at = start.items[storedList]!; at < start.items[storedList]! + observed[storedList]!; at++) {
       const writer = writers.of(list, items[at]!)
       // An element that occurs twice counts only at its first position.
       if (writer === NONE || outcome[owner[writer]!] === FAIL || seen[writer] === 1) continue
@@ -171,13 +158,10 @@ export const listWriteOrder = (
 }
 
 /**
- * For each key, finds the stored list that holds its longest read. Keys whose reads are not all prefixes of that list are
- * left out.
+ * For each key, finds the stored list that holds its longest read. Keys whose reads are not all prefixes of that list
+ * are left out.
  */
-export const findLongestReadLists = ({
-  transactions,
-  observed,
-}: ReadDependencies): readonly number[] => {
+export const findLongestReadLists = ({ transactions, observed }: ReadDependencies): readonly number[] => {
   const { lists } = transactions.names
   const best = new Map<number, number>()
   for (let storedList = 0; storedList < observed.length; storedList++) {
@@ -185,15 +169,14 @@ export const findLongestReadLists = ({
     if (observed[storedList]! > (known === undefined ? 0 : observed[known]!))
       best.set(lists.key.items[storedList]!, storedList)
   }
-  // Drop keys with incompatible reads. They have no well-defined version order, so minimizing the history could change the
-  // order.
+  // Drop keys with incompatible reads. They have no well-defined version order, so minimizing the history could change
+  // the order.
   for (let storedList = 0; storedList < observed.length; storedList++) {
     const key = lists.key.items[storedList]!
     const known = best.get(key)
     if (known === undefined || known === storedList) continue
     const codes = lists.codes(known, observed[known]!)
-    if (lists.codes(storedList, observed[storedList]!).some((code, at) => codes[at] !== code))
-      best.delete(key)
+    if (lists.codes(storedList, observed[storedList]!).some((code, at) => codes[at] !== code)) best.delete(key)
   }
   return [...best.values()]
 }

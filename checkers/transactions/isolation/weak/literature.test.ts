@@ -1,4 +1,7 @@
-/** Tests the weak levels on histories from the literature, each with the weakest level that it violates, and on edge cases. */
+/**
+ * Tests the weak levels on histories from the literature, each with the weakest level that it violates, and on edge
+ * cases.
+ */
 import { describe, expect, test } from 'vitest'
 import { type Limits, unlimited } from '../../../core/checker.ts'
 import { type EventInput, History } from '../../../core/history/history.ts'
@@ -64,10 +67,7 @@ describe('histories from the literature', () => {
   })
 
   test.each([
-    [
-      'readers that see two writes in different orders',
-      oneByOne('wx1', 'wx2', 'rx1', 'rx2', 'rx1'),
-    ],
+    ['readers that see two writes in different orders', oneByOne('wx1', 'wx2', 'rx1', 'rx2', 'rx1')],
     ['long fork', oneByOne('wx1', 'wy1', 'rx1ry', 'rxry1')],
     ['lost update', oneByOne('wx1', 'rx1wx2', 'rx1wx3')],
     ['write skew', oneByOne('rxrywx1', 'rxrywy1')],
@@ -88,17 +88,14 @@ test('update-serializable has no search, so it is unknown if every stronger leve
   const skew = oneByOne('rxrywx1', 'rxrywy1')
   expect(createRwRegisterChecker('update-serializable')(skew, unlimited)).toMatchObject({
     valid: 'unknown',
-    reason:
-      'G-update, which breaks update-serializable, is not searched for, and every stronger level is broken',
+    reason: 'G-update, which breaks update-serializable, is not searched for, and every stronger level is broken',
   })
   expect(createRwRegisterChecker('forward-consistent-view')(skew, unlimited).valid).toBe(true)
 })
 
 test('a long fork violates prefix consistency, but not parallel snapshot isolation', () => {
   const fork = oneByOne('wx1', 'wy1', 'rx1ry', 'rxry1')
-  expect(summarizeVerdict(createRwRegisterChecker('prefix')(fork, unlimited)).types).toEqual([
-    'long-fork',
-  ])
+  expect(summarizeVerdict(createRwRegisterChecker('prefix')(fork, unlimited)).types).toEqual(['long-fork'])
   expect(createRwRegisterChecker('parallel-snapshot-isolation')(fork, unlimited).valid).toBe(true)
 })
 
@@ -170,8 +167,7 @@ describe('a long history', () => {
       events.push({ process: at % 40, type: 'invoke', f: 'txn', value: invoked })
       events.push({ process: at % 40, type: 'ok', f: 'txn', value })
     }
-    for (let at = 0; at < length; at++)
-      add(at, [...(at === 0 ? [] : [['r', `k${at - 1}`, 1]]), ['w', `k${at}`, 1]])
+    for (let at = 0; at < length; at++) add(at, [...(at === 0 ? [] : [['r', `k${at - 1}`, 1]]), ['w', `k${at}`, 1]])
     add(length, [
       ['r', `k${length - 1}`, 1],
       ['r', last, null],

@@ -1,13 +1,13 @@
 /**
- * Computes the commit orderings that monotonic atomic view implies (Bailis et al., VLDB 2013; "read committed" in Biswas &
- * Enea, OOPSLA 2019). Once a transaction has read from T2, it sees all of T2's writes. So if it later reads from T1 a key
- * that T2 also wrote, T2 must commit before T1.
+ * Computes the commit orderings that monotonic atomic view implies (Bailis et al., VLDB 2013; "read committed" in
+ * Biswas & Enea, OOPSLA 2019). Once a transaction has read from T2, it sees all of T2's writes. So if it later reads
+ * from T1 a key that T2 also wrote, T2 must commit before T1.
  *
  * Example: T1 and T2 both write x and y. A transaction that reads y from T2 and then x from T1 gives T2 < T1.
  *
- * The algorithm is AWDIT's (Møldrup & Pavlogiannis, PLDI 2025): it scans each transaction's reads backwards, and keeps the
- * next two reads of each key. Unlike AWDIT, we require these two to have different writers, so that a repeated read cannot
- * hide a violation.
+ * The algorithm is AWDIT's (Møldrup & Pavlogiannis, PLDI 2025): it scans each transaction's reads backwards, and keeps
+ * the next two reads of each key. Unlike AWDIT, we require these two to have different writers, so that a repeated read
+ * cannot hide a violation.
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import type { ResourceMeter } from '../../../shared/limits.ts'
@@ -16,7 +16,8 @@ import { forEachReader, type ReadDependencies, writesTo } from './dependencies.t
 import type { ListObservations } from './lists.ts'
 
 /**
- * Computes the commit orderings that monotonic atomic view implies. O(n^1.5) , and linear if all transactions are short.
+ * Computes the commit orderings that monotonic atomic view implies. O(n^1.5) , and linear if all transactions are
+ * short.
  * @throws LimitExceededError
  */
 export const inferMonotonicAtomicViewOrder = (
@@ -57,8 +58,7 @@ class MonotonicViewEdges {
   addReaderEdges(from: number, end: number): void {
     const { source } = this.dependencies
     this.from = from
-    for (let read = end - 1; read >= from; read--)
-      if (source[read]! >= 0) this.first[source[read]!] = read
+    for (let read = end - 1; read >= from; read--) if (source[read]! >= 0) this.first[source[read]!] = read
     this.keys.length = 0
     let missed = this.first.length
     for (let read = end - 1; read >= from; read--) {
@@ -71,8 +71,8 @@ class MonotonicViewEdges {
   }
 
   /**
-   * Adds an edge from transaction `seen` for each later read of a key that `seen` wrote. The later reads are those scanned
-   * so far, because the scan runs backwards.
+   * Adds an edge from transaction `seen` for each later read of a key that `seen` wrote. The later reads are those
+   * scanned so far, because the scan runs backwards.
    */
   private addEdgesFromWriter(seen: number): void {
     const { transactions, firstWrite, write } = this.dependencies

@@ -1,13 +1,9 @@
 /**
- * Builds the graph of "transaction A saw transaction B". For lists, each element gets a node with edges from its writer and
- * from the previous element. A read then needs only one edge, from its last element.
+ * Builds the graph of "transaction A saw transaction B". For lists, each element gets a node with edges from its writer
+ * and from the previous element. A read then needs only one edge, from its last element.
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
-import {
-  causalGraph,
-  INITIAL,
-  type PrecedenceGraph,
-} from '../../../weak-consistency/causality/session-history.ts'
+import { causalGraph, INITIAL, type PrecedenceGraph } from '../../../weak-consistency/causality/session-history.ts'
 import type { ReadDependencies } from './dependencies.ts'
 import type { ListObservations } from './lists.ts'
 
@@ -36,7 +32,6 @@ export const buildPrecedenceGraph = (
     graph.first[size + element + 1] = source.length + element + 1
     graph.seen[source.length + element] = writer[element] === NONE ? INITIAL : writer[element]!
   }
-  for (let key = 0; key < begin.length; key++)
-    if (begin[key] !== end[key]) graph.previous[size + begin[key]!] = NONE
+  for (let key = 0; key < begin.length; key++) if (begin[key] !== end[key]) graph.previous[size + begin[key]!] = NONE
   return graph
 }

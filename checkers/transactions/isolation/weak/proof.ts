@@ -1,6 +1,6 @@
 /**
- * Turns a violation of a weak level into a small proof. It minimizes the set of transactions, then checks them again to find
- * the weakest level that they violate. That level gives the anomaly its name.
+ * Turns a violation of a weak level into a small proof. It minimizes the set of transactions, then checks them again to
+ * find the weakest level that they violate. That level gives the anomaly its name.
  */
 import { unlimited } from '../../../core/checker.ts'
 import { OK } from '../../../core/history/history.ts'
@@ -27,19 +27,21 @@ export interface WeakLevelProof {
   readonly level: WeakLevel
   readonly found: WeakSearchResult
   readonly finding: WeakLevelViolation
-  /** For each edge that the level implies: the path that shows how the reader had seen the edge's `from` transaction. */
+  /**
+   * For each edge that the level implies: the path that shows how the reader had seen the edge's `from` transaction.
+   */
   readonly seen: ReadonlyMap<ProofEdge, readonly ProofEdge[]>
 }
 
 /**
- * Violations with more transactions than this are not minimized, because each attempt to remove a transaction costs a full
- * search.
+ * Violations with more transactions than this are not minimized, because each attempt to remove a transaction costs a
+ * full search.
  */
 const MAX_MINIMIZED = 100
 
 /**
- * Minimizes a violation and names it. For m transactions, this takes a few rounds of m searches. The proof is not minimal if
- * m is large or a limit is reached.
+ * Minimizes a violation and names it. For m transactions, this takes a few rounds of m searches. The proof is not
+ * minimal if m is large or a limit is reached.
  */
 export const buildWeakLevelProof = (
   found: WeakSearchResult,
@@ -64,8 +66,8 @@ export const buildWeakLevelProof = (
 }
 
 /**
- * The weak levels, weakest first, each with the name of the anomaly that violates it. Where the name is undefined, the cycle
- * is called G0 or G1c.
+ * The weak levels, weakest first, each with the name of the anomaly that violates it. Where the name is undefined, the
+ * cycle is called G0 or G1c.
  */
 const anomalyNames: readonly (readonly [WeakLevel, string | undefined])[] = [
   [{ view: 'read-committed', sessions: false }, undefined],
@@ -114,7 +116,8 @@ const involvedTransactions = (
     for (const { from, to, read } of findVisibilityPath(found, step, level)) {
       all.add(from)
       all.add(to)
-      // Keep the writer of the list's last element too. Without it, the read would have no source in the restricted history.
+      // Keep the writer of the list's last element too. Without it, the read would have no source in the restricted
+      // history.
       if (read !== NONE) all.add(found.dependencies.source[read]!)
     }
   }
@@ -125,10 +128,7 @@ const involvedTransactions = (
  * Finds the transactions whose reads prove a ww edge. For each list that both ends of the edge appended to, that is the
  * transaction with the longest read.
  */
-const findOrderWitnesses = (
-  { dependencies }: WeakSearchResult,
-  { from, to }: ProofEdge,
-): readonly number[] => {
+const findOrderWitnesses = ({ dependencies }: WeakSearchResult, { from, to }: ProofEdge): readonly number[] => {
   const { key, length, owner, outcome } = dependencies.transactions
   const longest = new Map<number, number>()
   for (let at = 0; at < owner.length; at++) {
@@ -152,8 +152,7 @@ const findVisibilityPath = (
 ): readonly ProofEdge[] => {
   const { firstRead, source, transactions } = dependencies
   const to = transactions.owner[dependencies.read[read]!]!
-  const shows = (other: number, one: number): boolean =>
-    source[other] === one || lists?.shows(other, one) === true
+  const shows = (other: number, one: number): boolean => source[other] === one || lists?.shows(other, one) === true
   const end = view === 'monotonic-atomic-view' ? read : firstRead[to + 1]!
   for (let other = firstRead[to]!; other < end; other++)
     if (shows(other, from)) return [{ from, to, relation: WR, read: other }]

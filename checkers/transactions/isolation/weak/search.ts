@@ -1,7 +1,7 @@
 /**
- * Searches for violations of a weak level. It builds a graph of the session, wr and ww edges, plus the commit orderings that
- * the level implies. A violation is a cycle, or a read of the initial state by a transaction that had seen it overwritten.
- * Other invalid reads are separate anomalies and are ignored here.
+ * Searches for violations of a weak level. It builds a graph of the session, wr and ww edges, plus the commit orderings
+ * that the level implies. A violation is a cycle, or a read of the initial state by a transaction that had seen it
+ * overwritten. Other invalid reads are separate anomalies and are ignored here.
  */
 import type { ResourceMeter } from '../../../shared/limits.ts'
 import { CausalPast } from '../../../weak-consistency/causality/causal-past.ts'
@@ -15,17 +15,15 @@ import {
 import { countColumnBytes, type TransactionColumns } from '../columns.ts'
 import { WriterIndex } from '../writers.ts'
 import { inferReadAtomicOrder } from './atomic.ts'
-import {
-  bytesOfDependencies,
-  findReadDependencies,
-  type ReadDependencies,
-  type WeakLevel,
-} from './dependencies.ts'
+import { bytesOfDependencies, findReadDependencies, type ReadDependencies, type WeakLevel } from './dependencies.ts'
 import { ListObservations, listWriteOrder } from './lists.ts'
 import { inferMonotonicAtomicViewOrder } from './monotonic.ts'
 import { buildPrecedenceGraph } from './precedence.ts'
 
-/** A violation: either a cycle of edges, or a single edge to INITIAL, which stands for a stale read of the initial state. */
+/**
+ * A violation: either a cycle of edges, or a single edge to INITIAL, which stands for a stale read of the initial
+ * state.
+ */
 export type WeakLevelViolation = readonly ProofEdge[]
 
 export interface WeakSearchResult {
@@ -52,8 +50,7 @@ export const searchWeakLevel = (
   meter.hold(countColumnBytes(transactions) + writers.bytes)
   const dependencies = findReadDependencies(transactions, writers, level)
   meter.hold(bytesOfDependencies(dependencies))
-  const lists =
-    transactions.names.lists.size === 0 ? undefined : new ListObservations(dependencies, writers)
+  const lists = transactions.names.lists.size === 0 ? undefined : new ListObservations(dependencies, writers)
   meter.hold(lists?.bytes ?? 0)
   const pairs = listWriteOrder(dependencies, writers)
   pairs.addAll(impliedOrder(dependencies, lists, level, meter))
@@ -65,8 +62,8 @@ export const searchWeakLevel = (
 }
 
 /**
- * Computes the commit orderings that the level implies. For `causal`, it returns none if the session and wr edges already
- * form a cycle.
+ * Computes the commit orderings that the level implies. For `causal`, it returns none if the session and wr edges
+ * already form a cycle.
  */
 const impliedOrder = (
   dependencies: ReadDependencies,
@@ -95,11 +92,7 @@ const collectViolations = (
   const staleInitialReads: WeakLevelViolation[] = []
   for (let at = 0; at < pairs.length; at++)
     if (pairs.to[at] === INITIAL) staleInitialReads.push([impliedProofEdge(pairs, at)])
-  const { cycles, total } = findCycles(
-    dependencies,
-    pairs,
-    Math.max(0, MAX_FINDINGS - staleInitialReads.length),
-  )
+  const { cycles, total } = findCycles(dependencies, pairs, Math.max(0, MAX_FINDINGS - staleInitialReads.length))
   return {
     findings: [...staleInitialReads.slice(0, MAX_FINDINGS), ...cycles],
     total: staleInitialReads.length + total,

@@ -1,6 +1,6 @@
 /**
- * The checker assumes that a violation of a weak level, such as read atomic, also violates certain Adya levels. This test
- * confirms that on register histories by trying every version order.
+ * The checker assumes that a violation of a weak level, such as read atomic, also violates certain Adya levels. This
+ * test confirms that on register histories by trying every version order.
  */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
@@ -16,8 +16,8 @@ type Step = readonly [f: string, key: string, value: unknown]
 type Txn = readonly Step[]
 
 /**
- * A read of another transaction's write. `by` is the reader, `at` is the micro-operation, and `from` is the writer (-1 for
- * the initial state).
+ * A read of another transaction's write. `by` is the reader, `at` is the micro-operation, and `from` is the writer (-1
+ * for the initial state).
  */
 interface Read {
   readonly by: number
@@ -27,8 +27,8 @@ interface Read {
 }
 
 /**
- * Lists every possible set of committed transactions, since each indeterminate transaction may or may not have committed.
- * Reads of indeterminate transactions are dropped.
+ * Lists every possible set of committed transactions, since each indeterminate transaction may or may not have
+ * committed. Reads of indeterminate transactions are dropped.
  */
 const possibleCommittedSets = (history: History): readonly (readonly Txn[])[] => {
   let all: (readonly Txn[])[] = [[]]
@@ -45,23 +45,18 @@ const possibleCommittedSets = (history: History): readonly (readonly Txn[])[] =>
 const permutations = <T>(all: readonly T[]): readonly (readonly T[])[] =>
   all.length === 0
     ? [[]]
-    : all.flatMap((one) =>
-        permutations(all.filter((other) => other !== one)).map((rest) => [one, ...rest]),
-      )
+    : all.flatMap((one) => permutations(all.filter((other) => other !== one)).map((rest) => [one, ...rest]))
 
 /**
- * Lists the external reads with their writers. Returns undefined if a read saw a value that is not another transaction's
- * final write.
+ * Lists the external reads with their writers. Returns undefined if a read saw a value that is not another
+ * transaction's final write.
  */
 const readsOf = (txns: readonly Txn[]): readonly Read[] | undefined => {
-  const finalValue = (txn: Txn, key: string) =>
-    txn.findLast(([f, other]) => f === 'w' && other === key)?.[2]
+  const finalValue = (txn: Txn, key: string) => txn.findLast(([f, other]) => f === 'w' && other === key)?.[2]
   const reads: Read[] = []
   for (const [by, txn] of txns.entries())
     for (const [at, [f, key, value]] of txn.entries()) {
-      const own = txn
-        .slice(0, at)
-        .some((one) => one[0] === 'w' && one[1] === key && one[2] === value)
+      const own = txn.slice(0, at).some((one) => one[0] === 'w' && one[1] === key && one[2] === value)
       if (f !== 'r' || own) continue
       const from = value === null ? -1 : txns.findIndex((other) => finalValue(other, key) === value)
       if (from === by || (from === -1 && value !== null)) return undefined
@@ -71,10 +66,7 @@ const readsOf = (txns: readonly Txn[]): readonly Read[] | undefined => {
 }
 
 /** The transitive closure of the edges. */
-const transitiveClosure = (
-  size: number,
-  edges: readonly (readonly [number, number])[],
-): boolean[][] => {
+const transitiveClosure = (size: number, edges: readonly (readonly [number, number])[]): boolean[][] => {
   const reaches = Array.from({ length: size }, () => new Array<boolean>(size).fill(false))
   for (const [from, to] of edges) reaches[from]![to] = true
   for (let by = 0; by < size; by++)
@@ -102,11 +94,7 @@ const levelsUnderVersionOrder = (
     return later.map((to) => ({ by, at, to }))
   })
   const along = transitiveClosure(size, [...ww, ...wr])
-  const every = transitiveClosure(size, [
-    ...ww,
-    ...wr,
-    ...rw.map(({ by, to }) => [by, to] as const),
-  ])
+  const every = transitiveClosure(size, [...ww, ...wr, ...rw.map(({ by, to }) => [by, to] as const)])
   const cyclic = (reaches: readonly boolean[][]): boolean => reaches.some((row, one) => row[one])
   if (cyclic(along)) return []
   const sawBefore = (by: number, at: number, to: number): boolean =>
@@ -129,14 +117,10 @@ const satisfiedAdyaLevels = (history: History): ReadonlySet<string> => {
     if (reads === undefined) continue
     const keys = new Set(txns.flat().map(([, key]) => key))
     const writers = (key: string): readonly number[] =>
-      txns.flatMap((txn, one) =>
-        txn.some(([f, other]) => f === 'w' && other === key) ? [one] : [],
-      )
+      txns.flatMap((txn, one) => (txn.some(([f, other]) => f === 'w' && other === key) ? [one] : []))
     let all: ReadonlyMap<string, readonly number[]>[] = [new Map()]
     for (const key of keys)
-      all = all.flatMap((some) =>
-        permutations(writers(key)).map((one) => new Map([...some, [key, one]])),
-      )
+      all = all.flatMap((some) => permutations(writers(key)).map((one) => new Map([...some, [key, one]])))
     for (const versions of all)
       for (const level of levelsUnderVersionOrder(txns.length, reads, versions)) found.add(level)
   }

@@ -1,7 +1,7 @@
 /**
- * The processor-specific parts of the vDSO patch: the functions that read the time, the jump that overwrites their first
- * bytes, and the relocation of those bytes into a trampoline, so that the original function can still be called. If an
- * instruction cannot be relocated, the shim makes the system call instead, which takes about 300 ns longer.
+ * The processor-specific parts of the vDSO patch: the functions that read the time, the jump that overwrites their
+ * first bytes, and the relocation of those bytes into a trampoline, so that the original function can still be called.
+ * If an instruction cannot be relocated, the shim makes the system call instead, which takes about 300 ns longer.
  */
 import * as arm64Code from './arm64.ts'
 import { arm64, type Shim, x64 } from './shims.ts'
@@ -16,15 +16,17 @@ export interface Architecture {
   /** Encodes a jump from address `from` to address `to`. `old` holds the bytes that the jump will overwrite. */
   encodeJump(from: number, to: number, old: Buffer): Buffer
   /**
-   * Builds a trampoline for address `at`, which behaves like the unpatched function at `from`. `old` holds that function's
-   * first bytes. Returns undefined if they cannot be relocated.
+   * Builds a trampoline for address `at`, which behaves like the unpatched function at `from`. `old` holds that
+   * function's first bytes. Returns undefined if they cannot be relocated.
    */
   buildTrampoline(from: number, at: number, old: Buffer): Buffer | undefined
   /** The fallback for `buildTrampoline`: code that makes the clock_gettime system call. */
   readonly systemCall: Buffer
 }
 
-/** How many bytes of a function to read: enough for the longest jump and for the last instruction that it overwrites. */
+/**
+ * How many bytes of a function to read: enough for the longest jump and for the last instruction that it overwrites.
+ */
 export const ENTRY_BYTES = 24
 
 /** Keyed by the `e_machine` field of the ELF header. */

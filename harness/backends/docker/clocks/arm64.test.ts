@@ -9,8 +9,7 @@ const words = (...values: readonly number[]) => {
   return bytes
 }
 const hex = (bytes: Buffer | undefined) =>
-  bytes &&
-  Array.from({ length: bytes.length / 4 }, (_, at) => bytes.readUInt32LE(4 * at).toString(16))
+  bytes && Array.from({ length: bytes.length / 4 }, (_, at) => bytes.readUInt32LE(4 * at).toString(16))
 
 const CMP = 0x71005c1f // cmp w0, #23
 const STP = 0xa9bf7bfd // stp x29, x30, [sp, #-16]!
@@ -30,11 +29,7 @@ describe('an arm64 function', () => {
 
   test('gets a trampoline that runs the overwritten instructions and branches back', () => {
     expect(hex(buildTrampoline(0x1000, 0x1800, words(CMP, STP)))).toEqual(['71005c1f', '17fffe00'])
-    expect(hex(buildTrampoline(0x1000, 0x1800, words(PACIASP, STP, CMP)))).toEqual([
-      'd503233f',
-      'a9bf7bfd',
-      '17fffe00',
-    ])
+    expect(hex(buildTrampoline(0x1000, 0x1800, words(PACIASP, STP, CMP)))).toEqual(['d503233f', 'a9bf7bfd', '17fffe00'])
   })
 
   test('that starts with a PC-relative instruction cannot be relocated', () => {

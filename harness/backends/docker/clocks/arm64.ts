@@ -1,7 +1,7 @@
 /**
  * Hooks an arm64 function and relocates its first instructions into a trampoline. PC-relative instructions cannot be
- * relocated. With branch target identification (BTI), an indirect call must land on a landing pad, so if the function starts
- * with one, the branch goes after it.
+ * relocated. With branch target identification (BTI), an indirect call must land on a landing pad, so if the function
+ * starts with one, the branch goes after it.
  */
 
 const BTI_C = 0xd503245f
@@ -20,16 +20,11 @@ export const encodeJump = (from: number, to: number, old: Buffer): Buffer =>
  */
 export const buildTrampoline = (from: number, at: number, old: Buffer): Buffer | undefined => {
   const covered = encodeJump(from, at, old).length
-  for (let offset = 0; offset < covered; offset += 4)
-    if (isRelative(old.readUInt32LE(offset))) return undefined
-  return Buffer.concat([
-    old.subarray(0, covered),
-    encodeInstructions(branch(at + covered, from + covered)),
-  ])
+  for (let offset = 0; offset < covered; offset += 4) if (isRelative(old.readUInt32LE(offset))) return undefined
+  return Buffer.concat([old.subarray(0, covered), encodeInstructions(branch(at + covered, from + covered))])
 }
 
-const branch = (from: number, to: number): number =>
-  (0x14000000 | (((to - from) >> 2) & 0x3ffffff)) >>> 0
+const branch = (from: number, to: number): number => (0x14000000 | (((to - from) >> 2) & 0x3ffffff)) >>> 0
 
 /** The encodings of PC-relative instructions, as mask and value. */
 const relative: readonly (readonly [number, number])[] = [

@@ -7,14 +7,7 @@ import { random } from '../../../base/random.ts'
 import type { RunningCluster } from '../../cluster.ts'
 import { dockerCluster } from '../docker.ts'
 import { logDuration, toyRequest, toySystem } from '../testing/toy-cluster.ts'
-import {
-  type ClockShift,
-  encodeHeader,
-  HEADER_BYTES,
-  noShift,
-  noShifts,
-  shiftTime,
-} from './header.ts'
+import { type ClockShift, encodeHeader, HEADER_BYTES, noShift, noShifts, shiftTime } from './header.ts'
 import { arm64, type Shim, x64 } from './shims.ts'
 import { assembleCommand, parseShim, shimSources } from './testing/assemble.ts'
 
@@ -24,8 +17,8 @@ const FIRST = 3_600_000
 const OTHER = -86_400_000
 
 /**
- * How often the stress test patches and restores the clocks. A patch that ignored the threads' positions would crash the
- * process about once in a thousand changes.
+ * How often the stress test patches and restores the clocks. A patch that ignored the threads' positions would crash
+ * the process about once in a thousand changes.
  */
 const CYCLES = 80
 
@@ -40,13 +33,7 @@ const request = toyRequest({
   nodes: 3,
   system: toySystem({
     image: {
-      packages: [
-        'gcc',
-        'libc6-dev',
-        'binutils-aarch64-linux-gnu',
-        'binutils-x86-64-linux-gnu',
-        'qemu-user',
-      ],
+      packages: ['gcc', 'libc6-dev', 'binutils-aarch64-linux-gnu', 'binutils-x86-64-linux-gnu', 'qemu-user'],
     },
     spec: () => ({
       argv: ['sh', '-c', start],
@@ -54,9 +41,10 @@ const request = toyRequest({
         '/src/spin.c': text('testing/spin.c'),
         '/src/cases': Buffer.concat(cases.map(({ bytes }) => bytes)).toString('hex'),
         ...Object.fromEntries(
-          ['asm/x86-64.s', 'asm/arm64.s', 'testing/drive-x64.s', 'testing/drive-arm64.s'].map(
-            (path) => [`/src/${path.split('/')[1]}`, text(path)],
-          ),
+          ['asm/x86-64.s', 'asm/arm64.s', 'testing/drive-x64.s', 'testing/drive-arm64.s'].map((path) => [
+            `/src/${path.split('/')[1]}`,
+            text(path),
+          ]),
         ),
       },
       dataFolder: '/data',
@@ -146,11 +134,9 @@ describe('the clocks of a docker cluster', () => {
   it('are shifted in processes that start later, and after a restart', async () => {
     await clocks().set(['n3'], { kind: 'jump', ms: FIRST })
     // A new process that polls the time until it jumps.
-    const looks =
-      'my $t = time; for (1 .. 3000) { last if time > $t + 1000; select(undef, undef, undef, 0.01) }'
+    const looks = 'my $t = time; for (1 .. 3000) { last if time > $t + 1000; select(undef, undef, undef, 0.01) }'
     const asked = wallTime().getTime()
-    const aheadS =
-      Number(await cluster.exec('n3', ['perl', '-e', `${looks} print time`])) - FIRST / 1000
+    const aheadS = Number(await cluster.exec('n3', ['perl', '-e', `${looks} print time`])) - FIRST / 1000
     expect(aheadS).toBeGreaterThanOrEqual(Math.floor(asked / 1000))
     expect(aheadS).toBeLessThanOrEqual(Math.ceil(wallTime().getTime() / 1000))
     await cluster.processes!.kill(['n3'])
@@ -163,7 +149,8 @@ describe('the clocks of a docker cluster', () => {
   })
 
   it('jump in a paused node without resuming it', async () => {
-    // The thread of n2 sleeps. A spinning one may be paused in the few bytes that the patch replaces, and schism then rightly refuses.
+    // The thread of n2 sleeps. A spinning one may be paused in the few bytes that the patch replaces, and schism then
+    // rightly refuses.
     await cluster.processes!.pause(['n2'])
     await logDuration('install, paused', () => clocks().set(['n2'], { kind: 'jump', ms: FIRST }))
     expect((await cluster.processes!.state('n2')).state).toBe('paused')
@@ -208,7 +195,8 @@ describe('the clocks of a docker cluster', () => {
   it('cannot be shifted in a process that already has a tracer, and the error says why', async () => {
     // This program makes itself traced, creates /tmp/traced to say so, and runs until that file is removed.
     const traced = [
-      // Fork, so that our own parent process becomes the tracer. Otherwise the parent could be runc, whose exit ends the tracing.
+      // Fork, so that our own parent process becomes the tracer. Otherwise the parent could be runc, whose exit ends
+      // the tracing.
       'if (my $child = fork) { 1 while waitpid($child, 0) > 0; exit }',
       `syscall(${isArm() ? 117 : 101}, 0, 0, 0, 0) >= 0 or die; open(my $file, ">", "/tmp/traced") or die; close $file`,
       'select(undef, undef, undef, 0.05) while -e "/tmp/traced"',
@@ -268,10 +256,8 @@ describe('the shims', () => {
       expect(parseShim(printed)).toEqual(shims[name])
     })
 
-  it('compute the same times as shiftTime on x64', () =>
-    drive('x64', isArm() ? 'qemu-x86_64 ' : ''))
-  it('compute the same times as shiftTime on arm64', () =>
-    drive('arm64', isArm() ? '' : 'qemu-aarch64 '))
+  it('compute the same times as shiftTime on x64', () => drive('x64', isArm() ? 'qemu-x86_64 ' : ''))
+  it('compute the same times as shiftTime on arm64', () => drive('arm64', isArm() ? '' : 'qemu-aarch64 '))
 })
 
 interface Case {

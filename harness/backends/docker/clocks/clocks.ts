@@ -1,22 +1,17 @@
 /**
- * Shifts the clocks of nodes from outside, without adding anything to their images. A process reads the time by calling the
- * vDSO, code that the kernel maps into it. A tracer may write to that code, and copy-on-write then gives the process a
- * private copy. Forked children inherit the patch, but exec maps a fresh vDSO. So while a clock is shifted, all processes of
- * the node are scanned every 30 ms, and new ones are patched.
+ * Shifts the clocks of nodes from outside, without adding anything to their images. A process reads the time by calling
+ * the vDSO, code that the kernel maps into it. A tracer may write to that code, and copy-on-write then gives the
+ * process a private copy. Forked children inherit the patch, but exec maps a fresh vDSO. So while a clock is shifted,
+ * all processes of the node are scanned every 30 ms, and new ones are patched.
  *
- * The patch does not affect system calls that bypass the vDSO, waits for an absolute time, or file timestamps. We accept one
- * risk: a signal handler may interrupt a thread within the first bytes of a function, and return there after they are
- * patched.
+ * The patch does not affect system calls that bypass the vDSO, waits for an absolute time, or file timestamps. We
+ * accept one risk: a signal handler may interrupt a thread within the first bytes of a function, and return there after
+ * they are patched.
  */
 
 import { EnvironmentError, messageOf } from '../../../base/errors.ts'
 import { createSerialQueue } from '../../../base/promises.ts'
-import type {
-  ClockReading,
-  Clocks,
-  ReportedClock,
-  Skew,
-} from '../../../plugin/capabilities/clocks.ts'
+import type { ClockReading, Clocks, ReportedClock, Skew } from '../../../plugin/capabilities/clocks.ts'
 import type { WallTime } from '../../../plugin/system.ts'
 import { findNode } from '../../cluster.ts'
 import type { Agent } from '../agent.ts'
@@ -25,14 +20,7 @@ import type { DockerNode } from '../node.ts'
 import { type ClockShifts, decodeHeader, shiftTime } from './header.ts'
 import { computeVdsoPatch, type VdsoPatch } from './image.ts'
 import { type ClockTarget, PatchInstaller } from './installer.ts'
-import {
-  type ActiveSkew,
-  buildHeader,
-  isSkewed,
-  type NodeSkews,
-  noSkews,
-  replaceSkew,
-} from './skews.ts'
+import { type ActiveSkew, buildHeader, isSkewed, type NodeSkews, noSkews, replaceSkew } from './skews.ts'
 
 const WATCH_MS = 30
 
@@ -93,8 +81,7 @@ class NodeClocks implements RunningClocks {
       const targets = this.#targets(nodes)
       const processes = await new PatchInstaller(this.#memory, patch).scan(targets)
       const { wall } = await this.#parts.agent.readTime()
-      const ahead = ({ wall: shift }: ClockShifts): number =>
-        Number(shiftTime(wall, shift) - wall) / 1e6
+      const ahead = ({ wall: shift }: ClockShifts): number => Number(shiftTime(wall, shift) - wall) / 1e6
       const readings = targets.map(({ node, container, skews }) => {
         const own = processes.filter((process) => process.container === container)
         const read = own.map(({ pid, name, bytes }): ClockReading => {
@@ -140,7 +127,9 @@ class NodeClocks implements RunningClocks {
     return Number((await this.#parts.agent.readTime()).wall / 1000n) / 1000
   }
 
-  /** Throws if a node has a process that bypasses the vDSO. Its clock would look shifted to schism, but would not be. */
+  /**
+   * Throws if a node has a process that bypasses the vDSO. Its clock would look shifted to schism, but would not be.
+   */
   async #refuseUnshiftable(node: string): Promise<void> {
     const container = describeContainer(findNode(this.#parts.nodes, node))
     const found = await this.#memory.findUnshiftable(container)
@@ -150,11 +139,7 @@ class NodeClocks implements RunningClocks {
       )
   }
 
-  #change(
-    kind: Skew['kind'],
-    nodes: readonly string[],
-    next: ActiveSkew | undefined,
-  ): Promise<void> {
+  #change(kind: Skew['kind'], nodes: readonly string[], next: ActiveSkew | undefined): Promise<void> {
     return this.#inTurn(async () => {
       const previous = new Map(this.#skews)
       for (const node of this.#names) {
@@ -196,10 +181,7 @@ class NodeClocks implements RunningClocks {
     this.#warned = message
   }
 
-  #targets(
-    names: readonly string[],
-    previous: ReadonlyMap<string, NodeSkews> = new Map(),
-  ): readonly ClockTarget[] {
+  #targets(names: readonly string[], previous: ReadonlyMap<string, NodeSkews> = new Map()): readonly ClockTarget[] {
     return names.map((node) => ({
       node,
       container: describeContainer(findNode(this.#parts.nodes, node)),

@@ -1,21 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import {
-  type ClockShift,
-  decodeHeader,
-  encodeHeader,
-  noShift,
-  noShifts,
-  shiftTime,
-} from './header.ts'
-import {
-  type ActiveSkew,
-  buildHeader,
-  noSkews,
-  replaceSkew,
-  type Skews,
-  sumSkews,
-} from './skews.ts'
+import { type ClockShift, decodeHeader, encodeHeader, noShift, noShifts, shiftTime } from './header.ts'
+import { type ActiveSkew, buildHeader, noSkews, replaceSkew, type Skews, sumSkews } from './skews.ts'
 
 const big = fc.bigInt({ min: -(2n ** 62n), max: 2n ** 62n })
 const shift: fc.Arbitrary<ClockShift> = fc.record({
@@ -83,11 +69,7 @@ describe('the shifted time', () => {
   })
 
   test('applies only to the clocks and processes in the scope of the skew', () => {
-    const skews = replaceSkew(
-      noSkews,
-      'jump',
-      set({ kind: 'jump', ms: 1 }, 0, { process: 'redis-server' }),
-    )
+    const skews = replaceSkew(noSkews, 'jump', set({ kind: 'jump', ms: 1 }, 0, { process: 'redis-server' }))
     expect(decodeHeader(buildHeader(skews, 'redis-server')).wall.offset).toBe(1_000_000n)
     expect(decodeHeader(buildHeader(skews, 'redis-server')).monotonic).toEqual(noShift)
     expect(decodeHeader(buildHeader(skews, 'sh')).wall).toEqual(noShift)

@@ -1,6 +1,7 @@
 /**
- * The header that the shim (`asm/*.s`) reads: two slots with the shifts of the process's clocks, and a counter that selects
- * the active slot. `shiftTime` repeats the shim's arithmetic, so that a process's clock can be read from outside.
+ * The header that the shim (`asm/*.s`) reads: two slots with the shifts of the process's clocks, and a counter that
+ * selects the active slot. `shiftTime` repeats the shim's arithmetic, so that a process's clock can be read from
+ * outside.
  */
 
 /** How one kind of clock is shifted. Times are in ns, and the rate is in units of 2^-32. All zeros mean no shift. */
@@ -57,9 +58,7 @@ export const decodeHeader = (header: Buffer): ClockShifts => {
 }
 
 const decodeShift = (header: Buffer, at: number): ClockShift => {
-  const [t0, offset, rate, half, amplitude] = [0, 1, 2, 3, 4].map((n) =>
-    header.readBigInt64LE(at + 8 * n),
-  )
+  const [t0, offset, rate, half, amplitude] = [0, 1, 2, 3, 4].map((n) => header.readBigInt64LE(at + 8 * n))
   return { t0: t0!, offset: offset!, rate: rate!, half: half!, amplitude: amplitude! }
 }
 

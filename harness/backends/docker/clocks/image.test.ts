@@ -6,7 +6,9 @@ const PAGE = 4096
 const X64 = { machine: 62, names: ['__vdso_clock_gettime', '__vdso_gettimeofday', '__vdso_time'] }
 const ARM64 = { machine: 183, names: ['__kernel_clock_gettime', '__kernel_gettimeofday'] }
 
-/** An ELF image with functions at 0x800, 0x840 …, code that ends at `end`, and `behind` bytes of other data after it. */
+/**
+ * An ELF image with functions at 0x800, 0x840 …, code that ends at `end`, and `behind` bytes of other data after it.
+ */
 const elf = (
   { machine, names }: typeof X64,
   { end = 0xa00, behind = 0 }: { end?: number; behind?: number } = {},
@@ -44,10 +46,7 @@ const elf = (
 }
 
 const header = encodeHeader(1, noShifts, noShifts)
-const apply = (
-  image: Buffer,
-  changes: ReturnType<ReturnType<typeof computeVdsoPatch>['install']>,
-) => {
+const apply = (image: Buffer, changes: ReturnType<ReturnType<typeof computeVdsoPatch>['install']>) => {
   const patched = Buffer.from(image)
   for (const { offset, text, old } of changes) {
     if (old !== undefined) expect(patched.subarray(offset, offset + old.length)).toEqual(old)
@@ -102,12 +101,8 @@ describe('the patch of a vDSO', () => {
   })
 
   test('fails if there is no room or no clock function, or the processor is unsupported', () => {
-    expect(() => computeVdsoPatch(elf(X64, { end: 0xe00 }))).toThrow(
-      /512 free bytes where \d+ are needed/,
-    )
-    expect(() => computeVdsoPatch(elf({ machine: 62, names: ['getcpu'] }))).toThrow(
-      /no __vdso_clock_get/,
-    )
+    expect(() => computeVdsoPatch(elf(X64, { end: 0xe00 }))).toThrow(/512 free bytes where \d+ are needed/)
+    expect(() => computeVdsoPatch(elf({ machine: 62, names: ['getcpu'] }))).toThrow(/no __vdso_clock_get/)
     expect(() => computeVdsoPatch(elf({ machine: 243, names: [] }))).toThrow(/x86-64 and arm64/)
   })
 })

@@ -1,10 +1,10 @@
 /**
- * Parses the kernel's vDSO, and computes the writes that patch a process's copy of it. All processes have the same image, at
- * different addresses.
+ * Parses the kernel's vDSO, and computes the writes that patch a process's copy of it. All processes have the same
+ * image, at different addresses.
  *
  * The patch is an inline hook. The shim is copied into the unused end of the image, and the first bytes of each clock
- * function are overwritten with a jump to it. The shim gets the true time through a trampoline, and applies the shifts in
- * its header:
+ * function are overwritten with a jump to it. The shim gets the true time through a trampoline, and applies the shifts
+ * in its header:
  *
  * caller → clock_gettime (jump) → shim → trampoline (the overwritten instructions) → rest of clock_gettime
  */
@@ -22,13 +22,19 @@ export interface VdsoPatch {
   patched(header: Buffer): Buffer
   /** Extracts the header from the content of `ranges`. Returns undefined if the process is not patched. */
   headerIn(bytes: Buffer): Buffer | undefined
-  /** The ranges in which no thread may be stopped while the jumps are written: it would resume in the middle of a jump. */
+  /**
+   * The ranges in which no thread may be stopped while the jumps are written: it would resume in the middle of a jump.
+   */
   readonly windows: readonly VdsoRange[]
   /** The writes that install the patch. All threads of the process must be stopped while they are applied. */
   install(header: Buffer): readonly VdsoWrite[]
-  /** The writes that restore the original functions. The shim's code stays, because a thread may still be running it. */
+  /**
+   * The writes that restore the original functions. The shim's code stays, because a thread may still be running it.
+   */
   remove(): readonly VdsoWrite[]
-  /** Replaces the header while the process runs: fills the inactive slot, then increments the counter to switch to it. */
+  /**
+   * Replaces the header while the process runs: fills the inactive slot, then increments the counter to switch to it.
+   */
   update(header: Buffer): readonly VdsoWrite[]
 }
 
@@ -65,9 +71,7 @@ export const computeVdsoPatch = (image: Buffer): VdsoPatch => {
     untouched: Buffer.concat([untouchedHeader, ...entries.map(({ old }) => old)]),
     patched: (header) => Buffer.concat([header, ...jumps]),
     headerIn: (bytes) =>
-      bytes.subarray(HEADER_BYTES).equals(Buffer.concat(jumps))
-        ? bytes.subarray(0, HEADER_BYTES)
-        : undefined,
+      bytes.subarray(HEADER_BYTES).equals(Buffer.concat(jumps)) ? bytes.subarray(0, HEADER_BYTES) : undefined,
     windows: entries
       .filter(({ jump }) => jump.length > 4)
       .map(({ offset, jump }) => ({ from: offset + 1, length: jump.length - 1 })),
@@ -89,7 +93,10 @@ export const computeVdsoPatch = (image: Buffer): VdsoPatch => {
   }
 }
 
-/** Places the shim after all data in the image or, if there is no room, over the section table, which only debuggers read. */
+/**
+ * Places the shim after all data in the image or, if there is no room, over the section table, which only debuggers
+ * read.
+ */
 const findShimOffset = (code: Buffer, image: Buffer, end: number): number => {
   const used = image.findLastIndex((byte) => byte !== 0) + 1
   const at = [Math.max(used, end), end]
@@ -134,9 +141,7 @@ const SYMBOL_BYTES = 24
 const parse = (image: Buffer): Parsed => {
   const architecture = architectures[image.readUInt16LE(18)]
   if (image.readUInt32BE(0) !== 0x7f454c46 || image[4] !== 2 || architecture === undefined)
-    throw new EnvironmentError(
-      "this processor's vDSO is not known here: x86-64 and arm64 are, with 64 bits",
-    )
+    throw new EnvironmentError("this processor's vDSO is not known here: x86-64 and arm64 are, with 64 bits")
   const readUint64 = (offset: number): number => Number(image.readBigUInt64LE(offset))
   const headers = Array.from({ length: image.readUInt16LE(56) }, (_, n) => {
     const at = readUint64(32) + n * image.readUInt16LE(54)
@@ -149,8 +154,7 @@ const parse = (image: Buffer): Parsed => {
   })
   const load = headers.find(({ type }) => type === LOAD)
   const dynamic = headers.find(({ type }) => type === DYNAMIC)
-  if (load === undefined || dynamic === undefined)
-    throw new EnvironmentError("this kernel's vDSO has no symbols")
+  if (load === undefined || dynamic === undefined) throw new EnvironmentError("this kernel's vDSO has no symbols")
   const bias = load.address - load.offset
   const tables = new Map<number, number>()
   for (let at = dynamic.offset; at < dynamic.offset + dynamic.size; at += 16)

@@ -42,8 +42,7 @@ class ToyMemory implements VdsoAccess {
     this.pokes
       ? this.write('poke', changes, processes)
       : new Map(processes.map(({ pid }) => [pid, 'cannot write: Input/output error']))
-  patch: VdsoAccess['patch'] = async (changes, _, processes) =>
-    this.write('patch', changes, processes)
+  patch: VdsoAccess['patch'] = async (changes, _, processes) => this.write('patch', changes, processes)
   private write(
     how: string,
     changes: readonly VdsoWrite[],
@@ -121,12 +120,7 @@ describe('the installer', () => {
         [2, fresh({ answers: ['gone'] })],
       ]),
     )
-    expect(await converge(memory, first)).toEqual([
-      'patch 1 busy',
-      'patch 2 gone',
-      'patch 1 changed',
-      'patch 1 ok',
-    ])
+    expect(await converge(memory, first)).toEqual(['patch 1 busy', 'patch 2 gone', 'patch 1 changed', 'patch 1 ok'])
   })
 
   test('falls back to ptrace if the kernel allows only a tracer to write', async () => {
@@ -141,15 +135,11 @@ describe('the installer', () => {
         [2, fresh()],
       ]),
     )
-    expect(await converge(memory, replaceSkew(noSkews, 'jump', at(1, 'toy')))).toEqual([
-      'patch 2 ok',
-    ])
+    expect(await converge(memory, replaceSkew(noSkews, 'jump', at(1, 'toy')))).toEqual(['patch 2 ok'])
   })
 
   test('reports which process it cannot patch, and why', async () => {
-    const traced = new ToyMemory(
-      new Map([[7, fresh({ answers: ['cannot be traced: Operation not permitted'] })]]),
-    )
+    const traced = new ToyMemory(new Map([[7, fresh({ answers: ['cannot be traced: Operation not permitted'] })]]))
     await expect(converge(traced, first)).rejects.toThrow(
       'n1: the clock of process 7 (toy) cannot be shifted: it cannot be traced: Operation not permitted',
     )

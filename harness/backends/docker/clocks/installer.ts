@@ -1,7 +1,7 @@
 /**
- * Reconciles the processes of nodes with the wanted clock shifts. Their state is read from their memory on every pass, so
- * there is no need to track forks, execs, exits or restarts. A process is patched with its threads stopped; the shifts of a
- * patched process are updated while it runs.
+ * Reconciles the processes of nodes with the wanted clock shifts. Their state is read from their memory on every pass,
+ * so there is no need to track forks, execs, exits or restarts. A process is patched with its threads stopped; the
+ * shifts of a patched process are updated while it runs.
  */
 import { monotonicMs } from '../../../base/clock.ts'
 import { EnvironmentError } from '../../../base/errors.ts'
@@ -29,13 +29,13 @@ export class PatchInstaller {
 
   /** Lists all processes of these nodes, with the current bytes of their patch ranges. */
   scan(targets: readonly ClockTarget[]): Promise<readonly ScannedProcess[]> {
-    return this.memory.scan(
-      this.patch.ranges,
-      new Map(targets.map(({ container }) => [container, undefined])),
-    )
+    return this.memory.scan(this.patch.ranges, new Map(targets.map(({ container }) => [container, undefined])))
   }
 
-  /** Returns when every process has the wanted shifts. @throws EnvironmentError naming a process that cannot be patched */
+  /**
+   * Returns when every process has the wanted shifts.
+   * @throws EnvironmentError naming a process that cannot be patched
+   */
   async converge(targets: readonly ClockTarget[]): Promise<void> {
     const deadline = monotonicMs() + CONVERGE_MS
     for (let pause = 1; ; pause = Math.min(2 * pause, 20)) {
@@ -52,8 +52,7 @@ export class PatchInstaller {
   /** Makes one pass: patches every process that differs from the wanted state, and returns the outcome for each. */
   async step(targets: readonly ClockTarget[]): Promise<readonly Correction[]> {
     const known = targets.map(
-      ({ container, skews }) =>
-        [container, appliesToAllProcesses(skews) ? this.wanted(skews, '') : undefined] as const,
+      ({ container, skews }) => [container, appliesToAllProcesses(skews) ? this.wanted(skews, '') : undefined] as const,
     )
     const scanned = await this.memory.scan(this.patch.ranges, new Map(known))
     const targetByContainer = new Map(targets.map((target) => [target.container, target]))
@@ -72,15 +71,10 @@ export class PatchInstaller {
   }
 
   private wanted(skews: NodeSkews, process: string): Buffer {
-    return isSkewed(skews, process)
-      ? this.patch.patched(buildHeader(skews, process))
-      : this.patch.untouched
+    return isSkewed(skews, process) ? this.patch.patched(buildHeader(skews, process)) : this.patch.untouched
   }
 
-  private how(
-    { base, bytes, name }: ScannedProcess,
-    { skews, previous }: ClockTarget,
-  ): Batch['how'] {
+  private how({ base, bytes, name }: ScannedProcess, { skews, previous }: ClockTarget): Batch['how'] {
     if (base === 0 || bytes.length < this.patch.untouched.length) return 'cannot'
     if (!isSkewed(skews, name)) return 'remove'
     const holdsPrevious =
@@ -99,11 +93,7 @@ export class PatchInstaller {
     }))
   }
 
-  private async write(
-    how: Batch['how'],
-    header: Buffer,
-    processes: readonly MappedProcess[],
-  ): Promise<WriteOutcomes> {
+  private async write(how: Batch['how'], header: Buffer, processes: readonly MappedProcess[]): Promise<WriteOutcomes> {
     const { memory, patch } = this
     switch (how) {
       case 'cannot':
@@ -137,10 +127,7 @@ interface Correction {
 /** Outcomes that lead to another pass instead of an error. */
 const transient = ['ok', 'gone', 'busy', 'changed']
 
-const describeFailure = (
-  { process, reason }: Correction,
-  targets: readonly ClockTarget[],
-): string => {
+const describeFailure = ({ process, reason }: Correction, targets: readonly ClockTarget[]): string => {
   const node = targets.find(({ container }) => container === process.container)?.node
   const why = { busy: 'never stops', changed: 'holds a changed vDSO' }[reason] ?? reason
   return `${node}: the clock of process ${process.pid} (${process.name}) cannot be shifted: it ${why}`

@@ -1,6 +1,6 @@
 /**
- * The assembled code that a process runs when its clock is shifted. Generated from asm/*.s by scripts/build/shims.ts: do not
- * edit.
+ * The assembled code that a process runs when its clock is shifted. Generated from asm/*.s by scripts/build/shims.ts:
+ * do not edit.
  */
 
 /** Code that runs at any address. */

@@ -1,6 +1,7 @@
 /**
- * Combines the skews of a node into the header for its processes. A drift and a strobe begin at different times, but the
- * shim has only one start time. So the strobe's is used, and the drift accumulated up to that time is added to the offset.
+ * Combines the skews of a node into the header for its processes. A drift and a strobe begin at different times, but
+ * the shim has only one start time. So the strobe's is used, and the drift accumulated up to that time is added to the
+ * offset.
  */
 import type { ClockScope, Skew } from '../../../plugin/capabilities/clocks.ts'
 import { type ClockShift, type ClockShifts, encodeHeader, noShift } from './header.ts'
@@ -41,8 +42,7 @@ export const replaceSkew = (
 })
 
 /** Whether any of a node's skews applies to a process of this name. */
-export const isSkewed = ({ now }: NodeSkews, process: string): boolean =>
-  now.some((skew) => appliesTo(skew, process))
+export const isSkewed = ({ now }: NodeSkews, process: string): boolean => now.some((skew) => appliesTo(skew, process))
 
 /** The header that a process of this name gets. */
 export const buildHeader = ({ changes, now, before }: NodeSkews, process: string): Buffer =>
@@ -74,8 +74,7 @@ export const sumSkews = (skews: Skews, clock: keyof ClockSample): ClockShift => 
   let shift: ClockShift = { ...noShift, t0 }
   for (const { skew, since } of skews) {
     if (skew.kind === 'jump') shift = { ...shift, offset: shift.offset + nanos(skew.ms) }
-    if (skew.kind === 'strobe')
-      shift = { ...shift, half: nanos(skew.periodMs), amplitude: nanos(skew.ms) }
+    if (skew.kind === 'strobe') shift = { ...shift, half: nanos(skew.periodMs), amplitude: nanos(skew.ms) }
     if (skew.kind === 'drift') {
       const rate = BigInt(Math.round((skew.ppm / 1e6) * 2 ** 32))
       const gained = ((t0 - since[clock]) * rate) >> 32n

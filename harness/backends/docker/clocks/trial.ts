@@ -48,11 +48,7 @@ const runTrial = async (agent: Agent): Promise<true | string> => {
 }
 
 /** Calls `put` until the process reports a time that is `aheadMs` ahead, to within 3 s. */
-const awaitOffset = async (
-  agent: Agent,
-  aheadMs: number,
-  put: () => Promise<void>,
-): Promise<void> => {
+const awaitOffset = async (agent: Agent, aheadMs: number, put: () => Promise<void>): Promise<void> => {
   let offsetMs = Number.NaN
   for (let tries = 0; tries < 25; tries++) {
     await put()
@@ -62,7 +58,5 @@ const awaitOffset = async (
     offsetMs = output === '' ? Number.NaN : Number(output) * 1000 - nowMs
     if (Math.abs(offsetMs - aheadMs) < 3000) return
   }
-  throw new EnvironmentError(
-    `a process that was put ${aheadMs} ms ahead says that it is ${offsetMs} ms ahead`,
-  )
+  throw new EnvironmentError(`a process that was put ${aheadMs} ms ahead says that it is ${offsetMs} ms ahead`)
 }

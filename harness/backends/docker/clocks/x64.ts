@@ -2,18 +2,17 @@
  * Hooks an x86-64 function and relocates its first instructions into a trampoline.
  *
  * The hook is a five-byte jump. Instructions vary in length, so they are decoded until at least five bytes are covered,
- * copied, and followed by a jump back. Conditional jumps get a new 32-bit displacement. Only the instructions that compilers
- * use in prologues are known; any other, or a RIP-relative operand, makes the relocation fail.
+ * copied, and followed by a jump back. Conditional jumps get a new 32-bit displacement. Only the instructions that
+ * compilers use in prologues are known; any other, or a RIP-relative operand, makes the relocation fail.
  *
- * Example: `push %rbp; mov %rsp,%rbp; push %r14` takes 1 + 3 + 2 bytes, so the trampoline is those six bytes and a jump to
- * offset 6 of the function.
+ * Example: `push %rbp; mov %rsp,%rbp; push %r14` takes 1 + 3 + 2 bytes, so the trampoline is those six bytes and a jump
+ * to offset 6 of the function.
  */
 
 const JUMP_BYTES = 5
 
 /** `jmp` from one address (or offset) to another. */
-export const encodeJump = (from: number, to: number): Buffer =>
-  encodeWithDisplacement([0xe9], from, to)
+export const encodeJump = (from: number, to: number): Buffer => encodeWithDisplacement([0xe9], from, to)
 
 /**
  * A trampoline for address `at`: the instructions that the jump overwrites, then a jump back. Undefined if that is
@@ -58,9 +57,7 @@ const decodeBranch = (
 
 /** Maps opcodes that take a ModRM byte to the size of their immediate operand. */
 const immediateSizes = new Map<number, number>([
-  ...[0x01, 0x03, 0x09, 0x0b, 0x21, 0x23, 0x29, 0x2b, 0x31, 0x33, 0x39, 0x3b].map(
-    (code) => [code, 0] as const,
-  ),
+  ...[0x01, 0x03, 0x09, 0x0b, 0x21, 0x23, 0x29, 0x2b, 0x31, 0x33, 0x39, 0x3b].map((code) => [code, 0] as const),
   // test, mov, lea, movslq
   ...[0x85, 0x89, 0x8b, 0x8d, 0x63].map((code) => [code, 0] as const),
   // add, sub, and, cmp … with an immediate; mov of an immediate; shifts

@@ -15,14 +15,7 @@ import { probePowerLossSupport } from '../abilities.ts'
 import { startAgent } from '../agent.ts'
 import { dockerCluster } from '../docker.ts'
 import { removeLabelled } from '../remove.ts'
-import {
-  listLeftovers,
-  logDuration,
-  readCounter,
-  toyRequest,
-  toySystem,
-  withCluster,
-} from '../testing/toy-cluster.ts'
+import { listLeftovers, logDuration, readCounter, toyRequest, toySystem, withCluster } from '../testing/toy-cluster.ts'
 import { describeAgentStorage } from './storage.ts'
 
 const signal = new AbortController().signal
@@ -46,9 +39,7 @@ describe('data folders on per-node file systems', () => {
     await expect.poll(() => readCounter(cluster, 'n1')).toBeGreaterThan(synced + 200)
     const before = await readCounter(cluster, 'n1')
     await processes().kill(['n1', 'n2'])
-    const losses = await logDuration('power failure of two nodes', () =>
-      disks().loseUnsynced(['n1', 'n2']),
-    )
+    const losses = await logDuration('power failure of two nodes', () => disks().loseUnsynced(['n1', 'n2']))
     expect(losses).toMatchObject([
       { node: 'n1', lostUnsynced: true, keptSynced: true },
       { node: 'n2', lostUnsynced: true, keptSynced: true },
@@ -88,9 +79,7 @@ describe('data folders on per-node file systems', () => {
   it('cannot be repaired while a running node uses them, and the error says so', async () => {
     await disks().fail(['n2'])
     const repair = disks().repair(['n2'])
-    await expect(repair).rejects.toThrow(
-      'cannot repair the disk of n2: /disks/n2: the file system is still in use',
-    )
+    await expect(repair).rejects.toThrow('cannot repair the disk of n2: /disks/n2: the file system is still in use')
     await processes().kill(['n2'])
     await disks().repair(['n2'])
     await processes().start(['n2'])
@@ -131,9 +120,7 @@ describe('a data folder on its own file system', () => {
     const storage = describeAgentStorage('plain', new Map(), labels)
     const agent = await startAgent(engine, { name, image, labels, storage })
     try {
-      expect(await probePowerLossSupport(agent)).toMatch(
-        /^no ext4 on a loop device: .*loop-control/,
-      )
+      expect(await probePowerLossSupport(agent)).toMatch(/^no ext4 on a loop device: .*loop-control/)
     } finally {
       agent.close()
       await removeLabelled(engine, (found) => found['schism.run'] === runId)

@@ -21,18 +21,12 @@ export const createNodeDisks = (agent: Agent, nodes: readonly DockerNode[]): Dis
     agent,
     nodes.map(({ name }) => name),
   ),
-  probe: (node) =>
-    runJailedProgram(agent, node, `write to the disk of ${node}`, 'disks/probe.pl', [
-      WRITE_TIMEOUT_S,
-    ]),
+  probe: (node) => runJailedProgram(agent, node, `write to the disk of ${node}`, 'disks/probe.pl', [WRITE_TIMEOUT_S]),
   ...createFileSystemFaults(agent, nodes),
   ...createThrottling(agent, nodes),
 })
 
-type Failures = Pick<
-  Disks,
-  'loseUnsynced' | 'fail' | 'repair' | 'stall' | 'release' | 'fill' | 'empty'
->
+type Failures = Pick<Disks, 'loseUnsynced' | 'fail' | 'repair' | 'stall' | 'release' | 'fill' | 'empty'>
 
 const createFileSystemFaults = (agent: Agent, nodes: readonly DockerNode[]): Failures => {
   const all = nodes.filter(({ device }) => device !== undefined).map(({ name }) => name)
@@ -41,11 +35,7 @@ const createFileSystemFaults = (agent: Agent, nodes: readonly DockerNode[]): Fai
     if (device !== undefined) return device
     throw new EnvironmentError(`the data folder of ${name} shares its file system with others`)
   }
-  const runPowerScript = (
-    what: string,
-    verb: string,
-    names: readonly string[],
-  ): Promise<string> => {
+  const runPowerScript = (what: string, verb: string, names: readonly string[]): Promise<string> => {
     const pairs = names.flatMap((name) => [locateJail(name), deviceOf(name)])
     const task = `${what} ${names.join(', ')}`
     return agent.runProgram(task, 'disks/power.pl', [verb, mountOptions, ...pairs])
@@ -54,32 +44,24 @@ const createFileSystemFaults = (agent: Agent, nodes: readonly DockerNode[]): Fai
     await Promise.all(
       names.map((name) => {
         deviceOf(name)
-        return runJailedProgram(agent, name, `${verb} the disk of ${name}`, 'disks/space.sh', [
-          verb,
-        ])
+        return runJailedProgram(agent, name, `${verb} the disk of ${name}`, 'disks/space.sh', [verb])
       }),
     )
   }
   return {
     loseUnsynced: (names) =>
       Promise.all(
-        names.map(async (name) =>
-          parseLoss(name, await runPowerScript('take the power from', 'lose', [name])),
-        ),
+        names.map(async (name) => parseLoss(name, await runPowerScript('take the power from', 'lose', [name]))),
       ),
     fail: async (names) => {
       await runPowerScript('fail the disks of', 'fail', names)
     },
     repair: async (names) => {
-      await Promise.all(
-        names.map((name) => runPowerScript('repair the disk of', 'remount', [name])),
-      )
+      await Promise.all(names.map((name) => runPowerScript('repair the disk of', 'remount', [name])))
     },
     stall: async (names) => {
       names.forEach(deviceOf)
-      await Promise.all(
-        names.map((name) => agent.run(['fsfreeze', '-f', locateDataMount(locateJail(name))])),
-      )
+      await Promise.all(names.map((name) => agent.run(['fsfreeze', '-f', locateDataMount(locateJail(name))])))
     },
     release: async () => {
       await agent.run(thawArgv)
@@ -98,12 +80,7 @@ type Rates = Pick<Disks, 'throttle' | 'unthrottle' | 'writeRate'>
 
 const createThrottling = (agent: Agent, nodes: readonly DockerNode[]): Rates => {
   const run = (verb: 'limit' | 'measure', { name }: DockerNode, pid: number, bytes: number) =>
-    agent.runProgram(`${verb} the disk of ${name}`, 'disks/rate.sh', [
-      verb,
-      locateJail(name),
-      pid,
-      bytes,
-    ])
+    agent.runProgram(`${verb} the disk of ${name}`, 'disks/rate.sh', [verb, locateJail(name), pid, bytes])
   const limit = async (node: DockerNode, bytesPerSecond: number): Promise<void> => {
     const pid = await readNodePid(node)
     // A stopped node has no cgroup, and therefore no limit.

@@ -1,16 +1,13 @@
 /**
- * Reads and changes the files in data folders, from the agent and inside each node's jail. A running node sees a change at
- * its next read, because it shares the page cache.
+ * Reads and changes the files in data folders, from the agent and inside each node's jail. A running node sees a change
+ * at its next read, because it shares the page cache.
  */
 import picomatch from 'picomatch'
 import type { DataFile, Disks } from '../../../plugin/capabilities/disks.ts'
 import type { Agent } from '../agent.ts'
 import { locateJail, runJailed, runJailedProgram } from './jail.ts'
 
-type Files = Pick<
-  Disks,
-  'list' | 'read' | 'write' | 'truncate' | 'snapshot' | 'restore' | 'changes' | 'damaged'
->
+type Files = Pick<Disks, 'list' | 'read' | 'write' | 'truncate' | 'snapshot' | 'restore' | 'changes' | 'damaged'>
 
 /** Arguments that make `find` print each file's size and path, and tolerate files that vanish meanwhile. */
 const findArguments = ['-ignore_readdir_race', '-type', 'f', '-printf', '%s %P\\0']
@@ -42,14 +39,9 @@ export const createDataFileAccess = (agent: Agent, nodes: readonly string[]): Fi
       const listing = await runJailed(agent, node, `list the files of ${node}`, argv)
       return matchFiles(parseFiles(listing), glob)
     },
-    read: (node, ranges) =>
-      buffers('read', node, ...ranges.flatMap(({ path, at, bytes }) => [path, at, bytes])),
+    read: (node, ranges) => buffers('read', node, ...ranges.flatMap(({ path, at, bytes }) => [path, at, bytes])),
     write: (node, edits) =>
-      buffers(
-        'write',
-        node,
-        ...edits.flatMap(({ path, at, content }) => [path, at, content.toString('hex')]),
-      ),
+      buffers('write', node, ...edits.flatMap(({ path, at, content }) => [path, at, content.toString('hex')])),
     truncate: async (node, path, length) => {
       const [left = ''] = await lines('truncate', node, path, length)
       return left === '' ? undefined : Number(left)

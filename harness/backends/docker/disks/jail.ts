@@ -1,6 +1,6 @@
 /**
- * Runs programs in a node's jail: a chroot in the agent's container from which only that node's data is reachable. Every
- * program that opens a node's files must run there; `make-jail.sh` explains why.
+ * Runs programs in a node's jail: a chroot in the agent's container from which only that node's data is reachable.
+ * Every program that opens a node's files must run there; `make-jail.sh` explains why.
  */
 import type { Agent } from '../agent.ts'
 import { buildProgramCommand } from '../programs.ts'
@@ -18,12 +18,8 @@ export const makeJail = (agent: Agent, jail: string): Promise<string> =>
  * Runs a command in a node's jail, where its data is `/data`, and returns its output.
  * @throws EnvironmentError "cannot <task>: <its output>"
  */
-export const runJailed = (
-  agent: Agent,
-  node: string,
-  task: string,
-  argv: readonly string[],
-): Promise<string> => agent.runTask(task, [`${locateJail(node)}/enter`, ...argv])
+export const runJailed = (agent: Agent, node: string, task: string, argv: readonly string[]): Promise<string> =>
+  agent.runTask(task, [`${locateJail(node)}/enter`, ...argv])
 
 /** Like `runJailed`, for one of our helper programs (programs.ts). */
 export const runJailedProgram = (

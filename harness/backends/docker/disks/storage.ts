@@ -1,17 +1,19 @@
 /**
- * Decides where the nodes store their data. Without disk faults it is a plain volume. If a fault needs `files`, the agent
- * mounts the same volumes. If a fault needs `volume`, each node gets its own file system: an ext4 image in the agent's
- * container, on a loop device that both the agent and the engine mount, so the agent's faults affect the node.
+ * Decides where the nodes store their data. Without disk faults it is a plain volume. If a fault needs `files`, the
+ * agent mounts the same volumes. If a fault needs `volume`, each node gets its own file system: an ext4 image in the
+ * agent's container, on a loop device that both the agent and the engine mount, so the agent's faults affect the node.
  *
- * Removing the containers cleans up everything, even after the controller was killed: the mounts and the image go with their
- * containers, and the loop device with its last mount.
+ * Removing the containers cleans up everything, even after the controller was killed: the mounts and the image go with
+ * their containers, and the loop device with its last mount.
  */
 import type { Ability } from '../../../plugin/capabilities/abilities.ts'
 import { type Labels, labelKeys } from '../../shared/engine/labels.ts'
 import type { Agent, AgentStorage } from '../agent.ts'
 import { locateDataMount, locateJail, makeJail } from './jail.ts'
 
-/** `plain`: ordinary volumes. `visible`: volumes that the agent mounts too. `own`: a separate file system for each node. */
+/**
+ * `plain`: ordinary volumes. `visible`: volumes that the agent mounts too. `own`: a separate file system for each node.
+ */
 export type Storage = 'plain' | 'visible' | 'own'
 
 export const chooseStorage = (needs: Readonly<Record<string, readonly Ability[]>>): Storage => {
@@ -20,7 +22,9 @@ export const chooseStorage = (needs: Readonly<Record<string, readonly Ability[]>
   return wanted.includes('files') || wanted.includes('disk-rate') ? 'visible' : 'plain'
 }
 
-/** The capabilities to change any user's files while keeping their owners, and to drop all other capabilities in a jail. */
+/**
+ * The capabilities to change any user's files while keeping their owners, and to drop all other capabilities in a jail.
+ */
 const fileCapabilities = ['DAC_OVERRIDE', 'FOWNER', 'CHOWN', 'FSETID', 'SETPCAP']
 
 /** Loop devices, and /dev/loop-control. */
@@ -33,8 +37,7 @@ export const describeAgentStorage = (
   labels: Labels,
 ): AgentStorage => {
   if (storage === 'plain') return { CapAdd: [] }
-  if (storage === 'own')
-    return { CapAdd: [...fileCapabilities, 'MKNOD'], DeviceCgroupRules: [...loopDevices] }
+  if (storage === 'own') return { CapAdd: [...fileCapabilities, 'MKNOD'], DeviceCgroupRules: [...loopDevices] }
   const mounts = [...volumes].map(([node, volume]) => ({
     Type: 'volume' as const,
     Source: volume,
@@ -60,8 +63,8 @@ export const thawArgv = [
 export type VolumeOptions = Readonly<Record<'type' | 'device' | 'o', string>>
 
 /**
- * ext4 commits after five minutes instead of five seconds, so a power failure loses more. `nodev` is set because a node can
- * create device files.
+ * ext4 commits after five minutes instead of five seconds, so a power failure loses more. `nodev` is set because a node
+ * can create device files.
  */
 export const mountOptions = 'nodev,commit=300,noinit_itable'
 
@@ -87,17 +90,11 @@ export const syncVolumes = async (
   nodes: readonly { readonly name: string; readonly device: string | undefined }[],
 ): Promise<void> => {
   const own = nodes.filter(({ device }) => device !== undefined)
-  await Promise.all(
-    own.map(({ name }) => agent.run(['sync', '-f', locateDataMount(locateJail(name))])),
-  )
+  await Promise.all(own.map(({ name }) => agent.run(['sync', '-f', locateDataMount(locateJail(name))])))
 }
 
 /** Makes an ext4 file system in `<jail>.img`, and mounts it as the jail's data. @returns its loop device */
-export const createFileSystem = async (
-  agent: Agent,
-  jail: string,
-  size: string,
-): Promise<string> => {
+export const createFileSystem = async (agent: Agent, jail: string, size: string): Promise<string> => {
   const args = [jail, size, mountOptions]
   const task = `make a file system in ${jail}`
   return (await agent.runProgram(task, 'disks/make-volume.sh', args)).trim()

@@ -1,6 +1,6 @@
 /**
- * For tests only: a system whose nodes do nothing but count, which shows the effect of a fault on a process, its data and
- * its network without any protocol. Each node appends two bytes to a file every 10 ms.
+ * For tests only: a system whose nodes do nothing but count, which shows the effect of a fault on a process, its data
+ * and its network without any protocol. Each node appends two bytes to a file every 10 ms.
  */
 import { randomBytes } from 'node:crypto'
 import { monotonicMs } from '../../../base/clock.ts'
@@ -24,8 +24,7 @@ export const toySystem = (changes: Partial<System> & { spec?: () => NodeSpec } =
   version: '0',
   sizes: { default: 5, allowed: [1, 2, 3, 5] },
   options: {},
-  members: (nodes) =>
-    Array.from({ length: nodes }, (_, n) => ({ name: `n${n + 1}`, role: 'server', serves: true })),
+  members: (nodes) => Array.from({ length: nodes }, (_, n) => ({ name: `n${n + 1}`, role: 'server', serves: true })),
   spec: () => ({ argv: ['perl', '-MIO::Handle', '-e', counterProgram], dataFolder: '/data' }),
   ready: async (cluster: Cluster) => {
     for (const { name } of cluster.nodes)
@@ -65,7 +64,9 @@ export const withCluster = async (
 export const readCounter = async (cluster: Cluster, node: string): Promise<number> =>
   Number((await cluster.exec(node, ['sh', '-c', 'cat /data/bytes | wc -c'])).trim())
 
-/** Whether one node can ping another within 0.3 s over the given IP family. Tries three times, in case the host is busy. */
+/**
+ * Whether one node can ping another within 0.3 s over the given IP family. Tries three times, in case the host is busy.
+ */
 export const canPing = async (
   cluster: Cluster,
   from: string,

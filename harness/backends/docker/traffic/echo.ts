@@ -1,15 +1,12 @@
 /** Sends echo requests over many links at the same time, from the nodes' network namespaces; the kernels answer. */
-import {
-  CLIENTS,
-  type Echo,
-  type EchoOptions,
-  type Link,
-} from '../../../plugin/capabilities/traffic.ts'
+import { CLIENTS, type Echo, type EchoOptions, type Link } from '../../../plugin/capabilities/traffic.ts'
 import { buildProgramCommand } from '../programs.ts'
 import type { AgentLookup } from './places.ts'
 import { findEgressPoint, groupByNode, type Topology } from './places.ts'
 
-/** Pings over each link. To test a link from the clients, the node pings their address, so the reply crosses that link. */
+/**
+ * Pings over each link. To test a link from the clients, the node pings their address, so the reply crosses that link.
+ */
 export const measureEchoes = async (
   agentOf: AgentLookup,
   ends: Topology,
@@ -18,8 +15,7 @@ export const measureEchoes = async (
 ): Promise<readonly Echo[]> => {
   const { count, gapMs = 2, waitMs = 500, bytes = 56 } = options
   const numbers = [count, gapMs / 1000, waitMs / 1000, bytes]
-  const orientFromNode = ({ from, to }: Link): Link =>
-    from === CLIENTS ? { from: to, to: from } : { from, to }
+  const orientFromNode = ({ from, to }: Link): Link => (from === CLIENTS ? { from: to, to: from } : { from, to })
   const pointsByNode = groupByNode(links.map((link) => findEgressPoint(orientFromNode(link), ends)))
   const found = await Promise.all(
     [...pointsByNode].map(async ([node, there]) => {
@@ -48,7 +44,10 @@ const parseReplies = (text: string): ReadonlyMap<number, Echo['replies']> => {
   return replies
 }
 
-/** Counts the packets that each node has dropped for a bad checksum: `InCsumErrors` of all protocols and both IP families. */
+/**
+ * Counts the packets that each node has dropped for a bad checksum: `InCsumErrors` of all protocols and both IP
+ * families.
+ */
 export const countBadChecksums = async (
   agentOf: AgentLookup,
   { members }: Topology,
@@ -63,7 +62,10 @@ export const countBadChecksums = async (
     ),
   )
 
-/** Sums `InCsumErrors` in /proc/net/snmp (a line of names, then a line of numbers) and snmp6 (one name and number per line). */
+/**
+ * Sums `InCsumErrors` in /proc/net/snmp (a line of names, then a line of numbers) and snmp6 (one name and number per
+ * line).
+ */
 export const parseBadChecksums = (text: string): number => {
   const lines = text.split('\n').map((line) => line.trim().split(/\s+/))
   return lines.reduce((sum, [head = '', ...rest], at) => {

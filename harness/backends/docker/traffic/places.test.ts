@@ -9,8 +9,7 @@ const ends: Topology = {
   })),
   host: { ipv4: '198.18.0.1', ipv6: undefined },
 }
-const seen = ({ at, direction, peer }: ReturnType<typeof findIngressPoint>) =>
-  `${at.name} ${direction} ${peer}`
+const seen = ({ at, direction, peer }: ReturnType<typeof findIngressPoint>) => `${at.name} ${direction} ${peer}`
 
 describe('a link', () => {
   it('is shaped on arrival at the receiver, or at the sender if the receiver is a client', () => {

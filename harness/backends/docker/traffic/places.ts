@@ -1,7 +1,7 @@
 /**
- * Finds the node at which a link is shaped, since our rules exist only in the nodes' network namespaces. A link to a node is
- * shaped on arrival, so the sender's kernel notices nothing. A link to the clients, which run on the host or behind the
- * tunnel's relay, is shaped on departure.
+ * Finds the node at which a link is shaped, since our rules exist only in the nodes' network namespaces. A link to a
+ * node is shaped on arrival, so the sender's kernel notices nothing. A link to the clients, which run on the host or
+ * behind the tunnel's relay, is shaped on departure.
  */
 
 import { EnvironmentError } from '../../../base/errors.ts'
@@ -51,9 +51,7 @@ export const findEgressPoint = (link: Link, topology: Topology): ShapingPoint =>
   link.from === CLIENTS ? at(link, topology, 'in') : at(link, topology, 'out')
 
 /** Groups shaping points by the node that holds their rules, and drops duplicates. */
-export const groupByNode = (
-  points: readonly ShapingPoint[],
-): ReadonlyMap<NetworkMember, readonly ShapingPoint[]> => {
+export const groupByNode = (points: readonly ShapingPoint[]): ReadonlyMap<NetworkMember, readonly ShapingPoint[]> => {
   const found = new Map<NetworkMember, ShapingPoint[]>()
   for (const point of points) {
     const there = found.get(point.at)
@@ -66,8 +64,7 @@ export const groupByNode = (
 export const listIpAddresses = ({ ipv4, ipv6 }: Addresses): readonly string[] =>
   ipv6 === undefined ? [ipv4] : [ipv4, ipv6]
 
-const isSame = (a: ShapingPoint, b: ShapingPoint): boolean =>
-  a.direction === b.direction && a.peer === b.peer
+const isSame = (a: ShapingPoint, b: ShapingPoint): boolean => a.direction === b.direction && a.peer === b.peer
 
 const at = (link: Link, { members, host }: Topology, direction: 'in' | 'out'): ShapingPoint => {
   const { from, to } = link

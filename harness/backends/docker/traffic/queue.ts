@@ -1,6 +1,6 @@
 /**
- * Holds, delays, reorders or corrupts packets in a netfilter queue in the node's namespace, which `queue.pl` serves. That
- * program keeps the settings, so healing needs no state here. It exits when the last kind of shaping is cleared.
+ * Holds, delays, reorders or corrupts packets in a netfilter queue in the node's namespace, which `queue.pl` serves.
+ * That program keeps the settings, so healing needs no state here. It exits when the last kind of shaping is cleared.
  */
 
 import type { Shaping, ShapingCount } from '../../../plugin/capabilities/traffic.ts'
@@ -17,17 +17,10 @@ export const setQueue = (
   points: readonly ShapingPoint[],
   queued: QueuedShaping,
 ): Promise<string> =>
-  command(
-    agentOf,
-    node,
-    `set ${queued.kind} ${listParameters(queued).join(' ')} ${formatPeers(points)}`,
-  )
+  command(agentOf, node, `set ${queued.kind} ${listParameters(queued).join(' ')} ${formatPeers(points)}`)
 
-export const clearQueue = (
-  agentOf: AgentLookup,
-  node: NetworkMember,
-  kind: QueuedShaping['kind'],
-): Promise<string> => command(agentOf, node, `clear ${kind}`)
+export const clearQueue = (agentOf: AgentLookup, node: NetworkMember, kind: QueuedShaping['kind']): Promise<string> =>
+  command(agentOf, node, `clear ${kind}`)
 
 /** Reads the packet counts of a node's `queue.pl`, by direction and address. Empty if `queue.pl` is not running. */
 export const readQueueCounts = async (
@@ -63,7 +56,5 @@ const listParameters = (queued: QueuedShaping): readonly (string | number)[] => 
 
 const formatPeers = (points: readonly ShapingPoint[]): string =>
   points
-    .flatMap(({ direction, addresses }) =>
-      listIpAddresses(addresses).map((address) => `${direction}:${address}`),
-    )
+    .flatMap(({ direction, addresses }) => listIpAddresses(addresses).map((address) => `${direction}:${address}`))
     .join(' ')

@@ -1,23 +1,14 @@
 /** Lists and cuts TCP connections with `ss` at one end. The other end gets a reset. */
 import { CLIENTS, type Link } from '../../../plugin/capabilities/traffic.ts'
 import type { AgentLookup } from './places.ts'
-import {
-  findIngressPoint,
-  groupByNode,
-  listIpAddresses,
-  type ShapingPoint,
-  type Topology,
-} from './places.ts'
+import { findIngressPoint, groupByNode, listIpAddresses, type ShapingPoint, type Topology } from './places.ts'
 
 export const listConnections = (agentOf: AgentLookup, topology: Topology, links: readonly Link[]) =>
   runSs(agentOf, topology, links, [])
 
 /** Resets the connections on these links, and returns them. */
-export const resetConnections = (
-  agentOf: AgentLookup,
-  topology: Topology,
-  links: readonly Link[],
-) => runSs(agentOf, topology, links, ['-K'])
+export const resetConnections = (agentOf: AgentLookup, topology: Topology, links: readonly Link[]) =>
+  runSs(agentOf, topology, links, ['-K'])
 
 const runSs = async (
   agentOf: AgentLookup,

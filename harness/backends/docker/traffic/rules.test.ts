@@ -38,12 +38,8 @@ ip daddr 198.18.0.1 numgen random mod 10000 < 250 counter drop comment "touched 
     )
   })
   it('drops bursts with a counter whose period gives the requested loss rate', () => {
-    expect(renderLossScript([place('n2', 'n1')], { percent: 20, burst: 5 })).toContain(
-      'numgen inc mod 25 < 5',
-    )
-    expect(renderLossScript([place('n2', 'n1')], { percent: 90, burst: 5 })).toContain(
-      'numgen inc mod 6 < 5',
-    )
+    expect(renderLossScript([place('n2', 'n1')], { percent: 20, burst: 5 })).toContain('numgen inc mod 25 < 5')
+    expect(renderLossScript([place('n2', 'n1')], { percent: 90, burst: 5 })).toContain('numgen inc mod 6 < 5')
   })
   it('drops unconditionally at 100 %, which numgen cannot express', () => {
     expect(renderLossScript([place('n2', 'n1')], { percent: 100 })).not.toContain('numgen')
@@ -84,8 +80,6 @@ describe('parseCounts', () => {
         rule('schism_duplicate', 'packets n2 n1', 99),
       ],
     })
-    expect(parseCounts(json, lossTable)).toEqual([
-      { link: { from: 'n2', to: 'n1' }, packets: 15, touched: 3 },
-    ])
+    expect(parseCounts(json, lossTable)).toEqual([{ link: { from: 'n2', to: 'n1' }, packets: 15, touched: 3 }])
   })
 })

@@ -1,7 +1,7 @@
 /**
- * Generates `nft -f -` scripts for packet loss and duplication. Each has its own table, so they combine with each other and
- * with a partition. Each link has one rule that counts its packets and one that drops or copies some of them. An incoming
- * packet passes duplication first, then the partition, then loss, and then the queue.
+ * Generates `nft -f -` scripts for packet loss and duplication. Each has its own table, so they combine with each other
+ * and with a partition. Each link has one rule that counts its packets and one that drops or copies some of them. An
+ * incoming packet passes duplication first, then the partition, then loss, and then the queue.
  *
  * Bursts use the kernel's counter (`numgen inc`): of every `period` packets, the first `burst` are dropped.
  */
@@ -44,14 +44,10 @@ const matchPercentage = ({ percent, burst = 1 }: Loss): string => {
 }
 
 /**
- * Generates the script that duplicates packets at a node. Incoming packets are matched on `eth0` only, so that their copies,
- * which arrive over loopback, are not duplicated again.
+ * Generates the script that duplicates packets at a node. Incoming packets are matched on `eth0` only, so that their
+ * copies, which arrive over loopback, are not duplicated again.
  */
-export const renderDuplicateScript = (
-  points: readonly ShapingPoint[],
-  at: NetworkMember,
-  percent: number,
-): string =>
+export const renderDuplicateScript = (points: readonly ShapingPoint[], at: NetworkMember, percent: number): string =>
   (['ip', 'ip6'] as const)
     .filter((family) => family === 'ip' || at.addresses.ipv6 !== undefined)
     .map((family) => {

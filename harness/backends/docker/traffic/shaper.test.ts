@@ -62,8 +62,6 @@ describe('formatNetemArguments', () => {
   })
   it('omits the distribution if it is uniform or there is no jitter', () => {
     expect(formatNetemArguments({ delay: { ...delay, jitterMs: 0 } })).toBe('delay 50ms')
-    expect(formatNetemArguments({ delay: { ...delay, distribution: 'uniform' } })).toBe(
-      'delay 50ms 10ms',
-    )
+    expect(formatNetemArguments({ delay: { ...delay, distribution: 'uniform' } })).toBe('delay 50ms 10ms')
   })
 })

@@ -1,8 +1,8 @@
 /**
- * Generates `tc -batch -` scripts for rate limits and, if the kernel has netem, for delay, reordering and corruption. Links
- * are shaped at the sender, because only outgoing packets can be queued; packets from clients are redirected through an
- * intermediate device (ifb) for that. Each link has its own htb class, so other links are not affected. Below the class are
- * a token bucket for the rate and a netem for all other kinds.
+ * Generates `tc -batch -` scripts for rate limits and, if the kernel has netem, for delay, reordering and corruption.
+ * Links are shaped at the sender, because only outgoing packets can be queued; packets from clients are redirected
+ * through an intermediate device (ifb) for that. Each link has its own htb class, so other links are not affected.
+ * Below the class are a token bucket for the rate and a netem for all other kinds.
  *
  * The tests in this folder also run on kernels without netem. There they only check that `tc` parses its arguments.
  */
@@ -101,12 +101,7 @@ const branch = (
 
 const redirects = ({ addresses }: ShapingPoint): readonly string[] =>
   listIpAddresses(addresses).map((address) =>
-    match(
-      `filter add dev ${nodeDevice} ingress`,
-      address,
-      'src',
-      `action mirred egress redirect dev ${clientsDevice}`,
-    ),
+    match(`filter add dev ${nodeDevice} ingress`, address, 'src', `action mirred egress redirect dev ${clientsDevice}`),
   )
 
 /** Generates a filter that matches one address. It uses the u32 classifier, because some kernels lack flower. */
@@ -116,8 +111,8 @@ const match = (filter: string, address: string, side: 'src' | 'dst', then: strin
     : `${filter} protocol ip pref 1 u32 match ip ${side} ${address}/32 ${then}`
 
 /**
- * netem's `reorder` is the percentage of packets that skip the delay. So to hold back p % of packets, we let the other 100 −
- * p % skip it. If the link also has a delay, the p % skip that delay instead, and overtake the rest.
+ * netem's `reorder` is the percentage of packets that skip the delay. So to hold back p % of packets, we let the other
+ * 100 − p % skip it. If the link also has a delay, the p % skip that delay instead, and overtake the rest.
  */
 export const formatNetemArguments = ({ delay, reorder, corrupt }: LinkShape): string =>
   [

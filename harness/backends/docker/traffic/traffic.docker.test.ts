@@ -33,8 +33,7 @@ const kinds = ['loss', 'duplicate', 'delay', 'reorder', 'corrupt', 'rate', 'hold
 
 /** The shortest round trip. A busy host can make replies late, but never early. */
 const minRoundTripMs = ({ replies }: Echo): number => Math.min(...replies.map(({ ms }) => ms))
-const countReplies = ({ replies }: Echo): number =>
-  new Set(replies.map(({ sequence }) => sequence)).size
+const countReplies = ({ replies }: Echo): number => new Set(replies.map(({ sequence }) => sequence)).size
 
 /** The `queue.pl` processes on this host for a node, given the pid that holds its network namespace. */
 const queuePrograms = (holder: string): readonly string[] =>
@@ -123,9 +122,7 @@ describe('shaped links', () => {
   })
 
   it('deliver some packets twice under duplication', async () => {
-    await logDuration('duplicate', () =>
-      traffic().shape(shaped, { kind: 'duplicate', percent: 30 }),
-    )
+    await logDuration('duplicate', () => traffic().shape(shaped, { kind: 'duplicate', percent: 30 }))
     const [on, off] = await echoes()
     expect(countReplies(on)).toBe(100)
     expect(on.replies.length).toBeGreaterThan(120)
@@ -180,8 +177,7 @@ describe('shaped links', () => {
       ((replies.length - 9) * 1442 * 8) / (replies.at(-1)!.atMs - replies[8]!.atMs)
     const links = [shaped[0]!, { from: 'clients', to: 'n3' }]
     await logDuration('rate', () => traffic().shape(links, { kind: 'rate', kbitS: 1000 }))
-    for (const limited of (await traffic().echo(links, options)).map(rate))
-      expect(limited).toBeLessThan(1200)
+    for (const limited of (await traffic().echo(links, options)).map(rate)) expect(limited).toBeLessThan(1200)
     // A busy host lowers any measured rate, so only the kernel can tell that a link has no limit.
     const listLimitedNodes = async (): Promise<readonly string[]> => {
       const nodes = ['n1', 'n2', 'n3']
@@ -220,10 +216,7 @@ describe('shaped links', () => {
       `use Socket; for (1..100) { socket(C,AF_INET,SOCK_STREAM,0); ` +
       `last if connect(C,pack_sockaddr_in(7000,inet_aton("${address}"))); ` +
       `select(undef,undef,undef,0.05) } print defined sysread(C,my $b,1) ? "end" : "reset"`
-    const ends = Promise.all([
-      cluster.exec('n2', ['perl', '-e', server]),
-      cluster.exec('n1', ['perl', '-e', client]),
-    ])
+    const ends = Promise.all([cluster.exec('n2', ['perl', '-e', server]), cluster.exec('n1', ['perl', '-e', client])])
     await expect.poll(() => traffic().connections(shaped)).toHaveLength(1)
     expect(await traffic().reset(between('n1', 'n3'))).toEqual([])
     expect(await logDuration('reset', () => traffic().reset([shaped[1]!]))).toHaveLength(1)

@@ -1,7 +1,7 @@
 /**
- * Shapes the links of a Docker cluster, in the network namespaces of its nodes. Kinds of shaping can be combined, and healed
- * one by one. Loss and duplication are nftables rules, a rate limit is a queueing discipline, and held packets wait in a
- * netfilter queue. Delay, reordering and corruption use netem if the kernel has it, and otherwise the queue.
+ * Shapes the links of a Docker cluster, in the network namespaces of its nodes. Kinds of shaping can be combined, and
+ * healed one by one. Loss and duplication are nftables rules, a rate limit is a queueing discipline, and held packets
+ * wait in a netfilter queue. Delay, reordering and corruption use netem if the kernel has it, and otherwise the queue.
  */
 
 import { createSerialQueue, succeeds } from '../../../base/promises.ts'
@@ -89,11 +89,7 @@ const shapeByRules = (agentOf: AgentLookup, topology: Topology) => {
     agentOf(member).runIn(member.pid, ['nft', '-f', '-'], script)
   const removal = (kind: NftShaping['kind']): string =>
     kind === 'loss' ? deleteTables([lossTable]) : deleteDuplicateTablesScript
-  const buildScript = (
-    shaping: NftShaping,
-    member: NetworkMember,
-    localPoints: readonly ShapingPoint[],
-  ): string => {
+  const buildScript = (shaping: NftShaping, member: NetworkMember, localPoints: readonly ShapingPoint[]): string => {
     if (localPoints.length === 0) return removal(shaping.kind)
     return shaping.kind === 'loss'
       ? renderLossScript(localPoints, shaping)
@@ -104,8 +100,7 @@ const shapeByRules = (agentOf: AgentLookup, topology: Topology) => {
       onEach(topology, arrivalsOf(links, topology), (member, localPoints) =>
         load(member, buildScript(shaping, member, localPoints)),
       ),
-    clear: (kind: NftShaping['kind']) =>
-      onEach(topology, [], (member) => load(member, removal(kind))),
+    clear: (kind: NftShaping['kind']) => onEach(topology, [], (member) => load(member, removal(kind))),
     counts: async (kind: NftShaping['kind']): Promise<readonly ShapingCount[]> => {
       const listed = topology.members.map((member) =>
         agentOf(member).runIn(member.pid, ['nft', '-j', 'list', 'ruleset']),
@@ -127,8 +122,9 @@ const oneAtATimeOn = ({ members }: Topology) => {
 
 const shapeByQueue = (agentOf: AgentLookup, topology: Topology) => {
   const inTurn = oneAtATimeOn(topology)
-  // The pairs of node and shaping kind that this process has cleared. Clearing them again is skipped, because it is slow and
-  // each partition does it several times. The first clear is never skipped: an earlier process may have left a queue.
+  // The pairs of node and shaping kind that this process has cleared. Clearing them again is skipped, because it is
+  // slow and each partition does it several times. The first clear is never skipped: an earlier process may have left a
+  // queue.
   const cleared = new Set<string>()
   const clear = (kind: QueuedShaping['kind'], member: NetworkMember) =>
     inTurn(member, async () => {
@@ -136,11 +132,7 @@ const shapeByQueue = (agentOf: AgentLookup, topology: Topology) => {
       await clearQueue(agentOf, member, kind)
       cleared.add(`${member.name} ${kind}`)
     })
-  const set = (
-    queued: QueuedShaping,
-    member: NetworkMember,
-    localPoints: readonly ShapingPoint[],
-  ) =>
+  const set = (queued: QueuedShaping, member: NetworkMember, localPoints: readonly ShapingPoint[]) =>
     inTurn(member, () => {
       cleared.delete(`${member.name} ${queued.kind}`)
       return setQueue(agentOf, member, localPoints, queued)
@@ -155,11 +147,8 @@ const shapeByQueue = (agentOf: AgentLookup, topology: Topology) => {
       const counted = topology.members.map(async (member) => {
         const counts = await readQueueCounts(agentOf, member, kind)
         return linksAt(member, topology).flatMap(({ link, direction, addresses }) => {
-          const found = listIpAddresses(addresses).flatMap(
-            (address) => counts.get(`${direction}:${address}`) ?? [],
-          )
-          const sum = (what: 'packets' | 'touched') =>
-            found.reduce((total, count) => total + count[what], 0)
+          const found = listIpAddresses(addresses).flatMap((address) => counts.get(`${direction}:${address}`) ?? [])
+          const sum = (what: 'packets' | 'touched') => found.reduce((total, count) => total + count[what], 0)
           const total = { link, packets: sum('packets'), touched: sum('touched') }
           return found.length === 0 ? [] : [total]
         })
@@ -180,7 +169,10 @@ const linksAt = (member: NetworkMember, topology: Topology): readonly ShapingPoi
 
 type QdiscShaping = Extract<Shaping, { kind: 'rate' | 'delay' | 'reorder' | 'corrupt' }>
 
-/** Shapes links with tc qdiscs. All kinds share one qdisc tree per node, so each change rebuilds the tree from the active kinds. */
+/**
+ * Shapes links with tc qdiscs. All kinds share one qdisc tree per node, so each change rebuilds the tree from the
+ * active kinds.
+ */
 const shapeByQdiscs = (agentOf: AgentLookup, topology: Topology) => {
   const inTurn = oneAtATimeOn(topology)
   const shapings = new Map<string, { places: readonly ShapingPoint[]; shaping: QdiscShaping }>()
@@ -189,8 +181,7 @@ const shapeByQdiscs = (agentOf: AgentLookup, topology: Topology) => {
     for (const { places, shaping } of shapings.values())
       for (const place of groupByNode(places).get(member) ?? []) {
         const key = `${place.direction} ${place.peer}`
-        const part =
-          shaping.kind === 'rate' ? { rateKbitS: shaping.kbitS } : { [shaping.kind]: shaping }
+        const part = shaping.kind === 'rate' ? { rateKbitS: shaping.kbitS } : { [shaping.kind]: shaping }
         links.set(key, { place, shape: { ...links.get(key)?.shape, ...part } })
       }
     return [...links.values()]
@@ -218,9 +209,9 @@ const shapeByQdiscs = (agentOf: AgentLookup, topology: Topology) => {
     clear: async (kind: QdiscShaping['kind']): Promise<void> => {
       const before = shapings.get(kind)?.places
       shapings.delete(kind)
-      // If this process has shaped nothing, remove the trees of all nodes, because an earlier process may have left them.
-      if (before !== undefined || shapings.size === 0)
-        await rebuildAt(before ?? linksOfAll(topology))
+      // If this process has shaped nothing, remove the trees of all nodes, because an earlier process may have left
+      // them.
+      if (before !== undefined || shapings.size === 0) await rebuildAt(before ?? linksOfAll(topology))
     },
   }
 }

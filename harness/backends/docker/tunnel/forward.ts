@@ -1,10 +1,10 @@
 /**
  * Forwards a local port to one port of a node, for programs that cannot use the proxy.
  *
- * The kernel accepts a connection to the local port before the node is contacted, which would turn a refusal (a definite
- * failure) into a reset (an unknown outcome). So the local port is closed while the node refuses connections: from just
- * before schism kills the node, or else from the first refusal. In the second case, the first client sees a reset. A client
- * may therefore learn less than without the tunnel, but never anything false.
+ * The kernel accepts a connection to the local port before the node is contacted, which would turn a refusal (a
+ * definite failure) into a reset (an unknown outcome). So the local port is closed while the node refuses connections:
+ * from just before schism kills the node, or else from the first refusal. In the second case, the first client sees a
+ * reset. A client may therefore learn less than without the tunnel, but never anything false.
  */
 import { randomInt } from 'node:crypto'
 import { createSocket, type Socket as UdpSocket } from 'node:dgram'
@@ -19,10 +19,16 @@ import { type Multiplexer, resetSocket, type Stream, WINDOW_BYTES } from './mult
 
 /** The polling interval for a node that refuses connections, ms. */
 const POLL_MS = 25
-/** If a node has not answered after this many ms, its link is assumed to be cut, and the connection attempt is abandoned. */
+/**
+ * If a node has not answered after this many ms, its link is assumed to be cut, and the connection attempt is
+ * abandoned.
+ */
 const SILENCE_MS = 1000
 
-/** The range of local ports. It is below the ephemeral ranges, so no outgoing connection takes a port while we keep it closed. */
+/**
+ * The range of local ports. It is below the ephemeral ranges, so no outgoing connection takes a port while we keep it
+ * closed.
+ */
 const PORTS = { first: 20_000, end: 32_000 }
 
 export class PortForward {
@@ -51,11 +57,15 @@ export class PortForward {
     return forward
   }
 
-  /** Closes the local port until the returned function is called. The port then reopens once the node accepts connections. */
+  /**
+   * Closes the local port until the returned function is called. The port then reopens once the node accepts
+   * connections.
+   */
   hold(): () => void {
     this.holds++
     this.refuse()
-    // Abort pending connections: their requests were meant for the old server process, and must not reach the restarted one.
+    // Abort pending connections: their requests were meant for the old server process, and must not reach the restarted
+    // one.
     for (const stream of this.unopened) stream.reset()
     return () => {
       this.holds--
@@ -91,9 +101,7 @@ export class PortForward {
 
   private async openUnlessRefused(): Promise<void> {
     if ((await this.isRefused()) || !this.mayOpen) return
-    const server = await listenOnLoopback(this.local.port, (socket) => this.accept(socket)).catch(
-      () => {},
-    )
+    const server = await listenOnLoopback(this.local.port, (socket) => this.accept(socket)).catch(() => {})
     if (this.mayOpen) this.server = server ?? undefined
     else server?.close()
   }
@@ -119,14 +127,15 @@ export class PortForward {
   }
 
   /**
-   * Connects a new client to the node. If the client leaves first, the attempt is aborted. Otherwise the relay would keep
-   * trying for minutes, and could deliver the request much later.
+   * Connects a new client to the node. If the client leaves first, the attempt is aborted. Otherwise the relay would
+   * keep trying for minutes, and could deliver the request much later.
    */
   private accept(socket: Socket): void {
     const stream = this.multiplexer.open(this.target)
     const unsent: Buffer[] = []
     const giveUp = (): void => stream.reset()
-    // On 'end', give up only if the node stays silent: the client may have just half-closed, and still wait for the reply.
+    // On 'end', give up only if the node stays silent: the client may have just half-closed, and still wait for the
+    // reply.
     const giveUpSoon = (): void => this.resetIfSilent(stream)
     // Buffer the client's data while connecting, because a socket emits 'end' only if it is being read.
     const keep = (data: Buffer): void => {
@@ -149,8 +158,7 @@ export class PortForward {
 }
 
 /** Whether the node refused a connection. ECONNABORTED does not count, because it means that we gave up. */
-const isRefusal = (failure: string | undefined): boolean =>
-  failure !== undefined && failure !== 'ECONNABORTED'
+const isRefusal = (failure: string | undefined): boolean => failure !== undefined && failure !== 'ECONNABORTED'
 
 /**
  * Finds a free TCP port, and takes the UDP port of the same number as a lock. Without it, another schism could take the
@@ -160,9 +168,7 @@ const reservePort = async (): Promise<UdpSocket> => {
   for (let tries = 0; tries < 100; tries++) {
     const port = randomInt(PORTS.first, PORTS.end)
     const lock = createSocket('udp4').bind(port, LOOPBACK).unref()
-    const trial = once(lock, 'listening').then(async () =>
-      (await listenOnLoopback(port, () => {})).close(),
-    )
+    const trial = once(lock, 'listening').then(async () => (await listenOnLoopback(port, () => {})).close())
     if (await succeeds(trial)) return lock
     lock.close()
   }

@@ -9,10 +9,7 @@ export const LOOPBACK = '127.0.0.1'
  * @param port 0 picks a free port
  * @throws if the port is taken
  */
-export const listenOnLoopback = async (
-  port: number,
-  accept: (socket: Socket) => void,
-): Promise<Server> => {
+export const listenOnLoopback = async (port: number, accept: (socket: Socket) => void): Promise<Server> => {
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
     // A client may reset its connection at any time.
     socket.on('error', () => {})

@@ -1,6 +1,6 @@
 /**
- * Carries many TCP connections over one byte stream, to the relay (`relay.pl`). A connection behaves as a direct one: it
- * counts as open only when the node has accepted it, and each direction ends, or is reset, when its sender says so.
+ * Carries many TCP connections over one byte stream, to the relay (`relay.pl`). A connection behaves as a direct one:
+ * it counts as open only when the node has accepted it, and each direction ends, or is reset, when its sender says so.
  *
  * A frame is a letter, the number of a stream (4 bytes), the length of its body (4 bytes), and the body:
  *
@@ -14,8 +14,8 @@
  * | U      | send a UDP packet                             | `HOST PORT`                 |
  * | P      | ping, which the relay returns                 |                             |
  *
- * Each stream has a flow-control window, like an SSH channel (RFC 4254, 5.2). So a node that is cut off or paused holds up
- * only its own connections, and memory is bounded.
+ * Each stream has a flow-control window, like an SSH channel (RFC 4254, 5.2). So a node that is cut off or paused holds
+ * up only its own connections, and memory is bounded.
  */
 import type { Socket } from 'node:net'
 import type { Endpoint } from '../../../plugin/members.ts'
@@ -111,9 +111,9 @@ export class Stream {
 }
 
 /**
- * Aborts a socket with a TCP reset. Node cannot reset a socket that we have already ended, so that one is flushed and then
- * closed; otherwise a truncated reply would look complete. It keeps reading meanwhile, in case its client is blocked in a
- * write.
+ * Aborts a socket with a TCP reset. Node cannot reset a socket that we have already ended, so that one is flushed and
+ * then closed; otherwise a truncated reply would look complete. It keeps reading meanwhile, in case its client is
+ * blocked in a write.
  */
 export const resetSocket = (socket: Socket): void => {
   if (socket.destroyed) return

@@ -1,4 +1,7 @@
-/** Closes a node's forwarded ports before schism stops the node, so that even its first client is refused (`forward.ts`). */
+/**
+ * Closes a node's forwarded ports before schism stops the node, so that even its first client is refused
+ * (`forward.ts`).
+ */
 import type { Processes } from '../../../plugin/capabilities/processes.ts'
 import { findNode } from '../../cluster.ts'
 import type { DockerNode } from '../node.ts'
@@ -10,8 +13,7 @@ export const closeForwardsOnStop = (
   tunnel: OpenTunnel | undefined,
 ): Processes => {
   if (tunnel === undefined) return processes
-  const addressesOf = (names: readonly string[]) =>
-    names.map((name) => findNode(nodes, name).addresses.ipv4)
+  const addressesOf = (names: readonly string[]) => names.map((name) => findNode(nodes, name).addresses.ipv4)
   return {
     ...processes,
     kill: async (names) => tunnel.whileEnding(addressesOf(names), () => processes.kill(names)),

@@ -1,11 +1,12 @@
 /**
- * The local end of the tunnel: a proxy on the loopback interface, which connects only to the cluster's own addresses. It
- * answers when the node has answered, so a client learns of a refusal before it sends anything. It speaks two protocols:
+ * The local end of the tunnel: a proxy on the loopback interface, which connects only to the cluster's own addresses.
+ * It answers when the node has answered, so a client learns of a refusal before it sends anything. It speaks two
+ * protocols:
  *
  * - SOCKS5 (RFC 1928) without authentication, for drivers in other languages.
- * - For `redirect.ts`: the line `HOST PORT`, which is answered with `OK` or a code such as `ECONNREFUSED`. The client then
- *   connects to the data port, and sends a line with the port that it has connected from. So the data connection has no
- *   handshake, and Node can run its own TLS and HTTP/2 on it.
+ * - For `redirect.ts`: the line `HOST PORT`, which is answered with `OK` or a code such as `ECONNREFUSED`. The client
+ *   then connects to the data port, and sends a line with the port that it has connected from. So the data connection
+ *   has no handshake, and Node can run its own TLS and HTTP/2 on it.
  */
 import { EventEmitter, once } from 'node:events'
 import { isIP, type Socket, SocketAddress } from 'node:net'
@@ -36,10 +37,7 @@ export const startProxy = async (context: ProxyContext): Promise<TunnelProxy> =>
     socket.unshift(first)
     await (first[0] === SOCKS ? serveSocks(socket, context) : serveNode(socket, context, unclaimed))
   }
-  const proxy = await listenOnLoopback(
-    0,
-    (socket) => void serve(socket).catch(() => socket.destroy()),
-  )
+  const proxy = await listenOnLoopback(0, (socket) => void serve(socket).catch(() => socket.destroy()))
   const data = await listenOnLoopback(0, (socket) => unclaimed.add(socket))
   return {
     proxyPort: readPort(proxy),
@@ -66,8 +64,7 @@ class UnclaimedSockets {
 
   /** Waits for the data connection from this source port. @throws if it does not arrive within `PAIRING_MS` */
   async claim(port: string): Promise<Socket> {
-    if (!this.sockets.has(port))
-      await once(this.arrivals, port, { signal: AbortSignal.timeout(PAIRING_MS) })
+    if (!this.sockets.has(port)) await once(this.arrivals, port, { signal: AbortSignal.timeout(PAIRING_MS) })
     const socket = this.sockets.get(port)!
     this.sockets.delete(port)
     return socket.setTimeout(0)
@@ -131,7 +128,9 @@ const serveSocks = async (socket: Socket, context: ProxyContext): Promise<void> 
   else stream.attach(socket)
 }
 
-/** Reads the host of a SOCKS5 request. IPv6 addresses are normalized, even if the client sends them as a domain name. */
+/**
+ * Reads the host of a SOCKS5 request. IPv6 addresses are normalized, even if the client sends them as a domain name.
+ */
 const takeHost = async (socket: Socket, addressType: number): Promise<string> => {
   if (addressType === 1) return (await take(socket, 4)).join('.')
   const text =

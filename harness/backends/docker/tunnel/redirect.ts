@@ -1,11 +1,11 @@
 /**
- * Redirects this process's TCP connections to cluster addresses through the tunnel's proxy. Every JavaScript driver calls
- * `Socket.prototype.connect`, so this also covers addresses that a driver discovers at run time, as with Sentinel and Redis
- * Cluster. Connections to other addresses are left alone. So are connections to host names, because Node fixes the port
- * before it resolves the name.
+ * Redirects this process's TCP connections to cluster addresses through the tunnel's proxy. Every JavaScript driver
+ * calls `Socket.prototype.connect`, so this also covers addresses that a driver discovers at run time, as with Sentinel
+ * and Redis Cluster. Connections to other addresses are left alone. So are connections to host names, because Node
+ * fixes the port before it resolves the name.
  *
- * The socket stays `connecting` until the node has accepted, and fails with the error of the real attempt. So a driver sees
- * a refusal as a refusal, and a cut link as a connect timeout.
+ * The socket stays `connecting` until the node has accepted, and fails with the error of the real attempt. So a driver
+ * sees a refusal as a refusal, and a cut link as a connect timeout.
  *
  * A user's test process loads this file, so it imports only Node's built-in modules.
  */
@@ -20,7 +20,10 @@ type Connect = (this: Socket, ...args: unknown[]) => Socket
 let routes: readonly TunnelRoute[] = []
 let connectDirectly: Connect | undefined
 
-/** Sends this thread's new connections to the route's addresses through the tunnel. @returns a function that undoes this */
+/**
+ * Sends this thread's new connections to the route's addresses through the tunnel.
+ * @returns a function that undoes this
+ */
 export const redirectSockets = (route: TunnelRoute): (() => void) => {
   if (connectDirectly === undefined) {
     connectDirectly = Socket.prototype.connect as Connect
@@ -57,7 +60,10 @@ function connect(this: Socket, ...args: unknown[]): Socket {
   })
 }
 
-/** `net.connect` passes its arguments in one array; otherwise they are `(options, listener?)` or `(port, host?, listener?)`. */
+/**
+ * `net.connect` passes its arguments in one array; otherwise they are `(options, listener?)` or
+ * `(port, host?, listener?)`.
+ */
 const readArguments = (given: readonly unknown[]) => {
   const args: readonly unknown[] = Array.isArray(given[0]) ? given[0] : given
   const [first, second] = args

@@ -12,9 +12,9 @@ import type { NetworkMember } from '../traffic/places.ts'
 const WAITS_MS = [20, 80, 400]
 
 /**
- * Whether this process can reach a container directly. We listen on the bridge's address, and the container sends a packet
- * to it. Being able to bind that address is not enough, because a local and a remote engine often use the same one. Probing
- * in the other direction could send packets to a stranger.
+ * Whether this process can reach a container directly. We listen on the bridge's address, and the container sends a
+ * packet to it. Being able to bind that address is not enough, because a local and a remote engine often use the same
+ * one. Probing in the other direction could send packets to a stranger.
  */
 export const isRoutable = async (
   agent: Agent,

@@ -1,4 +1,6 @@
-/** The real relay runs as a child process, and the "node" is a server on 127.0.0.2. Direct connections are the oracle. */
+/**
+ * The real relay runs as a child process, and the "node" is a server on 127.0.0.2. Direct connections are the oracle.
+ */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'

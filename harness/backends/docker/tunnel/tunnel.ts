@@ -1,12 +1,12 @@
 /**
- * Lets clients reach containers whose addresses this machine cannot route to: those of Docker Desktop, Colima, a rootless
- * engine or another host. A relay runs in a container on the cluster's network, and the engine's API carries its input and
- * output:
+ * Lets clients reach containers whose addresses this machine cannot route to: those of Docker Desktop, Colima, a
+ * rootless engine or another host. A relay runs in a container on the cluster's network, and the engine's API carries
+ * its input and output:
  *
  *   driver → redirect.ts → proxy.ts → multiplexer.ts → engine → relay.pl → node
  *
- * Nodes see the relay as their client, so faults on the links of clients apply to its connections. Operations are timed in
- * the controller, so their recorded intervals include the tunnel's delay and always contain the real ones.
+ * Nodes see the relay as their client, so faults on the links of clients apply to its connections. Operations are timed
+ * in the controller, so their recorded intervals include the tunnel's delay and always contain the real ones.
  */
 import { EnvironmentError } from '../../../base/errors.ts'
 import type { Tunnel } from '../../../plugin/cluster.ts'
@@ -39,8 +39,8 @@ export interface TunnelRequest {
 }
 
 /**
- * Starts the relay, and redirects this process's connections to it. The container has the run's labels, so it is removed
- * with the run.
+ * Starts the relay, and redirects this process's connections to it. The container has the run's labels, so it is
+ * removed with the run.
  * @returns the tunnel, and the source addresses that nodes see for clients (undefined in the `host` network)
  */
 export const startTunnel = async (engine: Engine, request: TunnelRequest) => {
@@ -95,10 +95,7 @@ export class OpenTunnel implements Tunnel {
         errorOutput = `: ${text.trim()}`
       },
       onEnd: () => {
-        if (!this.isClosed)
-          this.ended.abort(
-            new EnvironmentError(`the tunnel through the engine broke${errorOutput}`),
-          )
+        if (!this.isClosed) this.ended.abort(new EnvironmentError(`the tunnel through the engine broke${errorOutput}`))
         multiplexer.close()
       },
     })
@@ -135,7 +132,9 @@ export class OpenTunnel implements Tunnel {
     return (await this.forwards.get(key)!).local
   }
 
-  /** Runs `work`, which stops the servers at these addresses. Their forwarded ports start to refuse connections first. */
+  /**
+   * Runs `work`, which stops the servers at these addresses. Their forwarded ports start to refuse connections first.
+   */
   async whileEnding<T>(addresses: readonly string[], work: () => Promise<T>): Promise<T> {
     const releases = (await Promise.all(this.forwards.values()))
       .filter(({ target }) => addresses.includes(target.host))

@@ -1,6 +1,6 @@
 /**
- * Collects the assertions of one run, on every backend. Failures go into the history, where a checker judges them. Reached
- * assertions go into a file beside the logs, so that assertions that hold leave the history unchanged.
+ * Collects the assertions of one run, on every backend. Failures go into the history, where a checker judges them.
+ * Reached assertions go into a file beside the logs, so that assertions that hold leave the history unchanged.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

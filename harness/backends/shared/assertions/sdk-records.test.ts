@@ -44,9 +44,7 @@ test('records have the meaning that Antithesis gives them', async () => {
     { message: 'optional' },
     { message: 'unreachable' },
   ])
-  expect(expected.join(' ')).toBe(
-    'announced,false held,true always,true false,false true,true reachable,true',
-  )
+  expect(expected.join(' ')).toBe('announced,false held,true always,true false,false true,true reachable,true')
 })
 
 test('garbage and torn lines are skipped, and the text of a failure is cleaned and shortened', async () => {
@@ -57,10 +55,7 @@ test('garbage and torn lines are skipped, and the text of a failure is cleaned a
 })
 
 test('a complete record with a wrong field is reported once, and does not hide later failures', async () => {
-  const wrong = record('bad', 'always', 'must hit').replace(
-    '"condition":false',
-    '"condition":"false"',
-  )
+  const wrong = record('bad', 'always', 'must hit').replace('"condition":false', '"condition":"false"')
   const { seen } = await read('wrong', [wrong, wrong, record('later', 'always', 'hit')].join('\n'))
   expect(seen).toMatchObject([
     { kind: 'unread-assertions', reason: expect.stringContaining('antithesis_assert.condition') },

@@ -1,6 +1,6 @@
 /**
- * Reads the records that Antithesis' SDKs write to the file in `ANTITHESIS_SDK_LOCAL_OUTPUT`: one JSON object per line. Most
- * SDKs empty that file when they start, so backends read it before each restart, and at the end of the run.
+ * Reads the records that Antithesis' SDKs write to the file in `ANTITHESIS_SDK_LOCAL_OUTPUT`: one JSON object per line.
+ * Most SDKs empty that file when they start, so backends read it before each restart, and at the end of the run.
  */
 import { closeSync, existsSync, fstatSync, readSync } from 'node:fs'
 import { z } from 'zod'
@@ -19,8 +19,7 @@ export const SDK_FILE = '/schism-assertions.jsonl'
 /** For a test template, this is also the file to which shell scripts append: `$ANTITHESIS_OUTPUT_DIR/sdk.jsonl`. */
 export const TEMPLATE_SDK_FILE = '/schism-antithesis/sdk.jsonl'
 
-export const findSdkFile = (system: System): string =>
-  system.runsTestTemplate ? TEMPLATE_SDK_FILE : SDK_FILE
+export const findSdkFile = (system: System): string => (system.runsTestTemplate ? TEMPLATE_SDK_FILE : SDK_FILE)
 
 /** An empty file that every user of a container may write. */
 export const EMPTY_SDK_FILE = { to: SDK_FILE, text: '', mode: 0o666, uid: 0, gid: 0 }
@@ -59,8 +58,7 @@ export class SdkRecords {
     for (let from = 0; from < piece.length; ) {
       const end = piece.indexOf(NEWLINE, from)
       const to = end < 0 ? piece.length : end
-      if (this.line.length < MAX_LINE_BYTES)
-        this.line = Buffer.concat([this.line, piece.subarray(from, to)])
+      if (this.line.length < MAX_LINE_BYTES) this.line = Buffer.concat([this.line, piece.subarray(from, to)])
       if (end >= 0) this.readLine('complete')
       from = to + 1
     }
@@ -105,7 +103,10 @@ export class SdkRecords {
   }
 }
 
-/** A string, or a number that JSON lacks, as Python and C++ print it. Such numbers are likely in the details of a failure. */
+/**
+ * A string, or a number that JSON lacks, as Python and C++ print it. Such numbers are likely in the details of a
+ * failure.
+ */
 const STRING_OR_NOT_FINITE = /"[^"\\]*(?:\\.[^"\\]*)*"?|[-+]?\b(?:nan|inf|infinity)\b/gi
 
 const parseJson = (text: string): unknown => {
@@ -118,8 +119,9 @@ const parseJson = (text: string): unknown => {
 }
 
 /**
- * Returns the bytes of a node's file, which are none if it is missing, or why it cannot be read. Of a file that is too large,
- * it returns enough for `addSdkFile` to notice. It is synchronous, because virtual time would pass while a thread pool works.
+ * Returns the bytes of a node's file, which are none if it is missing, or why it cannot be read. Of a file that is too
+ * large, it returns enough for `addSdkFile` to notice. It is synchronous, because virtual time would pass while a
+ * thread pool works.
  * @param root the root folder of an untrusted node
  */
 export const loadSdkFile = (path: string, root = path): Buffer | string => {
@@ -141,8 +143,7 @@ export const addSdkFile = (log: AssertionLog, node: string, loaded: Buffer | str
   if (typeof loaded === 'string') return void log.noteUnread(node, loaded)
   const records = new SdkRecords(log, node)
   try {
-    for (let at = 0; at < loaded.length; at += PIECE_BYTES)
-      records.add(loaded.subarray(at, at + PIECE_BYTES))
+    for (let at = 0; at < loaded.length; at += PIECE_BYTES) records.add(loaded.subarray(at, at + PIECE_BYTES))
     records.endLine()
   } catch (error) {
     log.noteUnread(node, messageOf(error))

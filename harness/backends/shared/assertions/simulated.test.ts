@@ -16,8 +16,7 @@ const setUp = () => {
   const cluster = log.attach(bare as unknown as RunningCluster)
   const seen: Observation[] = []
   const watch = () => cluster.watchNodes!((one) => seen.push(one))
-  const failures = () =>
-    seen.splice(0).map((one) => one.kind === 'assertion' && `${one.node}: ${one.message}`)
+  const failures = () => seen.splice(0).map((one) => one.kind === 'assertion' && `${one.node}: ${one.message}`)
   return { time, nodes, cluster, seen, watch, failures }
 }
 
@@ -107,9 +106,7 @@ test('a key may pass to another holder only after it has expired or was released
 test('arguments with which an assertion could never fail are refused', () => {
   const assert = setUp().nodes.start('n1', 0)
   const untyped = (value: unknown) => value as never
-  expect(() => assert.always(untyped('swapped'), untyped(false))).toThrow(
-    'comes before the message',
-  )
+  expect(() => assert.always(untyped('swapped'), untyped(false))).toThrow('comes before the message')
   expect(() =>
     assert.always(
       untyped(() => false),

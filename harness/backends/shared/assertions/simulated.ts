@@ -36,8 +36,7 @@ export class SimulatedAssertions {
       announce: (message) => log.announce(message),
       evaluate: (message) => log.evaluate(message),
       reach: (message) => log.reach(message),
-      fail: (message, details) =>
-        log.fail({ node, message, ...omitUndefined({ details: formatDetails(details) }) }),
+      fail: (message, details) => log.fail({ node, message, ...omitUndefined({ details: formatDetails(details) }) }),
     }
     const own: Memory = disks.get(`${node}/${disk}`) ?? new Map()
     disks.set(`${node}/${disk}`, own)
@@ -52,9 +51,7 @@ export class SimulatedAssertions {
     const claimsOf = (message: string, key: Key): Map<Key, Claim> => {
       // An object as the key would never equal an earlier one, so the invariant could not fail.
       if (typeof message !== 'string' || (typeof key !== 'string' && typeof key !== 'number'))
-        throw new UsageError(
-          'world.assert: an invariant expects a message, and then a string or a number as its key',
-        )
+        throw new UsageError('world.assert: an invariant expects a message, and then a string or a number as its key')
       return memory.get(message) ?? memory.set(message, new Map()).get(message)!
     }
     const fail = (message: string, key: Key, value: unknown, earlier: Claim): void => {
@@ -73,14 +70,12 @@ export class SimulatedAssertions {
         requireNumber(message, value)
         const claims = claimsOf(message, key)
         const earlier = claims.get(key)
-        if (earlier === undefined || value > (earlier.value as number))
-          claims.set(key, { value, node, atMs: nowMs() })
+        if (earlier === undefined || value > (earlier.value as number)) claims.set(key, { value, node, atMs: nowMs() })
       },
       atLeast: (message, key, value) => {
         const earlier = claimsOf(message, key).get(key)
         // A value that the node has forgotten altogether, such as undefined, fails too.
-        if (earlier !== undefined && !(value >= (earlier.value as number)))
-          fail(message, key, value, earlier)
+        if (earlier !== undefined && !(value >= (earlier.value as number))) fail(message, key, value, earlier)
       },
       exclusive: (message, key, holder, ms) => {
         requireNumber(message, ms)

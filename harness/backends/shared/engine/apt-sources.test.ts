@@ -94,10 +94,7 @@ describe('the sources of another release', () => {
   ]
   it('use the same mirrors as the sources of this machine', () => {
     expect(translateSources('bookworm', own)).toEqual(own)
-    expect(translateSources('trixie', own)).toEqual([
-      'http://m/debian trixie main',
-      'http://s trixie-security main',
-    ])
+    expect(translateSources('trixie', own)).toEqual(['http://m/debian trixie main', 'http://s trixie-security main'])
     expect(translateSources('sid', own)).toEqual(['http://m/debian sid main'])
   })
 })

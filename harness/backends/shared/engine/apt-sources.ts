@@ -1,6 +1,6 @@
 /**
- * Finds the Debian mirrors that this machine uses, so that images can be built without a registry. Third-party repositories
- * are ignored. A mirror is assumed to carry all releases.
+ * Finds the Debian mirrors that this machine uses, so that images can be built without a registry. Third-party
+ * repositories are ignored. A mirror is assumed to carry all releases.
  */
 import { type DebianRelease, debianReleases } from '../../../plugin/container.ts'
 
@@ -14,8 +14,8 @@ export const debianKeyringPath = '/usr/share/keyrings/debian-archive-keyring.gpg
 export const printListUrisArguments = ['update', '--print-uris'] as const
 
 /**
- * Extracts Debian's own sources from apt's output, as `URI SUITE COMPONENT`. They are recognized by their `main` component,
- * which third-party repositories for the same release lack.
+ * Extracts Debian's own sources from apt's output, as `URI SUITE COMPONENT`. They are recognized by their `main`
+ * component, which third-party repositories for the same release lack.
  */
 export const parseDebianSources = (printed: string): readonly string[] => {
   const lists = printed.matchAll(/^'(https?:.*)\/dists\/([\w-]+)\/([\w-]+)\/binary-\w+\/Packages/gm)
@@ -28,26 +28,20 @@ export const parseDebianSources = (printed: string): readonly string[] => {
 }
 
 /** Translates this machine's sources to the given release, on the same mirrors. */
-export const translateSources = (
-  release: DebianRelease,
-  sources: readonly string[],
-): readonly string[] => {
+export const translateSources = (release: DebianRelease, sources: readonly string[]): readonly string[] => {
   const all = sources.flatMap((source) => {
     const [uri, suite = '', component] = source.split(' ')
     const [own, part] = suite.split('-')
     // Old releases only get security updates, and sid has no update suites at all.
-    if (own !== release && (part === 'updates' || (part !== undefined && release === 'sid')))
-      return []
+    if (own !== release && (part === 'updates' || (part !== undefined && release === 'sid'))) return []
     return [`${uri} ${[release, part].filter(Boolean).join('-')} ${component}`]
   })
   return [...new Set(all)]
 }
 
 /** Finds the URL of the mirror that serves the release itself, as opposed to its update suites. */
-export const findMirror = (
-  release: DebianRelease,
-  sources: readonly string[],
-): string | undefined => sources.find((source) => source.split(' ')[1] === release)?.split(' ')[0]
+export const findMirror = (release: DebianRelease, sources: readonly string[]): string | undefined =>
+  sources.find((source) => source.split(' ')[1] === release)?.split(' ')[0]
 
 /** The sources as a `.list` file for an image. */
 export const renderSources = (sources: readonly string[]): string =>

@@ -33,10 +33,10 @@ export const describeFile = async (
   return { header: { ...header, type: 'symlink', linkname } }
 }
 
-/** Streams a tar archive, reading each file only when the engine is ready for it. Stream errors are EnvironmentErrors. */
-export const packEntries = (
-  entries: Iterable<ArchiveEntry> | AsyncIterable<ArchiveEntry>,
-): NodeJS.ReadableStream => {
+/**
+ * Streams a tar archive, reading each file only when the engine is ready for it. Stream errors are EnvironmentErrors.
+ */
+export const packEntries = (entries: Iterable<ArchiveEntry> | AsyncIterable<ArchiveEntry>): NodeJS.ReadableStream => {
   const archive = pack()
   const fill = async () => {
     for await (const entry of entries) await add(archive, entry)

@@ -41,20 +41,13 @@ export const ensureBaseImage = async (
   }
   const [repo, tag] = name.split(':') as [string, string]
   const published = findDebianImage(release)
-  progress(
-    `base image: pulling ${published}${published.includes('@') ? '' : ` ${NOT_PINNED}`}`,
-    'build',
-  )
+  progress(`base image: pulling ${published}${published.includes('@') ? '' : ` ${NOT_PINNED}`}`, 'build')
   const failure = await pullImage(engine, published, signal).then(() => undefined, messageOf)
   signal.throwIfAborted()
-  if (failure === undefined)
-    await callEngine(`tag ${published}`, () => engine.getImage(published).tag({ repo, tag }))
+  if (failure === undefined) await callEngine(`tag ${published}`, () => engine.getImage(published).tag({ repo, tag }))
   else {
     const sources = await findSources(release, failure)
-    progress(
-      'base image: no registry provides it, making it from Debian packages (about 45 s)',
-      'build',
-    )
+    progress('base image: no registry provides it, making it from Debian packages (about 45 s)', 'build')
     await bootstrap(engine, { release, sources }, { repo, tag }, signal)
   }
   const id = await findImageId(engine, name)
@@ -69,8 +62,7 @@ export const findImageId = async (engine: Engine, name: string): Promise<string 
 /** Finds the apt sources for bootstrapping the base image. @throws EnvironmentError with advice for this machine */
 const findSources = async (release: DebianRelease, failure: string): Promise<readonly string[]> => {
   const refuse = (...steps: readonly string[]): never => {
-    const own =
-      steps.length === 0 ? '' : `; or ${steps.join(', ')}, and schism makes it from Debian packages`
+    const own = steps.length === 0 ? '' : `; or ${steps.join(', ')}, and schism makes it from Debian packages`
     throw new EnvironmentError(
       `no base image: ${failure}. Let the engine reach a registry or a mirror of one; ` +
         `or "docker load" ${debianImageName(release)} and tag it as ${baseImageName(release)}${own}`,
@@ -82,12 +74,9 @@ const findSources = async (release: DebianRelease, failure: string): Promise<rea
   const sources = translateSources(release, parseDebianSources(String(printed.stdout ?? '')))
   const isRoot = process.getuid?.() === 0
   // debootstrap is in /usr/sbin, which only root has in PATH.
-  const isInstalled =
-    !isRoot || !(await execa('debootstrap', ['--version'], { reject: false })).failed
+  const isInstalled = !isRoot || !(await execa('debootstrap', ['--version'], { reject: false })).failed
   const steps = [
-    ...(findMirror(release, sources) === undefined
-      ? ['add a Debian mirror to the apt sources']
-      : []),
+    ...(findMirror(release, sources) === undefined ? ['add a Debian mirror to the apt sources'] : []),
     ...(isInstalled ? [] : ['run apt-get install debootstrap']),
     ...(isRoot ? [] : ['run once as root with debootstrap installed']),
   ]

@@ -22,9 +22,7 @@ test.each([
   'executor failed running [/bin/sh -c make]: exit code: 2',
 ])('a BuildKit failure is recognized: %s', (end) => {
   const log = ['cc main.c', 'main.c:3: error: expected expression', end, end]
-  expect(findBuildError(log.join('\n'))).toBe(
-    'main.c:3: error: expected expression ("make" failed with exit code 2)',
-  )
+  expect(findBuildError(log.join('\n'))).toBe('main.c:3: error: expected expression ("make" failed with exit code 2)')
 })
 
 test('the summary quotes the last lines if there is no error line, and at most six of many errors', () => {

@@ -1,6 +1,6 @@
 /**
- * Extracts the failed step and its error lines from a build log. Builders interleave stdout and stderr in any order, so the
- * last lines alone are not enough.
+ * Extracts the failed step and its error lines from a build log. Builders interleave stdout and stderr in any order, so
+ * the last lines alone are not enough.
  */
 import { stripVTControlCharacters } from 'node:util'
 
@@ -34,10 +34,9 @@ const LINES = 6
 
 /** Keeps the first lines, which often name the cause, and the last ones, which often sum up. */
 const shorten = (lines: readonly string[]): readonly string[] =>
-  (lines.length <= LINES
-    ? lines
-    : [...lines.slice(0, LINES / 2), '…', ...lines.slice(-LINES / 2)]
-  ).map((line) => cut(line))
+  (lines.length <= LINES ? lines : [...lines.slice(0, LINES / 2), '…', ...lines.slice(-LINES / 2)]).map((line) =>
+    cut(line),
+  )
 
 const cut = (line: string, maxLength = 200): string =>
   line.length <= maxLength ? line : `${line.slice(0, maxLength - 1)}…`

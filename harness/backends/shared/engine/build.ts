@@ -99,7 +99,7 @@ export const buildImage = async (
 /** This process's proxy variables, as build arguments. The engine does not store them in the image. */
 const proxySettings = (): Record<string, string> =>
   Object.fromEntries(
-    ['http_proxy', 'https_proxy', 'no_proxy', 'HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].flatMap(
-      (name) => (process.env[name] === undefined ? [] : [[name, process.env[name]]]),
+    ['http_proxy', 'https_proxy', 'no_proxy', 'HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].flatMap((name) =>
+      process.env[name] === undefined ? [] : [[name, process.env[name]]],
     ),
   )

@@ -19,23 +19,20 @@ const CHANNEL = 'https://conda.anaconda.org/conda-forge'
 
 /** micromamba for each architecture of the base image. The engine can unpack .tar.bz2 itself. */
 const installers: Readonly<Record<string, string>> = {
-  amd64:
-    'linux-64/micromamba-2.9.0-0.tar.bz2#8761c382127e6363bd9e0a2451aa3ef90d071a79133f736e2f759a3bf13040dd',
-  arm64:
-    'linux-aarch64/micromamba-2.9.0-0.tar.bz2#e705ffeed90ce0659eb546e4b1e1028c9eaf0bc9cc854867b19ac5ce0ba5852f',
+  amd64: 'linux-64/micromamba-2.9.0-0.tar.bz2#8761c382127e6363bd9e0a2451aa3ef90d071a79133f736e2f759a3bf13040dd',
+  arm64: 'linux-aarch64/micromamba-2.9.0-0.tar.bz2#e705ffeed90ce0659eb546e4b1e1028c9eaf0bc9cc854867b19ac5ce0ba5852f',
 }
 
 export interface CondaPackages {
   readonly packages: readonly string[]
-  /** `PLATFORM/FILE#SHA256` of the packages and their dependencies; undefined for packages that schism does not know. */
+  /**
+   * `PLATFORM/FILE#SHA256` of the packages and their dependencies; undefined for packages that schism does not know.
+   */
   readonly files: readonly string[] | undefined
 }
 
 /** Renders a pseudo-Dockerfile that lists these packages. It is never built, only hashed for the image's tag. */
-export const renderCondaRecipe = (
-  base: string,
-  { packages, files = [] }: CondaPackages,
-): string => {
+export const renderCondaRecipe = (base: string, { packages, files = [] }: CondaPackages): string => {
   const invalid = packages.find((name) => !/^[a-z0-9][\w.-]*(=[\w.*]+)*$/.test(name))
   if (packages.length === 0 || invalid !== undefined)
     throw new UsageError(`image.conda: ${invalid ?? 'an empty list'} is no package of conda-forge`)
@@ -52,9 +49,7 @@ export const buildFromConda = (
   withTempFolder(async (folder) => {
     const installer = await findInstaller(engine, base)
     await settleAll(
-      [installer, ...(files ?? [])].map((file) =>
-        downloadPinned(`${CHANNEL}/${file}`, folder, options.signal),
-      ),
+      [installer, ...(files ?? [])].map((file) => downloadPinned(`${CHANNEL}/${file}`, folder, options.signal)),
     )
     const [wanted, more] =
       files === undefined
@@ -63,16 +58,7 @@ export const buildFromConda = (
             { 'trusted.pem': await listTrustedCertificates() },
           ]
         : [['--offline', '--file', '/downloads/files.txt'], { 'files.txt': listFiles(files) }]
-    const create = [
-      'create',
-      '--yes',
-      '--quiet',
-      '--no-rc',
-      '--root-prefix',
-      '/tmp/conda',
-      '--prefix',
-      FOLDER,
-    ]
+    const create = ['create', '--yes', '--quiet', '--no-rc', '--root-prefix', '/tmp/conda', '--prefix', FOLDER]
     const Dockerfile = [
       `FROM ${base} AS install`,
       // This label lets `schism clean` remove the intermediate image of this stage.
@@ -92,9 +78,7 @@ export const buildFromConda = (
   })
 
 const findInstaller = async (engine: Engine, base: string): Promise<string> => {
-  const { Architecture } = await callEngine(`inspect ${base}`, () =>
-    engine.getImage(base).inspect(),
-  )
+  const { Architecture } = await callEngine(`inspect ${base}`, () => engine.getImage(base).inspect())
   const installer = installers[Architecture]
   if (installer !== undefined) return installer
   throw new EnvironmentError(
@@ -119,11 +103,7 @@ const listTrustedCertificates = async (): Promise<string> => {
  * @param pinned `URL#SHA256`
  * @throws EnvironmentError if the download fails or its digest does not match
  */
-export const downloadPinned = async (
-  pinned: string,
-  folder: string,
-  signal: AbortSignal,
-): Promise<void> => {
+export const downloadPinned = async (pinned: string, folder: string, signal: AbortSignal): Promise<void> => {
   const [url = '', digest] = pinned.split('#')
   // Loaded on demand, because it is large. Node's own fetch ignores HTTPS_PROXY.
   const { EnvHttpProxyAgent, fetch } = await import('undici')

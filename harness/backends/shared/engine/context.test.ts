@@ -29,8 +29,7 @@ const sent = async (files: Readonly<Record<string, string>> = {}) => {
 }
 
 test('the context has all files that are not ignored, with the given replacements', async () => {
-  for (const path of ['Dockerfile', 'src/a.js', 'src/b.log', 'src/keep.log', 'empty.txt'])
-    write(path)
+  for (const path of ['Dockerfile', 'src/a.js', 'src/b.log', 'src/keep.log', 'empty.txt']) write(path)
   write('empty.txt', '')
   write('.dockerignore', 'Dockerfile\n**/*.log\n!src/keep.log\n')
   mkdirSync(join(folder, 'void'))

@@ -1,6 +1,6 @@
 /**
- * Packs a folder as a build context. Skips the files in `.dockerignore`, and schism's own results, which would change the
- * image after every run. The archive is reproducible: names are sorted and root owns everything.
+ * Packs a folder as a build context. Skips the files in `.dockerignore`, and schism's own results, which would change
+ * the image after every run. The archive is reproducible: names are sorted and root owns everything.
  */
 import { lstat, readdir, readFile } from 'node:fs/promises'
 import { join, posix } from 'node:path'
@@ -29,8 +29,7 @@ const listContext = async function* (
     const entry = await describeFile(path, name, await lstat(path))
     if (entry !== undefined) yield entry
   }
-  for (const [name, text] of Object.entries(files))
-    yield { header: { name, mode: 0o644, mtime: new Date(0) }, text }
+  for (const [name, text] of Object.entries(files)) yield { header: { name, mode: 0o644, mtime: new Date(0) }, text }
 }
 
 /** Lists a folder recursively, each folder before its contents. */
@@ -49,10 +48,7 @@ const listPaths = async (root: string, below: string): Promise<readonly string[]
 }
 
 /** Reads `<Dockerfile>.dockerignore`, or else the folder's `.dockerignore`. */
-const readIgnored = async (
-  folder: string,
-  dockerfile: string,
-): Promise<(path: string) => boolean> => {
+const readIgnored = async (folder: string, dockerfile: string): Promise<(path: string) => boolean> => {
   for (const name of [`${dockerfile}.dockerignore`, '.dockerignore']) {
     const text = await readFile(join(folder, name), 'utf8').catch(() => undefined)
     if (text === undefined) continue

@@ -14,21 +14,21 @@ export interface Credentials {
 }
 
 interface DockerConfig {
-  readonly auths?: Readonly<
-    Record<string, { readonly auth?: string; readonly identitytoken?: string }>
-  >
+  readonly auths?: Readonly<Record<string, { readonly auth?: string; readonly identitytoken?: string }>>
   readonly credsStore?: string
   readonly credHelpers?: Readonly<Record<string, string>>
 }
 
 /**
- * Extracts the registry from an image reference; undefined means the default registry. As in Docker, a first path component
- * with a dot, a colon or a capital letter is a host name.
+ * Extracts the registry from an image reference; undefined means the default registry. As in Docker, a first path
+ * component with a dot, a colon or a capital letter is a host name.
  */
 export const parseRegistry = (reference: string): string | undefined =>
   /^(localhost|[^/]*[.:A-Z][^/]*)\//.exec(reference)?.[1]
 
-/** Looks up a registry's login. Returns undefined if there is none or it cannot be read, since public images need none. */
+/**
+ * Looks up a registry's login. Returns undefined if there is none or it cannot be read, since public images need none.
+ */
 export const findCredentials = async (
   engine: Engine,
   registry: string | undefined,
@@ -41,9 +41,7 @@ export const findCredentials = async (
   const serveraddress = await findAddress(engine, registry)
   if (serveraddress === '') return undefined
   const helper = config.credHelpers?.[serveraddress] ?? config.credsStore
-  const found = helper
-    ? await askHelper(helper, serveraddress)
-    : readStoredLogin(config, serveraddress)
+  const found = helper ? await askHelper(helper, serveraddress) : readStoredLogin(config, serveraddress)
   const secret = found?.identitytoken ?? found?.password
   if (!secret) return undefined
   addSecret(secret)
@@ -52,7 +50,9 @@ export const findCredentials = async (
 
 const extractHost = (address: string): string => address.replace(/^\w+:\/\/|\/.*$/g, '')
 
-/** Returns the key under which `docker login` stores a registry. All host names of the default registry share one key. */
+/**
+ * Returns the key under which `docker login` stores a registry. All host names of the default registry share one key.
+ */
 const findAddress = async (engine: Engine, registry: string | undefined): Promise<string> => {
   const info = await callEngine('ask the engine for its registry', () => engine.info())
   const defaultRegistry = String(info.IndexServerAddress ?? '')
@@ -64,9 +64,7 @@ const findAddress = async (engine: Engine, registry: string | undefined): Promis
 type Login = Omit<Credentials, 'serveraddress'>
 
 const readStoredLogin = ({ auths }: DockerConfig, address: string): Login | undefined => {
-  const stored = Object.entries(auths ?? {}).find(
-    ([key]) => extractHost(key) === extractHost(address),
-  )?.[1]
+  const stored = Object.entries(auths ?? {}).find(([key]) => extractHost(key) === extractHost(address))?.[1]
   if (stored?.identitytoken) return { identitytoken: stored.identitytoken }
   const [username = '', ...rest] = Buffer.from(stored?.auth ?? '', 'base64')
     .toString()
@@ -81,8 +79,6 @@ const askHelper = (helper: string, address: string): Promise<Login | undefined> 
   execa(`docker-credential-${helper}`, ['get'], { input: address, timeout: HELPER_TIMEOUT_MS })
     .then(({ stdout }) => {
       const { Username, Secret } = JSON.parse(stdout) as { Username: string; Secret: string }
-      return Username === '<token>'
-        ? { identitytoken: Secret }
-        : { username: Username, password: Secret }
+      return Username === '<token>' ? { identitytoken: Secret } : { username: Username, password: Secret }
     })
     .catch(() => undefined)

@@ -26,18 +26,14 @@ USER x`)
   })
 
   test('removes the syntax line from a file with CRLF line endings', () => {
-    expect(withoutSyntaxLine('# escape=`\r\n# syntax=a\r\nFROM a\r\n')).toBe(
-      '# escape=`\r\nFROM a\r\n',
-    )
+    expect(withoutSyntaxLine('# escape=`\r\n# syntax=a\r\nFROM a\r\n')).toBe('# escape=`\r\nFROM a\r\n')
   })
 
   test('turns COPY here-documents into files, and drops --link', () => {
     const { text, files } = translateDockerfile(
       'COPY --link --chmod=644 <<one.txt <<"two.txt" /to/\n1\none.txt\n$2\ntwo.txt\nADD --link a b',
     )
-    expect(text).toBe(
-      'COPY --chmod=644 .schism-here/1/one.txt .schism-here/2/two.txt /to/\nADD a b',
-    )
+    expect(text).toBe('COPY --chmod=644 .schism-here/1/one.txt .schism-here/2/two.txt /to/\nADD a b')
     expect(files).toEqual({ '.schism-here/1/one.txt': '1\n', '.schism-here/2/two.txt': '$2\n' })
   })
 

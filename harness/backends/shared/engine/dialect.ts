@@ -1,6 +1,6 @@
 /**
- * Translates Dockerfiles for old builders, such as that of Docker 20.10: here-documents become plain commands and files, and
- * `--link`, which only improves caching, is dropped.
+ * Translates Dockerfiles for old builders, such as that of Docker 20.10: here-documents become plain commands and
+ * files, and `--link`, which only improves caching, is dropped.
  */
 import { EnvironmentError } from '../../../base/errors.ts'
 
@@ -36,8 +36,7 @@ export const translateDockerfile = (dockerfile: string): Translated => {
     if (/^from$/i.test(name)) shell = ['/bin/sh', '-c']
     if (/^shell$/i.test(name)) shell = JSON.parse(rest.replaceAll(/\\\n/g, '')) as string[]
     const here = /^(run|copy|add)$/i.test(name) ? takeHereDocuments(rest, lines) : []
-    if (here.length === 0)
-      out.push(/^(copy|add)$/i.test(name) ? withoutLink(instruction) : instruction)
+    if (here.length === 0) out.push(/^(copy|add)$/i.test(name) ? withoutLink(instruction) : instruction)
     else if (/^run$/i.test(name)) out.push(`${name} ${translateRun(rest, here, shell)}`)
     else out.push(`${name} ${translateCopy(withoutLink(rest), here, files)}`)
   }
@@ -74,39 +73,26 @@ const splitFlags = (rest: string): readonly [flags: string, command: string] => 
 }
 
 /** `RUN <<EOF` alone runs the document as a script. With a command, the shell gets it as an ordinary here-document. */
-const translateRun = (
-  rest: string,
-  here: readonly HereDocument[],
-  shell: readonly string[],
-): string => {
+const translateRun = (rest: string, here: readonly HereDocument[], shell: readonly string[]): string => {
   const [flags, command] = splitFlags(rest)
   const [first] = here
   const isAlone = command.trim().replace(hereDocumentMarkers, '') === ''
   if (isAlone && first!.text.startsWith('#!'))
-    throw new EnvironmentError(
-      `Dockerfile: here-document ${first!.name} begins with #!, which this builder cannot run`,
-    )
+    throw new EnvironmentError(`Dockerfile: here-document ${first!.name} begins with #!, which this builder cannot run`)
   const documents = here.map(({ name, text }) => `${text}${name}`).join('\n')
   return `${flags}${JSON.stringify([...shell, isAlone ? first!.text : `${command}\n${documents}`])}`
 }
 
-const translateCopy = (
-  rest: string,
-  here: readonly HereDocument[],
-  files: Record<string, string>,
-): string => {
+const translateCopy = (rest: string, here: readonly HereDocument[], files: Record<string, string>): string => {
   let nth = 0
   return rest.replace(hereDocumentMarkers, () => {
     const { name, isLiteral, text } = here[nth++]!
     if (!isLiteral && /\$[\w{]/.test(text))
-      throw new EnvironmentError(
-        `Dockerfile: here-document ${name} has variables, which this builder cannot fill in`,
-      )
+      throw new EnvironmentError(`Dockerfile: here-document ${name} has variables, which this builder cannot fill in`)
     const path = `${FOLDER}/${Object.keys(files).length + 1}/${name}`
     files[path] = text
     return path
   })
 }
 
-const withoutLink = (text: string): string =>
-  text.replace(/\s--link(=\w+)?(?=\s)/, '').replace(/^--link(=\w+)?\s+/, '')
+const withoutLink = (text: string): string => text.replace(/\s--link(=\w+)?(?=\s)/, '').replace(/^--link(=\w+)?\s+/, '')

@@ -10,13 +10,18 @@ import { defaultRelease } from './apt-sources.ts'
 export const baseImageName = (release: DebianRelease): string => `schism/base:${release}`
 export const baseImage = baseImageName(defaultRelease)
 
-/** The releases on whose base images a user's Dockerfile builds. No registry has these images, so schism must create them. */
+/**
+ * The releases on whose base images a user's Dockerfile builds. No registry has these images, so schism must create
+ * them.
+ */
 export const listBaseReleases = (dockerfile: string): readonly DebianRelease[] =>
   debianReleases.filter((release) =>
     new RegExp(`^\\s*FROM (.* )?${baseImageName(release)}(\\s|$)`, 'im').test(dockerfile),
   )
 
-/** The Debian packages of the agent's image. iptables is needed for NFQUEUE on kernels that lack nft's queue statement. */
+/**
+ * The Debian packages of the agent's image. iptables is needed for NFQUEUE on kernels that lack nft's queue statement.
+ */
 export const agentPackages = [
   'nftables',
   'iproute2',
@@ -31,7 +36,10 @@ export const agentPackages = [
 const ignoreSecurity =
   "printf 'Package: *\\nPin: release l=Debian-Security\\nPin-Priority: -1\\n' > /etc/apt/preferences.d/schism"
 
-/** Renders a Dockerfile that installs Debian packages on the base image. @throws UsageError for an invalid package name */
+/**
+ * Renders a Dockerfile that installs Debian packages on the base image.
+ * @throws UsageError for an invalid package name
+ */
 export const renderDockerfile = ({
   packages,
   release = defaultRelease,

@@ -14,12 +14,9 @@ describe('describeEngineError', () => {
 })
 
 describe('callEngine', () => {
-  const refused = (statusCode: number) => () =>
-    Promise.reject(Object.assign(new Error('no'), { statusCode }))
+  const refused = (statusCode: number) => () => Promise.reject(Object.assign(new Error('no'), { statusCode }))
   it('makes every failure an EnvironmentError that says what was tried', async () => {
-    await expect(callEngine('x', refused(500))).rejects.toThrow(
-      new EnvironmentError('cannot x: no'),
-    )
+    await expect(callEngine('x', refused(500))).rejects.toThrow(new EnvironmentError('cannot x: no'))
   })
   it('reports a broken connection without naming the request', async () => {
     const failing = callEngine('x', () => Promise.reject(coded('ECONNRESET')))
@@ -40,12 +37,9 @@ describe('a controller label', () => {
     ['a process that has ended', `4194304:1:${scope}`, 'dead'],
     ['a process in another PID namespace', '4194304:1:0123456789ab', 'unknown'],
     ['nothing', '', 'unknown'],
-  ])(
-    'that names %s is correctly classified as alive, dead or unknown',
-    (_, controller, liveness) => {
-      expect(findLiveness(controller)).toBe(liveness)
-    },
-  )
+  ])('that names %s is correctly classified as alive, dead or unknown', (_, controller, liveness) => {
+    expect(findLiveness(controller)).toBe(liveness)
+  })
 })
 
 describe('joinFrames', () => {

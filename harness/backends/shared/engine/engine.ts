@@ -33,14 +33,15 @@ const findPool = (other?: Endpoint): ConnectionPool => {
   const machine = describeControllerHost()
   const key = JSON.stringify(other ?? machine)
   const listOwn = () => listCandidates(machine)
-  if (!pools.has(key))
-    pools.set(key, new ConnectionPool(other ? () => [other] : listOwn, machine.platform))
+  if (!pools.has(key)) pools.set(key, new ConnectionPool(other ? () => [other] : listOwn, machine.platform))
   return pools.get(key)!
 }
 
 /**
- * Creates an engine client. It finds the engine and connects on first use; calls reject with NoEngineError if that fails.
- * @param other defaults to the engine that `docker` would use, or else the first one that answers on a well-known socket
+ * Creates an engine client. It finds the engine and connects on first use; calls reject with NoEngineError if that
+ * fails.
+ * @param other defaults to the engine that `docker` would use, or else the first one that answers on a well-known
+ * socket
  */
 export const openEngine = (other?: Endpoint): Engine => {
   // Loaded on demand: dockerode loads gRPC, which takes longer than many whole commands that need no engine.
@@ -89,13 +90,12 @@ const askAboutEngine = async (engine: Engine): Promise<EngineInfo> => {
   // Set a timeout, because a stuck engine may still answer pings. dockerode's types lack this argument.
   const limit = [{ abortSignal: AbortSignal.timeout(DESCRIBE_WITHIN_MS) }] as unknown as []
   const [version, info] = await callEngine('ask the Docker engine for its version', () =>
-    Promise.all([
-      engine.version(...limit),
-      engine.info(...limit) as Promise<Record<string, unknown>>,
-    ]).catch((error: unknown) => {
-      if (toEngineFailure(error).code !== 'ABORT_ERR') throw error
-      throw new Error(`no answer within ${DESCRIBE_WITHIN_MS / 1000} s; restart the engine`)
-    }),
+    Promise.all([engine.version(...limit), engine.info(...limit) as Promise<Record<string, unknown>>]).catch(
+      (error: unknown) => {
+        if (toEngineFailure(error).code !== 'ABORT_ERR') throw error
+        throw new Error(`no answer within ${DESCRIBE_WITHIN_MS / 1000} s; restart the engine`)
+      },
+    ),
   )
   return {
     version: version.Version,
@@ -120,7 +120,9 @@ interface EngineFailure {
 }
 const toEngineFailure = (error: unknown): EngineFailure => Object(error)
 
-/** Returns an error's HTTP status. Podman's "container state improper" becomes 409, which Docker returns in that case. */
+/**
+ * Returns an error's HTTP status. Podman's "container state improper" becomes 409, which Docker returns in that case.
+ */
 const readStatus = (error: unknown): number => {
   const { statusCode = 0, json } = toEngineFailure(error)
   return json?.cause === 'container state improper' ? 409 : statusCode
@@ -147,11 +149,7 @@ const whyUnreachable = (error: unknown): string | undefined => {
  * @throws EnvironmentError "cannot <what>: <why>", or the reason why no engine answers
  */
 export function callEngine<T>(what: string, call: () => Promise<T>): Promise<T>
-export function callEngine<T>(
-  what: string,
-  call: () => Promise<T>,
-  tolerate: readonly number[],
-): Promise<T | undefined>
+export function callEngine<T>(what: string, call: () => Promise<T>, tolerate: readonly number[]): Promise<T | undefined>
 export async function callEngine<T>(
   what: string,
   call: () => Promise<T>,

@@ -1,4 +1,6 @@
-/** Tests building images from users' folders: newer Dockerfile syntax, reproducible images, and removal of stale ones. */
+/**
+ * Tests building images from users' folders: newer Dockerfile syntax, reproducible images, and removal of stale ones.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

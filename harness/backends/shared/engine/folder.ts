@@ -1,7 +1,7 @@
 /**
- * Builds an image from a user's folder with the engine's BuildKit. A `# syntax=…` line names a parser that would have to be
- * pulled from a registry. To avoid that, we first try the built-in parser, then the built-in parser with newer syntax
- * translated (dialect.ts), and only then the named parser.
+ * Builds an image from a user's folder with the engine's BuildKit. A `# syntax=…` line names a parser that would have
+ * to be pulled from a registry. To avoid that, we first try the built-in parser, then the built-in parser with newer
+ * syntax translated (dialect.ts), and only then the named parser.
  */
 import { readFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
@@ -19,7 +19,10 @@ import { labelKeys } from './labels.ts'
 /** The Dockerfile's name in the build context, if it is outside the folder or given as text. */
 const OWN_DOCKERFILE = '.schism.dockerfile'
 
-/** Builds an image from a folder, serving its secrets meanwhile. @throws EnvironmentError with the builder's error output */
+/**
+ * Builds an image from a folder, serving its secrets meanwhile.
+ * @throws EnvironmentError with the builder's error output
+ */
 export const buildFolder = async (
   engine: Engine,
   build: ImageBuild,

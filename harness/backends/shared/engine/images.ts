@@ -1,15 +1,10 @@
 /**
- * Provides the images of the system under test and of the agent. Packages are installed on a Debian base image, references
- * are pulled, and folders are built. If two processes build the same image concurrently, both do the work and produce the
- * same tag.
+ * Provides the images of the system under test and of the agent. Packages are installed on a Debian base image,
+ * references are pulled, and folders are built. If two processes build the same image concurrently, both do the work
+ * and produce the same tag.
  */
 import { EnvironmentError, messageOf } from '../../../base/errors.ts'
-import {
-  installNpmPackages,
-  listPinnedPackages,
-  NOT_PINNED,
-  npmLockName,
-} from '../../../base/npm.ts'
+import { installNpmPackages, listPinnedPackages, NOT_PINNED, npmLockName } from '../../../base/npm.ts'
 import type { Image, ImageBuild, ImageSource } from '../../../plugin/container.ts'
 import type { Member } from '../../../plugin/members.ts'
 import type { ClusterRequest } from '../../cluster.ts'
@@ -25,12 +20,7 @@ import { buildFolder } from './folder.ts'
 import { labelKeys } from './labels.ts'
 import { buildFromNpm, renderNpmDockerfile } from './npm.ts'
 import { findCondaFiles, readPins } from './pins.ts'
-import {
-  checkEmulation,
-  chooseImageSources,
-  findArchitecture,
-  toCondaPlatform,
-} from './processor.ts'
+import { checkEmulation, chooseImageSources, findArchitecture, toCondaPlatform } from './processor.ts'
 import { pullImage } from './pull.ts'
 import { restoreImage, saveImage } from './saved-images.ts'
 
@@ -91,10 +81,7 @@ export const prepareImage = (
 
 /** The agent's image if it is already built. */
 export const findAgentImage = async (engine: Engine, baseId: string): Promise<string | undefined> =>
-  findImageId(
-    engine,
-    computeImageTag('agent', renderDockerfile({ packages: agentPackages }), baseId),
-  )
+  findImageId(engine, computeImageTag('agent', renderDockerfile({ packages: agentPackages }), baseId))
 
 const ensurePulled = async (
   engine: Engine,
@@ -140,8 +127,8 @@ const installPackages = (
 }
 
 /**
- * Builds an image of Debian sid and saves it to a file, because sid's packages soon vanish from the mirror. The tag does not
- * depend on the base image, which changes often.
+ * Builds an image of Debian sid and saves it to a file, because sid's packages soon vanish from the mirror. The tag
+ * does not depend on the base image, which changes often.
  */
 const ensureSaved = async (
   engine: Engine,
@@ -152,11 +139,7 @@ const ensureSaved = async (
   const { progress, signal } = request
   // The tag depends on the architecture, because all engines share one folder of saved images.
   const processor = await findArchitecture(engine)
-  const name = computeImageTag(
-    label,
-    renderDockerfile(image),
-    processor === 'amd64' ? 'saved' : processor,
-  )
+  const name = computeImageTag(label, renderDockerfile(image), processor === 'amd64' ? 'saved' : processor)
   if ((await findImageId(engine, name)) === undefined) await restoreImage(engine, name)
   const known = await findImageId(engine, name)
   if (known !== undefined) return { name, id: known }
@@ -179,20 +162,13 @@ const ensureDownloaded = async (
   const { progress, signal } = request
   const baseId = await ensureBaseImage(engine, defaultRelease, progress, signal)
   const from =
-    'debian' in image
-      ? (await ensureDebianImage(engine, label, { packages: image.debian }, request)).name
-      : baseImage
+    'debian' in image ? (await ensureDebianImage(engine, label, { packages: image.debian }, request)).name : baseImage
   const download =
-    'npm' in image
-      ? describeNpm(from, image.npm)
-      : describeConda(from, image.conda, await findArchitecture(engine))
+    'npm' in image ? describeNpm(from, image.npm) : describeConda(from, image.conda, await findArchitecture(engine))
   const name = computeImageTag(label, download.recipe, baseId)
   const known = await findImageId(engine, name)
   if (known !== undefined) return { name, id: known }
-  progress(
-    `image ${name}: building with ${download.source}${download.isPinned ? '' : ` ${NOT_PINNED}`}`,
-    'build',
-  )
+  progress(`image ${name}: building with ${download.source}${download.isPinned ? '' : ` ${NOT_PINNED}`}`, 'build')
   return download.build(engine, { name, labels: { [labelKeys.base]: baseId }, progress, signal })
 }
 
@@ -252,11 +228,7 @@ const buildFromFolder = (
   { progress, signal }: BuildRequest,
 ): Promise<PreparedImage> => {
   const { folder, dockerfile, args, target, text } = build
-  const name = computeImageTag(
-    `own-${label}`,
-    JSON.stringify([dockerfile, text, args, target]),
-    folder,
-  )
+  const name = computeImageTag(`own-${label}`, JSON.stringify([dockerfile, text, args, target]), folder)
   progress(`image ${name}: building from ${folder}`, 'build')
   return buildFolder(engine, build, { name, progress, signal })
 }

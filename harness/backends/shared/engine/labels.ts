@@ -1,6 +1,6 @@
 /**
- * Everything that a run creates is labelled with its run, host and controller, so that `schism clean` can tell the leftovers
- * of a killed run from the resources of a live one (leftovers.ts).
+ * Everything that a run creates is labelled with its run, host and controller, so that `schism clean` can tell the
+ * leftovers of a killed run from the resources of a live one (leftovers.ts).
  */
 import { hostname } from 'node:os'
 import { identifyOwnController } from '../../../base/controller.ts'
@@ -19,7 +19,10 @@ export const labelKeys = {
   attached: 'schism.attached',
   /** The member that a container or volume belongs to. */
   member: 'schism.member',
-  /** Marks nodes that have their own file systems, and their agent. The value names the image that clean-up uses to thaw them. */
+  /**
+   * Marks nodes that have their own file systems, and their agent. The value names the image that clean-up uses to thaw
+   * them.
+   */
   disks: 'schism.disks',
   /** An empty volume that marks its run as kept for inspection, because the labels of a container cannot change. */
   kept: 'schism.kept',
@@ -45,7 +48,8 @@ export const createRunLabels = (runId: string): Labels => {
     [labelKeys.controller]: `${pid}:${start}`,
     [labelKeys.scope]: scope!,
     [labelKeys.job]: process.env.SCHISM_JOB ?? '',
-    // Containers inherit their image's labels. Clear these, or a tested image could get itself run as a privileged helper, or kept.
+    // Containers inherit their image's labels. Clear these, or a tested image could get itself run as a privileged
+    // helper, or kept.
     [labelKeys.agent]: '',
     [labelKeys.disks]: '',
     [labelKeys.attached]: '',

@@ -17,8 +17,8 @@ export interface NpmPackage {
 }
 
 /**
- * Renders a Dockerfile that unpacks an npm package. npm packages contain no symlinks, so `ldconfig` restores the libraries'
- * links.
+ * Renders a Dockerfile that unpacks an npm package. npm packages contain no symlinks, so `ldconfig` restores the
+ * libraries' links.
  */
 export const renderNpmDockerfile = (base: string, { name, digest = '' }: NpmPackage): string => {
   if (!/^(@[\w.-]+\/)?\w[\w.-]*@\d[\w.-]*$/.test(name))
@@ -44,9 +44,7 @@ export const downloadFromNpm = async (
     const content = await readFile(join(folder, file))
     const found = `sha512-${createHash('sha512').update(content).digest('base64')}`
     if (found !== digest)
-      throw new EnvironmentError(
-        `${name}: the download has the digest ${found}, expected ${digest}`,
-      )
+      throw new EnvironmentError(`${name}: the download has the digest ${found}, expected ${digest}`)
   }
 }
 

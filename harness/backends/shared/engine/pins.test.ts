@@ -38,8 +38,7 @@ test('an npm package with the wrong digest is rejected', () =>
     const [name, into] = [join(folder, 'server'), join(folder, 'download')]
     for (const path of [name, into]) mkdirSync(path)
     writeFileSync(join(name, 'package.json'), '{ "name": "server", "version": "1.0.0" }')
-    const download = (digest: string) =>
-      downloadFromNpm({ name, digest }, into, new AbortController().signal)
+    const download = (digest: string) => downloadFromNpm({ name, digest }, into, new AbortController().signal)
     await expect(download('sha512-other')).rejects.toThrow(
       /the download has the digest sha512-\S+, expected sha512-other$/,
     )
@@ -53,8 +52,7 @@ test('a conda package with the wrong digest is rejected', () =>
     onTestFinished(() => void server.close())
     await once(server, 'listening')
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/noarch/a.conda`
-    const download = (digest: string) =>
-      downloadPinned(`${url}#${digest}`, folder, new AbortController().signal)
+    const download = (digest: string) => downloadPinned(`${url}#${digest}`, folder, new AbortController().signal)
     await expect(download('other')).rejects.toThrow(/has the digest \w{64}, expected other$/)
     expect(readdirSync(folder)).toEqual([])
     await download(createHash('sha256').update('package').digest('hex'))

@@ -1,4 +1,7 @@
-/** The digests of what schism downloads for its images. `scripts/release/pin-downloads.ts` writes them into `locks/downloads.json`. */
+/**
+ * The digests of what schism downloads for its images. `scripts/release/pin-downloads.ts` writes them into
+ * `locks/downloads.json`.
+ */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { DebianRelease } from '../../../plugin/container.ts'
@@ -31,12 +34,13 @@ export const findDebianImage = (release: DebianRelease, pins = readPins()): stri
 export const condaLockKey = (packages: readonly string[], platform: string): string =>
   `${platform} ${packages.toSorted().join(' ')}`
 
-/** Looks up the pinned files of conda packages. @returns `PLATFORM/FILE#SHA256` for each, or undefined if there is no pin */
+/**
+ * Looks up the pinned files of conda packages.
+ * @returns `PLATFORM/FILE#SHA256` for each, or undefined if there is no pin
+ */
 export const findCondaFiles = (
   packages: readonly string[],
   platform: string,
   pins = readPins(),
 ): readonly string[] | undefined =>
-  pins.condaRequests[condaLockKey(packages, platform)]
-    ?.split(' ')
-    .map((file) => `${file}#${pins.condaFiles[file]}`)
+  pins.condaRequests[condaLockKey(packages, platform)]?.split(' ').map((file) => `${file}#${pins.condaFiles[file]}`)

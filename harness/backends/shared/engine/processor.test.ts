@@ -14,11 +14,7 @@ const system = {
 } as unknown as System
 
 const choose = (processor: string, more: Partial<Parameters<typeof chooseImageSources>[0]>) =>
-  chooseImageSources(
-    { system, systemName: 'kv', ...more },
-    [{ name: 'n1', role: 'node', serves: true }],
-    processor,
-  )
+  chooseImageSources({ system, systemName: 'kv', ...more }, [{ name: 'n1', role: 'node', serves: true }], processor)
 
 test("a version's image follows the engine's processor", () => {
   expect(choose('amd64', { version: '3' }).ofMembers).toEqual([{ npm: 'kv-x64@3' }])

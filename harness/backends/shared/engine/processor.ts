@@ -27,8 +27,7 @@ export const findImageSource = (image: Image, processor: string): ImageSource | 
 
 export const listMissingVersions = (system: System, processor: string): readonly string[] =>
   listSystemVersions(system).filter(
-    (version) =>
-      findImageSource(system.versions?.[version] ?? system.image, processor) === undefined,
+    (version) => findImageSource(system.versions?.[version] ?? system.image, processor) === undefined,
   )
 
 /**
@@ -44,16 +43,11 @@ export const chooseImageSources = (
   const versionOf = readVersions(system, members, request.version)
   const referenceOf = image === undefined ? () => undefined : parsePerNode(image, members)
   const refuse = (what: string, advice: string): never => {
-    throw new EnvironmentError(
-      `${what} has no image for ${processor}, the engine's processor; ${advice}`,
-    )
+    throw new EnvironmentError(`${what} has no image for ${processor}, the engine's processor; ${advice}`)
   }
   const ofMembers = members.map((member) => {
     const version = versionOf(member.name)
-    const source = findImageSource(
-      chooseImage(system, member, version, referenceOf(member.name)),
-      processor,
-    )
+    const source = findImageSource(chooseImage(system, member, version, referenceOf(member.name)), processor)
     if (source !== undefined) return source
     if (system.imageOf?.(member) !== undefined) return refuse(`node ${member.name}`, OTHER_ENGINE)
     const missing = listMissingVersions(system, processor)
@@ -72,8 +66,8 @@ export const chooseImageSources = (
 }
 
 /**
- * Warns about images of another architecture, which Docker Desktop runs in Rosetta or QEMU. Emulated programs do not call
- * the kernel's vDSO directly, so a clock fault might have no effect.
+ * Warns about images of another architecture, which Docker Desktop runs in Rosetta or QEMU. Emulated programs do not
+ * call the kernel's vDSO directly, so a clock fault might have no effect.
  * @throws EnvironmentError if an image is emulated and the run has a clock fault
  */
 export const checkEmulation = async (
@@ -107,5 +101,4 @@ export const requireNativeImage = async (engine: Engine, name: string): Promise<
 
 /** Returns an image's CPU architecture, or undefined if the engine does not report it. */
 const findImageProcessor = async (engine: Engine, image: string): Promise<string | undefined> =>
-  (await callEngine(`inspect image ${image}`, () => engine.getImage(image).inspect()))
-    .Architecture || undefined
+  (await callEngine(`inspect image ${image}`, () => engine.getImage(image).inspect())).Architecture || undefined

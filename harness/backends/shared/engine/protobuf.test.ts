@@ -13,10 +13,7 @@ test('only step output and errors are extracted from a BuildKit event', () => {
   const long = `${'x'.repeat(300)}\n`
   const stream = Buffer.from([3 * 8, 0x96, 0x01])
   const event = Buffer.concat([
-    field(
-      1,
-      Buffer.concat([field(1, 'sha256:1'), field(3, 'RUN false'), field(7, 'exit code: 1')]),
-    ),
+    field(1, Buffer.concat([field(1, 'sha256:1'), field(3, 'RUN false'), field(7, 'exit code: 1')])),
     field(2, field(1, 'progress')),
     field(3, Buffer.concat([field(1, 'sha256:1'), stream, field(4, long)])),
   ])

@@ -6,15 +6,10 @@ import { callEngine, type Engine, EngineRefusal } from './engine.ts'
 const IDLE_TIMEOUT_MS = 10_000
 
 /** @throws EnvironmentError if there is no progress for 10 s, or the registry refuses */
-export const pullImage = async (
-  engine: Engine,
-  reference: string,
-  signal: AbortSignal,
-): Promise<void> => {
+export const pullImage = async (engine: Engine, reference: string, signal: AbortSignal): Promise<void> => {
   const authconfig = await findCredentials(engine, parseRegistry(reference))
   const silence = new AbortController()
-  const giveUp = () =>
-    silence.abort(new Error(`no registry answered within ${IDLE_TIMEOUT_MS / 1000} s`))
+  const giveUp = () => silence.abort(new Error(`no registry answered within ${IDLE_TIMEOUT_MS / 1000} s`))
   let timer = setTimeout(giveUp, IDLE_TIMEOUT_MS)
   const resetTimer = () => {
     clearTimeout(timer)
@@ -26,20 +21,14 @@ export const pullImage = async (
     abortSignal.addEventListener('abort', () => reject(abortSignal.reason))
   })
   const pulled = (async () => {
-    await awaitProgressStream(
-      engine,
-      await engine.pull(reference, { abortSignal, authconfig }),
-      resetTimer,
-    )
+    await awaitProgressStream(engine, await engine.pull(reference, { abortSignal, authconfig }), resetTimer)
   })()
   pulled.catch(() => {})
   try {
     await callEngine(`pull ${reference}`, () => Promise.race([pulled, aborted]))
   } catch (error) {
     // The advice for a failed pull does not apply to an unreachable engine.
-    throw error instanceof EngineRefusal
-      ? new EnvironmentError(error.message, 'pull-failed')
-      : error
+    throw error instanceof EngineRefusal ? new EnvironmentError(error.message, 'pull-failed') : error
   } finally {
     clearTimeout(timer)
   }

@@ -1,6 +1,7 @@
 /**
- * Saves images as files. Debian's sid offers only the newest version of a package, so an image with an older one cannot be
- * built again. The files survive `docker system prune`, and can be copied to another machine or into the cache of a CI job.
+ * Saves images as files. Debian's sid offers only the newest version of a package, so an image with an older one cannot
+ * be built again. The files survive `docker system prune`, and can be copied to another machine or into the cache of a
+ * CI job.
  */
 import { createReadStream, createWriteStream, existsSync } from 'node:fs'
 import { mkdir, rename, rm } from 'node:fs/promises'
@@ -10,8 +11,7 @@ import { cacheFolder } from '../../../base/cache-folder.ts'
 import { callEngine, type Engine } from './engine.ts'
 import { awaitProgressStream } from './pull.ts'
 
-const fileOf = (image: string): string =>
-  join(cacheFolder('images'), `${image.replaceAll(/[/:]/g, '-')}.tar`)
+const fileOf = (image: string): string => join(cacheFolder('images'), `${image.replaceAll(/[/:]/g, '-')}.tar`)
 
 /** Saves an image and returns the path of the file. Leaves no partial file. @throws if the file cannot be written */
 export const saveImage = async (engine: Engine, image: string): Promise<string> => {

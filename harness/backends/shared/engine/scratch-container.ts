@@ -5,7 +5,8 @@ import { callEngine, type Engine } from './engine.ts'
 import { createRunLabels } from './labels.ts'
 
 /**
- * Creates a container without a network, and removes it after `use`. Its labels let `schism clean` remove it after a crash.
+ * Creates a container without a network, and removes it after `use`. Its labels let `schism clean` remove it after a
+ * crash.
  * @param what the action, for error messages
  * @throws EnvironmentError
  */
@@ -16,16 +17,10 @@ export const withScratchContainer = async (
   use: (container: Docker.Container) => Promise<void>,
 ): Promise<void> => {
   const Labels = { ...createRunLabels(`scratch-${randomUUID()}`) }
-  const container = await callEngine(what, () =>
-    engine.createContainer({ ...options, Labels, NetworkDisabled: true }),
-  )
+  const container = await callEngine(what, () => engine.createContainer({ ...options, Labels, NetworkDisabled: true }))
   try {
     await callEngine(what, () => use(container))
   } finally {
-    await callEngine(
-      `remove container ${container.id}`,
-      () => container.remove({ force: true, v: true }),
-      [404, 409],
-    )
+    await callEngine(`remove container ${container.id}`, () => container.remove({ force: true, v: true }), [404, 409])
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Serves a build's secrets (`RUN --mount=type=secret`) and registry credentials. They are not sent with the build request:
- * BuildKit fetches each one by gRPC, over a session that we open first.
+ * Serves a build's secrets (`RUN --mount=type=secret`) and registry credentials. They are not sent with the build
+ * request: BuildKit fetches each one by gRPC, over a session that we open first.
  */
 import { randomUUID } from 'node:crypto'
 import type { Duplex } from 'node:stream'
@@ -15,18 +15,17 @@ export interface Session {
   close(): void
 }
 
-/** Serves BuildKit's requests until closed. @returns undefined if the engine lacks sessions and the build has no secrets */
+/**
+ * Serves BuildKit's requests until closed.
+ * @returns undefined if the engine lacks sessions and the build has no secrets
+ */
 export const openSession = async (
   engine: Engine,
   secrets: Readonly<Record<string, string>> | undefined,
 ): Promise<Session | undefined> => {
   const id = randomUUID()
   const unsupported = secrets === undefined ? [404, 405, 501] : []
-  const socket = await callEngine(
-    'open a session with BuildKit',
-    () => dial(engine, id),
-    unsupported,
-  )
+  const socket = await callEngine('open a session with BuildKit', () => dial(engine, id), unsupported)
   if (socket === undefined) return undefined
   const server = new Server()
   server.addService(
@@ -40,8 +39,7 @@ export const openSession = async (
       GetSecret: ({ request }: { request: Buffer }, answer: Answer) => {
         const name = String(readFields(request)[0]?.bytes)
         const secret = secrets?.[name]
-        if (secret === undefined)
-          answer({ code: status.NOT_FOUND, details: `secret ${name} not found` })
+        if (secret === undefined) answer({ code: status.NOT_FOUND, details: `secret ${name} not found` })
         else answer(null, encodeField(1, secret))
       },
       Credentials: ({ request }: { request: Buffer }, answer: Answer) =>
@@ -64,13 +62,11 @@ export const openSession = async (
 
 type Answer = (error: { code: number; details: string } | null, message?: Buffer) => void
 
-/** Encodes a registry login for BuildKit: a token, or a user name and password. Both are empty for an anonymous pull. */
+/**
+ * Encodes a registry login for BuildKit: a token, or a user name and password. Both are empty for an anonymous pull.
+ */
 const encodeCredentials = async (engine: Engine, registry: string): Promise<Buffer> => {
-  const {
-    username = '',
-    password = '',
-    identitytoken,
-  } = (await findCredentials(engine, registry)) ?? {}
+  const { username = '', password = '', identitytoken } = (await findCredentials(engine, registry)) ?? {}
   if (identitytoken !== undefined) return encodeField(2, identitytoken)
   return Buffer.concat([encodeField(1, username), encodeField(2, password)])
 }
@@ -101,9 +97,7 @@ const dial = (engine: Engine, id: string): Promise<Duplex> =>
       headers: { Upgrade: 'h2c', 'X-Docker-Expose-Session-Uuid': id },
       statusCodes: { 200: true, 500: 'server error' },
     }
-    engine.modem.dial(options, (error: unknown, socket: unknown) =>
-      error ? reject(error) : resolve(socket as Duplex),
-    )
+    engine.modem.dial(options, (error: unknown, socket: unknown) => (error ? reject(error) : resolve(socket as Duplex)))
   })
 
 /** Encodes a string as a protobuf field. */

@@ -44,7 +44,9 @@ export interface ProgramHost {
   readonly facts: Readonly<Record<string, string>>
   /** Absent if the host can run every program. */
   readonly contact?: ConnectionMonitor
-  /** Names what a program lacks on this host. It follows the message about a node that may have failed for that reason. */
+  /**
+   * Names what a program lacks on this host. It follows the message about a node that may have failed for that reason.
+   */
   readonly sandboxHint?: string
   /** The listener gets a new seed if the run branches. */
   onBranch?(listener: (seed: number) => void): void
@@ -54,9 +56,15 @@ export interface ProgramHost {
   setAlarm(ns: number, callback: () => void): () => void
   /** The folder in which a node may keep data across restarts, as a path for this process. */
   locateData(node: string): string
-  /** Runs a change of the data folders, for a host that may repeat it, and knows it by its name. It must call `locateData` itself. */
+  /**
+   * Runs a change of the data folders, for a host that may repeat it, and knows it by its name. It must call
+   * `locateData` itself.
+   */
   changeFiles?(name: string, change: () => void): void
-  /** Passes what `read` returns to `use`, for a host that may remember that by its name. `read` must locate the files itself. */
+  /**
+   * Passes what `read` returns to `use`, for a host that may remember that by its name. `read` must locate the files
+   * itself.
+   */
   readFiles?<T>(name: string, read: () => T, use: (value: T) => void): Promise<void>
   /** The file in which a node's Antithesis SDK writes its records, as a path for this process. */
   locateAssertions(node: string): string

@@ -7,16 +7,16 @@ const TICK_NS = milliseconds(20)
 const toMs = (ns: number): number => Math.round(ns / 1e5) / 10
 
 /**
- * A message can be late in two ways: its timer fires late, or it waits in the node's pipe while schism is not scheduled. The
- * second delay is not visible on the message, so a separate periodic timer measures the stalls.
+ * A message can be late in two ways: its timer fires late, or it waits in the node's pipe while schism is not
+ * scheduled. The second delay is not visible on the message, so a separate periodic timer measures the stalls.
  */
 export class LatenessMeter {
   private begun = 0
   private messages = 0
   private messagesNs = 0
   /**
-   * The sum of stall² / 2 over all stalls of this process. Divided by the elapsed time, it is the mean wait of a message:
-   * the chance of hitting a stall is proportional to its length, and the average wait is half that length.
+   * The sum of stall² / 2 over all stalls of this process. Divided by the elapsed time, it is the mean wait of a
+   * message: the chance of hitting a stall is proportional to its length, and the average wait is half that length.
    */
   private stalls = 0
   private maxNs = 0

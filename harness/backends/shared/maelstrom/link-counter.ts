@@ -1,4 +1,7 @@
-/** Counts the messages that arrive between the nodes of a program. `run/leader-inference.ts` finds the leader in these counts. */
+/**
+ * Counts the messages that arrive between the nodes of a program. `run/leader-inference.ts` finds the leader in these
+ * counts.
+ */
 import { milliseconds } from '../../../base/clock.ts'
 import type { Link } from '../../../plugin/capabilities/traffic.ts'
 import type { Message } from '../../../plugin/program.ts'

@@ -1,4 +1,6 @@
-/** One node of a user's program: a process that reads messages on standard input and prints messages on standard output. */
+/**
+ * One node of a user's program: a process that reads messages on standard input and prints messages on standard output.
+ */
 import { mkdirSync, rmSync } from 'node:fs'
 import type { Exit, Observation } from '../../../../checkers/shared/fault-events.ts'
 import { milliseconds, sleep } from '../../../base/clock.ts'
@@ -16,7 +18,10 @@ export interface ProgramNodeContext {
   printed(node: string, text: string): void
   /** The program exited after a fault that may cause that. The checker decides, as it does for servers. */
   exited(exit: Exit): void
-  /** The program violated the protocol or exited unexpectedly. @param message a description that includes its last output */
+  /**
+   * The program violated the protocol or exited unexpectedly.
+   * @param message a description that includes its last output
+   */
   failed(observation: Observation, message: string): void
 }
 
@@ -45,9 +50,9 @@ export class ProgramNode {
   private printedAt = 0
   private received = 0
   /**
-   * Messages from other nodes are held until the process has printed its first line. A slow starter would otherwise read
-   * them together with `init`, and a program with a thread per message, such as Maelstrom's Raft, would answer before it
-   * knows its name.
+   * Messages from other nodes are held until the process has printed its first line. A slow starter would otherwise
+   * read them together with `init`, and a program with a thread per message, such as Maelstrom's Raft, would answer
+   * before it knows its name.
    */
   private held: Message[] | undefined
   private startedAt = 0
@@ -68,9 +73,7 @@ export class ProgramNode {
 
   /** Removes the data folder. This is synchronous, because virtual time would pass while a thread pool works. */
   wipe(): void {
-    this.changeFiles('wipe', () =>
-      rmSync(this.folder, { recursive: true, force: true, maxRetries: 5 }),
-    )
+    this.changeFiles('wipe', () => rmSync(this.folder, { recursive: true, force: true, maxRetries: 5 }))
   }
 
   private changeFiles(name: string, change: () => void): void {
@@ -121,8 +124,8 @@ export class ProgramNode {
   }
 
   /**
-   * Ends the input, and waits a moment. A program that returns from its main loop then flushes its buffers, which may hold
-   * failed assertions. SIGTERM would discard them.
+   * Ends the input, and waits a moment. A program that returns from its main loop then flushes its buffers, which may
+   * hold failed assertions. SIGTERM would discard them.
    */
   async closeInput(): Promise<void> {
     this.isEnding = true

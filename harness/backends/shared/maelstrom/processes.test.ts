@@ -9,8 +9,7 @@ import { createServices } from './services.ts'
 import { decodeMessage, encodeMessage } from './wire.ts'
 
 test('numbers pass through unchanged, even those that JavaScript cannot represent', () => {
-  const line =
-    '{"id":1,"src":"n0","dest":"n1","body":{"a":[9007199254740993,1.0,1e400,-2],"b":"\\"1.0"}}'
+  const line = '{"id":1,"src":"n0","dest":"n1","body":{"a":[9007199254740993,1.0,1e400,-2],"b":"\\"1.0"}}'
   expect(encodeMessage(decodeMessage(line) as Message, 1)).toBe(`${line}\n`)
 })
 
@@ -18,10 +17,7 @@ test('only the beginning and the end of 100 MB on standard error are kept', () =
   const output = new ErrorOutput()
   for (let nth = 0; nth < 1000; nth++) output.add(`${`${nth}`.padEnd(999)}\n`.repeat(100), 0)
   expect(output.text.length).toBeLessThan(13e6)
-  expect([output.text.slice(0, 11), output.text.slice(-1000, -996)]).toEqual([
-    '0.000000 0 ',
-    '999 ',
-  ])
+  expect([output.text.slice(0, 11), output.text.slice(-1000, -996)]).toEqual(['0.000000 0 ', '999 '])
 })
 
 test('the same seed drops the same messages, regardless of other message types on the link', async () => {
@@ -58,21 +54,18 @@ test.each([
   ['lin-kv', { isFresh: true, isMonotonic: true, seesOwn: true }],
   ['seq-kv', { isFresh: false, isMonotonic: true, seesOwn: true }],
   ['lww-kv', { isFresh: false, isMonotonic: false, seesOwn: false }],
-])(
-  'the service %s gives the guarantees of its consistency model, and no stronger ones',
-  (name, expected) => {
-    const ask = connect(name)
-    const reads = Array.from({ length: 200 }, (_, value) => {
-      ask({ type: 'write', value })
-      return ['n0', 'n1'].map((node) => Number(ask({ type: 'read' }, node).value ?? -1))
-    })
-    expect({
-      isFresh: reads.every(([, other], nth) => other === nth),
-      isMonotonic: reads.every(([, other], nth) => other! >= (reads[nth - 1]?.[1] ?? -1)),
-      seesOwn: reads.every(([own], nth) => own === nth),
-    }).toEqual(expected)
-  },
-)
+])('the service %s gives the guarantees of its consistency model, and no stronger ones', (name, expected) => {
+  const ask = connect(name)
+  const reads = Array.from({ length: 200 }, (_, value) => {
+    ask({ type: 'write', value })
+    return ['n0', 'n1'].map((node) => Number(ask({ type: 'read' }, node).value ?? -1))
+  })
+  expect({
+    isFresh: reads.every(([, other], nth) => other === nth),
+    isMonotonic: reads.every(([, other], nth) => other! >= (reads[nth - 1]?.[1] ?? -1)),
+    seesOwn: reads.every(([own], nth) => own === nth),
+  }).toEqual(expected)
+})
 
 test('a compare-and-set compares whole values, and creates a key on request', () => {
   const ask = connect('lin-kv')

@@ -37,11 +37,8 @@ export interface ProgramRun {
 const GRACE_MS = 2000
 
 /** Starts the nodes of a program on a host. `down` closes the host. */
-export const createProgramCluster = (
-  program: ProgramRun,
-  request: ClusterRequest,
-  host: ProgramHost,
-): RunningCluster => new ProcessCluster(program, request, host).describeWithAssertions()
+export const createProgramCluster = (program: ProgramRun, request: ClusterRequest, host: ProgramHost): RunningCluster =>
+  new ProcessCluster(program, request, host).describeWithAssertions()
 
 class ProcessCluster {
   private readonly nodes: ReadonlyMap<string, ProgramNode>
@@ -81,12 +78,7 @@ class ProcessCluster {
     }
     const names = request.system.members(request.nodes).map(({ name }) => name)
     this.nodes = new Map(names.map((name) => [name, new ProgramNode(name, context)]))
-    this.router = new Router(
-      this.nodes,
-      request.options as ProgramOptions,
-      random(program.seed).fork('network'),
-      host,
-    )
+    this.router = new Router(this.nodes, request.options as ProgramOptions, random(program.seed).fork('network'), host)
     host.onBranch?.((seed) => this.router.reseed(random(seed).fork('branch')))
     for (const node of this.all) void this.start(node)
   }
@@ -109,9 +101,7 @@ class ProcessCluster {
   private async readAssertions({ name }: ProgramNode): Promise<void> {
     if (!this.request.hasAssertions) return
     const load = () => loadSdkFile(this.host.locateAssertions(name))
-    await this.readFiles(`assertions ${name}`, load, (loaded) =>
-      addSdkFile(this.assertions, name, loaded),
-    )
+    await this.readFiles(`assertions ${name}`, load, (loaded) => addSdkFile(this.assertions, name, loaded))
   }
 
   private describe(): RunningCluster {
@@ -149,8 +139,7 @@ class ProcessCluster {
       finish: (observe) => this.finish(observe),
       saveLogs: async (folder) => {
         await router.log.save(folder)
-        for (const { name, errors } of this.all)
-          await writeFile(locateLog(folder, name), errors.text)
+        for (const { name, errors } of this.all) await writeFile(locateLog(folder, name), errors.text)
       },
       down: async () => {
         router.close()
@@ -162,10 +151,7 @@ class ProcessCluster {
 
   private reportFailure(observation: Observation, message: string): void {
     const { sandboxHint } = this.host
-    const hinted =
-      sandboxHint === undefined || observation.kind !== 'exit'
-        ? message
-        : `${message}; ${sandboxHint}`
+    const hinted = sandboxHint === undefined || observation.kind !== 'exit' ? message : `${message}; ${sandboxHint}`
     if (this.observe === undefined) this.failure ??= new EnvironmentError(hinted, 'not-ready')
     else {
       this.observe(observation)
@@ -219,7 +205,9 @@ class ProcessCluster {
     }
   }
 
-  /** Starts a node unless it runs, and waits until it is ready. Never throws: a node that fails ends the run by itself. */
+  /**
+   * Starts a node unless it runs, and waits until it is ready. Never throws: a node that fails ends the run by itself.
+   */
   private async start(node: ProgramNode): Promise<void> {
     if (node.pid !== undefined || this.failure !== undefined) return
     // If the read fails, so does the host's next step.
@@ -240,19 +228,15 @@ class ProcessCluster {
     const init = { type: 'init', node_id: name, node_ids: [...this.nodes.keys()] }
     this.unready.delete(name)
     for (const body of [init, ...this.program.setUp]) {
-      const answer = await conversation
-        .request(body, AbortSignal.any([signal]), withinMs)
-        .catch(() => undefined)
+      const answer = await conversation.request(body, AbortSignal.any([signal]), withinMs).catch(() => undefined)
       if (node.pid !== pid || signal.aborted) return
       if (answer?.type === `${body.type}_ok`) continue
       const late = `did not answer ${body.type} within ${withinMs / 1000} s`
-      if (answer !== undefined)
-        node.fail(`answered ${body.type} with ${answer.type}: expected ${body.type}_ok`)
+      if (answer !== undefined) node.fail(`answered ${body.type} with ${answer.type}: expected ${body.type}_ok`)
       // During the run, a timeout means that a restarted node has not recovered. It is not a protocol violation.
       else if (this.observe !== undefined) this.unready.set(name, `${name} ${late}`)
       else if (body !== init) node.fail(`${late}: expected ${body.type}_ok with "in_reply_to"`)
-      else
-        node.fail(`${late} (flush standard output after each line, and answer with "in_reply_to")`)
+      else node.fail(`${late} (flush standard output after each line, and answer with "in_reply_to")`)
       return
     }
     node.isReady = true
@@ -299,9 +283,7 @@ class ProcessCluster {
       ...mistakes,
       this.extraField,
       ignoredSigterm?.describe(`ignored SIGTERM for ${GRACE_MS / 1000} s and was killed`),
-      floodedLog?.describe(
-        `printed too much: its log leaves out ${Math.round(floodedLog.errors.omitted / 1e6)} MB`,
-      ),
+      floodedLog?.describe(`printed too much: its log leaves out ${Math.round(floodedLog.errors.omitted / 1e6)} MB`),
     ])
       if (message !== undefined) observe({ kind: 'warning', message })
   }

@@ -1,6 +1,7 @@
 /**
- * Routes messages between the nodes of a user's program, its clients and the services. Faults use the simulated network,
- * driven by the host's clock. As in Maelstrom, client messages have no latency, and no fault affects the services.
+ * Routes messages between the nodes of a user's program, its clients and the services. Faults use the simulated
+ * network, driven by the host's clock. As in Maelstrom, client messages have no latency, and no fault affects the
+ * services.
  */
 import type { Observation } from '../../../../checkers/shared/fault-events.ts'
 import { omitUndefined } from '../../../../results/defined.ts'
@@ -81,11 +82,7 @@ export class Router {
       deliver: (message, sentAt) => this.deliver(message, sentAt),
     })
     const scheduler = { after: clock.after.bind(clock), notifyPromiseSettled: () => {} }
-    this.watch = new MessageEventSource(
-      [...nodes.keys()],
-      { ...scheduler, now: () => clock.now() },
-      false,
-    )
+    this.watch = new MessageEventSource([...nodes.keys()], { ...scheduler, now: () => clock.now() }, false)
     let clients = 0
     const nameClient = (): string => `c${++clients}`
     this.clients = new SimClients({ scheduler, nameClient, send: (one) => this.sendRequest(one) })
@@ -101,7 +98,10 @@ export class Router {
     this.random = random
   }
 
-  /** Routes a message that a node has printed. @returns undefined or, if it is invalid, a description of what was expected */
+  /**
+   * Routes a message that a node has printed.
+   * @returns undefined or, if it is invalid, a description of what was expected
+   */
   sendFromNode(message: Message, from: ProgramNode): string | undefined {
     const { src, dest, body } = message
     if (this.timers.size > MAX_IN_FLIGHT) return `at most ${MAX_IN_FLIGHT} messages under way`
@@ -109,8 +109,7 @@ export class Router {
     if (!this.isKnown(src)) return `the node_id from init, "${from.name}", as "src"`
     if (isClient(src) && dest === from.name && !from.isReady)
       return `"src": "${dest}" and "dest": "${src}", because a reply swaps them`
-    if (!this.isKnown(dest))
-      return `a node, a client or a service (${[...this.services.keys()].join(', ')}) as "dest"`
+    if (!this.isKnown(dest)) return `a node, a client or a service (${[...this.services.keys()].join(', ')}) as "dest"`
     if (isClient(dest) && body.in_reply_to !== undefined) {
       if (this.answered.get(dest) === body.in_reply_to)
         this.secondAnswer ??= from.describe(
@@ -183,10 +182,7 @@ export class Router {
     const now = this.timers.now()
     if (this.nodes.has(src) && this.nodes.has(dest)) this.links.noteSending(message, now)
     if (!this.services.has(src) && !this.services.has(dest)) this.network.send(message)
-    else
-      this.timers.at(now + milliseconds(this.sampleLatencyMs(message)), () =>
-        this.deliver(message, now),
-      )
+    else this.timers.at(now + milliseconds(this.sampleLatencyMs(message)), () => this.deliver(message, now))
   }
 
   private sampleLatencyMs({ src, dest }: Message): number {
@@ -213,8 +209,7 @@ export class Router {
       const kind = `${dest} error ${answer.code}`
       this.refusals[kind] = (this.refusals[kind] ?? 0) + 1
     }
-    if (answer !== undefined)
-      this.send({ src: dest, dest: src, body: { in_reply_to: body.msg_id!, ...answer } })
+    if (answer !== undefined) this.send({ src: dest, dest: src, body: { in_reply_to: body.msg_id!, ...answer } })
     this.clients.receive(message)
     this.directClients.receive(message)
   }

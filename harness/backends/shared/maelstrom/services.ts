@@ -1,13 +1,16 @@
 /**
- * The key-value and timestamp services that Maelstrom offers to nodes (jepsen-io/maelstrom, doc/services.md). Each store
- * really shows the anomalies that its consistency model allows.
+ * The key-value and timestamp services that Maelstrom offers to nodes (jepsen-io/maelstrom, doc/services.md). Each
+ * store really shows the anomalies that its consistency model allows.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Body, Message } from '../../../plugin/program.ts'
 import type { Random } from '../../../plugin/random.ts'
 import { type ErrorName, errorCodes } from '../node/message-errors.ts'
 
-/** Answers a request. As in Maelstrom, unknown types are ignored, because a node might answer each error with another error. */
+/**
+ * Answers a request. As in Maelstrom, unknown types are ignored, because a node might answer each error with another
+ * error.
+ */
 export type Service = (request: Message) => Body | undefined
 
 export const serviceNames = ['lin-kv', 'seq-kv', 'lww-kv', 'lin-tso'] as const
@@ -20,13 +23,9 @@ const forStore =
   (request) =>
     ['read', 'write', 'cas'].includes(request.body.type) ? service(request) : undefined
 
-export const createServices = (
-  random: Random,
-  onStale: OnStale = () => {},
-): ReadonlyMap<string, Service> => {
+export const createServices = (random: Random, onStale: OnStale = () => {}): ReadonlyMap<string, Service> => {
   let stamp = 0
-  const oracle: Service = ({ body: { type } }) =>
-    type === 'ts' ? { type: 'ts_ok', ts: stamp++ } : undefined
+  const oracle: Service = ({ body: { type } }) => (type === 'ts' ? { type: 'ts_ok', ts: stamp++ } : undefined)
   return new Map<(typeof serviceNames)[number], Service>([
     ['lin-kv', forStore(createOrderedStore(0, random, onStale))],
     ['seq-kv', forStore(createOrderedStore(MAX_LAG, random.fork('seq-kv'), onStale))],
@@ -56,16 +55,15 @@ const execute = (body: Body, current: Version | undefined): readonly [Body, writ
   if (body.type === 'read') return current ? [{ type: 'read_ok', value: current.value }] : missing
   if (current === undefined && !body.create_if_not_exists) return missing
   const { from = null, to = null } = body
-  if (current === undefined || isDeepStrictEqual(current.value, from))
-    return [{ type: 'cas_ok' }, to]
+  if (current === undefined || isDeepStrictEqual(current.value, from)) return [{ type: 'cas_ok' }, to]
   const text = `current value ${JSON.stringify(current.value)} is not ${JSON.stringify(from)}`
   return [refuse('precondition-failed', text)]
 }
 
 /**
  * A sequentially consistent store, which is linearizable if `maxLag` is 0. Writes are totally ordered. A request that
- * changes nothing sees a random state at most `maxLag` writes old, and never older than the last state that its node saw.
- * Any other request runs on the latest state.
+ * changes nothing sees a random state at most `maxLag` writes old, and never older than the last state that its node
+ * saw. Any other request runs on the latest state.
  *
  * Example: after n0 writes x = 1 and x = 2, n0 reads 2. n1 may read 1 and then 2, but not 2 and then 1.
  */
@@ -90,16 +88,15 @@ const createOrderedStore = (maxLag: number, random: Random, onStale: OnStale): S
     }
     if (change === undefined || isDeepStrictEqual(change, old?.value)) return oldAnswer
     const [answer, value] = execute(body, versions.at(-1))
-    if (value !== undefined)
-      store.set(key, [...versions, { stamp: ++latest, value }].slice(-maxLag - 1))
+    if (value !== undefined) store.set(key, [...versions, { stamp: ++latest, value }].slice(-maxLag - 1))
     seen.set(src, latest)
     return answer
   }
 }
 
 /**
- * A last-write-wins store: two replicas with Lamport clocks. A random replica serves each request, and half of the time it
- * first merges the other replica's version of the key.
+ * A last-write-wins store: two replicas with Lamport clocks. A random replica serves each request, and half of the time
+ * it first merges the other replica's version of the key.
  */
 const createReplicatedStore = (random: Random): Service => {
   // One clock is even and the other odd, so timestamps never tie.
@@ -108,8 +105,7 @@ const createReplicatedStore = (random: Random): Service => {
     const key = JSON.stringify(body.key)
     const replica = random.pick(replicas)
     const merged = random.pick(replicas).store.get(key)
-    if (merged !== undefined && merged.stamp > (replica.store.get(key)?.stamp ?? 0))
-      replica.store.set(key, merged)
+    if (merged !== undefined && merged.stamp > (replica.store.get(key)?.stamp ?? 0)) replica.store.set(key, merged)
     const current = replica.store.get(key)
     const [answer, value] = execute(body, current)
     if (value === undefined) return answer

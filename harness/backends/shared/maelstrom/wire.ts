@@ -2,8 +2,8 @@
 import type { Message } from '../../../plugin/program.ts'
 
 /**
- * JavaScript would round a 64-bit integer, and turn 1.0 into 1. Such numbers are kept as strings with this prefix, so that
- * IDs stay distinct and a node receives exactly what was sent.
+ * JavaScript would round a 64-bit integer, and turn 1.0 into 1. Such numbers are kept as strings with this prefix, so
+ * that IDs stay distinct and a node receives exactly what was sent.
  */
 const EXACT = '#number:'
 const MAY_CHANGE = /\d{16}|\.\d*0\b|\d[eE]/

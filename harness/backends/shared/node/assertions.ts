@@ -67,8 +67,7 @@ export const ignoredAssertions: Assertions = createAssertions({
 export const toJson = (value: unknown): string =>
   JSON.stringify(value ?? null, (_, one: unknown) => {
     if (typeof one === 'bigint') return String(one)
-    if (one instanceof Map)
-      return Object.fromEntries([...one].map(([key, inner]) => [toJson(key), inner]))
+    if (one instanceof Map) return Object.fromEntries([...one].map(([key, inner]) => [toJson(key), inner]))
     return one instanceof Set ? [...one].map(toJson).sort() : one
   })
 

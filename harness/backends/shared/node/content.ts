@@ -32,8 +32,7 @@ export class DiskContent {
   /** The fewest writes that create this content. */
   *writes(): Generator<DiskWrite> {
     for (const [name, value] of this.values) yield { kind: 'put', name, value }
-    for (const [name, records] of this.logs)
-      for (const value of records) yield { kind: 'append', name, value }
+    for (const [name, records] of this.logs) for (const value of records) yield { kind: 'append', name, value }
   }
 
   get isEmpty(): boolean {

@@ -1,12 +1,4 @@
-import {
-  copyFileSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  truncateSync,
-  writeFileSync,
-} from 'node:fs'
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fc from 'fast-check'
@@ -91,21 +83,17 @@ const asJson = (content: Seen): unknown => JSON.parse(JSON.stringify(content))
 describe('a journal', () => {
   it('matches an in-memory model, both live and after reopening, however often it is compacted', () => {
     fc.assert(
-      fc.property(
-        fc.array(write, { maxLength: 60 }),
-        fc.constantFrom(100, 400, 1e6),
-        (steps, at) => {
-          emptied()
-          const [journal, model] = [new Journal(folder, at), new Model()]
-          for (const step of steps) {
-            step.do(journal)
-            step.do(model)
-            expect(asJson(seen(journal))).toEqual(asJson(seen(model)))
-            expect(reopened()).toEqual(asJson(seen(model)))
-          }
-          journal.close()
-        },
-      ),
+      fc.property(fc.array(write, { maxLength: 60 }), fc.constantFrom(100, 400, 1e6), (steps, at) => {
+        emptied()
+        const [journal, model] = [new Journal(folder, at), new Model()]
+        for (const step of steps) {
+          step.do(journal)
+          step.do(model)
+          expect(asJson(seen(journal))).toEqual(asJson(seen(model)))
+          expect(reopened()).toEqual(asJson(seen(model)))
+        }
+        journal.close()
+      }),
       { numRuns: 60 },
     )
   })

@@ -1,22 +1,14 @@
 /**
- * Stores a node's disk as one append-only file. Each write appends a checksummed line, and replaying the lines restores the
- * contents. A write reaches the kernel before the program continues, so killing the process loses nothing. `sync` is an
- * fsync that several callers may share (group commit). A power failure may leave a torn last line, which is discarded. Any
- * other damaged line is an error, because starting from the remaining data could lose acknowledged writes.
+ * Stores a node's disk as one append-only file. Each write appends a checksummed line, and replaying the lines restores
+ * the contents. A write reaches the kernel before the program continues, so killing the process loses nothing. `sync`
+ * is an fsync that several callers may share (group commit). A power failure may leave a torn last line, which is
+ * discarded. Any other damaged line is an error, because starting from the remaining data could lose acknowledged
+ * writes.
  *
  * All I/O except the fsync in `sync` blocks the process: a stalled disk stalls the node, and an I/O error crashes it.
  */
 import { createHash } from 'node:crypto'
-import {
-  closeSync,
-  existsSync,
-  fsync,
-  fsyncSync,
-  openSync,
-  readFileSync,
-  truncateSync,
-  writeSync,
-} from 'node:fs'
+import { closeSync, existsSync, fsync, fsyncSync, openSync, readFileSync, truncateSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { replaceFile, syncFolder } from '../../../../results/platform.ts'
 import type { Storage } from '../../../plugin/program.ts'

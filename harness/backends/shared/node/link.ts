@@ -1,7 +1,7 @@
 /**
- * A connection from one node to another, opened on demand. A message that cannot be sent now is dropped, because programs
- * expect a lossy network. A connection that gets no acknowledgements is closed and later reopened, so that traffic resumes
- * within a second after a partition heals.
+ * A connection from one node to another, opened on demand. A message that cannot be sent now is dropped, because
+ * programs expect a lossy network. A connection that gets no acknowledgements is closed and later reopened, so that
+ * traffic resumes within a second after a partition heals.
  */
 import { connect, type Socket } from 'node:net'
 import { monotonicMs } from '../../../base/clock.ts'
@@ -64,8 +64,8 @@ export class Link {
   }
 
   /**
-   * Closes the connection if no acknowledgement has arrived. Pending I/O runs first, because an acknowledgement may have
-   * arrived while this node was paused.
+   * Closes the connection if no acknowledgement has arrived. Pending I/O runs first, because an acknowledgement may
+   * have arrived while this node was paused.
    */
   private closeIfSilent(): void {
     const { ackTimer, socket } = this

@@ -1,7 +1,9 @@
 /** The error codes that programs reply with, numbered as in Maelstrom (jepsen-io/maelstrom, doc/protocol.md). */
 import type { Body, Message } from '../../../plugin/program.ts'
 
-/** Maelstrom's error codes by name. After a `definite` error, the request certainly did not and will not take effect. */
+/**
+ * Maelstrom's error codes by name. After a `definite` error, the request certainly did not and will not take effect.
+ */
 export const errorCodes = {
   timeout: { code: 0, definite: false },
   'node-not-found': { code: 1, definite: true },

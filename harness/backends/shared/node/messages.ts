@@ -1,6 +1,7 @@
 /**
- * TCP clients for reference systems that run in containers. A client connects on its first request, and reconnects after the
- * connection breaks or goes silent. Requests are never resent, and a request that was never sent is a definite failure.
+ * TCP clients for reference systems that run in containers. A client connects on its first request, and reconnects
+ * after the connection breaks or goes silent. Requests are never resent, and a request that was never sent is a
+ * definite failure.
  */
 
 import { connect, type Socket } from 'node:net'
@@ -11,9 +12,7 @@ import type { Body, Message } from '../../../plugin/program.ts'
 import { findNode } from '../../cluster.ts'
 import { encodeMessage, PORT, readMessages } from './wire.ts'
 
-export const createTcpMessages = (
-  nodes: readonly Pick<ClusterNode, 'name' | 'endpoint'>[],
-): Messages => {
+export const createTcpMessages = (nodes: readonly Pick<ClusterNode, 'name' | 'endpoint'>[]): Messages => {
   let names = 0
   let clients = 0
   return {
@@ -26,8 +25,7 @@ export const createTcpMessages = (
       return {
         request: async (body, signal, withinMs) => {
           if (signal.aborted) throw new DefiniteError('aborted before anything was sent')
-          if (connection === undefined || connection.isOver)
-            connection = new Connection(node.endpoint(PORT))
+          if (connection === undefined || connection.isOver) connection = new Connection(node.endpoint(PORT))
           const message = { src, dest, body: { ...body, msg_id: ++requests } }
           return connection.request(message, signal, withinMs)
         },
@@ -68,7 +66,8 @@ class Connection {
     return new Promise<Body>((resolve, reject) => {
       const onTimeout = (): void => {
         this.fail(id, 'no answer in time')
-        // Close the connection if nothing has arrived since the request. The node may be gone, so the next request reconnects.
+        // Close the connection if nothing has arrived since the request. The node may be gone, so the next request
+        // reconnects.
         if (this.socket.bytesRead === bytesReadBefore) this.end('nobody answers')
       }
       const timer = setTimeout(onTimeout, withinMs)

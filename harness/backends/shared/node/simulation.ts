@@ -1,4 +1,6 @@
-/** Defines a user's simulated system from one program per node, and derives its clients, readiness check and containers. */
+/**
+ * Defines a user's simulated system from one program per node, and derives its clients, readiness check and containers.
+ */
 import { asDefinition } from '../../../base/define.ts'
 import { DefiniteError, MalformedAnswer } from '../../../base/errors.ts'
 import type { OpenClient } from '../../../plugin/client.ts'
@@ -9,14 +11,7 @@ import type { System } from '../../../plugin/system.ts'
 import { isDefinite } from './message-errors.ts'
 import { programContainerSpec } from './spec.ts'
 
-type Optional =
-  | 'sizes'
-  | 'members'
-  | 'ready'
-  | 'clients'
-  | 'primaries'
-  | 'membership'
-  | 'spareDisks'
+type Optional = 'sizes' | 'members' | 'ready' | 'clients' | 'primaries' | 'membership' | 'spareDisks'
 
 export interface Simulation<O extends Options>
   extends Pick<System<O>, 'summary' | 'claims'>,
@@ -33,8 +28,8 @@ const PING_MS = 1000
  * Declares a system whose nodes are programs that react to messages and timers. It runs in the simulation, and with
  * `--backend docker` in containers. Export it as the default of its file.
  *
- * By default it has three nodes `n1`, `n2`, `n3`, and is ready when they all run. Each data type in `claims` gets a client
- * that sends `{ type: f, key, value }` and expects `{ type: f + '_ok', value, in_reply_to }`, or a `refusal`.
+ * By default it has three nodes `n1`, `n2`, `n3`, and is ready when they all run. Each data type in `claims` gets a
+ * client that sends `{ type: f, key, value }` and expects `{ type: f + '_ok', value, in_reply_to }`, or a `refusal`.
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -83,8 +78,7 @@ export const defineSimulation = <const O extends Options = Record<never, never>>
       ...Object.fromEntries(dataTypes.map((type) => [type, openClient])),
       ...given.clients,
     },
-    program: (node, peers, values) => (world) =>
-      withPing(program(world, values, node, peers), world),
+    program: (node, peers, values) => (world) => withPing(program(world, values, node, peers), world),
   }
   return asDefinition('simulation', system as unknown as System)
 }

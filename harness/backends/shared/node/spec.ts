@@ -10,13 +10,11 @@ import { PORT } from './wire.ts'
 const made = new Map<string, Promise<string>>()
 
 /**
- * Bundles a program into one script for Node 18, so that a code change needs no new image. The result is cached per process.
+ * Bundles a program into one script for Node 18, so that a code change needs no new image. The result is cached per
+ * process.
  * @param system the file whose default export is the system
  */
-export const bundleProgram = (
-  system: string,
-  inside?: BundleRequest['inside'],
-): Promise<string> => {
+export const bundleProgram = (system: string, inside?: BundleRequest['inside']): Promise<string> => {
   const known = made.get(system)
   if (known !== undefined) return known
   const runner = join(import.meta.dirname, `main${extname(import.meta.filename)}`)
@@ -34,9 +32,7 @@ export const bundleProgram = (
 }
 
 const refuseWithoutFile = (): never => {
-  throw new UsageError(
-    'a simulated system runs in containers only as the default export of its file',
-  )
+  throw new UsageError('a simulated system runs in containers only as the default export of its file')
 }
 
 const PROGRAM = '/opt/schism/node.mjs'

@@ -1,7 +1,7 @@
 /**
- * The protocol that containerized nodes and their clients speak: newline-delimited JSON over TCP. A node acknowledges all
- * incoming data with an empty line. Without that, the sender could not tell a partitioned or paused peer from a healthy one,
- * and would have to wait for TCP retransmissions, which back off during a partition.
+ * The protocol that containerized nodes and their clients speak: newline-delimited JSON over TCP. A node acknowledges
+ * all incoming data with an empty line. Without that, the sender could not tell a partitioned or paused peer from a
+ * healthy one, and would have to wait for TCP retransmissions, which back off during a partition.
  */
 import type { Socket } from 'node:net'
 import type { Message } from '../../../plugin/program.ts'

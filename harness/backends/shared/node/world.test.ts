@@ -46,8 +46,7 @@ const start = (ports: readonly number[], self: number, handle: Handle): NodeProc
   return node
 }
 
-const open = (port: number) =>
-  createTcpMessages(createLoopbackContext(port).cluster.nodes).open('n1')
+const open = (port: number) => createTcpMessages(createLoopbackContext(port).cluster.nodes).open('n1')
 
 /** Replies with the request's own fields. */
 const echo: Handle =
@@ -59,8 +58,7 @@ const echo: Handle =
 const relay: Handle =
   (world) =>
   ({ src, body }) => {
-    if (world.nodes.includes(src))
-      world.send(body.for as string, { ...body, in_reply_to: body.id as number })
+    if (world.nodes.includes(src)) world.send(body.for as string, { ...body, in_reply_to: body.id as number })
     else world.send('n2', { type: 'relayed', for: src, id: body.msg_id! })
   }
 
@@ -168,9 +166,7 @@ describe('a client', () => {
       // The echo opens the connection. Otherwise the next request could fail before it is sent.
       await client.request({ type: 'echo' }, never, PATIENCE_MS)
       const abort = new AbortController()
-      const failed = client
-        .request({ type: 'ignored' }, abort.signal, ms)
-        .catch((error) => errors.push(error))
+      const failed = client.request({ type: 'ignored' }, abort.signal, ms).catch((error) => errors.push(error))
       await expect.poll(() => heard, { interval: 5 }).toBeGreaterThan(asked++)
       interfere(abort)
       await failed
@@ -184,9 +180,7 @@ describe('a client', () => {
       'Error: the connection ended',
     ])
     expect(errors.some((error) => error instanceof DefiniteError)).toBe(false)
-    await expect(client.request({ type: 'echo' }, AbortSignal.abort(), 50)).rejects.toThrow(
-      DefiniteError,
-    )
+    await expect(client.request({ type: 'echo' }, AbortSignal.abort(), 50)).rejects.toThrow(DefiniteError)
     await client.close()
   })
 
@@ -228,8 +222,7 @@ describe('a bundle', () => {
   }
 
   it('prints the log of its program, and exits with a stack trace when the program throws', async () => {
-    const program =
-      '(world) => { world.log("begins"); world.after(10, () => { throw new Error("oh") }); return {} }'
+    const program = '(world) => { world.log("begins"); world.after(10, () => { throw new Error("oh") }); return {} }'
     const { code, output, errors } = await run(program)
     expect(output).toBe('begins\n')
     expect(errors).toMatch(/Error: oh\n +at /)

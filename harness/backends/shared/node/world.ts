@@ -1,6 +1,6 @@
 /**
- * Implements `World` for a program that runs as a real process: TCP connections to peers and clients, timers, the host's
- * clocks and a journal. The same program runs unchanged in the simulation (`backends/sim/node.ts`).
+ * Implements `World` for a program that runs as a real process: TCP connections to peers and clients, timers, the
+ * host's clocks and a journal. The same program runs unchanged in the simulation (`backends/sim/node.ts`).
  */
 import { randomInt } from 'node:crypto'
 import { createServer, type Server, type Socket } from 'node:net'
@@ -85,8 +85,7 @@ export class NodeProcess {
 
   private send(message: Message): void {
     const { dest } = message
-    if (dest === this.options.self)
-      setImmediate(() => this.unlessStopped(() => this.program.receive(message)))
+    if (dest === this.options.self) setImmediate(() => this.unlessStopped(() => this.program.receive(message)))
     else if (this.links.has(dest)) this.links.get(dest)!.send(message)
     else this.clients.get(dest)?.write(encodeMessage(message))
   }
@@ -105,8 +104,7 @@ export class NodeProcess {
     socket.on('error', () => {})
     socket.on('close', () => {
       this.sockets.delete(socket)
-      for (const client of here)
-        if (this.clients.get(client) === socket) this.clients.delete(client)
+      for (const client of here) if (this.clients.get(client) === socket) this.clients.delete(client)
     })
   }
 

@@ -1,12 +1,11 @@
-/** Partitions and packet faults on the simulated network. They take effect at once, and evidence is read from its state. */
+/**
+ * Partitions and packet faults on the simulated network. They take effect at once, and evidence is read from its state.
+ */
 import type { Network } from '../../../plugin/capabilities/network.ts'
 import { CLIENTS, type Traffic } from '../../../plugin/capabilities/traffic.ts'
 import type { SimNetwork } from './network.ts'
 
-export const createSimLinks = (
-  network: SimNetwork,
-  nodes: ReadonlyMap<string, unknown>,
-): Network => ({
+export const createSimLinks = (network: SimNetwork, nodes: ReadonlyMap<string, unknown>): Network => ({
   setGrudge: async (grudge) => network.setGrudge(grudge),
   clear: async () => network.setGrudge({}),
   countDropped: async () => network.dropped,

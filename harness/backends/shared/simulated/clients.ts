@@ -1,6 +1,6 @@
 /**
- * Simulated clients, each with its own endpoint on the simulated network. A request to a node that is down is refused when
- * it arrives. A lost request gets no reply, so the operation times out.
+ * Simulated clients, each with its own endpoint on the simulated network. A request to a node that is down is refused
+ * when it arrives. A lost request gets no reply, so the operation times out.
  */
 
 import { milliseconds } from '../../../base/clock.ts'
@@ -91,8 +91,7 @@ class ClientEndpoint implements NodeConnection {
   async close(): Promise<void> {
     this.closed()
     for (const signal of this.signals) signal.removeEventListener('abort', this.aborted)
-    for (const id of [...this.open.keys()])
-      this.take(id)!.reject(new Error('the client was closed'))
+    for (const id of [...this.open.keys()]) this.take(id)!.reject(new Error('the client was closed'))
   }
 
   /** Removes a pending request and cancels its timeout. Returns undefined if it is already settled. */

@@ -6,11 +6,11 @@ import { SimDisk } from './disk.ts'
 
 type Step = 'append' | 'sync'
 
-/** Runs the steps; each append writes its sequence number. @returns how many appends were written, and how many were synced */
-const runSteps = (
-  storage: Storage,
-  steps: readonly Step[],
-): { written: number; synced: number } => {
+/**
+ * Runs the steps; each append writes its sequence number.
+ * @returns how many appends were written, and how many were synced
+ */
+const runSteps = (storage: Storage, steps: readonly Step[]): { written: number; synced: number } => {
   let written = 0
   let synced = 0
   for (const step of steps) {
@@ -25,23 +25,19 @@ const runSteps = (
 
 test('a power failure keeps a prefix of the writes that includes all synced writes', () => {
   fc.assert(
-    fc.property(
-      fc.array(fc.constantFrom<Step>('append', 'append', 'sync')),
-      fc.integer(),
-      (steps, seed) => {
-        const disk = new SimDisk()
-        // Every sync completes at once.
-        const { written, synced } = runSteps(
-          disk.storage((then) => then()),
-          steps,
-        )
-        disk.loseUnsynced(random(seed))
-        const left = disk.storage(() => {}).entries('log')
-        expect(left).toEqual(Array.from({ length: left.length }, (_, number) => number))
-        expect(left.length).toBeGreaterThanOrEqual(synced)
-        expect(left.length).toBeLessThanOrEqual(written)
-      },
-    ),
+    fc.property(fc.array(fc.constantFrom<Step>('append', 'append', 'sync')), fc.integer(), (steps, seed) => {
+      const disk = new SimDisk()
+      // Every sync completes at once.
+      const { written, synced } = runSteps(
+        disk.storage((then) => then()),
+        steps,
+      )
+      disk.loseUnsynced(random(seed))
+      const left = disk.storage(() => {}).entries('log')
+      expect(left).toEqual(Array.from({ length: left.length }, (_, number) => number))
+      expect(left.length).toBeGreaterThanOrEqual(synced)
+      expect(left.length).toBeLessThanOrEqual(written)
+    }),
   )
 })
 

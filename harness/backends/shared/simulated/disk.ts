@@ -1,6 +1,6 @@
 /**
- * The disk of a simulated node. A write is visible at once, but a sync takes time. A power failure keeps a random prefix of
- * the unsynced writes and loses the rest. Torn writes are not modelled, because checksums would reject them.
+ * The disk of a simulated node. A write is visible at once, but a sync takes time. A power failure keeps a random
+ * prefix of the unsynced writes and loses the rest. Torn writes are not modelled, because checksums would reject them.
  */
 
 import type { Storage } from '../../../plugin/program.ts'
@@ -57,7 +57,10 @@ export class SimDisk {
     return this.unsynced.length
   }
 
-  /** Simulates a power failure, which keeps a random prefix of the unsynced writes. @returns how many writes were lost */
+  /**
+   * Simulates a power failure, which keeps a random prefix of the unsynced writes.
+   * @returns how many writes were lost
+   */
   loseUnsynced(random: Random): number {
     const survive = random.int(0, this.unsynced.length)
     const lost = this.unsynced.length - survive
@@ -84,8 +87,7 @@ export class SimDisk {
     const end = this.unsynced.indexOf(covered)
     for (const one of this.unsynced.slice(0, end + 1)) this.durable.apply(one)
     this.unsynced = this.unsynced.slice(end + 1)
-    if (end >= 0)
-      this.report?.(this.atRisk === 0 ? 'synced' : `synced, except for the last ${this.atRisk}`)
+    if (end >= 0) this.report?.(this.atRisk === 0 ? 'synced' : `synced, except for the last ${this.atRisk}`)
   }
 }
 

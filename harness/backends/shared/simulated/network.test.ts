@@ -12,8 +12,7 @@ const arrivals = async (prepare: (network: SimNetwork) => void, count = 2000) =>
     scheduler,
     random: random(1),
     nodes: ['a', 'b', 'c'],
-    deliver: ({ body }) =>
-      arrived.push({ number: body.msg_id!, ms: scheduler.now() / 1e6 - body.msg_id! }),
+    deliver: ({ body }) => arrived.push({ number: body.msg_id!, ms: scheduler.now() / 1e6 - body.msg_id! }),
   })
   prepare(network)
   for (let number = 0; number < count; number++)

@@ -82,10 +82,7 @@ export class SimNetwork {
   }
 
   isCut(from: string, to: string): boolean {
-    return (
-      this.grudge.size > 0 &&
-      this.grudge.get(this.toEndpoint(to))?.has(this.toEndpoint(from)) === true
-    )
+    return this.grudge.size > 0 && this.grudge.get(this.toEndpoint(to))?.has(this.toEndpoint(from)) === true
   }
 
   shape(links: readonly Link[], shaping: Shaping): void {
@@ -108,9 +105,7 @@ export class SimNetwork {
 
   counts(kind: Shaping['kind']): readonly ShapingCount[] {
     const links = [...(this.shaped.get(kind)?.links.values() ?? [])]
-    return links
-      .flatMap((from) => [...from.values()])
-      .map(({ link, packets, touched }) => ({ link, packets, touched }))
+    return links.flatMap((from) => [...from.values()]).map(({ link, packets, touched }) => ({ link, packets, touched }))
   }
 
   /** Simulates pings over a link under the current faults, and returns the replies without waiting for them. */
@@ -161,9 +156,8 @@ export class SimNetwork {
     const now = scheduler.now()
     if (this.isLost(message)) log?.addLost(message, 'packet loss')
     else
-      scheduler.at(
-        now + this.travelNs(message, now, MESSAGE_BITS, this.options.latencyMs?.(message)),
-        () => this.deliverOrHold(message, now),
+      scheduler.at(now + this.travelNs(message, now, MESSAGE_BITS, this.options.latencyMs?.(message)), () =>
+        this.deliverOrHold(message, now),
       )
   }
 
@@ -230,10 +224,7 @@ export class SimNetwork {
   }
 
   /** Returns the shaping of a kind on a message's link, if there is one, and counts the message. */
-  private findShaping<K extends Shaping['kind']>(
-    kind: K,
-    { src, dest }: Message,
-  ): LinkShaping<K> | undefined {
+  private findShaping<K extends Shaping['kind']>(kind: K, { src, dest }: Message): LinkShaping<K> | undefined {
     const shaped = this.shaped.get(kind)
     const on = shaped?.links.get(this.toEndpoint(src))?.get(this.toEndpoint(dest))
     if (shaped === undefined || on === undefined) return undefined

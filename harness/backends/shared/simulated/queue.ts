@@ -1,7 +1,7 @@
 /**
- * A priority queue of events, ordered by time and then by insertion. It is a binary heap whose entries store their index, so
- * push, pop and the removal of a cancelled entry each take O(log n). Removal matters because most timers are cancelled:
- * every message from a leader resets an election timeout.
+ * A priority queue of events, ordered by time and then by insertion. It is a binary heap whose entries store their
+ * index, so push, pop and the removal of a cancelled entry each take O(log n). Removal matters because most timers are
+ * cancelled: every message from a leader resets an election timeout.
  */
 
 export interface QueueEntry {
@@ -38,8 +38,7 @@ export class EventQueue<D extends QueueEntry> {
     const last = this.heap.pop()!
     if (last === entry) return
     // The last entry fills the gap, and may have to move up or down from there.
-    if (heapIndex > 0 && isBefore(last, this.heap[(heapIndex - 1) >> 1]!))
-      this.siftUp(last, heapIndex)
+    if (heapIndex > 0 && isBefore(last, this.heap[(heapIndex - 1) >> 1]!)) this.siftUp(last, heapIndex)
     else this.siftDown(last, heapIndex)
   }
 
@@ -79,5 +78,4 @@ export class EventQueue<D extends QueueEntry> {
   }
 }
 
-const isBefore = (a: QueueEntry, b: QueueEntry): boolean =>
-  a.at < b.at || (a.at === b.at && a.order < b.order)
+const isBefore = (a: QueueEntry, b: QueueEntry): boolean => a.at < b.at || (a.at === b.at && a.order < b.order)

@@ -9,8 +9,7 @@ describe('virtual time', () => {
       fc.asyncProperty(fc.array(fc.integer({ min: 0, max: 20 })), async (times) => {
         const scheduler = new Scheduler()
         const seen: (readonly [time: number, place: number])[] = []
-        for (const [place, time] of times.entries())
-          scheduler.at(time, () => seen.push([scheduler.now(), place]))
+        for (const [place, time] of times.entries()) scheduler.at(time, () => seen.push([scheduler.now(), place]))
         await scheduler.run(sleep(scheduler, 21))
         const expected = times
           .map((time, place) => [time, place] as const)

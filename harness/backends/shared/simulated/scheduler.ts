@@ -1,11 +1,11 @@
 /**
- * A discrete-event scheduler. Virtual time stands still while callbacks run and then jumps to the next event, so idle time
- * is free. Events with the same time run in the order in which they were scheduled, so a run depends only on its seed.
- * Scheduling, cancelling and dispatching an event each take O(log n) for n pending events.
+ * A discrete-event scheduler. Virtual time stands still while callbacks run and then jumps to the next event, so idle
+ * time is free. Events with the same time run in the order in which they were scheduled, so a run depends only on its
+ * seed. Scheduling, cancelling and dispatching an event each take O(log n) for n pending events.
  *
- * Nodes use plain callbacks (`at`). The harness uses promises (`after`), and their continuations run before time advances.
- * For example, code that awaits a 5 ms sleep resumes at 5 ms, and runs until it has to wait again before a node's timer at 6
- * ms fires.
+ * Nodes use plain callbacks (`at`). The harness uses promises (`after`), and their continuations run before time
+ * advances. For example, code that awaits a 5 ms sleep resumes at 5 ms, and runs until it has to wait again before a
+ * node's timer at 6 ms fires.
  */
 import type { Clock } from '../../../base/clock.ts'
 import { EventQueue, type QueueEntry } from './queue.ts'
@@ -27,7 +27,10 @@ export interface ClockedProcess {
 
 const WINDOW_NS = 1e9
 
-/** A simulated second had more events than any correct system produces, typically because messages multiply without bound. */
+/**
+ * A simulated second had more events than any correct system produces, typically because messages multiply without
+ * bound.
+ */
 export class EventStorm extends Error {
   readonly withinMs = WINDOW_NS / 1e6
 
@@ -64,7 +67,10 @@ export class Scheduler implements Clock {
     return this.time
   }
 
-  /** Schedules a callback that may settle promises, `ns` from now. The harness uses this. @returns a function that cancels it */
+  /**
+   * Schedules a callback that may settle promises, `ns` from now. The harness uses this.
+   * @returns a function that cancels it
+   */
   after(ns: number, callback: () => void): () => void {
     const step = this.push(this.time + Math.max(0, Math.ceil(ns)), callback, true)
     return () => this.cancel(step)
@@ -74,7 +80,10 @@ export class Scheduler implements Clock {
     this.after(0, callback)
   }
 
-  /** Schedules a callback for the absolute time `ns`, or now if that has passed. Nodes use this; it must not settle promises. */
+  /**
+   * Schedules a callback for the absolute time `ns`, or now if that has passed. Nodes use this; it must not settle
+   * promises.
+   */
   at(ns: number, callback: () => void): ScheduledEvent {
     return this.push(Math.max(this.time, Math.ceil(ns)), callback, false)
   }
@@ -125,8 +134,7 @@ export class Scheduler implements Clock {
       if (running !== undefined) await running
       const next = this.queue.pop()
       if (next === undefined) throw new Error('simulation deadlock: no events are scheduled')
-      if (next.at > deadline)
-        throw new Error(`the work still waits after ${this.timeLimitNs / 1e9} simulated seconds`)
+      if (next.at > deadline) throw new Error(`the work still waits after ${this.timeLimitNs / 1e9} simulated seconds`)
       this.time = next.at
       this.steps++
       if (next.at >= this.secondEnd) {

@@ -28,10 +28,7 @@ const DECODE_BYTES = { least: 2 ** 27, perCapturedByte: 30 }
 /** Enough for a full capture on a busy host. */
 const DECODE_MS = 120_000
 
-const describeDiskCall = (
-  { action, file, detail, bytes }: DiskCall,
-  filter = (all: Buffer) => all,
-): string => {
+const describeDiskCall = ({ action, file, detail, bytes }: DiskCall, filter = (all: Buffer) => all): string => {
   const name = file || (action === 'sync' ? 'all files' : 'the data folder')
   if (action !== 'write') return `${action} ${name}${detail && ` to ${detail}`}`
   const whole = toPrintableText(filter(maskBytes(bytes)), '')
@@ -70,11 +67,7 @@ export class Capture {
     else list.push({ ...event, bytes: Buffer.from(event.bytes) })
   }
 
-  private async save(
-    folder: string,
-    names: readonly string[],
-    visible?: readonly string[],
-  ): Promise<void> {
+  private async save(folder: string, names: readonly string[], visible?: readonly string[]): Promise<void> {
     await mkdir(folder, { recursive: true })
     const { described = [], pcap, failure } = await this.decode(visible)
     const path = join(folder, MESSAGE_LOG)
@@ -99,9 +92,7 @@ export class Capture {
   }
 
   /** Traffic that could not be decoded is left out, because some secrets are found only by decoding. */
-  private async decode(
-    visible?: readonly string[],
-  ): Promise<Partial<DecodedTraffic> & { readonly failure?: string }> {
+  private async decode(visible?: readonly string[]): Promise<Partial<DecodedTraffic> & { readonly failure?: string }> {
     if (this.packets.length === 0) return {}
     const file = new URL('./decode-worker.js', import.meta.url)
     const captured = Math.min(this.bytes, MAX_BYTES)
@@ -123,11 +114,7 @@ export class Capture {
 }
 
 /** A lost packet is listed at the time at which it was sent, because TCP may give it up only minutes later. */
-const formatPacket = (
-  packet: Omit<Packet, 'bytes'>,
-  text: string,
-  names: readonly string[],
-): string => {
+const formatPacket = (packet: Omit<Packet, 'bytes'>, text: string, names: readonly string[]): string => {
   const { connection, isFromOpener, from, to, at, sentAt, loss } = packet
   const fate = loss || `${((at - sentAt) / 1e6).toFixed(3)} ms`
   const way = `${names[from]} ${loss ? '-x' : '->'} ${names[to]}`

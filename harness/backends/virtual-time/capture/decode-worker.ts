@@ -1,4 +1,7 @@
-/** The thread that decodes traffic. The parsers come from clients that trust their server, so it may hang or run out of memory. */
+/**
+ * The thread that decodes traffic. The parsers come from clients that trust their server, so it may hang or run out of
+ * memory.
+ */
 import type { Packet } from './packet.ts'
 import { formatPcap } from './pcap.ts'
 import { decodePackets } from './protocols.ts'

@@ -5,7 +5,10 @@ import { unscrambleFrames } from './websocket.ts'
 
 const toStars = (text: string): string => '*'.repeat(text.length)
 
-/** Secrets that schism cannot know, such as the token of a login. Group 1 is the text before the secret, and group 2 the secret. */
+/**
+ * Secrets that schism cannot know, such as the token of a login. Group 1 is the text before the secret, and group 2 the
+ * secret.
+ */
 const PLACES = [
   // Headers of HTTP
   String.raw`(\n[\w-]{0,30}(?:${NAME}|token): *)([ -~]+)(?=\r)`,
@@ -27,8 +30,7 @@ const PLACES = [
 export const maskBytes = (bytes: Buffer): Buffer => {
   const text = bytes.toString('latin1')
   const masked = PLACES.reduce(
-    (done, place) =>
-      done.replace(place, (_, before: string, secret: string) => before + toStars(secret)),
+    (done, place) => done.replace(place, (_, before: string, secret: string) => before + toStars(secret)),
     replaceSecrets(text, toStars),
   )
   return masked === text ? bytes : Buffer.from(masked, 'latin1')
@@ -77,10 +79,7 @@ export const createTextFilter = (visible: readonly string[]): ((bytes: Buffer) =
  * Masks each direction of a connection as a whole, because a secret may lie across two packets.
  * @param secrets the values to mask, in latin1; without them, it looks in the usual places
  */
-export const maskPackets = (
-  packets: readonly Packet[],
-  secrets?: readonly string[],
-): readonly Packet[] => {
+export const maskPackets = (packets: readonly Packet[], secrets?: readonly string[]): readonly Packet[] => {
   const mask = secrets === undefined ? maskBytes : createMasker(secrets)
   const streams = new Map<string | number, number[]>()
   for (const [nth, { connection, isFromOpener }] of packets.entries()) {

@@ -4,7 +4,9 @@ import type { EventFields } from '../protocol.ts'
 /** `at` is the time at which it has arrived or was given up, in ns. */
 export type Packet = EventFields<'packet'> & { readonly at: number }
 
-/** Reads the next bytes of one direction. It passes on what they complete, and throws if they do not fit the protocol. */
+/**
+ * Reads the next bytes of one direction. It passes on what they complete, and throws if they do not fit the protocol.
+ */
 type Reader = (bytes: Buffer) => void
 
 export interface Protocol {

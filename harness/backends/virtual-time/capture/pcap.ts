@@ -1,6 +1,7 @@
 /**
- * Writes packets in the format of tcpdump and Wireshark: https://www.ietf.org/archive/id/draft-ietf-opsawg-pcap-04.html.
- * The supervisor sees only what the programs send, so the headers of IP, TCP and UDP are made up here, without checksums.
+ * Writes packets in the format of tcpdump and Wireshark:
+ * https://www.ietf.org/archive/id/draft-ietf-opsawg-pcap-04.html. The supervisor sees only what the programs send, so
+ * the headers of IP, TCP and UDP are made up here, without checksums.
  */
 import { addressOf } from '../servers/jail.ts'
 import type { Packet } from './packet.ts'
@@ -24,12 +25,7 @@ const formatFileHeader = (): Buffer => {
 }
 
 /** Returns the header of a record with that of IP. @param size of all that follows */
-const formatRecord = (
-  { at, from, to }: Packet,
-  startS: number,
-  protocol: number,
-  size: number,
-): Buffer => {
+const formatRecord = ({ at, from, to }: Packet, startS: number, protocol: number, size: number): Buffer => {
   const record = Buffer.alloc(HEADER.record + HEADER.ip)
   record.writeUInt32BE(startS + Math.floor(at / 1e9))
   record.writeUInt32BE(at % 1e9, 4)

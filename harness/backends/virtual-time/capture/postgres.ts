@@ -1,6 +1,7 @@
 /**
- * PostgreSQL's protocol, as in `SELECT * FROM accounts WHERE id = $1 [7]` and `{id: 7, balance: 100} SELECT 1`. `pg-protocol` parses only
- * the server's messages. https://www.postgresql.org/docs/current/protocol-message-formats.html has those of the client.
+ * PostgreSQL's protocol, as in `SELECT * FROM accounts WHERE id = $1 [7]` and `{id: 7, balance: 100} SELECT 1`.
+ * `pg-protocol` parses only the server's messages.
+ * https://www.postgresql.org/docs/current/protocol-message-formats.html has those of the client.
  */
 import type { BackendMessage } from 'pg-protocol/dist/messages.js'
 import { Parser } from 'pg-protocol/dist/parser.js'
@@ -16,17 +17,22 @@ const MAX_MESSAGE = 2 ** 20
 
 const SECRET_COLUMN = /password|secret/i
 
-const readStrings = (body: Buffer, count: number): readonly string[] =>
-  body.toString().split('\0', count)
+const readStrings = (body: Buffer, count: number): readonly string[] => body.toString().split('\0', count)
 
-/** A value in the binary format has no type here. Integers are the most common ones, and start with a zero or with all bits set. */
+/**
+ * A value in the binary format has no type here. Integers are the most common ones, and start with a zero or with all
+ * bits set.
+ */
 const describeValue = (bytes: Buffer): string => {
   const isInteger = [2, 4, 8].includes(bytes.length) && (bytes[0] === 0 || bytes[0] === 255)
   if (!isInteger) return shorten(toPrintableText(bytes), MAX_VALUE)
   return String(bytes.length === 8 ? bytes.readBigInt64BE() : bytes.readIntBE(0, bytes.length))
 }
 
-/** Reads the parameters of a Bind message. They follow the names of the portal and of the statement, and a list of formats. */
+/**
+ * Reads the parameters of a Bind message. They follow the names of the portal and of the statement, and a list of
+ * formats.
+ */
 const readParameters = (body: Buffer): readonly (Buffer | null)[] => {
   let at = body.indexOf(0, body.indexOf(0) + 1) + 1
   at += 2 + 2 * body.readUInt16BE(at)
@@ -39,11 +45,13 @@ const readParameters = (body: Buffer): readonly (Buffer | null)[] => {
   })
 }
 
-/** Finds the column of each parameter in `column = $1` and in `INSERT INTO t (column) VALUES ($1)`, by the parameter's index. */
+/**
+ * Finds the column of each parameter in `column = $1` and in `INSERT INTO t (column) VALUES ($1)`, by the parameter's
+ * index.
+ */
 const findParameterColumns = (sql: string): readonly (string | undefined)[] => {
   const columns: string[] = []
-  for (const [, column, number] of sql.matchAll(/\b(\w+)"? ?= ?\$(\d{1,4})/g))
-    columns[Number(number) - 1] = column!
+  for (const [, column, number] of sql.matchAll(/\b(\w+)"? ?= ?\$(\d{1,4})/g)) columns[Number(number) - 1] = column!
   const [, list = '', rows = ''] = /\(([^()]*)\) ?VALUES ?(.*)/i.exec(sql) ?? []
   const names = list.split(',')
   for (const row of rows.split(/\) ?, ?\(/))
@@ -113,9 +121,7 @@ class Session {
     else if (type === 'B') {
       const sql = this.statements.get(second) ?? second
       const columns = SECRET_COLUMN.test(sql) ? findParameterColumns(sql) : []
-      const parameters = readParameters(body).map((value, at) =>
-        this.describeCell(value, columns[at]),
-      )
+      const parameters = readParameters(body).map((value, at) => this.describeCell(value, columns[at]))
       this.say(sql)
       if (parameters.length > 0) this.say(`[${parameters.join(', ')}]`)
     }
@@ -123,8 +129,7 @@ class Session {
 
   private readAnswer(message: BackendMessage): void {
     const { name, fields, text, channel, payload, code, message: error } = Object(message)
-    if (name === 'rowDescription')
-      this.columns = (fields as { name: string }[]).map((field) => field.name)
+    if (name === 'rowDescription') this.columns = (fields as { name: string }[]).map((field) => field.name)
     else if (name === 'dataRow') this.say(this.describeRow(fields as (string | null)[]))
     else if (name === 'backendKeyData') this.say('accepted')
     else if (name === 'commandComplete') this.say(String(text))

@@ -58,17 +58,13 @@ const postgres: readonly Part[] = [
 
 describe('a connection is readable', () => {
   test('with HTTP, without the routine headers', () => {
-    const request =
-      'POST /orders HTTP/1.1\r\nHost: api\r\nIdempotency-Key: 7\r\nContent-Length: 8\r\n\r\n{"n":\n5}'
+    const request = 'POST /orders HTTP/1.1\r\nHost: api\r\nIdempotency-Key: 7\r\nContent-Length: 8\r\n\r\n{"n":\n5}'
     expect(
       read(
         ['>', request],
         ['<', 'HTTP/1.1 201 Created\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n'],
         ['>', 'HEAD / HTTP/1.1\r\n\r\nGET /a HTTP/1.1\r\n\r\n'],
-        [
-          '<',
-          'HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\nHTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n',
-        ],
+        ['<', 'HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\nHTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n'],
         ['<', ''],
       ),
     ).toEqual([
@@ -115,29 +111,18 @@ describe('a connection is readable', () => {
   test('however its messages are split into packets', () => {
     const bytewise = postgres
       .slice(3)
-      .flatMap(([way, bytes]) =>
-        [...Buffer.from(bytes)].map((byte): Part => [way, Buffer.of(byte)]),
-      )
+      .flatMap(([way, bytes]) => [...Buffer.from(bytes)].map((byte): Part => [way, Buffer.of(byte)]))
     expect(read(...postgres.slice(0, 3), ...bytewise).join(' ')).toBe(read(...postgres).join(' '))
   })
 
   test('with Redis', () => {
     const set = '*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$2\r\n20\r\n'
-    expect(read(['>', set], ['<', '+OK\r\n*2\r\n:1\r\n$-1\r\n-ERR no\r\n'])).toEqual([
-      'SET k 20',
-      'OK [1, nil] ERR no',
-    ])
+    expect(read(['>', set], ['<', '+OK\r\n*2\r\n:1\r\n$-1\r\n-ERR no\r\n'])).toEqual(['SET k 20', 'OK [1, nil] ERR no'])
   })
 
   test('as strings, if its protocol is unknown or changes', () => {
-    expect(read(['>', '\0\u0003put\u0001key-7\0'], ['<', '\0\u0001'])).toEqual([
-      'put · key-7',
-      '2 bytes',
-    ])
-    expect(read(postgres[0]!, ['<', 'S'], ['>', Buffer.of(22, 3, 1, 0, 0)])).toEqual([
-      'S',
-      '5 encrypted bytes',
-    ])
+    expect(read(['>', '\0\u0003put\u0001key-7\0'], ['<', '\0\u0001'])).toEqual(['put · key-7', '2 bytes'])
+    expect(read(postgres[0]!, ['<', 'S'], ['>', Buffer.of(22, 3, 1, 0, 0)])).toEqual(['S', '5 encrypted bytes'])
   })
 })
 
@@ -191,10 +176,7 @@ test('no damaged conversation makes a protocol throw or hang', () => {
     ],
   ]
   const damage = ([way, bytes]: Part): fc.Arbitrary<Part> =>
-    mutatedText(Buffer.from(bytes).toString('latin1')).map((text) => [
-      way,
-      Buffer.from(text, 'latin1'),
-    ])
+    mutatedText(Buffer.from(bytes).toString('latin1')).map((text) => [way, Buffer.from(text, 'latin1')])
   const damaged = conversations.flatMap((parts) =>
     parts.map((part, at) => damage(part).map((other) => parts.with(at, other))),
   )
@@ -206,9 +188,7 @@ describe('a capture', () => {
   /** Saves a capture of these packets with the built code, which can start a thread. */
   const save = (...parts: readonly Part[]) =>
     withTempFolder(async (folder) => {
-      const { Capture } = await importBuilt<typeof import('./capture.ts')>(
-        'backends/virtual-time/capture/capture',
-      )
+      const { Capture } = await importBuilt<typeof import('./capture.ts')>('backends/virtual-time/capture/capture')
       const listen = (event: string, hear: (packet: Packet, at: number) => void): void => {
         if (event === 'packet') for (const part of parts) hear(toPacket(part), 1e9)
       }
@@ -283,9 +263,7 @@ test('a long prepared statement does not multiply', () => {
 })
 
 test('keys and fencing tokens are not masked', () => {
-  const bytes = Buffer.from(
-    'POST / HTTP/1.1\r\nIdempotency-Key: a-1\r\n\r\n{"key":"a-1","token":"34"}',
-  )
+  const bytes = Buffer.from('POST / HTTP/1.1\r\nIdempotency-Key: a-1\r\n\r\n{"key":"a-1","token":"34"}')
   expect(maskBytes(bytes)).toEqual(bytes)
 })
 
@@ -297,13 +275,7 @@ test('the pcap file has each stream without gaps, also if a packet is too long f
   for (let at = 24; at < file.length; at += 16 + file.readUInt32BE(at + 8)) {
     const ip = file.subarray(at + 16)
     const [seq, ack] = [ip.readUInt32BE(24), ip.readUInt32BE(28)]
-    segments.push([
-      ip.subarray(12, 16).join('.'),
-      ip.readUInt16BE(20),
-      seq,
-      ack,
-      ip.readUInt16BE(2) - 40,
-    ])
+    segments.push([ip.subarray(12, 16).join('.'), ip.readUInt16BE(20), seq, ack, ip.readUInt16BE(2) - 40])
   }
   expect(segments).toEqual([
     ['10.0.0.1', 40_000, 0, 0, 65_495],

@@ -12,8 +12,7 @@ const MAX_TEXT = { packet: 2000, all: 1e8 }
 
 const PROTOCOLS: readonly Protocol[] = [http, postgres, redis]
 
-const isTls = (bytes: Buffer): boolean =>
-  bytes[0]! >= 20 && bytes[0]! <= 23 && bytes[1] === 3 && bytes[2]! <= 4
+const isTls = (bytes: Buffer): boolean => bytes[0]! >= 20 && bytes[0]! <= 23 && bytes[1] === 3 && bytes[2]! <= 4
 
 /** Returns the text of a packet whose protocol schism does not know. */
 type DescribeUnknown = (packet: Packet) => string
@@ -59,8 +58,7 @@ const describePackets = (
     const { connection, bytes } = packet
     if (connection === 0) return `UDP ${describeUnknown(packet)}`
     if (bytes.length === 0) return 'resets the connection'
-    if (!connections.has(connection))
-      connections.set(connection, openConnection(packet, hide, describeUnknown))
+    if (!connections.has(connection)) connections.set(connection, openConnection(packet, hide, describeUnknown))
     return connections.get(connection)!(packet)
   }
   let room = MAX_TEXT.all
@@ -74,9 +72,10 @@ const describePackets = (
 }
 
 /**
- * Describes packets that `maskPackets` has masked. If a protocol shows a further secret, a second pass also masks it wherever else
- * it travels.
- * @param visible if given, a packet of an unknown protocol keeps only these texts, because schism cannot find the secrets in it
+ * Describes packets that `maskPackets` has masked. If a protocol shows a further secret, a second pass also masks it
+ * wherever else it travels.
+ * @param visible if given, a packet of an unknown protocol keeps only these texts, because schism cannot find the
+ * secrets in it
  */
 export const decodePackets = (packets: readonly Packet[], visible?: readonly string[]) => {
   const keepVisible = visible && createTextFilter(visible)
@@ -88,11 +87,7 @@ export const decodePackets = (packets: readonly Packet[], visible?: readonly str
     return toPrintableText(bytes)
   }
   const secrets = new Set<string>()
-  const first = describePackets(
-    packets,
-    (secret) => secrets.add(secret.toString('latin1')),
-    describeUnknown,
-  )
+  const first = describePackets(packets, (secret) => secrets.add(secret.toString('latin1')), describeUnknown)
   const masked = secrets.size === 0 ? packets : maskPackets(packets, [...secrets])
   const described = secrets.size === 0 ? first : describePackets(masked, () => {}, describeUnknown)
   return { packets: masked.map((packet) => filtered.get(packet) ?? packet), described }

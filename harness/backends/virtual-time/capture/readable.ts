@@ -5,7 +5,10 @@ import { isUtf8 } from 'node:buffer'
 const MAX_READ = 8192
 const STRINGS = /[ -~]{3,}/g
 
-/** Returns text as one line, and the strings of anything else. @param otherwise stands for bytes that have no strings */
+/**
+ * Returns text as one line, and the strings of anything else.
+ * @param otherwise stands for bytes that have no strings
+ */
 export const toPrintableText = (bytes: Buffer, otherwise = `${bytes.length} bytes`): string => {
   const start = bytes.subarray(0, MAX_READ)
   const text = isUtf8(bytes) ? start.toString().replaceAll(/\s+/g, ' ').trim() : undefined
@@ -14,5 +17,4 @@ export const toPrintableText = (bytes: Buffer, otherwise = `${bytes.length} byte
   return strings.filter((one) => /\w\w/.test(one)).join(' · ') || otherwise
 }
 
-export const shorten = (text: string, max: number): string =>
-  text.length > max ? `${text.slice(0, max - 1)}…` : text
+export const shorten = (text: string, max: number): string => (text.length > max ? `${text.slice(0, max - 1)}…` : text)

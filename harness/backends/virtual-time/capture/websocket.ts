@@ -12,22 +12,18 @@ const parseHeader = (bytes: Buffer) => {
   const keyAt = 2 + (LENGTH_BYTES[second & 0x7f] ?? 0)
   const start = keyAt + (second & 0x80 ? 4 : 0)
   if (bytes.length < start) return undefined
-  const length =
-    keyAt === 2
-      ? second & 0x7f
-      : bytes.subarray(2, keyAt).reduce((sum, byte) => sum * 256 + byte, 0)
+  const length = keyAt === 2 ? second & 0x7f : bytes.subarray(2, keyAt).reduce((sum, byte) => sum * 256 + byte, 0)
   const label = first & 0x40 ? `${length} compressed bytes` : CONTROL_FRAMES[first & 0x0f]
   return { label, key: bytes.subarray(keyAt, start), start, end: start + length }
 }
 
 /**
- * A client scrambles each frame with a random key. This changes the keys to zero, in place, so that the text and its secrets can be found.
+ * A client scrambles each frame with a random key. This changes the keys to zero, in place, so that the text and its
+ * secrets can be found.
  * @param stream all bytes of one direction of a connection, in any protocol
  */
 export const unscrambleFrames = (stream: Buffer): Buffer => {
-  const handshake = /\r\nupgrade: *websocket\r\n(?:.+\r\n)*\r\n/i.exec(
-    stream.toString('latin1', 0, 16_384),
-  )
+  const handshake = /\r\nupgrade: *websocket\r\n(?:.+\r\n)*\r\n/i.exec(stream.toString('latin1', 0, 16_384))
   if (handshake === null) return stream
   let rest = stream.subarray(handshake.index + handshake[0].length)
   for (let frame = parseHeader(rest); frame?.key.length; frame = parseHeader(rest)) {

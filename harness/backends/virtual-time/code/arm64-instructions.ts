@@ -1,6 +1,6 @@
 /**
- * Does for arm64 what `instructions.ts` does for x86-64. All instructions have four bytes, so the only danger is data between
- * them. Words that the function loads as constants, or that no jump reaches, are left alone.
+ * Does for arm64 what `instructions.ts` does for x86-64. All instructions have four bytes, so the only danger is data
+ * between them. Words that the function loads as constants, or that no jump reaches, are left alone.
  */
 import type { CodeFunction, Section } from './elf.ts'
 import type { Instruction, InstructionFinder } from './instructions.ts'
@@ -60,11 +60,8 @@ export class Arm64InstructionFinder implements InstructionFinder {
   find({ start, size }: CodeFunction): readonly Instruction[] | undefined {
     const { address, bytes } = this.text
     const from = start - address
-    if (from < 0 || from + size > bytes.length || start % SIZE !== 0 || size % SIZE !== 0)
-      return undefined
-    const words = Array.from({ length: size / SIZE }, (_, nth) =>
-      bytes.readUInt32LE(from + SIZE * nth),
-    )
+    if (from < 0 || from + size > bytes.length || start % SIZE !== 0 || size % SIZE !== 0) return undefined
+    const words = Array.from({ length: size / SIZE }, (_, nth) => bytes.readUInt32LE(from + SIZE * nth))
     const constants = new Set(words.flatMap(listConstants))
     const targets = new Set(words.map((word, index) => index + (findJump(word) ?? Number.NaN)))
     const hasJumpTable = words.some((word) => is(word, 'indirectJump'))

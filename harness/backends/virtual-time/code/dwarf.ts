@@ -1,4 +1,7 @@
-/** Reads the line tables of a program that was built with debugging information: DWARF 2 to 5, section 6.2 of the standard. */
+/**
+ * Reads the line tables of a program that was built with debugging information: DWARF 2 to 5, section 6.2 of the
+ * standard.
+ */
 import { Cursor, type Elf, type LineRow, readString } from './elf.ts'
 
 /** The sections to which the names of files may point. */
@@ -36,15 +39,10 @@ const joinPath = (folder: string | undefined, path: string): string =>
 
 /** Reads the folders or the files of version 5. */
 const readPaths = (cursor: Cursor, strings: Strings, folders: readonly string[]): string[] => {
-  const format = Array.from({ length: cursor.fixed(1) }, () => [
-    cursor.unsigned(),
-    cursor.unsigned(),
-  ])
+  const format = Array.from({ length: cursor.fixed(1) }, () => [cursor.unsigned(), cursor.unsigned()])
   const paths: string[] = []
   for (let left = cursor.unsigned(); left > 0 && format.length > 0; left--) {
-    const entry = new Map(
-      format.map(([content, form]) => [content, readForm(cursor, form!, strings)]),
-    )
+    const entry = new Map(format.map(([content, form]) => [content, readForm(cursor, form!, strings)]))
     paths.push(joinPath(folders[Number(entry.get(CONTENT.folder))], `${entry.get(CONTENT.path)}`))
   }
   return paths
@@ -74,8 +72,7 @@ const readHeader = (cursor: Cursor, strings: Strings): Header => {
   const count = cursor.fixed(1) - 1
   const operandCounts = cursor.bytes.subarray(cursor.at, cursor.at + count)
   cursor.at += count
-  const files =
-    version >= 5 ? readPaths(cursor, strings, readPaths(cursor, strings, [])) : readOldPaths(cursor)
+  const files = version >= 5 ? readPaths(cursor, strings, readPaths(cursor, strings, [])) : readOldPaths(cursor)
   cursor.at = end
   return { unit, lineBase, lineRange, operandCounts, files }
 }
@@ -107,8 +104,7 @@ const runProgram = (cursor: Cursor, header: Header, onRow: (row: LineRow) => voi
     else if (opcode === OPCODES.address) address += unit * cursor.unsigned()
     else if (opcode === OPCODES.line) line += cursor.signed()
     else if (opcode === OPCODES.file) file = cursor.unsigned()
-    else if (opcode === OPCODES.constant)
-      address += unit * Math.floor((255 - firstSpecial) / lineRange)
+    else if (opcode === OPCODES.constant) address += unit * Math.floor((255 - firstSpecial) / lineRange)
     else if (opcode === OPCODES.fixed) address += cursor.fixed(2)
     else for (let left = operandCounts[opcode - 1]!; left > 0; left--) cursor.unsigned()
   }

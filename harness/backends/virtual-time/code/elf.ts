@@ -1,4 +1,7 @@
-/** Reads the sections of an executable for Linux on x86-64 or arm64. The file is untrusted, so every reader may throw a RangeError. */
+/**
+ * Reads the sections of an executable for Linux on x86-64 or arm64. The file is untrusted, so every reader may throw a
+ * RangeError.
+ */
 import { readSync } from 'node:fs'
 import { inflateSync } from 'node:zlib'
 
@@ -25,7 +28,10 @@ export interface LineRow {
 /** The functions of a program, without those of its language's library. */
 export interface FunctionList {
   readonly functions: readonly CodeFunction[]
-  /** Returns the rows of a function by address, without those of inlined library code. Empty if the program has no lines. */
+  /**
+   * Returns the rows of a function by address, without those of inlined library code. Empty if the program has no
+   * lines.
+   */
   listLines(of: CodeFunction): readonly LineRow[]
 }
 
@@ -39,8 +45,7 @@ const COMPRESSION_HEADER_SIZE = 24
 
 export const readWord = (bytes: Buffer, at: number): number => Number(bytes.readBigUInt64LE(at))
 
-export const readString = (bytes: Buffer, at: number): string =>
-  bytes.toString('utf8', at, bytes.indexOf(0, at))
+export const readString = (bytes: Buffer, at: number): string => bytes.toString('utf8', at, bytes.indexOf(0, at))
 
 export class Elf {
   readonly processor: Processor
@@ -102,9 +107,7 @@ export class Cursor {
   /** An unsigned integer of this many bytes. */
   fixed(size: number): number {
     this.at += size
-    return size === 8
-      ? readWord(this.bytes, this.at - 8)
-      : this.bytes.readUIntLE(this.at - size, size)
+    return size === 8 ? readWord(this.bytes, this.at - 8) : this.bytes.readUIntLE(this.at - size, size)
   }
 
   /** An integer in LEB128, which has seven bits in each byte. */

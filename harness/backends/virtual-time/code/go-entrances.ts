@@ -1,6 +1,6 @@
 /**
- * Finds the addresses that show that a Go function has run. One is its first instruction. But the compiler also copies small
- * functions into their callers, and only the lines of such a copy tell where it is from.
+ * Finds the addresses that show that a Go function has run. One is its first instruction. But the compiler also copies
+ * small functions into their callers, and only the lines of such a copy tell where it is from.
  */
 import type { GoFunction, GoFunctionList } from './go.ts'
 

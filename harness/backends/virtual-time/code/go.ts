@@ -2,15 +2,7 @@
  * Reads the table of functions and lines that each Go program has for its stack traces, even a stripped one. Go's
  * `debug/gosym` describes the format. This reader knows that of Go 1.18 and later.
  */
-import {
-  type CodeFunction,
-  Cursor,
-  type Elf,
-  type FunctionList,
-  type LineRow,
-  readString,
-  readWord,
-} from './elf.ts'
+import { type CodeFunction, Cursor, type Elf, type FunctionList, type LineRow, readString, readWord } from './elf.ts'
 
 export interface GoFunction extends CodeFunction {
   readonly file: string
@@ -27,12 +19,9 @@ export interface GoFunctionList extends FunctionList {
 }
 
 /** A header has the version, the size of the shortest instruction, and that of a pointer. */
-const HEADERS = [
-  'f0ffffff00000108',
-  'f1ffffff00000108',
-  'f0ffffff00000408',
-  'f1ffffff00000408',
-].map((hex) => Buffer.from(hex, 'hex'))
+const HEADERS = ['f0ffffff00000108', 'f1ffffff00000108', 'f0ffffff00000408', 'f1ffffff00000408'].map((hex) =>
+  Buffer.from(hex, 'hex'),
+)
 const INSTRUCTION_SIZE_AT = 6
 /** The positions of fields in the record of a function. */
 const FIELDS = { name: 4, files: 20, lines: 24, unit: 32, kind: 36 }
@@ -73,9 +62,7 @@ const shortenName = (name: string): string => name.replace(/^[^[(]*\//, '').repl
 class GoTable {
   readonly count: number
   private readonly textStart: number
-  private readonly starts: Readonly<
-    Record<'names' | 'units' | 'files' | 'values' | 'records', number>
-  >
+  private readonly starts: Readonly<Record<'names' | 'units' | 'files' | 'values' | 'records', number>>
   private readonly fileNames = new Map<number, string>()
 
   constructor(
@@ -123,7 +110,9 @@ class GoTable {
     return { rows, end: address }
   }
 
-  /** Each pair in such a table has the change of the value, and the length of the code for which the new value holds. */
+  /**
+   * Each pair in such a table has the change of the value, and the length of the code for which the new value holds.
+   */
   private readValues(record: number, field: number): readonly { value: number; end: number }[] {
     const offset = this.bytes.readUInt32LE(record + field)
     if (offset === 0) return []
@@ -141,9 +130,7 @@ class GoTable {
 
   private readFile(record: number, index: number): string {
     const { bytes, starts, fileNames } = this
-    const at = bytes.readUInt32LE(
-      starts.units + 4 * (bytes.readUInt32LE(record + FIELDS.unit) + index),
-    )
+    const at = bytes.readUInt32LE(starts.units + 4 * (bytes.readUInt32LE(record + FIELDS.unit) + index))
     if (!fileNames.has(at)) fileNames.set(at, readString(bytes, starts.files + at))
     return fileNames.get(at)!
   }
@@ -170,7 +157,6 @@ export const listGoFunctions = (elf: Elf, textAddress: number): GoFunctionList =
   const files = new Set(functions.map(({ file }) => file))
   return {
     functions,
-    listLines: (of) =>
-      table.readLines((of as GoFunction).record).rows.filter(({ file }) => files.has(file)),
+    listLines: (of) => table.readLines((of as GoFunction).record).rows.filter(({ file }) => files.has(file)),
   }
 }

@@ -1,9 +1,10 @@
 /**
- * Finds the instructions of a function before which a pause can matter: those that touch memory outside the stack, and calls.
+ * Finds the instructions of a function before which a pause can matter: those that touch memory outside the stack, and
+ * calls.
  *
- * A breakpoint in the middle of an instruction, or in data, would corrupt the program. So a function counts only if it decodes
- * without a doubt: all instructions are valid, the last ends where the function ends, and each jump leads to the start of one.
- * Bytes that no jump reaches are left alone.
+ * A breakpoint in the middle of an instruction, or in data, would corrupt the program. So a function counts only if it
+ * decodes without a doubt: all instructions are valid, the last ends where the function ends, and each jump leads to
+ * the start of one. Bytes that no jump reaches are left alone.
  */
 import { createRequire } from 'node:module'
 import type * as Iced from 'iced-x86'
@@ -45,8 +46,7 @@ export class X64InstructionFinder implements InstructionFinder {
     const { all, targets } = this.decode(this.text.bytes.subarray(from, from + size)) ?? {}
     if (all === undefined || targets === undefined) return undefined
     if (all.filter(({ offset }) => targets.has(offset)).length < targets.size) return undefined
-    const { Call, IndirectCall, IndirectBranch, Return, UnconditionalBranch, Exception } =
-      this.iced.FlowControl
+    const { Call, IndirectCall, IndirectBranch, Return, UnconditionalBranch, Exception } = this.iced.FlowControl
     const hasJumpTable = all.some(({ flow }) => flow === IndirectBranch)
     const found: Instruction[] = []
     let isReached = true

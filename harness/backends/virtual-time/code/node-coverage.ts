@@ -1,6 +1,6 @@
 /**
- * Measures which functions of a Node program run, with V8's own coverage. That needs a script inside the program, and changes
- * the steps of a run. So the verdict of such a run must not count.
+ * Measures which functions of a Node program run, with V8's own coverage. That needs a script inside the program, and
+ * changes the steps of a run. So the verdict of such a run must not count.
  */
 import { z } from 'zod'
 import { readRegularFile } from '../../../../results/regular-file.ts'
@@ -10,7 +10,9 @@ export const COVERAGE_SCRIPT_PATH = '/schism/coverage.cjs'
 /** A node may be killed at any time, so the script reports this often. */
 export const REPORT_PERIOD_MS = 250
 
-/** Each report has only what V8 has not reported before. A line has `FILE:LINE NAME`, and whether the function has run. */
+/**
+ * Each report has only what V8 has not reported before. A line has `FILE:LINE NAME`, and whether the function has run.
+ */
 export const COVERAGE_SCRIPT = String.raw`
 const { appendFileSync, readFileSync } = require('fs')
 const session = new (require('inspector').Session)()
@@ -43,16 +45,17 @@ process.on('exit', report)
 `
 
 /** Returns the variables with which each Node process loads the script. */
-export const withCoverageScript = (
-  env: Readonly<Record<string, string>>,
-): Record<string, string> => ({
+export const withCoverageScript = (env: Readonly<Record<string, string>>): Record<string, string> => ({
   ...env,
   NODE_OPTIONS: `--require ${COVERAGE_SCRIPT_PATH} ${env.NODE_OPTIONS ?? ''}`.trim(),
 })
 
 const reportLine = z.tuple([z.string(), z.boolean()])
 
-/** Returns nothing if the node has written no reports, or has damaged them. @param root the node's root folder on this host */
+/**
+ * Returns nothing if the node has written no reports, or has damaged them.
+ * @param root the node's root folder on this host
+ */
 export const readNodeCoverage = (root: string): readonly (readonly [string, boolean])[] => {
   try {
     const report = readRegularFile(`${root}${COVERAGE_SCRIPT_PATH}.jsonl`, { root })

@@ -1,6 +1,6 @@
 /**
- * Lists the places of a program that may get a probe (`supervisor/probes/probes.c`), and names them. Decoding a large program takes
- * seconds, so a process keeps its tables for later runs.
+ * Lists the places of a program that may get a probe (`supervisor/probes/probes.c`), and names them. Decoding a large
+ * program takes seconds, so a process keeps its tables for later runs.
  */
 import { createHash } from 'node:crypto'
 import { closeSync, fstatSync, openSync, readlinkSync, writeFileSync } from 'node:fs'
@@ -8,13 +8,7 @@ import { basename } from 'node:path'
 import type { CodePlace } from '../../../plugin/capabilities/preemption.ts'
 import type { EventFields } from '../protocol.ts'
 import { Arm64InstructionFinder } from './arm64-instructions.ts'
-import {
-  type CodeFunction,
-  Elf,
-  type FunctionList,
-  findPartitionPoint,
-  type Section,
-} from './elf.ts'
+import { type CodeFunction, Elf, type FunctionList, findPartitionPoint, type Section } from './elf.ts'
 import { isGoProgram, listGoFunctions } from './go.ts'
 import { listGoEntryPoints } from './go-entrances.ts'
 import { type InstructionFinder, X64InstructionFinder } from './instructions.ts'
@@ -34,7 +28,10 @@ const PROCESSORS = {
   arm64: { Finder: Arm64InstructionFinder, opcodeSize: 4 },
 }
 const MAX_TABLES = 64
-/** If fewer of its functions decode, the list of a program's functions is probably wrong, and the others decode by chance. */
+/**
+ * If fewer of its functions decode, the list of a program's functions is probably wrong, and the others decode by
+ * chance.
+ */
 const MIN_DECODED_SHARE = 0.9
 /** Symbols of interpreters that a program may have under any name. */
 const RUNTIME_SYMBOL = /\0(_ZN2v87Isolate|Py_Initialize|JLI_Launch)/
@@ -129,8 +126,7 @@ const listPausePlaces = ({ functions }: FunctionList, finder: InstructionFinder)
 }
 
 const buildTable = (id: number, purpose: Purpose, elf: Elf, text: Section): PlaceTable => {
-  const create = (list: FunctionList, places: readonly Place[]) =>
-    new PlaceTable(id, list, places, elf, text)
+  const create = (list: FunctionList, places: readonly Place[]) => new PlaceTable(id, list, places, elf, text)
   const { Finder } = PROCESSORS[elf.processor]
   const isInText = ({ start }: CodeFunction): boolean =>
     start >= text.address && start < text.address + text.bytes.length
@@ -158,8 +154,7 @@ const loadTable = (fd: number, path: string, purpose: Purpose): PlaceTable | und
     .update(`${purpose} ${fstatSync(fd).size}`)
     .update(text.bytes)
   // Two builds with the same code may differ in their lines.
-  for (const name of ['.note.gnu.build-id', '.note.go.buildid'])
-    hash.update(elf.readSection(name).bytes)
+  for (const name of ['.note.gnu.build-id', '.note.go.buildid']) hash.update(elf.readSection(name).bytes)
   const id = 1 + hash.digest().readUIntLE(0, 5)
   const table = tables.get(id) ?? buildTable(id, purpose, elf, text)
   tables.delete(id)
@@ -168,7 +163,10 @@ const loadTable = (fd: number, path: string, purpose: Purpose): PlaceTable | und
   return table
 }
 
-/** Returns the table of an executable file, or undefined if it gets no probes. @param path its name as the supervisor sees it */
+/**
+ * Returns the table of an executable file, or undefined if it gets no probes.
+ * @param path its name as the supervisor sees it
+ */
 export const readPlaceTable = (file: string, path: string, purpose: Purpose) => {
   const fd = openSync(file, 'r')
   try {
@@ -182,10 +180,7 @@ export const readPlaceTable = (file: string, path: string, purpose: Purpose) => 
 }
 
 /** Answers the event `find_places`. @param proc the path on this host of the supervisor's /proc */
-export const sendPlaces = (
-  proc: string,
-  { pid, purpose, fd }: EventFields<'find_places'>,
-): void => {
+export const sendPlaces = (proc: string, { pid, purpose, fd }: EventFields<'find_places'>): void => {
   const file = `${proc}/${pid}/exe`
   const table = readPlaceTable(file, readlinkSync(file), PURPOSES[purpose]!)
   // The supervisor is process 1 of its namespace.

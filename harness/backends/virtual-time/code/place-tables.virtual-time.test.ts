@@ -36,12 +36,7 @@ test.each(['-gdwarf-3', '-gdwarf-4', '-gdwarf-5 -gz'])(
   async (flags) => {
     const table = await compile(`-O0 ${flags}`)
     const places = listPlaces(table).filter(({ source }) => source !== undefined)
-    const { stdout } = await execa('addr2line', [
-      '-fsp',
-      '-e',
-      program,
-      ...places.map((one) => one.address),
-    ])
+    const { stdout } = await execa('addr2line', ['-fsp', '-e', program, ...places.map((one) => one.address)])
     expect(places.length).toBeGreaterThan(20)
     expect(places.map((one) => `${one.function} at ${one.source}`)).toEqual(
       stdout.replaceAll(/ \(discriminator \d+\)/g, '').split('\n'),
@@ -65,8 +60,7 @@ test('data in a function and a jump into an instruction get no place', async () 
     ...Object.fromEntries(Array.from({ length: 10 }, (_, nth) => [`empty_${nth}`, 'ret'])),
   }
   const functions = Object.entries({ ...bodies, main: 'ret' }).map(
-    ([name, body]) =>
-      `.globl ${name}; .type ${name}, @function; ${name}: ${body}; .size ${name}, . - ${name}\n`,
+    ([name, body]) => `.globl ${name}; .type ${name}, @function; ${name}: ${body}; .size ${name}, . - ${name}\n`,
   )
   writeFileSync(join(cwd, 'code.s'), functions.join(''))
   const places = listPlaces(await compile('-z noexecstack', join(cwd, 'code.s')))

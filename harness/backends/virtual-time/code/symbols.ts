@@ -1,6 +1,6 @@
 /**
- * Lists the functions of a program in C, C++ or Rust. Their bounds come from the symbols. A stripped program still has the table
- * with which exceptions unwind the stack, `.eh_frame`, and that has the bounds too.
+ * Lists the functions of a program in C, C++ or Rust. Their bounds come from the symbols. A stripped program still has
+ * the table with which exceptions unwind the stack, `.eh_frame`, and that has the bounds too.
  */
 import { readLineRows } from './dwarf.ts'
 import {
@@ -15,14 +15,19 @@ import {
 
 const SYMBOL_SIZE = 24
 const FUNCTION_SYMBOL = 2
-/** Addresses are signed integers of four bytes that count from their own position. Compilers for x86-64 and arm64 use nothing else. */
+/**
+ * Addresses are signed integers of four bytes that count from their own position. Compilers for x86-64 and arm64 use
+ * nothing else.
+ */
 const RELATIVE_ADDRESSES = 0x1b
 
 const LIBRARY_FUNCTION = /^(_|(std|core|alloc)::)/
 const LIBRARY_FILE = /^(\/usr\/(include|lib)|\/rustc|\/rust\/deps|library)\/|\/include\/c\+\+\//
 const RUST_ESCAPES: Readonly<Record<string, string>> = { LT: '<', GT: '>', RF: '&', C: ',' }
 
-/** Joins the names in a symbol of C++ or Rust: `_ZN5store5Cache3getEi` becomes `store::Cache::get`. Types are left out. */
+/**
+ * Joins the names in a symbol of C++ or Rust: `_ZN5store5Cache3getEi` becomes `store::Cache::get`. Types are left out.
+ */
 export const demangle = (symbol: string): string => {
   const [start, isStandard] = /^_Z[ZLN]*[KVRO]*(S[a-z])?|^_R.*?Cs\w*?_/.exec(symbol) ?? []
   if (start === undefined) return symbol
@@ -55,18 +60,23 @@ const readSymbols = (elf: Elf, table: string, strings: string): readonly CodeFun
   return functions
 }
 
-/** Whether the entries that refer to this common entry describe ordinary functions, with the usual kind of addresses. */
+/**
+ * Whether the entries that refer to this common entry describe ordinary functions, with the usual kind of addresses.
+ */
 const isUsualFrame = (cursor: Cursor): boolean => {
   const version = cursor.fixed(1)
   const augmentation = cursor.string()
   if (version !== 1 || !/^zP?L?R$/.test(augmentation)) return false
-  // Two alignments and the register of the return address come before the size of the data, whose last byte is the encoding.
+  // Two alignments and the register of the return address come before the size of the data, whose last byte is the
+  // encoding.
   for (let field = 0; field < 3; field++) cursor.unsigned()
   const size = cursor.unsigned()
   return cursor.bytes[cursor.at + size - 1] === RELATIVE_ADDRESSES
 }
 
-/** A function without a symbol is named by its address, which `addr2line` can look up in a build that is not stripped. */
+/**
+ * A function without a symbol is named by its address, which `addr2line` can look up in a build that is not stripped.
+ */
 const readFrames = (elf: Elf): readonly CodeFunction[] => {
   const { address, bytes } = elf.readSection('.eh_frame')
   const usual = new Set<number>()
@@ -87,10 +97,8 @@ export const listNativeFunctions = (elf: Elf): FunctionList => {
     ? readSymbols(elf, '.symtab', '.strtab')
     : [...readFrames(elf), ...readSymbols(elf, '.dynsym', '.dynstr')]
   const rows = readLineRows(elf, (file) => !LIBRARY_FILE.test(file))
-  const findRow = (address: number) =>
-    findPartitionPoint(rows.length, (at) => rows[at]!.address >= address)
-  const listLines = ({ start, size }: CodeFunction) =>
-    rows.slice(findRow(start), findRow(start + size))
+  const findRow = (address: number) => findPartitionPoint(rows.length, (at) => rows[at]!.address >= address)
+  const listLines = ({ start, size }: CodeFunction) => rows.slice(findRow(start), findRow(start + size))
   // A template of the library may have the program's own code inlined, as `std::thread` has the body of its lambda.
   const functions = [...new Map(all.map((one) => [one.start, one])).values()]
     .filter((one) => !LIBRARY_FUNCTION.test(one.name) || listLines(one).length > 0)

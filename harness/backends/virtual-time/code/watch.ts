@@ -42,8 +42,7 @@ export class ExecutedCodeTracker {
     const { supervisor, reached } = this
     if (this.controls.onCode === undefined) return
     this.nodes = nodes
-    for (const [node, { isOwn }] of nodes.entries())
-      supervisor.send('watch_code', { node, hasCoverage: isOwn })
+    for (const [node, { isOwn }] of nodes.entries()) supervisor.send('watch_code', { node, hasCoverage: isOwn })
     supervisor.listen('threaded', ({ node, path }) => this.noteThreads(nodes[node]!, path))
     supervisor.listen('covered', ({ table }) => reached.set(table, reached.get(table) ?? []))
     supervisor.listen('reached', ({ table, place }) => reached.get(table)?.push(place))

@@ -12,8 +12,7 @@ const write = (name: string, content: string | Buffer): string => {
   return join(folder, name)
 }
 
-const writeBinary = (name: string, hex: string): string =>
-  write(name, Buffer.from(hex.padEnd(128, '0'), 'hex'))
+const writeBinary = (name: string, hex: string): string => write(name, Buffer.from(hex.padEnd(128, '0'), 'hex'))
 
 const ELF = '7f454c46020101000000000000000000'
 const x64 = writeBinary('x64', `${ELF}02003e00`)
@@ -26,11 +25,7 @@ test.each([
   ['Windows', [writeBinary('node.exe', '4d5a90')], /built for Windows/],
   ['another processor', ['env', 'A=1', x64], /built for Linux on amd64.*GOARCH=arm64/],
   ["a Mac's Python", [writeBinary('bin/python3', 'cffaedfe'), 'a.py'], /write "python3" without/],
-  [
-    'a Mac, with the name of a runtime',
-    [writeBinary('bin/node', 'cffaedfe')],
-    /build it for Linux/,
-  ],
+  ['a Mac, with the name of a runtime', [writeBinary('bin/node', 'cffaedfe')], /build it for Linux/],
   ['a compiler', ['go', 'run', '.'], /has no go: give a program for Linux on arm64/],
   ['an unknown runtime', [write('a.ts', '#!/usr/bin/env -S deno run\n')], /has no deno/],
 ])('a command for %s is refused with advice', (_, words, advice) => {
@@ -50,11 +45,6 @@ test.each([
 })
 
 test("only scripts outside Node may need this host's packages", () => {
-  const commands = [
-    ['python3', 'a.py'],
-    [write('run', '#!/bin/bash\njq .')],
-    ['node', 'a.js'],
-    [arm64],
-  ]
+  const commands = [['python3', 'a.py'], [write('run', '#!/bin/bash\njq .')], ['node', 'a.js'], [arm64]]
   expect(commands.map(usesHostPackages)).toEqual([true, true, false, false])
 })

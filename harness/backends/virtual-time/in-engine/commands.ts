@@ -32,10 +32,7 @@ const MACH_O_MAGICS = ['cffaedfe', 'cefaedfe', 'cafebabe']
 const HEAD_BYTES = 4096
 
 /** The words of the user's own command that runs under the supervisor; empty if there is none. */
-export const listCommandWords = (
-  { spec: { userSystem }, source }: Target,
-  cwd = process.cwd(),
-): readonly string[] => {
+export const listCommandWords = ({ spec: { userSystem }, source }: Target, cwd = process.cwd()): readonly string[] => {
   const isProgram = typeof userSystem === 'object' && 'program' in userSystem
   const command = isProgram ? userSystem.program : source?.protocol === 'stdio' && source.command
   if (!command) return []
@@ -47,9 +44,7 @@ export const listCommandWords = (
   }
   const words = (isFile(resolve(cwd, command)) ? [command] : splitCommand(command)).map(locate)
   // A wrapper script may start a program that was built for this host.
-  const wrapped = words
-    .filter(isFile)
-    .flatMap((file) => readShellScript(file).match(/\.\.?\/[\w./-]+/g) ?? [])
+  const wrapped = words.filter(isFile).flatMap((file) => readShellScript(file).match(/\.\.?\/[\w./-]+/g) ?? [])
   return [...words, ...wrapped.map(locate).filter(isFile)]
 }
 
@@ -70,8 +65,7 @@ const findPlatform = (file: string): string | undefined => {
   if (head.toString('latin1', 0, 4) === '\x7fELF')
     return `Linux on ${ELF_MACHINES[head.readUInt16LE(18)] ?? 'another processor'}`
   // Java's class files begin like Apple's universal binaries.
-  if (MACH_O_MAGICS.includes(head.toString('hex', 0, 4)) && extname(file) !== '.class')
-    return 'macOS'
+  if (MACH_O_MAGICS.includes(head.toString('hex', 0, 4)) && extname(file) !== '.class') return 'macOS'
   return head.toString('latin1', 0, 2) === 'MZ' ? 'Windows' : undefined
 }
 
@@ -79,9 +73,7 @@ const readFirstLine = (file: string): string => /^#!(.*)/.exec(readHead(file).to
 
 /** Returns the beginning of a shell script; empty for any other file. */
 const readShellScript = (file: string): string =>
-  extname(file) === '.sh' || /\b(ba)?sh\b/.test(readFirstLine(file))
-    ? readHead(file).toString()
-    : ''
+  extname(file) === '.sh' || /\b(ba)?sh\b/.test(readFirstLine(file)) ? readHead(file).toString() : ''
 
 /** The words by which a script may start a runtime: those of its first line, or all those of a shell script. */
 const listScriptWords = (file: string): readonly string[] => [
@@ -95,7 +87,9 @@ export const listRuntimePackages = (words: readonly string[]): readonly string[]
   return [...new Set(names.flatMap((name) => RUNTIME_PACKAGES.get(name) ?? []))].toSorted()
 }
 
-/** Whether a command may use packages or programs of this host that the container lacks. npm's packages are sent along. */
+/**
+ * Whether a command may use packages or programs of this host that the container lacks. npm's packages are sent along.
+ */
 export const usesHostPackages = (words: readonly string[]): boolean =>
   listRuntimePackages(words).length > 0 ||
   words.some((word) => /^(ba)?sh$/.test(word) || (isFile(word) && readShellScript(word) !== ''))
@@ -117,27 +111,19 @@ const findInterpreter = (file: string): string | undefined => {
  * @param processor the engine's, such as `arm64`
  * @returns a sentence without its subject; undefined if the command can run
  */
-export const whyCommandCannotRun = (
-  words: readonly string[],
-  processor: string,
-): string | undefined => {
+export const whyCommandCannotRun = (words: readonly string[], processor: string): string | undefined => {
   const wanted = `Linux on ${processor}`
   const refuse = (why: string): string => `runs in the container engine here, ${why}`
   for (const file of words.filter(isFile)) {
     const platform = findPlatform(file)
     // Many Maelstrom programs are called "node" themselves.
-    const isRuntime =
-      RUNTIME_PACKAGES.has(basename(file)) &&
-      basename(dirname(file)) === 'bin' &&
-      file !== words.at(-1)
+    const isRuntime = RUNTIME_PACKAGES.has(basename(file)) && basename(dirname(file)) === 'bin' && file !== words.at(-1)
     // A runtime of this host would lack its libraries.
     if (platform === undefined || (platform === wanted && !isRuntime)) continue
     const advice = isRuntime
       ? `write "${basename(file)}" without its path`
       : `build it for ${wanted}, as "GOOS=linux GOARCH=${processor} go build" does`
-    return refuse(
-      `but ${file} was built for ${platform === wanted ? 'this host' : platform}: ${advice}`,
-    )
+    return refuse(`but ${file} was built for ${platform === wanted ? 'this host' : platform}: ${advice}`)
   }
   const first = findCommand(words)
   const command = first !== undefined && isFile(first) ? findInterpreter(first) : first

@@ -1,4 +1,7 @@
-/** Starts a job container, and connects to its relay. The engine removes the container as soon as that connection closes. */
+/**
+ * Starts a job container, and connects to its relay. The engine removes the container as soon as that connection
+ * closes.
+ */
 import { randomUUID } from 'node:crypto'
 import { type Duplex, PassThrough } from 'node:stream'
 import { createGzip } from 'node:zlib'
@@ -19,8 +22,9 @@ export interface Rights {
 }
 
 /**
- * The rights to try, the least first. An ordinary user needs no capability, because the supervisor makes a user namespace. Some
- * kernels, such as that of Ubuntu 24.04, allow that only with SYS_ADMIN. The others are those that the supervisor then uses itself.
+ * The rights to try, the least first. An ordinary user needs no capability, because the supervisor makes a user
+ * namespace. Some kernels, such as that of Ubuntu 24.04, allow that only with SYS_ADMIN. The others are those that the
+ * supervisor then uses itself.
  */
 export const RIGHTS: readonly Rights[] = [
   { user: 1000, capabilities: [] },
@@ -61,10 +65,7 @@ export interface JobContainer {
   remove(): Promise<void>
 }
 
-const describeContainer = (
-  { image, rights }: ContainerRequest,
-  isPodman: boolean,
-): Docker.ContainerCreateOptions => {
+const describeContainer = ({ image, rights }: ContainerRequest, isPodman: boolean): Docker.ContainerCreateOptions => {
   const Labels = { ...createRunLabels(`job-${randomUUID()}`), [labelKeys.attached]: 'true' }
   const { cache, supervisor, transfer } = containerPaths
   const mounts = [
@@ -93,7 +94,8 @@ const describeContainer = (
       LogConfig: { Type: 'none', Config: {} },
       CapDrop: ['ALL'],
       CapAdd: [...rights.capabilities],
-      // The default profiles forbid namespaces and mounts. Any other filter would answer a node's calls before the supervisor.
+      // The default profiles forbid namespaces and mounts. Any other filter would answer a node's calls before the
+      // supervisor.
       SecurityOpt: [
         'no-new-privileges',
         'seccomp=unconfined',
@@ -109,10 +111,7 @@ const describeContainer = (
   }
 }
 
-const withOwner = async function* (
-  files: AsyncIterable<ArchiveEntry>,
-  { rights: { user }, signal }: ContainerRequest,
-) {
+const withOwner = async function* (files: AsyncIterable<ArchiveEntry>, { rights: { user }, signal }: ContainerRequest) {
   for await (const entry of files) {
     signal?.throwIfAborted()
     yield { ...entry, header: { ...entry.header, uid: user, gid: user } }
@@ -122,10 +121,7 @@ const withOwner = async function* (
 const ATTACH = { hijack: true, stream: true, stdin: true, stdout: true, stderr: true }
 
 /** @throws EnvironmentError */
-export const startJobContainer = async (
-  engine: Engine,
-  request: ContainerRequest,
-): Promise<JobContainer> => {
+export const startJobContainer = async (engine: Engine, request: ContainerRequest): Promise<JobContainer> => {
   const what = 'start the container for virtual time'
   const options = describeContainer(request, (await describeEngine(engine)).product === 'Podman')
   const container = await callEngine(what, () => engine.createContainer(options))

@@ -1,13 +1,8 @@
-/** Collects local files and npm packages for a job container. Each keeps its path, so imports resolve there as they do here. */
-import {
-  existsSync,
-  lstatSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-  type Stats,
-  statSync,
-} from 'node:fs'
+/**
+ * Collects local files and npm packages for a job container. Each keeps its path, so imports resolve there as they do
+ * here.
+ */
+import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 import { type ArchiveEntry, describeFile } from '../../shared/engine/archive.ts'
 
@@ -42,8 +37,7 @@ interface Manifest {
   readonly os?: readonly string[]
 }
 
-const readManifest = (folder: string): Manifest =>
-  JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
+const readManifest = (folder: string): Manifest => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
 
 /** Returns the folder from which Node would load a package. It may be a link. */
 export const findPackageFolder = (name: string, from: string): string | undefined =>
@@ -54,9 +48,7 @@ export const findPackageFolder = (name: string, from: string): string | undefine
 /** An optional peer, such as vitest, belongs to the user's own tools. */
 const listDependencies = (manifest: Manifest): readonly string[] => [
   ...Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies }),
-  ...Object.keys(manifest.peerDependencies ?? {}).filter(
-    (name) => !manifest.peerDependenciesMeta?.[name]?.optional,
-  ),
+  ...Object.keys(manifest.peerDependencies ?? {}).filter((name) => !manifest.peerDependenciesMeta?.[name]?.optional),
 ]
 
 export class FileSet {

@@ -1,4 +1,7 @@
-/** Finds out whether virtual time works in the container engine, and with which rights. `protocol.ts` explains the design. */
+/**
+ * Finds out whether virtual time works in the container engine, and with which rights. `protocol.ts` explains the
+ * design.
+ */
 import { messageOf } from '../../../base/errors.ts'
 import { succeeds } from '../../../base/promises.ts'
 import type { RemoteHost, Target } from '../../backend.ts'
@@ -51,11 +54,7 @@ const findLeastRights = async (building: BuildRequest): Promise<EngineTrial> => 
   return trials.find(({ whyNoPrograms }) => whyNoPrograms === undefined) ?? trials.at(-1)!
 }
 
-export const tryRights = async (
-  engine: Engine,
-  image: JobImage,
-  rights: Rights,
-): Promise<TrialResult> => {
+export const tryRights = async (engine: Engine, image: JobImage, rights: Rights): Promise<TrialResult> => {
   const job = await startJobContainer(engine, { image, rights, methods: {} })
   return job.relay.call('tryVirtualTime', undefined).finally(job.remove)
 }

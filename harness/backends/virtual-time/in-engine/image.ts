@@ -1,6 +1,6 @@
 /**
- * Builds the image of a job container. It has the very files of schism and its dependencies that this process runs, so both
- * sides agree on every message, and clients send the same bytes as they would here.
+ * Builds the image of a job container. It has the very files of schism and its dependencies that this process runs, so
+ * both sides agree on every message, and clients send the same bytes as they would here.
  */
 import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
@@ -31,8 +31,7 @@ const PACKAGES_FOLDER = '/opt/schism'
 /** No process reads these. */
 const UNUSED_FILES = /\.(d\.[cm]?ts|map|md|tsbuildinfo)$/
 
-const toNodeArchitecture = (processor: string): string =>
-  processor === 'amd64' ? 'x64' : processor
+const toNodeArchitecture = (processor: string): string => (processor === 'amd64' ? 'x64' : processor)
 
 const findRoot = (): string => realpathSync.native(pathInPackage('.') || '.')
 
@@ -105,13 +104,14 @@ export const ensureJobImage = async (
   const image = await ensureLatest(engine, 'virtual-time', recipe, request, (build) =>
     build([{ header: { name: 'Dockerfile' }, text: Dockerfile }]),
   )
-  const relay = toImagePath(
-    join(root, 'dist/packed/harness/backends/virtual-time/in-engine/relay.js'),
-  )
+  const relay = toImagePath(join(root, 'dist/packed/harness/backends/virtual-time/in-engine/relay.js'))
   return { ...image, relay }
 }
 
-/** Builds an image whose folder `/image` has schism, the supervisor and possibly Node. All job images copy it inside the engine. */
+/**
+ * Builds an image whose folder `/image` has schism, the supervisor and possibly Node. All job images copy it inside the
+ * engine.
+ */
 const ensureFilesImage = async (
   engine: Engine,
   { set, root, digest, toImagePath }: Installation,
@@ -124,9 +124,7 @@ const ensureFilesImage = async (
   const bundler = realpathSync.native(findPackageFolder('rolldown', root)!)
   const lacksBinding = findPackageFolder(bindingName, bundler) === undefined
   const bindingFolder = `/image${toImagePath(join(bundler, 'node_modules', bindingName))}`
-  const [supervisor, transfer] = [containerPaths.supervisor, containerPaths.transfer].map(
-    (path) => `/image${path}`,
-  )
+  const [supervisor, transfer] = [containerPaths.supervisor, containerPaths.transfer].map((path) => `/image${path}`)
   // The supervisor comes first, so that the engine's cache keeps it when only other files change.
   const Dockerfile = [
     `FROM ${tools.id}`,
@@ -134,10 +132,7 @@ const ensureFilesImage = async (
     `RUN mkdir -p ${supervisor} ${transfer} && sh /sources/build.sh ${supervisor} && cp /bin/busybox ${transfer}`,
     'COPY image /image',
     ...(lacksBinding
-      ? [
-          'ADD binding.tgz /',
-          `RUN mkdir -p "${posix.dirname(bindingFolder)}" && mv /package "${bindingFolder}"`,
-        ]
+      ? ['ADD binding.tgz /', `RUN mkdir -p "${posix.dirname(bindingFolder)}" && mv /package "${bindingFolder}"`]
       : []),
   ].join('\n')
   const sources = new FileSet()
@@ -169,8 +164,8 @@ const ensureFilesImage = async (
 type Build = (context: Parameters<typeof packEntries>[0]) => Promise<PreparedImage>
 
 /**
- * Builds an image unless it exists with these inputs. Each installation of schism has one name for each variant. So a new build
- * takes the name from the old one, which `schism clean` then removes.
+ * Builds an image unless it exists with these inputs. Each installation of schism has one name for each variant. So a
+ * new build takes the name from the old one, which `schism clean` then removes.
  */
 const ensureLatest = async (
   engine: Engine,
@@ -191,7 +186,5 @@ const ensureLatest = async (
     [labelKeys.folder]: root,
     [labelKeys.host]: hostname(),
   }
-  return make((context) =>
-    buildImage(engine, packEntries(context), { name, labels, args: {}, progress, signal }),
-  )
+  return make((context) => buildImage(engine, packEntries(context), { name, labels, args: {}, progress, signal }))
 }

@@ -1,6 +1,6 @@
 /**
- * Virtual time on an engine that shares no network, files or processes with schism (`scripts/suite/isolated-engine.sh`), from a controller
- * that has no compiler and may not use ptrace.
+ * Virtual time on an engine that shares no network, files or processes with schism
+ * (`scripts/suite/isolated-engine.sh`), from a controller that has no compiler and may not use ptrace.
  */
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -16,23 +16,16 @@ import { tryRights } from './host.ts'
 import { BUILD_TOOLS, ensureJobImage } from './image.ts'
 
 const root = join(import.meta.dirname, '../../../..')
-const [cwd, tools] = ['project-', 'tools-'].map((name) => mkdtempSync(join(tmpdir(), name))) as [
-  string,
-  string,
-]
+const [cwd, tools] = ['project-', 'tools-'].map((name) => mkdtempSync(join(tmpdir(), name))) as [string, string]
 const command = [process.execPath, join(root, 'bin/schism.mjs')] as const
 const PROGRAM = '--program ./once.mjs -w broadcast --nodes 3 -o settle-ms=1000'.split(' ')
 const building = { progress: () => {}, signal: new AbortController().signal }
 let engineVariables = {}
 
 const isolatedEngine = (action: string, ...images: readonly string[]) =>
-  execa(
-    'bash',
-    [join(root, 'scripts/suite/isolated-engine.sh'), action, `virtual-${process.pid}`, ...images],
-    {
-      env: { OWNER_PID: String(process.pid) },
-    },
-  )
+  execa('bash', [join(root, 'scripts/suite/isolated-engine.sh'), action, `virtual-${process.pid}`, ...images], {
+    env: { OWNER_PID: String(process.pid) },
+  })
 
 const docker = async (...words: readonly string[]): Promise<string> =>
   (await execa('docker', words, { env: engineVariables })).stdout
@@ -95,12 +88,7 @@ describe.skipIf(process.getuid?.() !== 0)('virtual time in the engine', () => {
     const look =
       'cat processes; command -v gdb; [ -e "$SCHISM_CWD/seen" ] || echo event:3 > next; touch "$SCHISM_CWD/seen"'
     const stop = ['--stop-at', 'event:5', '--exec', look]
-    const { exitCode, stdout, stderr } = await inEngine(
-      'replay',
-      'latest',
-      ...PROGRAM.slice(0, 2),
-      ...stop,
-    )
+    const { exitCode, stdout, stderr } = await inEngine('replay', 'latest', ...PROGRAM.slice(0, 2), ...stop)
     expect(exitCode, stderr).toBe(0)
     expect(stdout).toMatch(/^n2 \d+ .*once\.mjs\n.*gdb$/m)
     expect(stderr).toMatch(/stopped at .* event 5 .*stopped at .* event 3 /s)
@@ -161,12 +149,8 @@ describe.skipIf(process.getuid?.() !== 0)('virtual time in the engine', () => {
     writeFileSync(join(cwd, 'bin/node'), Buffer.from('cffaedfe'.padEnd(128, '0'), 'hex'), {
       mode: 0o755,
     })
-    const { exitCode, all } = await inEngine(
-      ...'test --program bin/node -w echo --backend virtual-time'.split(' '),
-    )
-    expect(all).toMatch(
-      /bin\/node was built for macOS: build it for Linux on \w+.*; use --backend programs/,
-    )
+    const { exitCode, all } = await inEngine(...'test --program bin/node -w echo --backend virtual-time'.split(' '))
+    expect(all).toMatch(/bin\/node was built for macOS: build it for Linux on \w+.*; use --backend programs/)
     expect(exitCode).toBe(254)
   })
 })

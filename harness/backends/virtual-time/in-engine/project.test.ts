@@ -23,9 +23,7 @@ const program = { spec: { system: 'own', userSystem: 'own' } } as Target
 
 const listSent = async (root: string, words: readonly string[], target = program) => {
   const { set } = await collectProject(target, words, root)
-  return [...set.files].flatMap(([path, found]) =>
-    found.isFile() ? [relativePath(root, path)] : [],
-  )
+  return [...set.files].flatMap(([path, found]) => (found.isFile() ? [relativePath(root, path)] : []))
 }
 
 test('a project is sent with the packages that it imports, and without caches and results', async () => {
@@ -84,15 +82,11 @@ test('files that Git ignores stay here, unless the run names them', async () => 
 
 test('a script outside the working folder brings only the scripts beside it', async () => {
   const root = createFiles({ 'work/x': '', 'other/a.py': '', 'other/b.py': '', 'other/key': '' })
-  expect(await listSent(join(root, 'work'), ['../other/a.py'])).toEqual([
-    '../other/a.py',
-    '../other/b.py',
-  ])
+  expect(await listSent(join(root, 'work'), ['../other/a.py'])).toEqual(['../other/a.py', '../other/b.py'])
 })
 
 test('a compose project sends its compose, env and mounted files, wherever they are', async () => {
-  const compose =
-    'services:\n  a: { image: a, ports: [6379], env_file: ../a.env, volumes: [./conf:/conf] }'
+  const compose = 'services:\n  a: { image: a, ports: [6379], env_file: ../a.env, volumes: [./conf:/conf] }'
   const root = createFiles({
     'deploy/compose.yaml': compose,
     'deploy/conf/a': '',
@@ -125,7 +119,11 @@ test('only the variables that the project or the run mentions are sent', async (
   })
   const project = await collectProject(program, ['node.py'], root)
   const shell = { BUG: '1', TAG: '2', TOKEN: '3', GOGC: '4', PATH: '/bin', AWS_SECRET: 'x' }
-  expect(
-    Object.keys(pickVariables(project, { variables: { TOKEN: null, PATH: null } }, shell)),
-  ).toEqual(['BUG', 'TAG', 'GOGC', 'SCHISM_FORWARDED_TOKEN', 'SCHISM_FORWARDED_PATH'])
+  expect(Object.keys(pickVariables(project, { variables: { TOKEN: null, PATH: null } }, shell))).toEqual([
+    'BUG',
+    'TAG',
+    'GOGC',
+    'SCHISM_FORWARDED_TOKEN',
+    'SCHISM_FORWARDED_PATH',
+  ])
 })

@@ -1,4 +1,7 @@
-/** Chooses the user's files and environment variables for a job container. A run of a built-in system sends none of the files. */
+/**
+ * Chooses the user's files and environment variables for a job container. A run of a built-in system sends none of the
+ * files.
+ */
 import { existsSync, readdirSync, readFileSync, realpathSync, type Stats } from 'node:fs'
 import { homedir } from 'node:os'
 import { basename, dirname, extname, join, resolve } from 'node:path'
@@ -50,7 +53,10 @@ const listIgnored = (cwd: string): ReadonlySet<string> => {
   return new Set(names.map((name) => resolve(cwd, name)))
 }
 
-/** Lists a folder that may be a project. Returns undefined for the home folder, and for one that is too large or unreadable. */
+/**
+ * Lists a folder that may be a project. Returns undefined for the home folder, and for one that is too large or
+ * unreadable.
+ */
 const listProject = (folder: string) => {
   if (folder === homedir() || isInside(folder, homedir())) return undefined
   const ignored = listIgnored(folder)
@@ -147,30 +153,24 @@ export interface Project {
   readonly withheld: readonly string[]
 }
 
-/** @param words the names of the user's files and the words of the user's command; those that are no paths are ignored */
-export const collectProject = async (
-  target: Target,
-  words: readonly string[],
-  cwd: string,
-): Promise<Project> => {
+/**
+ * @param words the names of the user's files and the words of the user's command; those that are no paths are ignored
+ */
+export const collectProject = async (target: Target, words: readonly string[], cwd: string): Promise<Project> => {
   const set = new FileSet()
   const paths = words.map((word) => resolve(cwd, word)).filter((path) => existsSync(path))
   const named = paths.filter(isFile)
   const systemFiles = listSystemFiles(target).map((path) => resolve(cwd, path))
   // Only code reads files that the run does not name.
-  const code = paths
-    .filter((path) => !systemFiles.includes(path))
-    .map((path) => realpathSync.native(path))
+  const code = paths.filter((path) => !systemFiles.includes(path)).map((path) => realpathSync.native(path))
   const folders = code.map((path) => (isFile(path) ? dirname(path) : path))
   // `python3 -m node` names no file.
   if (code.length === 0 && listCommandWords(target, cwd).length > 0) folders.push(cwd)
   const ignored = new Set(folders.flatMap((folder) => addProject(set, folder, cwd)))
-  for (const path of paths)
-    if (isInside(cwd, path) || isFile(path)) set.addResolved(path, isSkipped)
+  for (const path of paths) if (isInside(cwd, path) || isFile(path)) set.addResolved(path, isSkipped)
   for (const path of code.filter(isFile)) addSiblings(set, path)
   for (const path of systemFiles) set.addResolved(path)
-  for (const file of code.filter((path) => isFile(path) && JAVASCRIPT.test(path)))
-    await addImports(set, file)
+  for (const file of code.filter((path) => isFile(path) && JAVASCRIPT.test(path))) await addImports(set, file)
   const around = [...new Set(folders.flatMap(listAncestors))]
   const findAround = (names: readonly string[]): readonly string[] =>
     around.flatMap((folder) => names.map((name) => join(folder, name))).filter(existsSync)
@@ -183,7 +183,8 @@ export const collectProject = async (
 const UNREAD_FILES = /node_modules|\.md$|[\\/]\.(github|gitlab|circleci)/
 
 /**
- * Picks the variables whose names occur in the project or in the run. The others may be secrets that the engine has no use for.
+ * Picks the variables whose names occur in the project or in the run. The others may be secrets that the engine has no
+ * use for.
  */
 export const pickVariables = (
   { set, named }: Project,
@@ -198,13 +199,10 @@ export const pickVariables = (
       for (const name of readFileSync(path, 'latin1').match(pattern) ?? []) mentioned.add(name)
   // A compiler joins strings without a separator.
   const programs = named.map((path) => readFileSync(path))
-  const isMentioned = (name: string) =>
-    mentioned.has(name) || programs.some((bytes) => bytes.includes(name))
+  const isMentioned = (name: string) => mentioned.has(name) || programs.some((bytes) => bytes.includes(name))
   const required = [...listReferences(JSON.stringify(run)), ...Object.keys(run.variables ?? {})]
   return Object.fromEntries([
     ...chooseVariables('container', names, isMentioned).passed.map((name) => [name, shell[name]!]),
-    ...required
-      .filter((name) => name in shell)
-      .map((name) => [toForwardedName(name), shell[name]!]),
+    ...required.filter((name) => name in shell).map((name) => [toForwardedName(name), shell[name]!]),
   ])
 }

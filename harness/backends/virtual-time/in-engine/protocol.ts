@@ -1,9 +1,10 @@
 /**
  * Virtual time in the container engine, for hosts that cannot run the supervisor.
  *
- * The controller starts a *job container* with Node, schism and the supervisor, and sends it a copy of the user's project. The
- * container's main program (`relay.ts`) forks the executor's ordinary runners. A run therefore costs one message in each
- * direction, however slow the link is. The container cannot reach the engine, so it asks the controller for images.
+ * The controller starts a *job container* with Node, schism and the supervisor, and sends it a copy of the user's
+ * project. The container's main program (`relay.ts`) forks the executor's ordinary runners. A run therefore costs one
+ * message in each direction, however slow the link is. The container cannot reach the engine, so it asks the controller
+ * for images.
  *
  *   executor → controller (`workspace.ts`) ⇄ standard input and output ⇄ relay → runners → supervisors
  */
@@ -76,11 +77,7 @@ export type ControllerServices = {
 export type ControllerMethods = ControllerServices & { receive(message: RunnerMessage): void }
 
 /** Makes and answers calls over a pair of streams. */
-export const connectRpc = <Other extends Methods>(
-  own: Methods,
-  input: Readable,
-  output: Writable,
-): Rpc<Other> => {
+export const connectRpc = <Other extends Methods>(own: Methods, input: Readable, output: Writable): Rpc<Other> => {
   const rpc = new Rpc<Other>(own, (line) => void output.write(line))
   // A line may have the files of a whole run, and `Rpc` would search its beginning again for each chunk.
   createInterface({ input })

@@ -1,4 +1,7 @@
-/** The main program of a job container. It forks runners for the controller, and ends when the controller's connection closes. */
+/**
+ * The main program of a job container. It forks runners for the controller, and ends when the controller's connection
+ * closes.
+ */
 import type { ChildProcess } from 'node:child_process'
 import { createServer } from 'node:net'
 import { awaitEnd, forkHelper, killOwnTree, killTree } from '../../../base/platform.ts'

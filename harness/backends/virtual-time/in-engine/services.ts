@@ -1,4 +1,6 @@
-/** What the controller does for the runners of a job container, because only it can reach the engine and the terminal. */
+/**
+ * What the controller does for the runners of a job container, because only it can reach the engine and the terminal.
+ */
 import { randomUUID } from 'node:crypto'
 import { addAbortSignal, type Duplex } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
@@ -37,15 +39,17 @@ export const createServices = (context: ServiceContext): ControllerServices => {
       return images.get(key)!
     },
     copyImage: (id, signal) => copyImage(context, id, signal),
-    runShell: (shell, signal) =>
-      callEngine('open a shell beside the nodes', () => runShell(context, shell, signal)),
+    runShell: (shell, signal) => callEngine('open a shell beside the nodes', () => runShell(context, shell, signal)),
   }
 }
 
 const identifyBuild = ({ folder, dockerfile, target, args }: ImageBuild): string =>
   JSON.stringify([toContainerPath(folder), toContainerPath(dockerfile), target, args])
 
-/** Replaces a build with the controller's own description of it. Otherwise the container could ask for any folder of this host. */
+/**
+ * Replaces a build with the controller's own description of it. Otherwise the container could ask for any folder of
+ * this host.
+ */
 const withOwnBuild = (request: ImageRequest, { builds }: ServiceContext): ImageRequest => {
   const { source } = request
   if (!('build' in source)) return request
@@ -60,8 +64,8 @@ const withOwnBuild = (request: ImageRequest, { builds }: ServiceContext): ImageR
 const COPIED = 'copied'
 
 /**
- * Archives an image's files from inside a container of it, so that they never cross the link to the engine. Only schism's own
- * busybox runs there.
+ * Archives an image's files from inside a container of it, so that they never cross the link to the engine. Only
+ * schism's own busybox runs there.
  */
 const copyImage = async (
   { engine, findContainer }: ServiceContext,
@@ -97,10 +101,7 @@ const copyImage = async (
   await withScratchContainer(engine, what, options, async (copier) => {
     // The exit code would disappear with the container, so its output tells whether it has succeeded.
     const stream = await copier.attach({ stream: true, stdout: true, stderr: true })
-    const [framed] = await Promise.all([
-      buffer(addAbortSignal(signal, stream as Duplex)),
-      copier.start(),
-    ])
+    const [framed] = await Promise.all([buffer(addAbortSignal(signal, stream as Duplex)), copier.start()])
     const lines = joinFrames(framed).toString().split('\n')
     if (!lines.includes(COPIED)) throw new EnvironmentError(`cannot ${what}: ${lines[0]}`)
   })
@@ -127,14 +128,11 @@ const runShell = async (
   // As on this host, the shell's output is not filtered.
   const toWriter = (output: NodeJS.WriteStream) =>
     ({ write: (bytes: Buffer) => writeUnguarded(output, bytes) }) as NodeJS.WritableStream
-  if (!isInteractive)
-    context.engine.modem.demuxStream(stream, toWriter(process.stdout), toWriter(process.stderr))
+  if (!isInteractive) context.engine.modem.demuxStream(stream, toWriter(process.stdout), toWriter(process.stderr))
   const detach = isInteractive ? attachTerminal(exec, stream) : undefined
   const hangUp = (): void => void stream.destroy()
   signal.addEventListener('abort', hangUp)
-  await new Promise((resolve) =>
-    stream.on('end', resolve).on('close', resolve).on('error', resolve),
-  )
+  await new Promise((resolve) => stream.on('end', resolve).on('close', resolve).on('error', resolve))
   signal.removeEventListener('abort', hangUp)
   detach?.()
   return (await exec.inspect()).ExitCode ?? 1

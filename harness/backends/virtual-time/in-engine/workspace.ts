@@ -33,8 +33,7 @@ export const openWorkspace = async (
   const project = await collectProject(target, [...request.files, ...words], request.cwd)
   if (project.withheld.length > 0) progress(describeWithheld(project, request.cwd))
   const drivers: string[] = []
-  for (const driver of target.system.drivers ?? [])
-    drivers.push(await installNpmPackages(driver.packages, request))
+  for (const driver of target.system.drivers ?? []) drivers.push(await installNpmPackages(driver.packages, request))
 
   const cwd = toContainerPath(request.cwd)
   const listeners = new Map<number, (message: never) => void>()
@@ -84,7 +83,9 @@ const describeWithheld = ({ withheld }: Project, cwd: string): string => {
   return `the engine does not get what Git ignores: ${names.join(', ')}${more}`
 }
 
-/** @param drivers folders of this host's cache, which go into the container's cache, because it cannot install packages */
+/**
+ * @param drivers folders of this host's cache, which go into the container's cache, because it cannot install packages
+ */
 const listFiles = async function* (
   { set, folders }: Project,
   writableFolders: readonly string[],

@@ -1,6 +1,6 @@
 /**
- * Runs can be identical and still wrong: a server that misses its wake-ups answers after a timeout, in each run alike. So each
- * built-in system gets the same faults on virtual time and in containers, and must behave alike in both.
+ * Runs can be identical and still wrong: a server that misses its wake-ups answers after a timeout, in each run alike.
+ * So each built-in system gets the same faults on virtual time and in containers, and must behave alike in both.
  */
 import { spawn } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -24,7 +24,8 @@ interface Scenario {
 
 /** All runs must be valid, so they stay clear of the bugs in docs/discoveries/. */
 const scenarios: Readonly<Record<string, Partial<Scenario>>> = {
-  // A job fails if its worker outlives the database, or meets a delayed or retried job in a deadlock. Removals race with claims.
+  // A job fails if its worker outlives the database, or meets a delayed or retried job in a deadlock. Removals race
+  // with claims.
   'bullmq-postgres': {
     targets: 'worker',
     options: '-o cancels=0 -o promotions=0 -o delayed=0 -o throwing=0',
@@ -48,23 +49,12 @@ const startTest = async (system: string, backend: string, seed: number) => {
   const store = mkdtempSync(join(folder, 'store-'))
   const { targets = 'all', options } = scenarios[system] ?? {}
   const plan = join(folder, `${system}.json`)
-  writeFileSync(
-    plan,
-    JSON.stringify({ episodes: [{ at: 3, for: 1, fault: 'kill', plan: { targets } }] }),
-  )
+  writeFileSync(plan, JSON.stringify({ episodes: [{ at: 3, for: 1, fault: 'kill', plan: { targets } }] }))
   // A library in workers has only one workload.
   const { clients } = (await loadPlugIn('systems', system))!
   const workload = clients.set === undefined ? [] : ['-w', 'set']
   const words = `test ${system} --rate 20 --time-limit 8 --seed ${seed} --backend ${backend}`
-  const argv = [
-    ...words.split(' '),
-    ...(options?.split(' ') ?? []),
-    ...workload,
-    '--plan',
-    plan,
-    '--store',
-    store,
-  ]
+  const argv = [...words.split(' '), ...(options?.split(' ') ?? []), ...workload, '--plan', plan, '--store', store]
   const { all, exitCode } = await execa('node', [pathInPackage('bin/schism.mjs'), ...argv], {
     all: true,
     reject: false,
@@ -81,8 +71,7 @@ const readRun = ({ seed, all, exitCode, run }: Awaited<ReturnType<typeof startTe
   return { seed, history: read('history.jsonl'), logs, stats }
 }
 
-const runOnVirtualTime = async (system: string, seed: number) =>
-  readRun(await startTest(system, 'virtual-time', seed))
+const runOnVirtualTime = async (system: string, seed: number) => readRun(await startTest(system, 'virtual-time', seed))
 
 /** The latencies of all successful operations in ms, in ascending order. */
 const listLatencies = (history: string): readonly number[] => {

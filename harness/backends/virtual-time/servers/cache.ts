@@ -1,6 +1,6 @@
 /**
- * The cache of what servers on virtual time run from: the files of images, and the bundles of clients. Each entry is a folder
- * named after a digest of all its inputs. Entries are created and removed atomically.
+ * The cache of what servers on virtual time run from: the files of images, and the bundles of clients. Each entry is a
+ * folder named after a digest of all its inputs. Entries are created and removed atomically.
  */
 
 import {
@@ -25,12 +25,7 @@ import { cacheFolder } from '../../../base/cache-folder.ts'
 import { wallTime } from '../../../base/clock.ts'
 import { findLiveness, identifyOwnController } from '../../../base/controller.ts'
 import { computeDigest } from '../../../base/digest.ts'
-import {
-  collectErrorMessages,
-  EnvironmentError,
-  messageOf,
-  UsageError,
-} from '../../../base/errors.ts'
+import { collectErrorMessages, EnvironmentError, messageOf, UsageError } from '../../../base/errors.ts'
 import type { PrintProgress } from '../../../plugin/packages.ts'
 
 const DEFAULT_SIZE_LIMIT = '10GB'
@@ -61,7 +56,8 @@ export const ensureCacheEntry = async (
   make: MakeEntry,
 ): Promise<string> => {
   const folder = join(locateCache(), name)
-  // The lock is checked first. Its owner may be about to remove the entry, because it looked for pins before ours existed.
+  // The lock is checked first. Its owner may be about to remove the entry, because it looked for pins before ours
+  // existed.
   for (let turn = 0; isLocked(folder) || !existsSync(folder); turn++) {
     if (tryLock(folder)) await makeEntry(folder, make, signal)
     else {
@@ -74,8 +70,8 @@ export const ensureCacheEntry = async (
 }
 
 /**
- * Keeps an entry from being removed while this process lives. It is for files that a run opens at any time. Call it before
- * `ensureCacheEntry`.
+ * Keeps an entry from being removed while this process lives. It is for files that a run opens at any time. Call it
+ * before `ensureCacheEntry`.
  */
 export const pinCacheEntry = (name: string): void => {
   const folder = join(locateCache(), name)
@@ -124,9 +120,11 @@ const readOwner = (folder: string): string => {
   return owner
 }
 
-/** Each process fills its own folder. So two processes that take over the same stale lock cannot remove each other's work. */
-const unfinishedFolder = (folder: string, owner: string): string =>
-  `${folder}.${owner.replaceAll(':', '-')}`
+/**
+ * Each process fills its own folder. So two processes that take over the same stale lock cannot remove each other's
+ * work.
+ */
+const unfinishedFolder = (folder: string, owner: string): string => `${folder}.${owner.replaceAll(':', '-')}`
 
 const tryLock = (folder: string): boolean => {
   try {
@@ -222,8 +220,7 @@ const measureSize = (path: string): number => {
 
 const removeLeastUsed = (): void => {
   // The second variable is the former name of the first.
-  const text =
-    process.env.SCHISM_CACHE_SIZE || process.env.SCHISM_SNAPSHOTS_SIZE || DEFAULT_SIZE_LIMIT
+  const text = process.env.SCHISM_CACHE_SIZE || process.env.SCHISM_SNAPSHOTS_SIZE || DEFAULT_SIZE_LIMIT
   let left = bytes.parse(text)
   if (left === null) throw new UsageError(`SCHISM_CACHE_SIZE=${text}: expected a size such as 10GB`)
   const entries = listEntries()

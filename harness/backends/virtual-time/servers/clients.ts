@@ -85,11 +85,7 @@ export class GuestClients {
       },
     )
     const news: HostMethods['news'] = (latest) => void this.news.set(latest.client, latest)
-    this.rpc = new Rpc(
-      { ...methods, news },
-      (line) => tree.write(Buffer.from(line)),
-      program.resolvePlaces,
-    )
+    this.rpc = new Rpc({ ...methods, news }, (line) => tree.write(Buffer.from(line)), program.resolvePlaces)
   }
 
   /** Returns stand-ins for the clients of a system. */
@@ -104,7 +100,10 @@ export class GuestClients {
     return this.rpc.call('setUp', { ...request, nodes }, signal)
   }
 
-  /** A driver's logger may print to the standard output, which also carries the calls. The supervisor reports each write by itself. */
+  /**
+   * A driver's logger may print to the standard output, which also carries the calls. The supervisor reports each write
+   * by itself.
+   */
   private receive(fd: 1 | 2, bytes: Buffer): void {
     const text = bytes.toString('latin1')
     if (fd === 1 && (this.isInCall || text.startsWith(MESSAGE_PREFIX))) {

@@ -10,12 +10,7 @@ import type { ReportedClock } from '../../../plugin/capabilities/clocks.ts'
 import type { PrintedLine } from '../../../plugin/capabilities/logs.ts'
 import type { Processes } from '../../../plugin/capabilities/processes.ts'
 import { CLIENTS } from '../../../plugin/capabilities/traffic.ts'
-import {
-  type ClusterRequest,
-  type ExitSubscription,
-  findNode,
-  type RunningCluster,
-} from '../../cluster.ts'
+import { type ClusterRequest, type ExitSubscription, findNode, type RunningCluster } from '../../cluster.ts'
 import { AssertionLog } from '../../shared/assertions/log.ts'
 import { addSdkFile, findSdkFile, loadSdkFile } from '../../shared/assertions/sdk-records.ts'
 import { awaitReady } from '../../shared/ready.ts'
@@ -43,11 +38,8 @@ export interface ClusterPlan {
 /** How long a system may take to report its clock. */
 const ASK_MS = 1000
 
-export const createServerCluster = (
-  world: World,
-  request: ClusterRequest,
-  plan: ClusterPlan,
-): RunningCluster => new ServerCluster(world, request, plan).describeWithAssertions()
+export const createServerCluster = (world: World, request: ClusterRequest, plan: ClusterPlan): RunningCluster =>
+  new ServerCluster(world, request, plan).describeWithAssertions()
 
 class ServerCluster {
   private readonly all: readonly ServerNode[]
@@ -178,8 +170,7 @@ class ServerCluster {
       saveLogs: async (folder) => {
         await mkdir(folder, { recursive: true })
         const logs = clients.log.count > 0 ? [...all, { name: CLIENTS, log: clients.log }] : all
-        for (const { name, log } of logs)
-          await writeFile(locateLog(folder, name), log.format(supervisor.startDate))
+        for (const { name, log } of logs) await writeFile(locateLog(folder, name), log.format(supervisor.startDate))
       },
       down: async () => void (await supervisor.close()),
     }
@@ -231,16 +222,14 @@ class ServerCluster {
         void (await Promise.all(names.map(pick).map(work)))
     return {
       kill: onEach((node) => node.kill()),
-      terminate: (names, graceMs) =>
-        Promise.all(names.map((name) => pick(name).terminate(graceMs))),
+      terminate: (names, graceMs) => Promise.all(names.map((name) => pick(name).terminate(graceMs))),
       start: onEach((node) => node.start()),
       pause: onEach((node) => node.setPaused(true)),
       resume: onEach((node) => node.setPaused(false)),
       state: (name) => pick(name).readState(),
       list: (name) => pick(name).listProcesses(),
       signal: async (pids, signal) => {
-        for (const pid of pids)
-          this.world.supervisor.send('signal_process', { pid, signal: findSignalNumber(signal) })
+        for (const pid of pids) this.world.supervisor.send('signal_process', { pid, signal: findSignalNumber(signal) })
       },
       wipe: onEach((node) => {
         node.wipe()
@@ -256,9 +245,7 @@ class ServerCluster {
     const cancel = clock.after(milliseconds(ASK_MS), () => late.abort())
     const beforeMs = clock.now() / 1e6
     // A node that is stopped or partitioned does not answer.
-    const reported = await this.clients.rpc
-      .call('wallTime', node, late.signal)
-      .catch(() => undefined)
+    const reported = await this.clients.rpc.call('wallTime', node, late.signal).catch(() => undefined)
     cancel()
     const halfMs = (clock.now() / 1e6 - beforeMs) / 2
     return (

@@ -34,8 +34,7 @@ const prepare = async (user: string) => {
     server.close()
     rmSync(folder, { recursive: true })
   })
-  for (const path of [folder, image, markers, join(markers, 'secret'), join(markers, 'socket')])
-    chmodSync(path, 0o777)
+  for (const path of [folder, image, markers, join(markers, 'secret'), join(markers, 'socket')]) chmodSync(path, 0o777)
   // Only root can become another user. Anybody else is an ordinary user already.
   const becomesNobody = user !== 'root' && process.getuid!() === 0
   const become = becomesNobody ? 'setpriv --reuid 65534 --regid 65534 --clear-groups' : ''
@@ -73,8 +72,7 @@ describe.each(['root', 'an ordinary user'])('if schism runs as %s', (user) => {
       const content = Buffer.from('overwritten')
       for (const attack of [
         (to: Supervisor) => to.send('write_file', { node: 0, path: '/file', mode: 0o600, content }),
-        (to: Supervisor) =>
-          to.send('write_file', { node: 0, path: '/folder/new', mode: 0o600, content }),
+        (to: Supervisor) => to.send('write_file', { node: 0, path: '/folder/new', mode: 0o600, content }),
         (to: Supervisor) => to.send('mount', { node: 0, source: 'usr', target: '/folder/place' }),
       ])
         await run(['/bin/true'], attack).catch(() => {})
@@ -88,9 +86,9 @@ describe.each(['root', 'an ordinary user'])('if schism runs as %s', (user) => {
     async (pattern) => {
       const { markers, run } = await prepare(user)
       const source = pattern.replace('MARKERS', markers)
-      await expect(
-        run(['/bin/ls', '/m'], (to) => to.send('mount', { node: 0, source, target: '/m' })),
-      ).rejects.toThrow('is not in the sandbox')
+      await expect(run(['/bin/ls', '/m'], (to) => to.send('mount', { node: 0, source, target: '/m' }))).rejects.toThrow(
+        'is not in the sandbox',
+      )
     },
   )
 
@@ -108,8 +106,7 @@ describe.each(['root', 'an ordinary user'])('if schism runs as %s', (user) => {
     mkdirSync(join(image, 'real'))
     symlinkSync('/real', join(image, 'real/again'))
     symlinkSync('/real/again', join(image, 'proc'))
-    const script =
-      'test -e /real/sys/kernel/core_pattern && echo there; true >>/real/sys/kernel/core_pattern'
+    const script = 'test -e /real/sys/kernel/core_pattern && echo there; true >>/real/sys/kernel/core_pattern'
     const { output, errors } = await run(['/bin/sh', '-c', script])
     expect(output).toBe('there\n')
     expect(errors).toMatch(/Read-only file system|Permission denied/)
@@ -121,10 +118,7 @@ describe.each(['root', 'an ordinary user'])('if schism runs as %s', (user) => {
     expect(errors).toContain('usage: supervisor')
     let mounts = ''
     await run(['/bin/true'], (supervisor) => {
-      mounts = readFileSync(
-        join(supervisor.toHostPath('/').split('/root')[0]!, 'mountinfo'),
-        'utf8',
-      )
+      mounts = readFileSync(join(supervisor.toHostPath('/').split('/root')[0]!, 'mountinfo'), 'utf8')
     })
     expect(mounts).toContain(` ${folder}/supervisor ro,`)
   })
@@ -143,10 +137,7 @@ test('nodes neither see nor signal each other, and a command joins its node', ()
     const victim = run('a', 'sleep 5; echo alive')
     const list = 'sleep 1; cat /proc/[0-9]*/comm'
     const inside = run('a', `${list}; echo note >/proc/1/fd/1`)
-    const outside = await run(
-      'b',
-      `${list}; kill -9 -1; for pid in $(seq 2 50); do kill -9 $pid; done`,
-    )
+    const outside = await run('b', `${list}; kill -9 -1; for pid in $(seq 2 50); do kill -9 $pid; done`)
     expect(outside).not.toContain('sleep')
     expect(await inside).toContain('sleep')
     expect(await victim).toBe('note\nalive')

@@ -1,6 +1,6 @@
 /**
- * `--backend virtual-time` for real systems. Their servers run from the files of their images, and their clients in one Node
- * process, all under the supervisor. The container engine only builds the images.
+ * `--backend virtual-time` for real systems. Their servers run from the files of their images, and their clients in one
+ * Node process, all under the supervisor. The container engine only builds the images.
  */
 
 import { extname, join } from 'node:path'
@@ -34,11 +34,10 @@ export const serverEnvironment = async (
   let plan: ClusterPlan
   const hasRights = (node: string): boolean =>
     plan.jails.some(({ peer, spec }) => peer.name === node && spec.settings?.capabilities?.length)
-  // A user's own clients may start programs of the project. The home folder stays at its path, because the drivers take its place.
+  // A user's own clients may start programs of the project. The home folder stays at its path, because the drivers take
+  // its place.
   const hasOwnClients =
-    source.protocol === 'stdio' ||
-    source.test !== undefined ||
-    (isUsersOwn && source.data === undefined)
+    source.protocol === 'stdio' || source.test !== undefined || (isUsersOwn && source.data === undefined)
   const { HOME: _, ...shell } = process.env
   const words = source.command?.split(/\s+/) ?? []
   const sandbox = hasOwnClients ? planProgramSandbox(words, process.cwd(), shell) : undefined
@@ -51,17 +50,14 @@ export const serverEnvironment = async (
     const main = join(import.meta.dirname, `guest${extname(import.meta.filename)}`)
     const program = await bundleSystem(main, source, request)
     const drivers = new Set<string>()
-    for (const { packages } of request.system.drivers ?? [])
-      drivers.add(await installNpmPackages(packages, request))
+    for (const { packages } of request.system.drivers ?? []) drivers.add(await installNpmPackages(packages, request))
     const jails = await planJails(request)
     const ownNodes = isUsersOwn ? listOwnNodes(request, jails) : []
     plan = {
       program: { ...program, drivers: [...drivers], sandbox },
       seed,
       jails: jails.map((jail) =>
-        run.controls.coversNode && ownNodes.includes(jail.peer.name)
-          ? addCoverageScript(jail)
-          : jail,
+        run.controls.coversNode && ownNodes.includes(jail.peer.name) ? addCoverageScript(jail) : jail,
       ),
       ownNodes,
     }
@@ -76,7 +72,10 @@ export const serverEnvironment = async (
   }
 }
 
-/** An image from a registry is usually a database. The user's code is in an image that schism builds, or is mounted into one. */
+/**
+ * An image from a registry is usually a database. The user's code is in an image that schism builds, or is mounted into
+ * one.
+ */
 const listOwnNodes = ({ system }: ClusterRequest, jails: readonly JailPlan[]): readonly string[] =>
   jails.flatMap(({ peer, spec }) => {
     const isBuilt = 'build' in (system.imageOf?.(peer) ?? system.image)

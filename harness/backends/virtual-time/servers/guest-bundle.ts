@@ -1,6 +1,6 @@
 /**
- * Bundles the program that runs a system's clients into one file, with the system and its drivers. The bundle starts much
- * faster than a thousand modules, and it depends neither on other parts of schism nor on the install path.
+ * Bundles the program that runs a system's clients into one file, with the system and its drivers. The bundle starts
+ * much faster than a thousand modules, and it depends neither on other parts of schism nor on the install path.
  */
 
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
@@ -31,24 +31,15 @@ export interface GuestProgram {
  * Returns a program that calls `runGuest` of the module `main` with the system.
  * @throws UsageError if a user's file cannot be bundled
  */
-export const bundleSystem = async (
-  main: string,
-  source: SystemSource,
-  waiting: WaitOptions,
-): Promise<GuestProgram> => {
+export const bundleSystem = async (main: string, source: SystemSource, waiting: WaitOptions): Promise<GuestProgram> => {
   const { test } = source
   // Only the errors of a test file name places.
-  const { code, mapFile } = await ensureBundle(
-    writeEntry(main, source),
-    test !== undefined,
-    waiting,
-  )
+  const { code, mapFile } = await ensureBundle(writeEntry(main, source), test !== undefined, waiting)
   let map: SourceMap | undefined
   const readMap = () => (map ??= new SourceMap(JSON.parse(readFileSync(mapFile, 'utf8'))))
   return {
     code,
-    resolvePlaces: (message) =>
-      test === undefined ? message : resolveGuestPlaces(message, readMap, dirname(test)),
+    resolvePlaces: (message) => (test === undefined ? message : resolveGuestPlaces(message, readMap, dirname(test))),
   }
 }
 
@@ -77,18 +68,13 @@ interface Bundle {
   readonly times: readonly (readonly [file: string, ms: number])[]
 }
 
-const isCurrent = ({ times }: Bundle): boolean =>
-  times.every(([file, ms]) => changedMs(file) === ms)
+const isCurrent = ({ times }: Bundle): boolean => times.every(([file, ms]) => changedMs(file) === ms)
 
 /** A run that starts from a snapshot is so short that reading the bundle again would matter. */
 let last: { readonly text: string; readonly bundle: Bundle } | undefined
 
 /** Bundling takes a second or two, so the bundle is kept until one of its files changes. */
-const ensureBundle = async (
-  text: string,
-  needsMap: boolean,
-  waiting: WaitOptions,
-): Promise<Bundle> => {
+const ensureBundle = async (text: string, needsMap: boolean, waiting: WaitOptions): Promise<Bundle> => {
   if (last?.text === text && isCurrent(last.bundle)) return last.bundle
   // Job containers share the cache, but each has its own copies of the files, with other times.
   const name = `program-${computeDigest(hostname(), text)}`
@@ -134,9 +120,7 @@ const bundleGuest = async (text: string, needsMap: boolean) => {
         if (from === undefined) return entry
         return (
           resolveSchismModule(name) ??
-          (from.includes('/node_modules/')
-            ? null
-            : ((await this.resolve(name, from)) ?? this.resolve(name, entry)))
+          (from.includes('/node_modules/') ? null : ((await this.resolve(name, from)) ?? this.resolve(name, entry)))
         )
       },
     },

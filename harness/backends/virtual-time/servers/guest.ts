@@ -1,4 +1,6 @@
-/** The program that runs a system's clients and checks under the supervisor, so that real drivers run on virtual time. */
+/**
+ * The program that runs a system's clients and checks under the supervisor, so that real drivers run on virtual time.
+ */
 import { Console } from 'node:console'
 import { writeSync } from 'node:fs'
 import type { Call } from '../../../../checkers/core/history/history.ts'
@@ -71,9 +73,7 @@ const describeCluster = (layout: Layout, system: System, host: () => Rpc<HostMet
     argv: (node) => host().call('argv', node),
     primaries: async () =>
       // Errors are normal during a fault, and mean that no leader is known.
-      (await system
-        .primaries?.(cluster, AbortSignal.timeout(PRIMARIES_TIMEOUT_MS))
-        .catch(() => [])) ?? [],
+      (await system.primaries?.(cluster, AbortSignal.timeout(PRIMARIES_TIMEOUT_MS)).catch(() => [])) ?? [],
   }
   return cluster
 }
@@ -81,10 +81,7 @@ const describeCluster = (layout: Layout, system: System, host: () => Rpc<HostMet
 const createMethods = (system: System, cluster: Cluster, host: () => Rpc<HostMethods>) => {
   const all = [...cluster.nodes, ...(cluster.helpers ?? [])]
   const sessions = new Map<number, Session>()
-  const clients = new Map<
-    number,
-    { client: Client; timeoutMs: number | undefined; servedBy?: string | undefined }
-  >()
+  const clients = new Map<number, { client: Client; timeoutMs: number | undefined; servedBy?: string | undefined }>()
   const reportNews = (id: number): void => {
     const entry = clients.get(id)
     const servedBy = entry?.client.servedBy?.()
@@ -96,8 +93,7 @@ const createMethods = (system: System, cluster: Cluster, host: () => Rpc<HostMet
   return {
     ready: (_: undefined, signal: AbortSignal) => system.ready(cluster, signal),
     primaries: (_: undefined) => cluster.primaries(),
-    wallTime: async (node: string, signal: AbortSignal) =>
-      system.wallTime?.(findNode(all, node), cluster, signal),
+    wallTime: async (node: string, signal: AbortSignal) => system.wallTime?.(findNode(all, node), cluster, signal),
     async setUp({ nodes, ...request }: GuestSetupRequest, signal: AbortSignal) {
       const contexts = nodes.map(({ node, options }) => ({
         cluster,
@@ -125,8 +121,7 @@ const createMethods = (system: System, cluster: Cluster, host: () => Rpc<HostMet
     },
     async invoke([id, call]: readonly [number, Call], signal: AbortSignal) {
       const { client, timeoutMs = 0 } = clients.get(id)!
-      const timer =
-        (client.servedBy ?? client.sent) && setTimeout(reportNews, timeoutMs - LAST_NEWS_MS, id)
+      const timer = (client.servedBy ?? client.sent) && setTimeout(reportNews, timeoutMs - LAST_NEWS_MS, id)
       try {
         return await client.invoke(call, signal)
       } finally {

@@ -1,14 +1,6 @@
 /** The malicious node of the container tests, under every fault that virtual time has. */
 import { spawn } from 'node:child_process'
-import {
-  lstatSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { execa } from 'execa'
@@ -38,62 +30,45 @@ const planEveryFault = async () => {
   })
 }
 
-test.each(['ext4', 'posix'])(
-  'no fault lets it change a file or a process of the host (%s)',
-  async (rules) => {
-    const folder = mkdtempSync(join(tmpdir(), 'schism-hostile-'))
-    const victim = spawn('sleep', ['600'])
-    onTestFinished(() => {
-      victim.kill('SIGKILL')
-      rmSync(folder, { recursive: true })
-    })
-    const markers = join(folder, 'markers')
-    mkdirSync(markers)
-    writeFileSync(join(markers, 'wal'), 'a file of the host\n')
-    // ctime changes with the content, the mode and the owner, and no program can set it back.
-    const readHost = () => ({
-      files: ['.', ...readdirSync(markers)].map((name) => [
-        name,
-        lstatSync(join(markers, name)).ctimeMs,
-      ]),
-      status: readFileSync(`/proc/${victim.pid}/status`, 'utf8').match(
-        /^(State|voluntary_ctxt).*/gm,
-      ),
-    })
-    const episodes = await planEveryFault()
-    writeFileSync(join(folder, 'plan.json'), JSON.stringify({ episodes }))
-    // On a busy host, the marker process may still be starting.
-    await expect.poll(() => readHost().status![0]).toContain('sleeping')
-    const before = readHost()
+test.each(['ext4', 'posix'])('no fault lets it change a file or a process of the host (%s)', async (rules) => {
+  const folder = mkdtempSync(join(tmpdir(), 'schism-hostile-'))
+  const victim = spawn('sleep', ['600'])
+  onTestFinished(() => {
+    victim.kill('SIGKILL')
+    rmSync(folder, { recursive: true })
+  })
+  const markers = join(folder, 'markers')
+  mkdirSync(markers)
+  writeFileSync(join(markers, 'wal'), 'a file of the host\n')
+  // ctime changes with the content, the mode and the owner, and no program can set it back.
+  const readHost = () => ({
+    files: ['.', ...readdirSync(markers)].map((name) => [name, lstatSync(join(markers, name)).ctimeMs]),
+    status: readFileSync(`/proc/${victim.pid}/status`, 'utf8').match(/^(State|voluntary_ctxt).*/gm),
+  })
+  const episodes = await planEveryFault()
+  writeFileSync(join(folder, 'plan.json'), JSON.stringify({ episodes }))
+  // On a busy host, the marker process may still be starting.
+  await expect.poll(() => readHost().status![0]).toContain('sleeping')
+  const before = readHost()
 
-    const attack = readFileSync(
-      pathInPackage('harness/backends/docker/testing/hostile-node.pl'),
-      'utf8',
-    )
-    const options = Object.entries({ attack, folder: markers, pid: victim.pid })
-    const { all } = await execa(
-      'node',
-      [
-        resolve(pathInPackage('bin/schism.mjs')),
-        'test',
-        join(import.meta.dirname, '../testing/hostile-system.ts'),
-        ...`--backend virtual-time --plan plan.json --lenient-faults --rate 2 --seed 1 --disk-rules ${rules}`.split(
-          ' ',
-        ),
-        ...['--time-limit', `${episodes.length + 15}`, '--store', 'runs'],
-        ...options.flatMap(([name, value]) => ['--option', `${name}=${value}`]),
-      ],
-      { cwd: folder, all: true, reject: false },
-    )
-    expect(readHost()).toEqual(before)
-    expect(all).toContain('cluster ready')
-    const history = readFileSync(join(folder, 'runs/latest/history.jsonl'), 'utf8')
-    const injected = [...history.matchAll(/^.*"phase":"injected".*$/gm)].map(
-      ([line]) => JSON.parse(line).f,
-    )
-    expect(new Set(injected), all).toEqual(new Set(episodes.map(({ fault }) => fault)))
-    expect(injected).toEqual(
-      expect.arrayContaining(['wipe', 'disk-error', 'syscall:crash', 'clock-jump']),
-    )
-  },
-)
+  const attack = readFileSync(pathInPackage('harness/backends/docker/testing/hostile-node.pl'), 'utf8')
+  const options = Object.entries({ attack, folder: markers, pid: victim.pid })
+  const { all } = await execa(
+    'node',
+    [
+      resolve(pathInPackage('bin/schism.mjs')),
+      'test',
+      join(import.meta.dirname, '../testing/hostile-system.ts'),
+      ...`--backend virtual-time --plan plan.json --lenient-faults --rate 2 --seed 1 --disk-rules ${rules}`.split(' '),
+      ...['--time-limit', `${episodes.length + 15}`, '--store', 'runs'],
+      ...options.flatMap(([name, value]) => ['--option', `${name}=${value}`]),
+    ],
+    { cwd: folder, all: true, reject: false },
+  )
+  expect(readHost()).toEqual(before)
+  expect(all).toContain('cluster ready')
+  const history = readFileSync(join(folder, 'runs/latest/history.jsonl'), 'utf8')
+  const injected = [...history.matchAll(/^.*"phase":"injected".*$/gm)].map(([line]) => JSON.parse(line).f)
+  expect(new Set(injected), all).toEqual(new Set(episodes.map(({ fault }) => fault)))
+  expect(injected).toEqual(expect.arrayContaining(['wipe', 'disk-error', 'syscall:crash', 'clock-jump']))
+})

@@ -69,8 +69,7 @@ const ensureCopy = async (inspected: InspectedImage, waiting: WaitOptions): Prom
   const entry = await ensureCacheEntry(name, waiting, async (into, signal) => {
     waiting.progress(`image ${image.name}: copying its files`, 'build')
     chmodSync(into, 0o700)
-    const save = (tar: NodeJS.ReadableStream) =>
-      unpack(tar, join(realpathSync.native(into), 'root'), signal)
+    const save = (tar: NodeJS.ReadableStream) => unpack(tar, join(realpathSync.native(into), 'root'), signal)
     if (!isInJobContainer()) return readFromEngine(image, save)
     const file = await connectToController().call('copyImage', image.id, signal)
     await save(createReadStream(file)).finally(() => rmSync(file))
@@ -90,14 +89,14 @@ const unpack = async (tar: NodeJS.ReadableStream, root: string, signal: AbortSig
     }
   }
   mkdirSync(root)
-  await Promise.all([
-    pipeline(tar, archive as unknown as NodeJS.WritableStream, { signal }),
-    save(),
-  ])
+  await Promise.all([pipeline(tar, archive as unknown as NodeJS.WritableStream, { signal }), save()])
   for (const [path, time] of times) lutimesSync(path, time, time)
 }
 
-/** Returns the path of a file of the archive. @throws EnvironmentError if a symbolic link or `..` would lead elsewhere */
+/**
+ * Returns the path of a file of the archive.
+ * @throws EnvironmentError if a symbolic link or `..` would lead elsewhere
+ */
 const locate = (root: string, name: string): string => {
   const path = join(root, name).replace(/\/$/, '')
   if (!isInside(root, path) || realpathSync.native(dirname(path)) !== dirname(path))
@@ -107,8 +106,7 @@ const locate = (root: string, name: string): string => {
 
 const createEntry = (root: string, header: Header, content: Buffer): string | undefined => {
   const { type, name, mode, linkname } = header
-  if (!['directory', 'file', 'symlink', 'link'].includes(type) || /^\.?\/?$/.test(name))
-    return undefined
+  if (!['directory', 'file', 'symlink', 'link'].includes(type) || /^\.?\/?$/.test(name)) return undefined
   // The archive's reader replaces bytes that are not UTF-8, so two such names may have become the same.
   if (`${name}${type === 'link' ? linkname : ''}`.includes('\ufffd')) return undefined
   const path = locate(root, name)
@@ -116,7 +114,6 @@ const createEntry = (root: string, header: Header, content: Buffer): string | un
   else if (type === 'file') writeFileSync(path, content, { flag: 'wx' })
   else if (type === 'symlink') linkFolder(linkname, path)
   else linkSync(locate(root, linkname), path)
-  if (!lstatSync(path).isSymbolicLink())
-    chmodSync(path, (mode & 0o1777) | (type === 'directory' ? 0o700 : 0o600))
+  if (!lstatSync(path).isSymbolicLink()) chmodSync(path, (mode & 0o1777) | (type === 'directory' ? 0o700 : 0o600))
   return path
 }

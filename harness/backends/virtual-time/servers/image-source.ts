@@ -29,8 +29,8 @@ export interface InspectedImage extends PreparedImage {
 }
 
 /**
- * Builds or pulls an image, and reads the settings that affect its containers. Empty ones are dropped, because engines write them
- * differently.
+ * Builds or pulls an image, and reads the settings that affect its containers. Empty ones are dropped, because engines
+ * write them differently.
  * @throws EnvironmentError, also if the image is for another processor
  */
 export const prepareInEngine = async (
@@ -39,9 +39,7 @@ export const prepareInEngine = async (
 ): Promise<InspectedImage> => {
   const engine = openEngine()
   const { name, id } = await prepareImage(engine, label, source, building)
-  const { Config, RootFS, Architecture } = await callEngine(`inspect ${name}`, () =>
-    engine.getImage(id).inspect(),
-  )
+  const { Config, RootFS, Architecture } = await callEngine(`inspect ${name}`, () => engine.getImage(id).inspect())
   if (Architecture && Architecture !== processor)
     throw new EnvironmentError(
       `virtual time cannot run image ${name}, which is for ${Architecture}, on ${processor}`,
@@ -57,9 +55,6 @@ export const readFromEngine = (
   { id, name }: PreparedImage,
   use: (tar: NodeJS.ReadableStream) => Promise<void>,
 ): Promise<void> =>
-  withScratchContainer(
-    openEngine(),
-    `copy the files of ${name}`,
-    { Image: id, Cmd: ['true'] },
-    async (source) => use(await source.export()),
+  withScratchContainer(openEngine(), `copy the files of ${name}`, { Image: id, Cmd: ['true'] }, async (source) =>
+    use(await source.export()),
   )

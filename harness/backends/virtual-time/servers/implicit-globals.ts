@@ -1,6 +1,6 @@
 /**
- * The bundle of the clients is a module, and so in strict mode. An old driver may assign to a variable that it never declares, which
- * only works there if the global variable exists.
+ * The bundle of the clients is a module, and so in strict mode. An old driver may assign to a variable that it never
+ * declares, which only works there if the global variable exists.
  */
 import type { Plugin } from 'rolldown'
 import { collectErrorMessages } from '../../../base/errors.ts'
@@ -20,8 +20,7 @@ const listImplicitGlobals = (program: unknown): readonly string[] => {
   visit(program, ({ type, left, id, params, param }) => {
     visit([id, params, param], ({ name }) => name !== undefined && declared.add(name))
     const { name } = Object(left) as Node
-    if (name !== undefined && /^(AssignmentExpression|For(In|Of)Statement)$/.test(type!))
-      assigned.add(name)
+    if (name !== undefined && /^(AssignmentExpression|For(In|Of)Statement)$/.test(type!)) assigned.add(name)
   })
   return [...assigned].filter((name) => !declared.has(name))
 }

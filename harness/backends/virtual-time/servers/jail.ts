@@ -1,14 +1,8 @@
-/** Turns a node's specification into a jail of the supervisor (`supervisor/jails/jails.c`), as an engine turns it into a container. */
-import {
-  cpSync,
-  existsSync,
-  lstatSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-} from 'node:fs'
+/**
+ * Turns a node's specification into a jail of the supervisor (`supervisor/jails/jails.c`), as an engine turns it into a
+ * container.
+ */
+import { cpSync, existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { isInside } from '../../../../results/platform.ts'
 import { EnvironmentError } from '../../../base/errors.ts'
@@ -79,15 +73,10 @@ const findInImage = ({ folder }: ImageFiles, path: string): string | undefined =
 const hasLink = (image: ImageFiles, path: string): boolean =>
   path !== dirname(path) &&
   (hasLink(image, dirname(path)) ||
-    lstatSync(resolve(image.folder, `./${path}`), { throwIfNoEntry: false })?.isSymbolicLink() ===
-      true)
+    lstatSync(resolve(image.folder, `./${path}`), { throwIfNoEntry: false })?.isSymbolicLink() === true)
 
 /** Finds a row of /etc/passwd or /etc/group by its name or its number. */
-const findAccount = (
-  image: ImageFiles,
-  table: string,
-  key: string,
-): readonly string[] | undefined => {
+const findAccount = (image: ImageFiles, table: string, key: string): readonly string[] | undefined => {
   const file = findInImage(image, table)
   const rows = (file ? readFileSync(file, 'utf8') : '').split('\n').map((line) => line.split(':'))
   const row = rows.find(([name, , id]) => name === key || id === key)
@@ -98,19 +87,15 @@ const findAccount = (
 
 const findUser = ({ spec, image }: JailPlan) => {
   const [name, group] = (spec.user ?? image.settings.User ?? '0').split(':') as [string, string?]
-  const [, , uid = name, ownGroup = '0', , home = '/'] =
-    findAccount(image, '/etc/passwd', name) ?? []
-  const gid =
-    group === undefined ? ownGroup : (findAccount(image, '/etc/group', group)?.[2] ?? group)
+  const [, , uid = name, ownGroup = '0', , home = '/'] = findAccount(image, '/etc/passwd', name) ?? []
+  const gid = group === undefined ? ownGroup : (findAccount(image, '/etc/group', group)?.[2] ?? group)
   return { uid: Number(uid), gid: Number(gid), home }
 }
 
 const listNames = ({ peer, spec }: JailPlan): readonly string[] => {
   const { hostname = peer.name, domain, aliases = [] } = spec.settings ?? {}
   // The first name in /etc/hosts is the one that `hostname -f` prints.
-  return [
-    ...new Set([domain ? `${hostname}.${domain}` : hostname, hostname, peer.name, ...aliases]),
-  ]
+  return [...new Set([domain ? `${hostname}.${domain}` : hostname, hostname, peer.name, ...aliases])]
 }
 
 /** The jail whose network and host name a jail uses. */
@@ -123,9 +108,7 @@ const findHostname = (plan: JailPlan, all: readonly JailPlan[]): string => {
 }
 
 const formatHosts = (own: JailPlan, all: readonly JailPlan[]): string => {
-  const extra = (own.spec.settings?.hosts ?? []).map((line) =>
-    line.replace(/^([^:]*):(.*)/, '$2 $1'),
-  )
+  const extra = (own.spec.settings?.hosts ?? []).map((line) => line.replace(/^([^:]*):(.*)/, '$2 $1'))
   const nodes = [own, ...all.filter((other) => other !== own)].map((plan) =>
     [plan.peer.address, ...listNames(plan)].join(' '),
   )
@@ -134,9 +117,7 @@ const formatHosts = (own: JailPlan, all: readonly JailPlan[]): string => {
 
 const chooseArgv = ({ spec: { argv, settings }, image }: JailPlan): readonly string[] => {
   const { Entrypoint = [], Cmd = [] } = image.settings
-  return settings?.entryPoint === 'image'
-    ? [...Entrypoint, ...(argv.length > 0 ? argv : Cmd)]
-    : argv
+  return settings?.entryPoint === 'image' ? [...Entrypoint, ...(argv.length > 0 ? argv : Cmd)] : argv
 }
 
 const findWorkingFolder = ({ spec, image }: JailPlan): string =>
@@ -161,11 +142,7 @@ const planMounts = (plan: JailPlan, all: readonly JailPlan[]): readonly Mount[] 
   const { spec, image } = plan
   const [node, data] = [all.indexOf(plan), findData(plan)]
   const { volumes = [], binds = [], memoryFolders = {}, emptyVolumes } = spec.settings ?? {}
-  const fromImage = (
-    name: string,
-    target: string,
-    isEmpty = emptyVolumes !== undefined,
-  ): Mount => ({
+  const fromImage = (name: string, target: string, isEmpty = emptyVolumes !== undefined): Mount => ({
     name,
     target,
     source: isEmpty ? undefined : findInImage(image, target),
@@ -193,12 +170,11 @@ const planMounts = (plan: JailPlan, all: readonly JailPlan[]): readonly Mount[] 
 const isNested = ({ target }: Mount, all: readonly Mount[]): boolean =>
   all.some((outer) => target.startsWith(`${outer.target}/`))
 
-const findData = ({ spec, image }: JailPlan): string | undefined =>
-  chooseDataFolder(spec, image.settings.Volumes)
+const findData = ({ spec, image }: JailPlan): string | undefined => chooseDataFolder(spec, image.settings.Volumes)
 
 /**
- * Returns the data folder. The supervisor recognizes its files by their paths, so it would also undo the writes of other nodes
- * to a shared volume inside it.
+ * Returns the data folder. The supervisor recognizes its files by their paths, so it would also undo the writes of
+ * other nodes to a shared volume inside it.
  * @throws EnvironmentError if disk faults would miss the node's data, or reach other files
  */
 const requireDisk = (plan: JailPlan, all: readonly JailPlan[]): string => {
@@ -208,9 +184,7 @@ const requireDisk = (plan: JailPlan, all: readonly JailPlan[]): string => {
   if (data === undefined) throw refuse(NO_DATA_FOLDER)
   if (hasLink(plan.image, data)) throw refuse(`the path ${data} has a symbolic link`)
   const { volumes = [], memoryFolders = {} } = plan.spec.settings ?? {}
-  const others = all.flatMap((other) =>
-    other === plan ? [] : (other.spec.settings?.volumes ?? []),
-  )
+  const others = all.flatMap((other) => (other === plan ? [] : (other.spec.settings?.volumes ?? [])))
   const shared = volumes.filter(({ name }) => others.some((other) => other.name === name))
   const inner = [...shared.map(({ to }) => to), ...Object.keys(memoryFolders)].find((target) =>
     `${resolve('/', target)}/`.startsWith(`${resolve('/', data)}/`),
@@ -225,11 +199,7 @@ const createSource = (path: string, { source }: Mount): void => {
 }
 
 /** @param all the jails of the cluster, in the order of their indexes */
-export const createJail = (
-  supervisor: Supervisor,
-  plan: JailPlan,
-  all: readonly JailPlan[],
-): Jail => {
+export const createJail = (supervisor: Supervisor, plan: JailPlan, all: readonly JailPlan[]): Jail => {
   const { peer, spec, image } = plan
   const hostname = findHostname(plan, all)
   const node = all.indexOf(plan)
@@ -279,8 +249,7 @@ export const createJail = (
     dataFolder: findData(plan) && owner.folder,
     locateDisk: () => resolve('/', requireDisk(plan, all)),
     boot: () => {
-      for (const { name, isEmptied } of mounts)
-        if (isEmptied) emptyFolder(supervisor, locateMount(name))
+      for (const { name, isEmptied } of mounts) if (isEmptied) emptyFolder(supervisor, locateMount(name))
       // Emptying a folder also removes the mounts inside it, such as a file of settings.
       attach(mounts.filter((mount) => isNested(mount, mounts)))
     },
@@ -304,6 +273,5 @@ const writeFiles = (supervisor: Supervisor, plan: JailPlan, all: readonly JailPl
   for (const [path, text] of plan.files) write(path, text)
   for (const { to, text, mode } of texts) write(to, text, mode)
   for (const file of copies.flatMap(({ from, to }) => readTree(realpathSync.native(from), to)))
-    if (file.type !== 'symlink')
-      write(file.type ? `${file.name}/` : file.name, file.content, file.mode)
+    if (file.type !== 'symlink') write(file.type ? `${file.name}/` : file.name, file.content, file.mode)
 }

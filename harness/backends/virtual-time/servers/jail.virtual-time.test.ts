@@ -1,13 +1,5 @@
 /** The files of a jail. No process tree runs: the tests look at the jail's root folder from outside. */
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { release, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -120,18 +112,15 @@ test("disk faults act on the image's volume if no shared volume or tmpfs is in i
 
 const hasUserAttributesInMemory = release().localeCompare('6.6', 'en', { numeric: true }) >= 0
 
-test.runIf(hasUserAttributesInMemory)(
-  'a folder of the image can be replaced without the rights of root',
-  async () => {
-    const executable = join(createFolder(), 'start')
-    const script = `#!/bin/sh\nexec unshare --map-root-user ${await ensureSupervisor()} "$@"\n`
-    writeFileSync(executable, script, { mode: 0o755 })
-    const { root } = await startJail({}, executable)
-    rmSync(join(root, 'old'), { recursive: true })
-    mkdirSync(join(root, 'old'))
-    expect(readdirSync(join(root, 'old'))).toEqual([])
-  },
-)
+test.runIf(hasUserAttributesInMemory)('a folder of the image can be replaced without the rights of root', async () => {
+  const executable = join(createFolder(), 'start')
+  const script = `#!/bin/sh\nexec unshare --map-root-user ${await ensureSupervisor()} "$@"\n`
+  writeFileSync(executable, script, { mode: 0o755 })
+  const { root } = await startJail({}, executable)
+  rmSync(join(root, 'old'), { recursive: true })
+  mkdirSync(join(root, 'old'))
+  expect(readdirSync(join(root, 'old'))).toEqual([])
+})
 
 test('a stopped node shows only its data folder, so that a copy does not include /proc', async () => {
   const { jail, supervisor } = await startJail({ dataFolder: '/old' })

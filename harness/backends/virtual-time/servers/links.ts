@@ -2,13 +2,7 @@
 import { type Clock, milliseconds, sleep } from '../../../base/clock.ts'
 import { EnvironmentError } from '../../../base/errors.ts'
 import type { Grudge, Network } from '../../../plugin/capabilities/network.ts'
-import type {
-  Echo,
-  EchoOptions,
-  Link,
-  Shaping,
-  Traffic,
-} from '../../../plugin/capabilities/traffic.ts'
+import type { Echo, EchoOptions, Link, Shaping, Traffic } from '../../../plugin/capabilities/traffic.ts'
 import type { LinkUse } from '../../cluster.ts'
 import type { Supervisor } from '../supervisor.ts'
 import { addressOf } from './jail.ts'
@@ -31,8 +25,7 @@ export class Links implements Network {
   }
 
   async setGrudge(grudge: Grudge): Promise<void> {
-    for (const link of this.all)
-      this.set('cut_link', link, grudge[link.to]?.includes(link.from) ?? false)
+    for (const link of this.all) this.set('cut_link', link, grudge[link.to]?.includes(link.from) ?? false)
   }
 
   clear(): Promise<void> {
@@ -91,8 +84,7 @@ export class Links implements Network {
   private unshape(kind: Shaping['kind']): void {
     for (const link of this.shaped.get(kind) ?? [])
       if (kind === 'hold') this.set('hold_link', link, false)
-      else if (kind === 'delay')
-        this.setDelay(link, { ms: 0, jitterMs: 0, distribution: 'uniform' })
+      else if (kind === 'delay') this.setDelay(link, { ms: 0, jitterMs: 0, distribution: 'uniform' })
       else this.disturb(link, kind, { percent: 0 })
     this.shaped.delete(kind)
   }
@@ -139,14 +131,9 @@ export class Links implements Network {
     return { link, sent: count, replies }
   }
 
-  private async listConnections(
-    links: readonly Link[],
-    resets: boolean,
-  ): Promise<readonly string[]> {
+  private async listConnections(links: readonly Link[], resets: boolean): Promise<readonly string[]> {
     const isNamed = ({ from, to }: Link): boolean =>
-      links.some(
-        (link) => (link.from === from && link.to === to) || (link.from === to && link.to === from),
-      )
+      links.some((link) => (link.from === from && link.to === to) || (link.from === to && link.to === from))
     const lists = this.all.filter(isNamed).map(async (link) => {
       const ends = this.findEnds(link)
       const [client, server] = [ends.from, ends.to].map(addressOf)

@@ -11,9 +11,9 @@ interface LocalFile extends Partial<Pick<Header, 'type' | 'mode' | 'uid' | 'gid'
 /** Reads a file, or a folder with all that it contains. @param name its path in the node */
 export const readTree = (path: string, name: string): readonly LocalFile[] => {
   const found = lstatSync(path)
-  if (found.isSymbolicLink())
-    return [{ name, type: 'symlink', linkname: readlinkSync(path), content: '' }]
-  // Normalize modes and owners, which differ between checkouts. Keep them for private files, because programs check them on keys.
+  if (found.isSymbolicLink()) return [{ name, type: 'symlink', linkname: readlinkSync(path), content: '' }]
+  // Normalize modes and owners, which differ between checkouts. Keep them for private files, because programs check
+  // them on keys.
   const isPrivate = (found.mode & 0o004) === 0
   const rights = isPrivate
     ? { mode: found.mode & 0o777, uid: found.uid, gid: found.gid }

@@ -26,8 +26,7 @@ export class NodeLog {
 
   /** Ends the lines that an ended process has left unfinished. */
   finishLines(): void {
-    for (const fd of [1, 2] as const)
-      if (this.unfinished[fd] !== '') this.add(fd, Buffer.from('\n'))
+    for (const fd of [1, 2] as const) if (this.unfinished[fd] !== '') this.add(fd, Buffer.from('\n'))
   }
 
   readLast(count: number): readonly string[] {

@@ -90,9 +90,7 @@ test('data on a held link arrives when the link is released', async () => {
 
 test('a delay applies to data and to handshakes', async () => {
   const delay = { kind: 'delay', ms: 300, jitterMs: 0, distribution: 'uniform' } as const
-  const [, server] = await runPair(SEND_AT_2, RECEIVE, ({ traffic }) =>
-    traffic.shape(A_TO_B, delay),
-  )
+  const [, server] = await runPair(SEND_AT_2, RECEIVE, ({ traffic }) => traffic.shape(A_TO_B, delay))
   expect(server).toBe("b'x' 2.6")
 })
 
@@ -105,8 +103,7 @@ test('a reset reaches both sides', async () => {
   expect(outputs).toEqual(['ConnectionResetError', 'ConnectionResetError 1.0'])
 })
 
-const KEEPALIVE =
-  's.setsockopt(1, socket.SO_KEEPALIVE, 1); s.setsockopt(6, socket.TCP_KEEPIDLE, 10)'
+const KEEPALIVE = 's.setsockopt(1, socket.SO_KEEPALIVE, 1); s.setsockopt(6, socket.TCP_KEEPIDLE, 10)'
 
 test.each([
   ['waits for ever', 'pass', 'TimeoutError 100.5'],
@@ -126,8 +123,7 @@ test.each([
 })
 
 test('an address without a jail is unreachable', async () => {
-  const client =
-    'own = socket.create_server(("0.0.0.0", 80)); print(socket.socket().connect_ex(("10.0.0.9", 80)))'
+  const client = 'own = socket.create_server(("0.0.0.0", 80)); print(socket.socket().connect_ex(("10.0.0.9", 80)))'
   expect(await runPair(client, 'pass')).toEqual([`${constants.errno.EHOSTUNREACH}`, ''])
 })
 
@@ -163,8 +159,7 @@ for n in range(100): s.sendto(b"%d" % n, ("10.0.0.2", 7)); time.sleep(0.001)`
 }
 
 test('a link loses, duplicates and reorders datagrams only if a fault says so', async () => {
-  const under = (shaping: Shaping) =>
-    receiveHundred(({ traffic }) => traffic.shape(A_TO_B, shaping))
+  const under = (shaping: Shaping) => receiveHundred(({ traffic }) => traffic.shape(A_TO_B, shaping))
   expect(await receiveHundred(async () => {})).toEqual(hundred)
   expect(await receiveHundred((links) => links.setGrudge({ b: ['a'] }))).toEqual([])
   expect((await under({ kind: 'loss', percent: 30 })).length).toBeCloseTo(70, -1.5)

@@ -99,8 +99,7 @@ export class ServerNode implements StartingNode {
     const { clock, supervisor } = this.context
     const begun = clock.now()
     const { pid } = await this.readState()
-    if (pid === undefined || this.tree === undefined)
-      return { node: this.name, by: 'was gone', afterMs: 0 }
+    if (pid === undefined || this.tree === undefined) return { node: this.name, by: 'was gone', afterMs: 0 }
     let by: Ending['by'] = 'itself'
     this.isEnding = true
     const signal = this.plan.spec.stopSignal ?? 'SIGTERM'
@@ -127,13 +126,11 @@ export class ServerNode implements StartingNode {
 
   async listProcesses(): Promise<readonly NodeProcess[]> {
     const { lines } = await this.askForProcesses()
-    return [...lines.matchAll(/^(\d+) ([01]) (.*)$/gm)]
-      .toReversed()
-      .map(([, pid, stopped, command]) => ({
-        pid: Number(pid),
-        command: command!.trim(),
-        isStopped: stopped === '1',
-      }))
+    return [...lines.matchAll(/^(\d+) ([01]) (.*)$/gm)].toReversed().map(([, pid, stopped, command]) => ({
+      pid: Number(pid),
+      command: command!.trim(),
+      isStopped: stopped === '1',
+    }))
   }
 
   /** @throws EnvironmentError if the node runs, or has no data folder */
@@ -151,7 +148,10 @@ export class ServerNode implements StartingNode {
     return isEmpty
   }
 
-  /** Runs a command in the node's jail, and returns its output. @throws EnvironmentError if it fails, or the node is down */
+  /**
+   * Runs a command in the node's jail, and returns its output.
+   * @throws EnvironmentError if it fails, or the node is down
+   */
   exec(argv: readonly string[]): Promise<string> {
     const { supervisor, giveUp } = this.context
     const printed: Record<1 | 2, Buffer[]> = { 1: [], 2: [] }
@@ -164,10 +164,7 @@ export class ServerNode implements StartingNode {
           onStuck: (reason) => giveUp(`${argv[0]} on ${this.name} ${reason}`),
           onExit: (code, signal) => {
             this.commands.delete(tree)
-            const [output, errors] = [
-              `${Buffer.concat(printed[1])}`,
-              `${Buffer.concat(printed[2])}`,
-            ]
+            const [output, errors] = [`${Buffer.concat(printed[1])}`, `${Buffer.concat(printed[2])}`]
             if (code === 0) return resolve(output)
             const how = `${toExitCode(code, signal)}: ${(errors || output).trim()}`
             reject(new EnvironmentError(`${this.name}: ${argv.join(' ')} ended with ${how}`))

@@ -1,4 +1,7 @@
-/** Follows docs/guides/replay.md: finds a stale read of etcd, looks inside the run, keeps it as a finding and replays that. */
+/**
+ * Follows docs/guides/replay.md: finds a stale read of etcd, looks inside the run, keeps it as a finding and replays
+ * that.
+ */
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -8,7 +8,10 @@ import type { World } from '../environment.ts'
 /** In the order of `supervisor/network/network.h`. */
 const ACTIONS: readonly RequestTrap['action'][] = ['pass', 'lose', 'hold']
 
-/** Words go into plans and reports. A plan needs only the first ones of its request, so this drops all from the first secret on. */
+/**
+ * Words go into plans and reports. A plan needs only the first ones of its request, so this drops all from the first
+ * secret on.
+ */
 const withoutSecrets = (words: string): string => {
   const all = words.split(' ')
   const first = all.findIndex(isPartOfSecret)
@@ -46,8 +49,7 @@ export class SupervisedRequests implements Requests {
 
   async trap(owner: string, trap: RequestTrap, waitMs: number): Promise<SentRequest | undefined> {
     const { supervisor, clock } = this.world
-    const list = (some: readonly string[]) =>
-      Buffer.from(some.map((one) => this.names.indexOf(one)))
+    const list = (some: readonly string[]) => Buffer.from(some.map((one) => this.names.indexOf(one)))
     void this.release(owner)
     const id = ++this.lastId
     this.owned.set(owner, id)

@@ -1,4 +1,6 @@
-/** Requests between two jails: how the supervisor names them, and what a trap does to them, as Python programs see it. */
+/**
+ * Requests between two jails: how the supervisor names them, and what a trap does to them, as Python programs see it.
+ */
 
 import { expect, test } from 'vitest'
 import { loadCatalog } from '../../../base/catalog.ts'
@@ -34,9 +36,7 @@ while ready := select.select(sockets, [], [], 5)[0]:
         if data == b"watch": time.sleep(0.1); s.send(b"key changed")
 `
 
-type Injector = (
-  cluster: ClusterWith<'requests' | 'traffic'> & { readLink: Links['readUse'] },
-) => Promise<undefined>
+type Injector = (cluster: ClusterWith<'requests' | 'traffic'> & { readLink: Links['readUse'] }) => Promise<undefined>
 
 const talk = (client: string, trap?: Partial<RequestTrap> | Injector, isRecorded = true) =>
   withTwoNodes(async ({ supervisor, clock, names, run }) => {
@@ -69,9 +69,7 @@ const talk = (client: string, trap?: Partial<RequestTrap> | Injector, isRecorded
     await sleep(clock, seconds(2))
     await requests.release('test')
     const [sender, receiver] = await outputs
-    const sent = events.flatMap((one) =>
-      one.type === 'request' ? `${one.from}: ${one.words}` : [],
-    )
+    const sent = events.flatMap((one) => (one.type === 'request' ? `${one.from}: ${one.words}` : []))
     return { sender, receiver, hit, sent, digest: supervisor.digest }
   })
 

@@ -1,12 +1,12 @@
 /**
  * Writes a message of `Rpc` as one line of ASCII: a record separator, then JSON (RFC 7464).
  *
- * Equal values must give equal bytes, because the bytes are an input of the clients' process. One more byte moves its next
- * garbage collection, and with that the schedule of the whole run. `v8.serialize` does not promise this. It writes an integer as
- * a double if V8 stores it so, which depends on when the optimizing compiler has finished, in real time.
+ * Equal values must give equal bytes, because the bytes are an input of the clients' process. One more byte moves its
+ * next garbage collection, and with that the schedule of the whole run. `v8.serialize` does not promise this. It writes
+ * an integer as a double if V8 stores it so, which depends on when the optimizing compiler has finished, in real time.
  *
- * JSON alone would turn the malformed answers that schism must report, such as NaN, into well-formed ones. So `v8.serialize`
- * still writes the values that JSON lacks.
+ * JSON alone would turn the malformed answers that schism must report, such as NaN, into well-formed ones. So
+ * `v8.serialize` still writes the values that JSON lacks.
  */
 import { deserialize, serialize } from 'node:v8'
 
@@ -16,9 +16,7 @@ export const MESSAGE_PREFIX = '\x1e'
 const SERIALIZED = '$v8'
 
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' &&
-  value !== null &&
-  [Object.prototype, null].includes(Object.getPrototypeOf(value))
+  typeof value === 'object' && value !== null && [Object.prototype, null].includes(Object.getPrototypeOf(value))
 
 const isJsonScalar = (value: unknown): boolean =>
   value === null ||
@@ -40,9 +38,7 @@ const fromJson = (json: unknown): unknown => {
   if (Array.isArray(json)) return json.map(fromJson)
   if (!isRecord(json)) return json
   const serialized = json[SERIALIZED]
-  return typeof serialized === 'string'
-    ? deserialize(Buffer.from(serialized, 'base64'))
-    : mapValues(json, fromJson)
+  return typeof serialized === 'string' ? deserialize(Buffer.from(serialized, 'base64')) : mapValues(json, fromJson)
 }
 
 /** A pipe may split a character of several bytes. */
@@ -53,5 +49,4 @@ const escapeNonAscii = (json: string): string =>
 export const encodeLine = (message: unknown): string =>
   `${MESSAGE_PREFIX}${escapeNonAscii(JSON.stringify(toJson(message)))}\n`
 
-export const decodeLine = (line: string): unknown =>
-  fromJson(JSON.parse(line.slice(MESSAGE_PREFIX.length)))
+export const decodeLine = (line: string): unknown => fromJson(JSON.parse(line.slice(MESSAGE_PREFIX.length)))

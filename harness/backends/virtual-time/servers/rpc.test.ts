@@ -21,8 +21,7 @@ test.each([
   Object.assign(new Error('read failed'), { code: 'ECONNRESET' }),
   'no error object',
 ])('an operation has the same outcome as if its client had thrown %s here', async (error) => {
-  const classify = (thrown: unknown) =>
-    outcomeOfError({ safe: new Set() }, { f: 'write', value: 1 }, thrown)
+  const classify = (thrown: unknown) => outcomeOfError({ safe: new Set() }, { f: 'write', value: 1 }, thrown)
   const rpc = connect({ fail: (_: undefined) => Promise.reject(error) })
   expect(await rpc.call('fail', undefined).catch(classify)).toEqual(classify(error))
 })

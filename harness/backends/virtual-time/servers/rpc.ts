@@ -1,4 +1,7 @@
-/** Calls between schism and the process of a system's clients. Both sides make calls and answer them, over one pair of pipes. */
+/**
+ * Calls between schism and the process of a system's clients. Both sides make calls and answer them, over one pair of
+ * pipes.
+ */
 import {
   BrokenClient,
   DefiniteError,
@@ -26,15 +29,7 @@ interface EncodedError {
 }
 
 /** The classes that decide how an operation or a run ends. A class comes before its base class. */
-const ERROR_CLASSES = [
-  Refused,
-  DefiniteError,
-  MalformedAnswer,
-  BrokenClient,
-  EnvironmentError,
-  UsageError,
-  Error,
-]
+const ERROR_CLASSES = [Refused, DefiniteError, MalformedAnswer, BrokenClient, EnvironmentError, UsageError, Error]
 /** A chain of causes may be cyclic. */
 const MAX_CAUSES = 8
 
@@ -49,10 +44,7 @@ const encodeError = (thrown: unknown, depth = 0): EncodedError => {
   }
 }
 
-const decodeError = (
-  { kind, fields, cause }: EncodedError,
-  reword: (message: string) => string,
-): Error =>
+const decodeError = ({ kind, fields, cause }: EncodedError, reword: (message: string) => string): Error =>
   Object.assign(
     Object.setPrototypeOf(new Error(), ERROR_CLASSES[kind]!.prototype),
     { ...fields, message: reword(fields.message) },
@@ -67,7 +59,10 @@ export class Rpc<Other extends Methods> {
   private unfinished = ''
   private failure: Error | undefined
 
-  /** @param reword changes the message of each error from the other side, and the fields of an answer, which may describe one */
+  /**
+   * @param reword changes the message of each error from the other side, and the fields of an answer, which may
+   * describe one
+   */
   constructor(
     private readonly own: Methods,
     private readonly write: (line: string) => void,

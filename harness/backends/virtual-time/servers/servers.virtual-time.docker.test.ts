@@ -23,16 +23,14 @@ const runTest = async (words: string) => {
 }
 
 test('Redis with Sentinel loses writes in a partition, and does so again byte for byte', async () => {
-  const words =
-    'redis-sentinel --workload set --faults partition --time-limit 10 --rate 20 --seed 1'
+  const words = 'redis-sentinel --workload set --faults partition --time-limit 10 --rate 20 --seed 1'
   const first = await runTest(words)
   expect(first.all).toContain('a probe was dropped on')
   expect(first.all).toMatch(/^found +lost/m)
   expect(first.exitCode).toBe(1)
   expect(first.read('logs/s1.log')).toContain('+switch-master')
   const second = await runTest(words)
-  for (const file of ['history.jsonl', 'logs/r1.log', 'logs/s1.log'])
-    expect(second.read(file)).toBe(first.read(file))
+  for (const file of ['history.jsonl', 'logs/r1.log', 'logs/s1.log']) expect(second.read(file)).toBe(first.read(file))
 })
 
 test("a power failure loses the unsynced writes in a server's data folder", async () => {
@@ -52,8 +50,6 @@ test("etcd's stale read replays from its stored plan, twice with the same bytes"
 
 test('a fault that the supervisor lacks is refused before a node starts', async () => {
   const { all } = await runTest('etcd --faults cpu')
-  expect(all).toContain(
-    '--backend virtual-time: cannot inject the fault cpu into etcd; use --backend docker',
-  )
+  expect(all).toContain('--backend virtual-time: cannot inject the fault cpu into etcd; use --backend docker')
   expect(all).not.toContain('cluster ready')
 })

@@ -9,8 +9,7 @@ import { pathInPackage } from '../../../base/version.ts'
 import { DEFAULT_CHECK_LIMITS } from '../../../judge/limits.ts'
 
 /** The checker's thread needs the built code. */
-const load = (path: string) =>
-  import(pathToFileURL(pathInPackage(`dist/packed/harness/${path}`)).href)
+const load = (path: string) => import(pathToFileURL(pathInPackage(`dist/packed/harness/${path}`)).href)
 
 test.each([
   ['redis-sentinel', 'set', ['partition', 'lose-unsynced']],
@@ -18,12 +17,8 @@ test.each([
 ])(
   'runs of %s that part after a fault have the histories of runs from the start',
   async (system, workload, [early, late]) => {
-    const { JobRunner } = (await load(
-      'executor/job-runner.js',
-    )) as typeof import('../../../executor/job-runner.ts')
-    const { Journal } = (await load(
-      'backends/virtual-time/journal.js',
-    )) as typeof import('../journal.ts')
+    const { JobRunner } = (await load('executor/job-runner.js')) as typeof import('../../../executor/job-runner.ts')
+    const { Journal } = (await load('backends/virtual-time/journal.js')) as typeof import('../journal.ts')
     const store = mkdtempSync(join(tmpdir(), 'schism-sharing-'))
     const runner = new JobRunner()
     onTestFinished(() => runner.close().finally(() => rmSync(store, { recursive: true })))

@@ -78,7 +78,5 @@ const findHealthCommand = ({ name, plan: { spec, image } }: ServerNode): readonl
   if (spec.settings?.health !== undefined) return spec.settings.health
   if (kind === 'CMD') return words
   if (kind === 'CMD-SHELL') return ['/bin/sh', '-c', ...words]
-  throw new EnvironmentError(
-    `a service waits until ${name} is healthy, but ${name} has no healthcheck`,
-  )
+  throw new EnvironmentError(`a service waits until ${name} is healthy, but ${name} has no healthcheck`)
 }

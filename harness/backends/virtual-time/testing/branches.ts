@@ -64,10 +64,10 @@ const runFourBranches = async (argv: readonly string[], options: BranchOptions) 
 /** The second run takes a snapshot and goes on, and the last two start from it. */
 export const runBranches = async (argv: readonly string[], options: BranchOptions) => {
   const counts = await runFourBranches(argv, options)
-  // On a slow host, a retry can lose a supervisor with its snapshot. The results must still agree, but the counts need new runs.
+  // On a slow host, a retry can lose a supervisor with its snapshot. The results must still agree, but the counts need
+  // new runs.
   if (counts.retries > 0) console.warn(`${argv.join(' ')}: ${JSON.stringify(counts)}`)
-  const { snapshots, restores, problems } =
-    counts.retries > 0 ? await runFourBranches(argv, options) : counts
+  const { snapshots, restores, problems } = counts.retries > 0 ? await runFourBranches(argv, options) : counts
   return { snapshots, restores, problems }
 }
 

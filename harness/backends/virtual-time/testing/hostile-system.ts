@@ -1,4 +1,7 @@
-/** The malicious node of the container tests as a system of two nodes. Its set lives in the client, so only the host can suffer. */
+/**
+ * The malicious node of the container tests as a system of two nodes. Its set lives in the client, so only the host can
+ * suffer.
+ */
 import { defineSystem } from '../../../index.ts'
 
 const elements: unknown[] = []
@@ -16,16 +19,7 @@ export default defineSystem({
   members: () => ['n1', 'n2'].map((name) => ({ name, role: 'server', serves: true })),
   spec: (_node, _peers, { attack, folder, pid }) => ({
     // Disk faults may end the attack, and the shell then begins it again.
-    argv: [
-      'sh',
-      '-c',
-      'while :; do perl -e "$@"; sleep 0.1; done',
-      'sh',
-      attack,
-      folder,
-      `${pid}`,
-      'sleep',
-    ],
+    argv: ['sh', '-c', 'while :; do perl -e "$@"; sleep 0.1; done', 'sh', attack, folder, `${pid}`, 'sleep'],
     dataFolder: '/data',
     settings: { init: true },
   }),

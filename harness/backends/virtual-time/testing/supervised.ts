@@ -13,9 +13,7 @@ import {
   type TreeSpec,
 } from '../supervisor.ts'
 
-const SYSTEM_FOLDERS = ['/bin', '/etc', '/lib', '/lib64', '/opt', '/sbin', '/usr'].filter(
-  existsSync,
-)
+const SYSTEM_FOLDERS = ['/bin', '/etc', '/lib', '/lib64', '/opt', '/sbin', '/usr'].filter(existsSync)
 const ENV = { PATH: '/usr/local/bin:/usr/bin:/bin', LD_PRELOAD: '/dev/.preload.so' }
 
 /** On arm64, the AddressSanitizer of GCC 12 is slow to start and to end: it adds 17 s to each run in an emulator. */
@@ -81,8 +79,7 @@ export const runSupervised = async (
   const supervisor = await Supervisor.start(clock, { ...options, executable, seed, onDifference })
   for (const folder of SYSTEM_FOLDERS) supervisor.bind(folder, folder)
   for (const [source, target] of mounts) supervisor.bind(source, target)
-  if (options.hasJail || options.jail)
-    supervisor.createJail(0, 'localhost', { user: 70, group: 80, ...options.jail })
+  if (options.hasJail || options.jail) supervisor.createJail(0, 'localhost', { user: 70, group: 80, ...options.jail })
   options.onJail?.(supervisor)
 
   const printed = { 1: '', 2: '' }

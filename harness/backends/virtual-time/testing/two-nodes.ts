@@ -37,10 +37,8 @@ export const withTwoNodes = async <T>(
       )
     })
   const processes = { state: async () => ({ state: 'running', pid: 1, cpuNs: undefined }) as const }
-  return clock
-    .run(work({ supervisor, clock, names, processes, run, diskRules }))
-    .finally(async () => {
-      const complaints = await supervisor.close()
-      if (complaints !== '') throw new Error(`the supervisor printed: ${complaints}`)
-    })
+  return clock.run(work({ supervisor, clock, names, processes, run, diskRules })).finally(async () => {
+    const complaints = await supervisor.close()
+    if (complaints !== '') throw new Error(`the supervisor printed: ${complaints}`)
+  })
 }

@@ -1,4 +1,6 @@
-/** The page's API client. Strings in responses may come from the system under test, so they are only rendered as text. */
+/**
+ * The page's API client. Strings in responses may come from the system under test, so they are only rendered as text.
+ */
 import { useEffect, useState } from 'preact/hooks'
 import type { RunRow } from '../../../../results/archive/row.ts'
 import type { RunRecord, VerdictRecord } from '../../../../results/run.ts'
@@ -39,7 +41,9 @@ export const request = async <T>(path: string, init: RequestInit = {}): Promise<
   return body
 }
 
-/** Fetches `path` whenever it changes, and polls if `everyMs` is given. Keeps the last response until the next arrives. */
+/**
+ * Fetches `path` whenever it changes, and polls if `everyMs` is given. Keeps the last response until the next arrives.
+ */
 export const useRequest = <T>(path: string, everyMs?: number): RequestState<T> => {
   const [response, setResponse] = useState<RequestState<T>>({ state: 'waiting' })
   useEffect(() => {

@@ -11,8 +11,7 @@ export const CampaignsView = () => (
       <>
         {campaigns.length === 0 ? (
           <p>
-            No campaign has run here. Start one:{' '}
-            <code>npx schism hunt raft --all --option bug=RA3</code>
+            No campaign has run here. Start one: <code>npx schism hunt raft --all --option bug=RA3</code>
           </p>
         ) : null}
         {problems.length === 0 ? null : <LineList class="missing" texts={problems} />}
@@ -37,10 +36,9 @@ const Campaign = ({ campaign }: { readonly campaign: CampaignOverview }) => {
       <p class="quiet">{configuration.join(', ')}</p>
       <p class="campaign-counts">
         <strong>{formatNumber(campaign.runs)}</strong> runs in {formatDuration(campaign.tookMs)},{' '}
-        <strong>{formatNumber(campaign.runsAnHour)}</strong> runs per hour:{' '}
-        {formatNumber(outcomes.valid)} valid, {formatNumber(outcomes.violation)} violations,{' '}
-        {formatNumber(outcomes.unknown)} unknown, {formatNumber(outcomes.error)} failed.{' '}
-        {formatNumber(campaign.repeats)} further runs repeated findings.
+        <strong>{formatNumber(campaign.runsAnHour)}</strong> runs per hour: {formatNumber(outcomes.valid)} valid,{' '}
+        {formatNumber(outcomes.violation)} violations, {formatNumber(outcomes.unknown)} unknown,{' '}
+        {formatNumber(outcomes.error)} failed. {formatNumber(campaign.repeats)} further runs repeated findings.
       </p>
       <h2>Findings by cause</h2>
       {findings.length === 0 ? <p>None so far.</p> : null}
@@ -91,10 +89,7 @@ const Finding = ({ finding }: { readonly finding: CampaignOverview['findings'][0
         {summary} (<a href={`/runs/${encodeURIComponent(run)}/report`}>report</a>,{' '}
         <a href={`#/run/${encodeURIComponent(run)}`}>files</a>)
       </p>
-      <LineList
-        class="events"
-        texts={history.map((one) => `${showTime(one.at)} ${one.event}: ${one.says}`)}
-      />
+      <LineList class="events" texts={history.map((one) => `${showTime(one.at)} ${one.event}: ${one.says}`)} />
     </details>
   )
 }
@@ -110,8 +105,7 @@ const Curve = ({ timeline, of }: CurveProps) => {
   const last = timeline.at(-1)
   if (last === undefined) return null
   const points = timeline.map(
-    (point) =>
-      `${(WIDTH * point.s) / (last.s || 1)},${HEIGHT - 2 - ((HEIGHT - 4) * point[of]) / (last[of] || 1)}`,
+    (point) => `${(WIDTH * point.s) / (last.s || 1)},${HEIGHT - 2 - ((HEIGHT - 4) * point[of]) / (last[of] || 1)}`,
   )
   const since = timeline.find((point) => point[of] === last[of])!
   return (

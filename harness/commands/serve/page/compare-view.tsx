@@ -16,8 +16,7 @@ export const CompareView = ({ a, b }: { readonly a: string; readonly b: string }
             <ul class="sides">
               {found.runs.map(({ id, outcome, missing }, at) => (
                 <li key={at}>
-                  <strong>{'AB'[at]}</strong> <OutcomeBadge of={outcome} />{' '}
-                  <a href={`#/run/${id}`}>{id}</a>
+                  <strong>{'AB'[at]}</strong> <OutcomeBadge of={outcome} /> <a href={`#/run/${id}`}>{id}</a>
                   <LineList class="quiet" texts={missing} />
                 </li>
               ))}

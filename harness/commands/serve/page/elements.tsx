@@ -24,11 +24,9 @@ export const OutcomeBadge = ({ of }: { readonly of: RunRow['outcome'] }) => (
 /** `2026-11-21 04:57:57`, UTC. */
 export const formatStartTime = (row: RunRow): string => row.startedAt.slice(0, 19).replace('T', ' ')
 
-export const formatMilliseconds = (ms: number | undefined): string =>
-  ms === undefined ? '' : formatDuration(ms)
+export const formatMilliseconds = (ms: number | undefined): string => (ms === undefined ? '' : formatDuration(ms))
 
-export const formatNumber = (n: number | undefined): string =>
-  n === undefined ? '' : formatCount(n)
+export const formatNumber = (n: number | undefined): string => (n === undefined ? '' : formatCount(n))
 
 interface AwaitedProps<T> {
   readonly response: RequestState<T>

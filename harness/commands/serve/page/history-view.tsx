@@ -20,8 +20,7 @@ export const HistoryView = ({ id }: { readonly id: string }) => {
         {({ row, total, judged, violations, runs }) => (
           <>
             <p>
-              {row.system} with {row.workload}, {row.faults.join(', ') || 'no faults'}, {row.nodes}{' '}
-              nodes, {row.cluster}
+              {row.system} with {row.workload}, {row.faults.join(', ') || 'no faults'}, {row.nodes} nodes, {row.cluster}
             </p>
             <p id="shares">
               {formatNumber(violations)} violations in {formatNumber(judged)} runs with a verdict
@@ -65,20 +64,14 @@ const Chart = ({ runs }: { readonly runs: readonly RunRow[] }) => {
   const all = [...latencies('p50Ms'), ...latencies('p99Ms')].map(({ ms }) => ms)
   const [low, high] = all.length === 0 ? [1, 10] : [Math.min(...all) / 1.5, Math.max(...all) * 1.5]
   const x = (at: number): number => ((at + 0.5) * WIDTH) / runs.length
-  const y = (ms: number): number =>
-    HEIGHT - 14 - ((HEIGHT - TOP - 20) * Math.log(ms / low)) / Math.log(high / low)
+  const y = (ms: number): number => HEIGHT - 14 - ((HEIGHT - TOP - 20) * Math.log(ms / low)) / Math.log(high / low)
   const points = (name: 'p50Ms' | 'p99Ms'): string =>
     latencies(name)
       .map(({ at, ms }) => `${x(at).toFixed(1)},${y(ms).toFixed(1)}`)
       .join(' ')
   return (
     <figure>
-      <svg
-        class="chart"
-        viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
-        role="img"
-        aria-label="verdicts and latencies"
-      >
+      <svg class="chart" viewBox={`0 0 ${WIDTH} ${HEIGHT}`} role="img" aria-label="verdicts and latencies">
         {runs.map((row, at) => (
           <a key={row.id} href={`#/run/${row.id}`}>
             <title>{`${formatStartTime(row)} seed ${row.seed}: ${row.outcome}`}</title>
@@ -91,8 +84,8 @@ const Chart = ({ runs }: { readonly runs: readonly RunRow[] }) => {
         <polyline class="p50" points={points('p50Ms')} />
       </svg>
       <figcaption>
-        Oldest to newest. Latencies from {formatMilliseconds(low)} to {formatMilliseconds(high)} on
-        a logarithmic axis: <span class="key p99">p99</span> above <span class="key p50">p50</span>.
+        Oldest to newest. Latencies from {formatMilliseconds(low)} to {formatMilliseconds(high)} on a logarithmic axis:{' '}
+        <span class="key p99">p99</span> above <span class="key p50">p50</span>.
       </figcaption>
     </figure>
   )

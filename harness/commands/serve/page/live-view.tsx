@@ -28,9 +28,7 @@ export const LiveView = ({ id, onEnd }: LiveProps) => {
   }, [id])
   if (progress === undefined) return <p class="quiet">…</p>
   const { atS, phase, kinds, open, faults, healed, leaders, warnings, quietS } = progress
-  const active = faults.map(
-    ({ fault, targets, sinceS }) => `${fault} on ${targets} since ${sinceS.toFixed(1)} s`,
-  )
+  const active = faults.map(({ fault, targets, sinceS }) => `${fault} on ${targets} since ${sinceS.toFixed(1)} s`)
   return (
     <section id="live" aria-live="off">
       <p>
@@ -39,20 +37,14 @@ export const LiveView = ({ id, onEnd }: LiveProps) => {
       </p>
       {quietS > QUIET_S ? (
         <p>
-          Nothing was recorded for {formatDuration(1000 * quietS)}: the checkers are running, or the
-          run was killed.
+          Nothing was recorded for {formatDuration(1000 * quietS)}: the checkers are running, or the run was killed.
         </p>
       ) : null}
       <Rate okPerSecond={progress.okPerSecond} />
       <Table
         id="live-kinds"
         heads={['f', 'ok', 'fail', 'info']}
-        rows={kinds.map(({ f, ok, fail, info }) => [
-          f,
-          formatNumber(ok),
-          formatNumber(fail),
-          formatNumber(info),
-        ])}
+        rows={kinds.map(({ f, ok, fail, info }) => [f, formatNumber(ok), formatNumber(fail), formatNumber(info)])}
       />
       <p>
         {formatNumber(open)} operations in flight. Active faults:{' '}
@@ -69,20 +61,15 @@ const Rate = ({ okPerSecond }: Pick<RunProgress, 'okPerSecond'>) => {
   const most = Math.max(1, ...complete)
   return (
     <figure>
-      <svg
-        class="rate"
-        viewBox={`0 0 ${60 * 8} 60`}
-        role="img"
-        aria-label="ok operations per second"
-      >
+      <svg class="rate" viewBox={`0 0 ${60 * 8} 60`} role="img" aria-label="ok operations per second">
         {complete.map((n, at) => {
           const height = (56 * n) / most
           return <rect key={at} x={8 * at + 1} y={60 - height} width={6} height={height} />
         })}
       </svg>
       <figcaption>
-        <span id="live-rate">{formatNumber(complete.at(-1) ?? 0)}</span> ok operations in the last
-        second, at most {formatNumber(most)}
+        <span id="live-rate">{formatNumber(complete.at(-1) ?? 0)}</span> ok operations in the last second, at most{' '}
+        {formatNumber(most)}
       </figcaption>
     </figure>
   )

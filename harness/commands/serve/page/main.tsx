@@ -31,9 +31,7 @@ const App = () => {
       </nav>
       <main>
         {view === 'run' ? <RunView id={id} key={id} /> : null}
-        {view === 'compare' ? (
-          <CompareView a={searchParams.get('a') ?? ''} b={searchParams.get('b') ?? ''} />
-        ) : null}
+        {view === 'compare' ? <CompareView a={searchParams.get('a') ?? ''} b={searchParams.get('b') ?? ''} /> : null}
         {view === 'campaigns' ? <CampaignsView /> : null}
         {view === 'history' ? <HistoryView id={id} /> : null}
         {view === '' ? <RunTable query={searchParams} /> : null}

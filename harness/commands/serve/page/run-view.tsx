@@ -13,11 +13,7 @@ export const RunView = ({ id }: { readonly id: string }) => {
   const [version, setVersion] = useState(0)
   const response = useRequest<RunDetails>(`/api/runs/${encodeURIComponent(id)}?${version}`)
   const reload = () => setVersion(version + 1)
-  return (
-    <WhenLoaded response={response}>
-      {(details) => <Details details={details} reload={reload} />}
-    </WhenLoaded>
-  )
+  return <WhenLoaded response={response}>{(details) => <Details details={details} reload={reload} />}</WhenLoaded>
 }
 
 interface DetailsProps {
@@ -29,10 +25,7 @@ const Details = ({ details, reload }: DetailsProps) => {
   const { row, run, verdict, missing, files, changes } = details
   const folder = `/runs/${encodeURIComponent(row.id)}`
   const isUnfinished = row.outcome === 'unfinished'
-  const problems = [
-    ...(verdict ? listErrorReasons(verdict) : []).map(({ message }) => message),
-    ...missing,
-  ]
+  const problems = [...(verdict ? listErrorReasons(verdict) : []).map(({ message }) => message), ...missing]
   return (
     <>
       <h1>
@@ -81,9 +74,7 @@ const Details = ({ details, reload }: DetailsProps) => {
       <ul id="files">
         {files.map(({ path, bytes }) => (
           <li key={path}>
-            <a href={`${folder}/files/${path.split('/').map(encodeURIComponent).join('/')}`}>
-              {path}
-            </a>{' '}
+            <a href={`${folder}/files/${path.split('/').map(encodeURIComponent).join('/')}`}>{path}</a>{' '}
             <span class="quiet">{formatCount(bytes)} bytes</span>
           </li>
         ))}

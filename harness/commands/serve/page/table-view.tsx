@@ -3,13 +3,7 @@ import { useState } from 'preact/hooks'
 import { SearchField, Select, Table } from '../../../../results/report/page/elements.tsx'
 import type { TablePage } from '../query.ts'
 import { useRequest } from './api.ts'
-import {
-  formatMilliseconds,
-  formatNumber,
-  formatStartTime,
-  OutcomeBadge,
-  WhenLoaded,
-} from './elements.tsx'
+import { formatMilliseconds, formatNumber, formatStartTime, OutcomeBadge, WhenLoaded } from './elements.tsx'
 
 /** How often to poll for new runs. */
 const REFRESH_MS = 5000

@@ -20,11 +20,7 @@ export interface Application {
   query?(replica?: unknown): unknown
 }
 
-export const run = (
-  invariant: Invariant,
-  create: (world: World) => Application,
-  actions = ['put'],
-) =>
+export const run = (invariant: Invariant, create: (world: World) => Application, actions = ['put']) =>
   runStore({
     catalog,
     workload: defineTest({
@@ -38,16 +34,11 @@ export const run = (
     request: { timeLimitS: 4, rate: 50, operationTimeoutMs: 500 },
     open: (world) => {
       const { act, query } = create(world)
-      return async ({ f, value }: Call) =>
-        (await (f === NAME ? query!(value) : act(value as number, f))) ?? null
+      return async ({ f, value }: Call) => (await (f === NAME ? query!(value) : act(value as number, f))) ?? null
     },
   })
 
 export const judge = async (...args: Parameters<typeof run>): Promise<string> => {
   const { outcome, anomalies, reasons } = await run(...args)
-  return [
-    outcome,
-    ...anomalies.map(({ type }) => type),
-    ...reasons.map(({ message }) => message),
-  ].join(': ')
+  return [outcome, ...anomalies.map(({ type }) => type), ...reasons.map(({ message }) => message)].join(': ')
 }

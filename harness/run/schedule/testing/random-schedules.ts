@@ -53,12 +53,7 @@ export interface Outcome {
 }
 
 /** Faults that change files permanently. */
-const damaging = [
-  'damage:bitflip',
-  'damage:copy-chunk',
-  'damage:truncate',
-  'damage:snapshot-restore',
-]
+const damaging = ['damage:bitflip', 'damage:copy-chunk', 'damage:truncate', 'damage:snapshot-restore']
 
 /** Limits for accepting writes again and for the whole cluster to become ready; ms. */
 const WRITES_MS = 10_000
@@ -98,9 +93,7 @@ const start = async (
   runId: string,
 ): Promise<{ cluster: RunningCluster; faults: ReadonlyMap<string, Fault> }> => {
   const topology = buildTopology(system, nodes)
-  const faults = new Map(
-    [...catalog.faults].filter(([, fault]) => hasPossiblePlan(fault, topology)),
-  )
+  const faults = new Map([...catalog.faults].filter(([, fault]) => hasPossiblePlan(fault, topology)))
   for (;;) {
     const needs: Record<string, readonly Ability[]> = {}
     for (const [name, fault] of faults) {
@@ -200,17 +193,12 @@ class Heals {
     }
     if (record.phase !== 'healed') return
     this.active.delete(record.episode)
-    if (this.active.size === 0)
-      this.quiet.push({ from: monotonicMs(), to: Number.POSITIVE_INFINITY })
+    if (this.active.size === 0) this.quiet.push({ from: monotonicMs(), to: Number.POSITIVE_INFINITY })
   }
 }
 
 /** Measures the time from each heal to the next successful write. Adds to `problems` if that exceeds the limit. */
-const recoveries = async (
-  heals: Heals,
-  writers: Writers,
-  problems: string[],
-): Promise<readonly number[]> => {
+const recoveries = async (heals: Heals, writers: Writers, problems: string[]): Promise<readonly number[]> => {
   const deadline = monotonicMs() + WRITES_MS
   const last = heals.quiet.at(-1)
   while (last && writers.firstAfter(last.from) === undefined && monotonicMs() < deadline)
@@ -219,16 +207,12 @@ const recoveries = async (
     const took = writers.firstAfter(from)
     // The next fault started before a write could succeed, so recovery is undecided.
     if ((took ?? WRITES_MS) > to - from) return []
-    if (took === undefined || took > WRITES_MS)
-      problems.push(`no write within ${WRITES_MS / 1000} s after a heal`)
+    if (took === undefined || took > WRITES_MS) problems.push(`no write within ${WRITES_MS / 1000} s after a heal`)
     return took === undefined ? [] : [took]
   })
 }
 
-const withoutEvidence = (
-  episodes: readonly ExecutedEpisode[],
-  planned: number,
-): readonly string[] => {
+const withoutEvidence = (episodes: readonly ExecutedEpisode[], planned: number): readonly string[] => {
   const missing = planned - episodes.length
   return [
     ...(missing === 0 ? [] : [`${missing} episodes are not in the ledger`]),
@@ -262,7 +246,10 @@ const restore = async (
   )
 }
 
-/** Lists the effects that faults left behind. It looks up to five times, because a terminated process may still be exiting. */
+/**
+ * Lists the effects that faults left behind. It looks up to five times, because a terminated process may still be
+ * exiting.
+ */
 const leftovers = async (place: ClusterUnderTest, clean: Traces): Promise<readonly string[]> => {
   let left: readonly string[] = []
   for (let look = 0; look < 5; look++) {
@@ -273,10 +260,7 @@ const leftovers = async (place: ClusterUnderTest, clean: Traces): Promise<readon
   return left.map((line) => `left behind: ${line}`)
 }
 
-const lineOf = (
-  nth: number,
-  { seed, faults, episodes, recoveriesMs, problems }: Outcome,
-): string => {
+const lineOf = (nth: number, { seed, faults, episodes, recoveriesMs, problems }: Outcome): string => {
   const held = episodes.filter((one) => 'evidence' in one && one.evidence.held).length
   const slowest = Math.max(0, ...recoveriesMs)
   const said = problems.length === 0 ? 'ok' : problems.join('; ')

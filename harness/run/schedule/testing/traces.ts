@@ -16,14 +16,9 @@ export interface ClusterUnderTest {
   readonly runId: string
 }
 
-export const readFaultTraces = async ({
-  engine,
-  cluster,
-  runId,
-}: ClusterUnderTest): Promise<Traces> => {
+export const readFaultTraces = async ({ engine, cluster, runId }: ClusterUnderTest): Promise<Traces> => {
   const agent = `schism-${runId}-agent`
-  const pidOf = async (container: string): Promise<number> =>
-    (await engine.getContainer(container).inspect()).State.Pid
+  const pidOf = async (container: string): Promise<number> => (await engine.getContainer(container).inspect()).State.Pid
   const found: Record<string, readonly string[]> = {}
   const note = async (what: string, argv: readonly string[]): Promise<void> => {
     const { output, errors } = await runCommand(engine, agent, argv)
@@ -58,7 +53,9 @@ export const diffTraces = (before: Traces, after: Traces): readonly string[] =>
     return [...more, ...fewer].map((line) => `${what}: ${line}`)
   })
 
-/** Splits output into lines. Values of a terabyte or more become `none`, because that is how kernels report "no limit". */
+/**
+ * Splits output into lines. Values of a terabyte or more become `none`, because that is how kernels report "no limit".
+ */
 const linesOf = (text: string): readonly string[] =>
   text
     .split('\n')

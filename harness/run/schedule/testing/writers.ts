@@ -11,8 +11,7 @@ const PAUSE_MS = 50
 
 export class Writers {
   /** Start and end of each acknowledged write; ms. */
-  readonly acknowledged: { readonly node: string; readonly from: number; readonly to: number }[] =
-    []
+  readonly acknowledged: { readonly node: string; readonly from: number; readonly to: number }[] = []
   private readonly stopped = new AbortController()
   private readonly working: Promise<unknown>
 

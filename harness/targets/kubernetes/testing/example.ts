@@ -2,8 +2,8 @@
 import { baseImage } from '../../../backends/shared/engine/dockerfile.ts'
 
 /**
- * `web` stores a set on its claim. The Job `check` and the Deployment `caller` exit unless they reach it through its Service,
- * and `caller` always crashes once.
+ * `web` stores a set on its claim. The Job `check` and the Deployment `caller` exit unless they reach it through its
+ * Service, and `caller` always crashes once.
  * @param port the port of the Service; the pods listen on 8080
  */
 export const writeExample = (port: number): string => String.raw`

@@ -31,8 +31,7 @@ export const plan = (texts: readonly string[], asked: Partial<ComposeSystem> = {
     remarks: remarks.map((line) => line.replace(/^.*?\.yaml: /, '')),
   }
 }
-export const format = (objects: readonly object[]): string =>
-  objects.map((one) => stringify(one)).join('---\n')
+export const format = (objects: readonly object[]): string => objects.map((one) => stringify(one)).join('---\n')
 export const planObjects = (objects: readonly object[], asked?: Partial<ComposeSystem>) =>
   plan([format(objects)], asked)
 

@@ -54,9 +54,7 @@ export const FateChart = ({ fates, timeline, view, height }: FateChartProps) => 
       inputs={[fates, timeline]}
       data={() => stackedData(fates)}
     >
-      <Legend
-        entries={legend.map(({ name, text }) => [<span class={`swatch fate-${name}`} />, text])}
-      />
+      <Legend entries={legend.map(({ name, text }) => [<span class={`swatch fate-${name}`} />, text])} />
     </TimeChart>
   )
 }
@@ -80,11 +78,11 @@ const areaStyle = (group: FateGroup): uPlot.Series => ({
 
 const TILE = 6
 
-/** Returns an area's colour or pattern. Patterns have an opaque background, so that the area behind does not show through. */
-const fillOf = (
-  canvas: CanvasRenderingContext2D,
-  { colour: name, pattern }: FateGroup,
-): CanvasPattern | string => {
+/**
+ * Returns an area's colour or pattern. Patterns have an opaque background, so that the area behind does not show
+ * through.
+ */
+const fillOf = (canvas: CanvasRenderingContext2D, { colour: name, pattern }: FateGroup): CanvasPattern | string => {
   if (pattern === 'plain') return readThemeColour(name)
   const size = TILE * devicePixelRatio
   const tile = new OffscreenCanvas(size, size)

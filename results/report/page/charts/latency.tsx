@@ -1,6 +1,6 @@
 /**
- * A scatter plot of every operation's latency on a logarithmic axis, with one shape per outcome. Points on the same pixel
- * are drawn once, so the chart's size bounds the number of shapes.
+ * A scatter plot of every operation's latency on a logarithmic axis, with one shape per outcome. Points on the same
+ * pixel are drawn once, so the chart's size bounds the number of shapes.
  */
 import type uPlot from 'uplot'
 import type { Operations } from '../../operations/operations.ts'
@@ -9,13 +9,7 @@ import { addShape, readThemeColour } from '../canvas.ts'
 import { Legend, OUTCOMES, type Outcome, OutcomeIcon } from '../elements.tsx'
 import type { ChartContext } from './line-chart.tsx'
 import { buildTimeChartOptions } from './plot.ts'
-import {
-  findRowsInWindow,
-  latencyMs,
-  matchesKind,
-  type OperationsOfKind,
-  outcomeOf,
-} from './series.ts'
+import { findRowsInWindow, latencyMs, matchesKind, type OperationsOfKind, outcomeOf } from './series.ts'
 import { TimeChart } from './time-chart.tsx'
 
 /** Formats a latency with two significant digits: `0.5 ms`, `20 ms`, `3 s`. */
@@ -69,9 +63,7 @@ export const LatencyChart = ({ shown, range, timeline, view }: LatencyProps) => 
         [null, null],
       ]}
     >
-      <Legend
-        entries={OUTCOMES.map((outcome, at) => [<OutcomeIcon outcome={outcome} />, texts[at]])}
-      />
+      <Legend entries={OUTCOMES.map((outcome, at) => [<OutcomeIcon outcome={outcome} />, texts[at]])} />
     </TimeChart>
   )
 }

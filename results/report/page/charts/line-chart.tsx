@@ -72,10 +72,7 @@ export const LineChart = (props: LineChartProps) => {
     >
       {children}
       <Legend
-        entries={names.map((name, at) => [
-          <span class={`stroke line-${at % LINES.length}`} />,
-          <bdi>{name}</bdi>,
-        ])}
+        entries={names.map((name, at) => [<span class={`stroke line-${at % LINES.length}`} />, <bdi>{name}</bdi>])}
       />
     </TimeChart>
   )
@@ -98,13 +95,10 @@ const withMarks = (axis: uPlot.Axis, marks: readonly number[]): uPlot.Axis => {
 }
 
 /**
- * Charts each node's clock offset. The scale is linear near zero and logarithmic beyond, so that it shows both milliseconds
- * and days.
+ * Charts each node's clock offset. The scale is linear near zero and logarithmic beyond, so that it shows both
+ * milliseconds and days.
  */
-export const ClockChart = ({
-  clocks,
-  ...context
-}: ChartContext & { readonly clocks: NodeSeries }) => {
+export const ClockChart = ({ clocks, ...context }: ChartContext & { readonly clocks: NodeSeries }) => {
   const { x, nodes } = clocks
   const most = Math.max(10, ...nodes.flatMap(({ values }) => values.map((ms) => Math.abs(ms ?? 0))))
   // Reserve the top third for the fault labels.

@@ -1,6 +1,6 @@
 /**
- * uPlot options shared by all charts: the time axis, faults as bands, and leader changes as lines. Bands and lines are DOM
- * elements, so they follow the colour scheme and screen readers can read them.
+ * uPlot options shared by all charts: the time axis, faults as bands, and leader changes as lines. Bands and lines are
+ * DOM elements, so they follow the colour scheme and screen readers can read them.
  */
 import type uPlot from 'uplot'
 import type { TimelineData } from '../../render/page-data.ts'
@@ -54,7 +54,10 @@ export const buildTimeChartOptions = (
   }
 }
 
-/** Returns 1 to 9 times each power of ten. uPlot's own function never ends for some ranges, such as one that starts at 0.098. */
+/**
+ * Returns 1 to 9 times each power of ten. uPlot's own function never ends for some ranges, such as one that starts at
+ * 0.098.
+ */
 const logarithmicTicks: uPlot.Axis.Splits = (_plot, _axis, min, max) => {
   const ticks: number[] = []
   for (let power = Math.floor(Math.log10(min)); 10 ** power <= max; power++)
@@ -73,18 +76,14 @@ const gridLines: uPlot.Axis.Filter = (plot, splits) => {
 
 const addBands = (plot: uPlot, { faults, leaderChanges }: TimelineData): void => {
   const element = (className: string, title: string, texts: readonly string[]) => {
-    const lines = texts.map((text) =>
-      Object.assign(document.createElement('bdi'), { textContent: text }),
-    )
+    const lines = texts.map((text) => Object.assign(document.createElement('bdi'), { textContent: text }))
     const box = Object.assign(document.createElement('div'), { className, title })
     box.append(...lines)
     return box
   }
   plot.under.append(
     ...faults.map(({ name, targets }) => element('band', `${name} on ${targets}`, [name, targets])),
-    ...leaderChanges.map((change) =>
-      element('mark', describeLeaderChange(change), [`→ ${change.to.join(' + ')}`]),
-    ),
+    ...leaderChanges.map((change) => element('mark', describeLeaderChange(change), [`→ ${change.to.join(' + ')}`])),
   )
 }
 

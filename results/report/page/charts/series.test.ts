@@ -3,13 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { type EventInput, History } from '../../../../checkers/core/history/history.ts'
 import type { Operations } from '../../operations/operations.ts'
 import { roundTripOperations } from '../../testing/operations.ts'
-import {
-  computeAvailability,
-  computeThroughput,
-  findRowsInWindow,
-  latencyQuantiles,
-  type Series,
-} from './series.ts'
+import { computeAvailability, computeThroughput, findRowsInWindow, latencyQuantiles, type Series } from './series.ts'
 
 const ms = 1e6
 const all = ({ columns }: Operations, f?: number) => ({ columns, f, endNs })
@@ -60,9 +54,7 @@ describe('over the whole run', () => {
       for (const f of [undefined, ...fs.keys()]) {
         const series = computeThroughput(all(operations, f), whole)
         const counts = [['ok'], ['fail', 'refused'], ['info']].map(
-          (ends) =>
-            drawn.filter((one) => ends.includes(one.end) && (f === undefined || fs[f] === one.f))
-              .length,
+          (ends) => drawn.filter((one) => ends.includes(one.end) && (f === undefined || fs[f] === one.f)).length,
         )
         const sums = [0, 1, 2].map((at) => Math.round(sum(column(series, at)) * series.stepS))
         expect(sums).toEqual(counts)
@@ -74,9 +66,7 @@ describe('over the whole run', () => {
     property((drawn, operations) => {
       const { x, y, stepS } = computeAvailability(all(operations), whole)
       x.slice(0, -1).forEach((from, bin) => {
-        const begun = drawn.filter(
-          ({ at }) => Math.floor(at / 1e3 / stepS) === Math.round(from / stepS),
-        )
+        const begun = drawn.filter(({ at }) => Math.floor(at / 1e3 / stepS) === Math.round(from / stepS))
         const good = begun.filter(({ end }) => end === 'ok' || end === 'refused').length
         expect(y[0]![bin]).toEqual(begun.length === 0 ? null : (100 * good) / begun.length)
       })
@@ -106,8 +96,7 @@ test('bin boundaries stay fixed when the window is panned', () => {
   const [here, there] = [at(4000), at(4123)]
   expect(here.stepS).toBe(there.stepS)
   for (const { x, stepS } of [here, there])
-    for (const from of x)
-      expect(Math.abs(from / stepS - Math.round(from / stepS))).toBeLessThan(1e-6)
+    for (const from of x) expect(Math.abs(from / stepS - Math.round(from / stepS))).toBeLessThan(1e-6)
   expect(here.x.filter((from) => there.x.includes(from)).length).toBeGreaterThan(100)
   // Boundaries are rounded: 0.3, not 0.30000000000000004.
   for (const { x } of [here, there]) expect(x).toEqual(x.map((from) => Number(from.toFixed(6))))
@@ -131,9 +120,7 @@ test('quantiles use the nearest rank, without interpolation', () => {
 })
 
 test('a time window selects the operations invoked within it, including at both ends', () => {
-  const drawn = [0, 100, 100, 250, 900].map(
-    (at) => ({ at, took: 1, end: 'ok', f: 'read' }) as const,
-  )
+  const drawn = [0, 100, 100, 250, 900].map((at) => ({ at, took: 1, end: 'ok', f: 'read' }) as const)
   const { columns } = roundTripOperations(historyOf(drawn))
   expect(findRowsInWindow(columns, { from: 100 * ms, to: 250 * ms })).toEqual([1, 4])
   expect(findRowsInWindow(columns, { from: 901 * ms, to: 2000 * ms })).toEqual([5, 5])

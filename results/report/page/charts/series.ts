@@ -1,6 +1,6 @@
 /**
- * Computes chart series from the operations in a time window. Bins are aligned to multiples of their width, so that a chart
- * does not jitter while it is panned.
+ * Computes chart series from the operations in a time window. Bins are aligned to multiples of their width, so that a
+ * chart does not jitter while it is panned.
  */
 import { findQuantile } from '../../../../checkers/shared/quantiles.ts'
 import { lowerBound, roundStep } from '../../numbers.ts'
@@ -61,9 +61,7 @@ class Bins {
   }
 
   series(columns: readonly (readonly (number | null)[])[]): Series {
-    const x = Array.from({ length: this.size + 1 }, (_, at) =>
-      Number(((this.first + at) * this.stepS).toPrecision(12)),
-    )
+    const x = Array.from({ length: this.size + 1 }, (_, at) => Number(((this.first + at) * this.stepS).toPrecision(12)))
     const y = columns.map((column) => [...column, column.at(-1) ?? null])
     return { stepS: this.stepS, x, y }
   }
@@ -83,8 +81,8 @@ export const computeThroughput = (shown: OperationsOfKind, window: Window): Seri
 }
 
 /**
- * Returns the percentage of operations answered, by invocation time. As in the `availability` checker, answered means ok,
- * or fail without an error. Empty bins are null. O(operations in the bins).
+ * Returns the percentage of operations answered, by invocation time. As in the `availability` checker, answered means
+ * ok, or fail without an error. Empty bins are null. O(operations in the bins).
  */
 export const computeAvailability = (shown: OperationsOfKind, window: Window): Series => {
   const bins = new Bins(window, shown.endNs)
@@ -102,22 +100,15 @@ const QUANTILES = [0.5, 0.95, 0.99, 1]
 export const quantileNames = ['p50', 'p95', 'p99', 'max'] as const
 
 /** Returns latency quantiles in ms for one outcome, by invocation time. O(n log n) for a bin of n operations. */
-export const latencyQuantiles = (
-  shown: OperationsOfKind,
-  window: Window,
-  outcome: Outcome,
-): Series => {
+export const latencyQuantiles = (shown: OperationsOfKind, window: Window, outcome: Outcome): Series => {
   const { columns, endNs } = shown
   const bins = new Bins(window, endNs)
   const latencies = Array.from({ length: bins.size }, (): number[] => [])
   bins.visit(shown, (place, bin) => {
-    if (outcomeOf(columns, place) === outcome)
-      latencies[bin]!.push(latencyMs(columns, place, endNs))
+    if (outcomeOf(columns, place) === outcome) latencies[bin]!.push(latencyMs(columns, place, endNs))
   })
   const sorted = latencies.map((some) => Float64Array.from(some).sort())
-  return bins.series(
-    QUANTILES.map((q) => sorted.map((some) => (some.length === 0 ? null : findQuantile(some, q)))),
-  )
+  return bins.series(QUANTILES.map((q) => sorted.map((some) => (some.length === 0 ? null : findQuantile(some, q)))))
 }
 
 /** Returns the rows [first, end) of the operations invoked in a window. O(log operations). */

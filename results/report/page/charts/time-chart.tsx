@@ -1,6 +1,6 @@
 /**
- * A chart of the time window that all panels share. Dragging or pressing keys in the chart moves that window. The data is
- * computed when the chart scrolls into view.
+ * A chart of the time window that all panels share. Dragging or pressing keys in the chart moves that window. The data
+ * is computed when the chart scrolls into view.
  */
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
@@ -55,12 +55,7 @@ export const TimeChart = (props: TimeChartProps) => {
 }
 
 /** Keeps a chart in sync with the page's time window. Returns a cleanup function. */
-const connect = (
-  plot: uPlot,
-  place: HTMLElement,
-  view: View,
-  data: TimeChartProps['data'],
-): (() => void) => {
+const connect = (plot: uPlot, place: HTMLElement, view: View, data: TimeChartProps['data']): (() => void) => {
   place.tabIndex = 0
   // The IntersectionObserver below sets the real value right away.
   let isInView = false

@@ -16,6 +16,4 @@ export const readAttachmentBlocks = async (name: string): Promise<readonly strin
 
 /** Inflates and joins all blocks of an attachment. @throws if a block is corrupt */
 export const attachmentText = async (name: string): Promise<string> =>
-  (
-    await Promise.all((await readAttachmentBlocks(name)).map((block) => inflate(block).text()))
-  ).join('')
+  (await Promise.all((await readAttachmentBlocks(name)).map((block) => inflate(block).text()))).join('')

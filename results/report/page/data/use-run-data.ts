@@ -17,9 +17,7 @@ export const useRunData = (page: PageData): RunData => {
   const [worker, setWorker] = useState<Worker>()
   useEffect(() => {
     // Render the first screen before the worker competes for the CPU.
-    const frame = requestAnimationFrame(() =>
-      setWorker(startWorker(page.timeline.operations, setHistory)),
-    )
+    const frame = requestAnimationFrame(() => setWorker(startWorker(page.timeline.operations, setHistory)))
     return () => cancelAnimationFrame(frame)
   }, [])
   return useMemo(
@@ -44,16 +42,13 @@ const startWorker = (expected: number, hear: (history: History) => void): Worker
     hear({ operations: undefined, loading: damaged(0, why) })
   })
   worker.addEventListener('message', ({ data }: MessageEvent<WorkerMessage>) => {
-    if ('done' in data)
-      return hear({ operations: undefined, loading: { state: 'reading', ...data } })
+    if ('done' in data) return hear({ operations: undefined, loading: { state: 'reading', ...data } })
     const operations = new Operations(data.data)
     const isWhole = data.damage === undefined && operations.length === expected
     const why = data.damage ?? 'the file was cut off'
     hear({ operations, loading: isWhole ? { state: 'whole' } : damaged(operations.length, why) })
   })
-  void readAttachmentBlocks('operations').then((blocks) =>
-    worker.postMessage({ blocks } satisfies WorkerRequest),
-  )
+  void readAttachmentBlocks('operations').then((blocks) => worker.postMessage({ blocks } satisfies WorkerRequest))
   return worker
 }
 

@@ -17,16 +17,9 @@ export const Branches = ({ data: { page } }: PanelProps) => {
     <>
       <p>{says}</p>
       <p class="quiet">
-        A branch repeats the run exactly up to a moment, and then continues with other delays and
-        pauses.
+        A branch repeats the run exactly up to a moment, and then continues with other delays and pauses.
       </p>
-      <svg
-        viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
-        role="img"
-        aria-label={says}
-        font-size={11}
-        fill="var(--quiet)"
-      >
+      <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} role="img" aria-label={says} font-size={11} fill="var(--quiet)">
         {page.timeline.faults.map(({ name, fromNs, toNs }) => (
           <g key={name}>
             <rect
@@ -45,11 +38,7 @@ export const Branches = ({ data: { page } }: PanelProps) => {
           <g key={tick}>
             <line x1={PLOT.left} x2={PLOT.right} y1={y(tick)} y2={y(tick)} stroke="var(--line)" />
             <text x={PLOT.left - 10} y={y(tick) + 4} text-anchor="end">{`${tick * 100} %`}</text>
-            <text
-              x={x(tick * endS)}
-              y={HEIGHT - 8}
-              text-anchor="middle"
-            >{`${(tick * endS).toFixed(2)} s`}</text>
+            <text x={x(tick * endS)} y={HEIGHT - 8} text-anchor="middle">{`${(tick * endS).toFixed(2)} s`}</text>
           </g>
         ))}
         <polyline points={points.join(' ')} fill="none" stroke="var(--bad)" stroke-width={2} />
@@ -59,10 +48,7 @@ export const Branches = ({ data: { page } }: PanelProps) => {
       </svg>
       <Table
         heads={['branches from', 'with the anomaly']}
-        rows={moments.map(({ atS, violations, runs }) => [
-          `${atS.toFixed(3)} s`,
-          `${violations} of ${runs}`,
-        ])}
+        rows={moments.map(({ atS, violations, runs }) => [`${atS.toFixed(3)} s`, `${violations} of ${runs}`])}
       />
     </>
   )

@@ -5,12 +5,7 @@ import { formatCount, printableLine } from '../../text.ts'
 import { FateChart } from '../charts/fate-chart.tsx'
 import { formatLatency, LatencyChart, latencyRange } from '../charts/latency.tsx'
 import { type ChartContext, ClockChart, LineChart } from '../charts/line-chart.tsx'
-import {
-  computeAvailability,
-  computeThroughput,
-  latencyQuantiles,
-  quantileNames,
-} from '../charts/series.ts'
+import { computeAvailability, computeThroughput, latencyQuantiles, quantileNames } from '../charts/series.ts'
 import { OUTCOMES, type Outcome, Select } from '../elements.tsx'
 import type { PanelProps } from '../run-data.ts'
 import { showsLoss } from './verdict.tsx'
@@ -22,15 +17,11 @@ export const Charts = ({ data: { page, operations, loading }, view }: PanelProps
   return (
     <div class="charts">
       {operations === undefined ? (
-        <p class="quiet">
-          {loading.state === 'damaged' ? loading.missing : 'Reading the operations …'}
-        </p>
+        <p class="quiet">{loading.state === 'damaged' ? loading.missing : 'Reading the operations …'}</p>
       ) : (
         <OperationCharts {...context} operations={operations} />
       )}
-      {fates === undefined || showsLoss(page) ? null : (
-        <FateChart {...context} fates={fates} height={200} />
-      )}
+      {fates === undefined || showsLoss(page) ? null : <FateChart {...context} fates={fates} height={200} />}
       {replicas === undefined ? null : (
         <LineChart
           {...context}
@@ -88,12 +79,7 @@ const OperationCharts = (props: ChartContext & { readonly operations: Operations
         inputs={[shown, outcome]}
         data={(window) => latencyQuantiles(shown, window, outcome)}
       >
-        <Select
-          label="of"
-          values={OUTCOMES}
-          value={outcome}
-          onChange={(value) => setOutcome(value as Outcome)}
-        />
+        <Select label="of" values={OUTCOMES} value={outcome} onChange={(value) => setOutcome(value as Outcome)} />
       </LineChart>
       <LineChart
         {...context}

@@ -24,9 +24,7 @@ export const Errors = ({ data: { page }, view }: PanelProps) =>
           <OperationButton
             view={view}
             {...operation}
-            text={
-              page.timeline.isTimed ? `${formatSeconds(operation.fromNs)} s` : `#${operation.index}`
-            }
+            text={page.timeline.isTimed ? `${formatSeconds(operation.fromNs)} s` : `#${operation.index}`}
           />
         )),
         <button type="button" onClick={() => showAll(view, group)}>

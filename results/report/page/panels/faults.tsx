@@ -10,9 +10,7 @@ export const Faults = ({ data: { page }, view }: PanelProps) => {
   if (faults.length + skipped.length === 0)
     return (
       <p class="quiet">
-        {page.plan === undefined
-          ? 'This history does not record faults.'
-          : 'This run had no faults.'}
+        {page.plan === undefined ? 'This history does not record faults.' : 'This run had no faults.'}
       </p>
     )
   return (

@@ -12,9 +12,7 @@ interface LogRowProps extends LogLine {
 
 export const LogRow = ({ node, at, text, trouble, omitted = 0, onTime }: LogRowProps) => (
   <>
-    {omitted > 0 ? (
-      <div class="log-mark quiet">{`… ${pluralize(omitted, 'line')} of ${node} left out`}</div>
-    ) : null}
+    {omitted > 0 ? <div class="log-mark quiet">{`… ${pluralize(omitted, 'line')} of ${node} left out`}</div> : null}
     <div class={trouble ? 'log-line trouble' : 'log-line'}>
       {at === undefined || onTime === undefined ? (
         <span class="log-time">{at === undefined ? '' : `${formatSeconds(at)} s`}</span>

@@ -43,38 +43,24 @@ export const Logs = ({ data: { page, operations }, view }: PanelProps) => {
       text.toLowerCase().includes(query.toLowerCase()) &&
       (!onlyTrouble || trouble === true)
     // When zoomed out fully, also show the lines from before the first operation.
-    const isInWindow = ({ at }: { readonly at: number }) =>
-      view.showsAll || (at >= window.from && at <= window.to)
+    const isInWindow = ({ at }: { readonly at: number }) => view.showsAll || (at >= window.from && at <= window.to)
     const found = lines instanceof Error ? [] : lines?.filter(isInWindow).filter(isShown)
     const marks = listLogMarkers(page.timeline.faults, operations, op).filter(isInWindow)
     return [...(found ?? []), ...marks].sort((a, b) => a.at - b.at)
   }, [lines, operations, op, window, node, query, onlyTrouble])
   useEffect(() => setRowsMax(ROWS), [rows])
   if (lines === undefined) return <p class="quiet">Reading the logs …</p>
-  if (lines instanceof Error)
-    return <p class="quiet">{`The logs cannot be read: ${lines.message}`}</p>
+  if (lines instanceof Error) return <p class="quiet">{`The logs cannot be read: ${lines.message}`}</p>
   const left = rows.length - rowsMax
   return (
     <div class="logs">
       <p class="log-choices">
-        <Select
-          label="Node"
-          all="all"
-          value={node}
-          onChange={setNode}
-          values={page.logs.map((log) => log.node)}
-        />
+        <Select label="Node" all="all" value={node} onChange={setNode} values={page.logs.map((log) => log.node)} />
         <SearchField label="Lines with" value={query} onChange={setQuery} />
-        <Checkbox
-          label="errors and warnings only"
-          isChecked={onlyTrouble}
-          onChange={setOnlyTrouble}
-        />
+        <Checkbox label="errors and warnings only" isChecked={onlyTrouble} onChange={setOnlyTrouble} />
         <span class="quiet" aria-live="polite">
           {pluralize(rows.filter((row) => 'node' in row).length, 'line')}
-          {view.showsAll
-            ? ''
-            : ` from ${formatSeconds(window.from, 2)} to ${formatSeconds(window.to, 2)} s`}
+          {view.showsAll ? '' : ` from ${formatSeconds(window.from, 2)} to ${formatSeconds(window.to, 2)} s`}
         </span>
       </p>
       <div class="log log-window scroll">
@@ -120,7 +106,10 @@ const useLines = (): readonly TimedLine[] | Error | undefined => {
   return lines
 }
 
-/** Merges the nodes' logs by time. `text` has one JSON array per node. A line without a timestamp gets the previous line's. */
+/**
+ * Merges the nodes' logs by time. `text` has one JSON array per node. A line without a timestamp gets the previous
+ * line's.
+ */
 const mergeLogs = (text: string): readonly TimedLine[] =>
   text
     .split('\n')
@@ -153,16 +142,11 @@ export const listLogMarkers = (
       { kind: 'fault', at: fromNs, text: `${name} on ${targets} begins` },
       { kind: 'fault', at: toNs, text: `${name} on ${targets} ends` },
     ]),
-    ...(selected === undefined
-      ? []
-      : [{ kind: 'selected', at: selected, text: `operation #${op} begins` } as const]),
+    ...(selected === undefined ? [] : [{ kind: 'selected', at: selected, text: `operation #${op} begins` } as const]),
   ]
 }
 
-const describeOmissions = (
-  logs: PanelProps['data']['page']['logs'],
-  kept: readonly LogLine[],
-): string => {
+const describeOmissions = (logs: PanelProps['data']['page']['logs'], kept: readonly LogLine[]): string => {
   const omissions = logs.flatMap(({ node, total, unreadBytes }) => {
     const left = total - kept.filter((line) => line.node === node).length
     const unread = unreadBytes === 0 ? '' : ` and ${pluralize(unreadBytes, 'byte')} before them`

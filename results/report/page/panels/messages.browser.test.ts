@@ -20,9 +20,7 @@ test('the diagram of 100,000 messages begins at the proof, and can be searched a
   const heartbeats = async () => (await rows()).filter((row) => row.includes('heartbeat')).length
 
   await expect.poll(rows).toHaveLength(200)
-  expect((await page.locator('.messages .log-mark').allTextContents()).join()).toContain(
-    'proof: add',
-  )
+  expect((await page.locator('.messages .log-mark').allTextContents()).join()).toContain('proof: add')
   expect(await heartbeats()).toBe(1)
   await page.getByLabel('repeated messages').check()
   await expect.poll(heartbeats).toBe(100)

@@ -1,6 +1,7 @@
 /**
- * Shows the messages in the time window as a sequence diagram, with one column per node and time running down. When zoomed
- * out fully, the diagram starts at the selected operation or at the proof. The log is inflated only as far as needed.
+ * Shows the messages in the time window as a sequence diagram, with one column per node and time running down. When
+ * zoomed out fully, the diagram starts at the selected operation or at the proof. The log is inflated only as far as
+ * needed.
  */
 import { useEffect, useState } from 'preact/hooks'
 import { dropRepeats, type MessageLine, parseMessageLine } from '../../message-lines.ts'
@@ -41,8 +42,7 @@ export const Messages = ({ data: { page, operations }, view }: PanelProps) => {
     ? { from: isFromStart || query !== '' ? 0 : focus - PRECISION_NS, to: Number.MAX_VALUE }
     : window
   const { lines, showMore } = useLines(page.messages, { from, to, node, query, showsRepeats })
-  if (lines instanceof Error)
-    return <p class="quiet">{`The messages cannot be read: ${lines.message}`}</p>
+  if (lines instanceof Error) return <p class="quiet">{`The messages cannot be read: ${lines.message}`}</p>
   const marks = [
     ...listLogMarkers(faults, operations, op),
     ...proof.map(({ fromNs, f, key, value, node }) => ({
@@ -57,12 +57,7 @@ export const Messages = ({ data: { page, operations }, view }: PanelProps) => {
     <div class="messages">
       <p class="log-choices">
         <Select label="Node" all="all" value={node} onChange={setNode} values={nodes} />
-        <SearchField
-          label="Messages with"
-          placeholder="vote -status"
-          value={query}
-          onChange={setQuery}
-        />
+        <SearchField label="Messages with" placeholder="vote -status" value={query} onChange={setQuery} />
         <Checkbox label="repeated messages" isChecked={showsRepeats} onChange={setShowsRepeats} />
         <Checkbox label="from the start" isChecked={isFromStart} onChange={setFromStart} />
         <button type="button" disabled={view.showsAll} onClick={() => view.zoom(4)}>
@@ -85,8 +80,8 @@ export const Messages = ({ data: { page, operations }, view }: PanelProps) => {
         Show later messages
       </button>
       <p class="quiet">
-        A message is listed when it arrives (▸) or gets lost (✕). Click a time to zoom in. The file
-        logs/messages.log has the same lines.
+        A message is listed when it arrives (▸) or gets lost (✕). Click a time to zoom in. The file logs/messages.log
+        has the same lines.
       </p>
     </div>
   )
@@ -120,9 +115,7 @@ const findLines = async (
 ): Promise<readonly MessageLine[]> => {
   const words = query.toLowerCase().match(/\S+/g) ?? []
   const matches = (text: string): boolean =>
-    words.every((word) =>
-      /^-\w\w/.test(word) ? !text.includes(word.slice(1)) : text.includes(word),
-    )
+    words.every((word) => (/^-\w\w/.test(word) ? !text.includes(word.slice(1)) : text.includes(word)))
   const isNew = dropRepeats()
   const found: MessageLine[] = []
   for (const [nth, block] of (await readAttachmentBlocks('messages')).entries()) {
@@ -153,9 +146,7 @@ const Row = ({ row: { at, from, to, isLost, fate, text }, columns, view }: RowPr
       <Arrow columns={columns} from={from} to={to} isLost={isLost} />
       <bdi class="log-text">
         <span class="log-node">
-          {printableLine(
-            to === undefined ? from : `${from} → ${to} (${isLost ? 'lost: ' : ''}${fate})`,
-          )}
+          {printableLine(to === undefined ? from : `${from} → ${to} (${isLost ? 'lost: ' : ''}${fate})`)}
         </span>{' '}
         {printableLine(text, 2000)}
       </bdi>

@@ -65,9 +65,7 @@ describe('the report of a Redis run that lost acknowledged writes', () => {
     expect(await texts('#verdict .claims dt')).toEqual(['Promised', 'Broken rule'])
     expect(await count('#verdict svg.drawing .bar')).toBe(2)
     expect(await count('#verdict svg.drawing .contradicts .cross')).toBe(1)
-    expect(await page.textContent('#verdict .evidence figcaption')).toContain(
-      '218 is missing from the read',
-    )
+    expect(await page.textContent('#verdict .evidence figcaption')).toContain('218 is missing from the read')
     expect(await page.textContent('#verdict .meanwhile')).toContain('partition #1 on r1')
     expect(await page.textContent('.command code')).toContain('--workload set --faults partition')
     expect(complaints).toEqual([])
@@ -129,9 +127,7 @@ describe('the report of a Redis run that lost acknowledged writes', () => {
     expect(said).toMatch(/^11\.\d{3} s\ns\d\n.*\+sdown/)
     await page.fill('#logs input[type=search]', '')
     await page.selectOption('#logs select', 'r2')
-    await expect
-      .poll(() => texts('#logs .log-node'), pollOptions)
-      .toEqual(expect.arrayContaining(['r2']))
+    await expect.poll(() => texts('#logs .log-node'), pollOptions).toEqual(expect.arrayContaining(['r2']))
     expect(new Set(await texts('#logs .log-node'))).toEqual(new Set(['r2']))
     await page.click('#faults tbody button')
     const from = () => Number(address().get('from'))
@@ -143,9 +139,7 @@ describe('the report of a Redis run that lost acknowledged writes', () => {
   })
 
   const fault = async (): Promise<{ begun: number }> => {
-    const [from, to] = (await texts('#faults tbody td:nth-child(n+4):nth-child(-n+5)')).map(
-      Number.parseFloat,
-    )
+    const [from, to] = (await texts('#faults tbody td:nth-child(n+4):nth-child(-n+5)')).map(Number.parseFloat)
     return { begun: from! - (to! - from!) / 5 }
   }
 })
@@ -331,9 +325,7 @@ describe('a run without a verdict', () => {
 
   test('shows the problems and then the last log lines if the harness failed', async () => {
     const problems = ['n2 was not ready within 60 s', 'the engine did not answer']
-    const lines = [
-      { node: 'n2', number: 1, at: 3e9, text: 'panic: <b>no</b> space left', trouble: true },
-    ] as const
+    const lines = [{ node: 'n2', number: 1, at: 3e9, text: 'panic: <b>no</b> space left', trouble: true }] as const
     const logs = [{ node: 'n2', total: 1, unreadBytes: 0, lines }]
     await open({
       run,

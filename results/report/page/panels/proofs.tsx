@@ -24,10 +24,7 @@ export const Proofs = ({ data: { page }, view }: PanelProps) => {
             </p>
           )}
           {first!.graph === undefined ? null : <DrawingWithLegend proof={first!} view={view} />}
-          <ProofDetails
-            proof={first!.drawing ? { ...first!, graph: undefined } : first!}
-            view={view}
-          />
+          <ProofDetails proof={first!.drawing ? { ...first!, graph: undefined } : first!} view={view} />
         </article>
       )}
       {others.map((proof, at) => (

@@ -11,8 +11,7 @@ interface Columns {
 }
 
 /** The width of a column, px. */
-const widthOf = (columns: readonly string[]): number =>
-  Math.max(24, Math.min(60, 400 / columns.length))
+const widthOf = (columns: readonly string[]): number => Math.max(24, Math.min(60, 400 / columns.length))
 const xOf = (columns: readonly string[], name: string): number =>
   (columns.indexOf(columnOf(name)) + 0.5) * widthOf(columns)
 

@@ -29,12 +29,8 @@ test('the first screen of a crash says what its fault did', async () => {
     node: 'n1',
     time: 9e9,
   }
-  const { page } = await open(
-    await htmlReport({ run, history, verdict: { ...verdict, anomalies: [crash] } }),
-  )
-  expect(await page.locator('header .meanwhile').allTextContents()).toEqual([
-    expect.stringContaining('partition #1'),
-  ])
+  const { page } = await open(await htmlReport({ run, history, verdict: { ...verdict, anomalies: [crash] } }))
+  expect(await page.locator('header .meanwhile').allTextContents()).toEqual([expect.stringContaining('partition #1')])
 })
 
 test('a latency axis that starts just below 0.1 ms does not freeze the page', async () => {
@@ -43,9 +39,7 @@ test('a latency axis that starts just below 0.1 ms does not freeze the page', as
     { ...read, type: 'invoke' },
     { ...read, type: 'ok', time: read.time + 128_000 },
   ])
-  const { page, complaints } = await open(
-    await htmlReport({ ...sampleRun('register', { seconds: 1 }), history }),
-  )
+  const { page, complaints } = await open(await htmlReport({ ...sampleRun('register', { seconds: 1 }), history }))
   await page.locator('#quantiles').scrollIntoViewIfNeeded()
   await page.waitForSelector('#quantiles canvas')
   expect(complaints).toEqual([])

@@ -55,13 +55,7 @@ const Row = ({ row, columns, terms }: RowProps) => {
   return (
     <div class={harm === undefined ? 'message' : 'message lost'}>
       {time}
-      <Arrow
-        columns={columns}
-        from={from}
-        to={to}
-        isLost={isLost}
-        isAnswered={answer !== undefined}
-      />
+      <Arrow columns={columns} from={from} to={to} isLost={isLost} isAnswered={answer !== undefined} />
       <bdi class="log-text">
         <span class="log-node">{describeActor(row)}</span> {mark(text)}
         {answer === undefined ? null : <span class="quiet"> ⇒ {mark(answer)}</span>}

@@ -20,8 +20,7 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
   const drawn = proof?.drawing === undefined ? undefined : proof
   const isSettled = page.outcome === 'valid' || page.outcome === 'violation'
   const reasons = <Reasons {...page} />
-  const isInHeadline =
-    proof !== undefined && page.found.length === 1 && headline.sentence.includes(proof.summary)
+  const isInHeadline = proof !== undefined && page.found.length === 1 && headline.sentence.includes(proof.summary)
   const claims = [
     { name: 'Promised', text: page.promised },
     { name: 'Broken rule', text: listIfAny(page.brokenRules) },
@@ -31,10 +30,7 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
     { name: 'Open', text: standing.open },
     {
       name: isSettled ? 'Found' : 'Until then',
-      text:
-        drawn === undefined && page.found.length > 0 && !isInHeadline ? (
-          <LineList texts={page.found} />
-        ) : undefined,
+      text: drawn === undefined && page.found.length > 0 && !isInHeadline ? <LineList texts={page.found} /> : undefined,
     },
   ]
   return (
@@ -73,9 +69,7 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
                   // A link would overwrite the URL fragment, which holds the view state.
                   onClick={() => document.getElementById('proof')?.scrollIntoView()}
                 >
-                  {others.length === 1
-                    ? 'Show one more anomaly'
-                    : `Show ${others.length} more anomalies`}
+                  {others.length === 1 ? 'Show one more anomaly' : `Show ${others.length} more anomalies`}
                 </button>
               </p>
             )}
@@ -95,8 +89,7 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
   )
 }
 
-const listIfAny = (texts: readonly string[]) =>
-  texts.length === 0 ? undefined : <LineList texts={texts} />
+const listIfAny = (texts: readonly string[]) => (texts.length === 0 ? undefined : <LineList texts={texts} />)
 
 type Page = PanelProps['data']['page']
 

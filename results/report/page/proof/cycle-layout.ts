@@ -1,6 +1,7 @@
 /**
- * Places the boxes and arrows of a cycle on a grid, so that no box or edge name can cover another. On a wide screen the cycle
- * runs clockwise through two columns. On a narrow screen it runs down one column, and the last arrow returns at the left.
+ * Places the boxes and arrows of a cycle on a grid, so that no box or edge name can cover another. On a wide screen the
+ * cycle runs clockwise through two columns. On a narrow screen it runs down one column, and the last arrow returns at
+ * the left.
  */
 import type { ArrowShape, Point } from './arrow-shape.ts'
 

@@ -1,7 +1,7 @@
 /**
- * Draws a proof's operations as bars, one lane per process, on an order-preserving time axis. Faults are background bands,
- * thin arrows show real-time order, thick arrows show the proof's edges, and a cross marks the operation that contradicts
- * the others.
+ * Draws a proof's operations as bars, one lane per process, on an order-preserving time axis. Faults are background
+ * bands, thin arrows show real-time order, thick arrows show the proof's edges, and a cross marks the operation that
+ * contradicts the others.
  */
 import './drawing.css'
 import type { Drawing } from '../../drawing.ts'
@@ -34,9 +34,7 @@ interface Layout {
 export const ProofDrawing = ({ drawing, view }: DrawingProps) => {
   const { svg, width } = useWidth()
   const { lanes, bands, marks, before, edges } = drawing
-  const left =
-    Math.max(...lanes.flatMap((name) => name.split(', ').map(({ length }) => length))) * CHARACTER +
-    16
+  const left = Math.max(...lanes.flatMap((name) => name.split(', ').map(({ length }) => length))) * CHARACTER + 16
   const height = TOP + lanes.length * LANE + BOTTOM
   const x = (place: number) => left + place * (width - left - 18)
   const layout = { width, height, x }
@@ -69,12 +67,7 @@ export const ProofDrawing = ({ drawing, view }: DrawingProps) => {
           <g key={name}>
             <line class="lane" x1={left} x2={width} y1={y} y2={y} />
             {name.split(', ').map((part, row, parts) => (
-              <text
-                key={part}
-                class="lane-name"
-                x={0}
-                y={y + 4 + 14 * row - 7 * (parts.length - 1)}
-              >
+              <text key={part} class="lane-name" x={0} y={y + 4 + 14 * row - 7 * (parts.length - 1)}>
                 {part}
               </text>
             ))}
@@ -159,27 +152,15 @@ const Bars = ({ drawing, view, layout }: DrawingProps & { readonly layout: Layou
         <text class="bar-name" x={start} y={top + 16}>
           {shown}
         </text>
-        <rect
-          class={`bar ${outcome}`}
-          x={x(bar.from)}
-          y={top + 23}
-          width={end - x(bar.from)}
-          height={12}
-          rx={3}
-        />
-        {contradicts ? (
-          <path class="cross" d={`M${end + 4} ${top + 24}l10 10m0 -10l-10 10`} />
-        ) : null}
+        <rect class={`bar ${outcome}`} x={x(bar.from)} y={top + 23} width={end - x(bar.from)} height={12} rx={3} />
+        {contradicts ? <path class="cross" d={`M${end + 4} ${top + 24}l10 10m0 -10l-10 10`} /> : null}
       </a>
     )
   })
 }
 
 /** Draws a tick for each invocation and completion, and labels it if there is room. */
-const Ticks = ({
-  drawing,
-  layout,
-}: Pick<DrawingProps, 'drawing'> & { readonly layout: Layout }) => {
+const Ticks = ({ drawing, layout }: Pick<DrawingProps, 'drawing'> & { readonly layout: Layout }) => {
   const { x, width, height } = layout
   const y = height - BOTTOM
   let taken = 0

@@ -58,13 +58,7 @@ export const CycleGraph = ({ graph: { nodes, cycle, support }, view }: CycleGrap
                 }}
               >
                 <title>{`${text} (${outcome})`}</title>
-                <rect
-                  class={outcome}
-                  {...box}
-                  x={x - box.width / 2}
-                  y={y - box.height / 2}
-                  rx={6}
-                />
+                <rect class={outcome} {...box} x={x - box.width / 2} y={y - box.height / 2} rx={6} />
                 <text x={x} y={y + 4} text-anchor="middle">
                   {shorten(text, Math.floor((box.width - 12) / CHARACTER))}
                 </text>

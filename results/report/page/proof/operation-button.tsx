@@ -9,10 +9,7 @@ interface OperationPlace {
 }
 
 /** Selects an operation, and moves the window if the operation is not in it. */
-export const showOperation = (
-  view: View,
-  { index, fromNs, toNs = fromNs }: OperationPlace,
-): void => {
+export const showOperation = (view: View, { index, fromNs, toNs = fromNs }: OperationPlace): void => {
   view.select(index)
   const { from, to } = view.state.window
   if (fromNs >= from && toNs <= to) return

@@ -1,4 +1,6 @@
-/** Shows the longest linearizable prefix, the state after each operation, and the operation that cannot be linearized. */
+/**
+ * Shows the longest linearizable prefix, the state after each operation, and the operation that cannot be linearized.
+ */
 import type { PrefixView } from '../../partial-view.ts'
 import { formatCount } from '../../text.ts'
 import type { View } from '../view-state.ts'

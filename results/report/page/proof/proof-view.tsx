@@ -43,12 +43,8 @@ export const DrawingWithLegend = ({ proof: { drawing }, view }: ProofProps) =>
           ...OUTCOMES.filter((outcome) => drawing.bars.some((bar) => bar.outcome === outcome)).map(
             (outcome) => [<OutcomeIcon outcome={outcome} />, outcome] as const,
           ),
-          ...(drawing.before.length === 0
-            ? []
-            : [['', '┈▸ ended before the other began'] as const]),
-          ...(drawing.bars.some((bar) => bar.contradicts)
-            ? [['', '✕ contradicts the others'] as const]
-            : []),
+          ...(drawing.before.length === 0 ? [] : [['', '┈▸ ended before the other began'] as const]),
+          ...(drawing.bars.some((bar) => bar.contradicts) ? [['', '✕ contradicts the others'] as const] : []),
           ['', 'Time runs from left to right, not to scale.'],
         ]}
       />
@@ -105,14 +101,10 @@ export const ProofDetails = ({ proof, view }: ProofProps) => (
           marked={inProof}
           extra={{
             name: 'proof',
-            texts: operations.map(({ index }) =>
-              inProof.includes(index) ? '◀ part of the proof' : '',
-            ),
+            texts: operations.map(({ index }) => (inProof.includes(index) ? '◀ part of the proof' : '')),
           }}
         />
-        {omitted === 0 ? null : (
-          <p class="quiet">{`${omitted} operations in between are left out.`}</p>
-        )}
+        {omitted === 0 ? null : <p class="quiet">{`${omitted} operations in between are left out.`}</p>}
       </div>
     ))}
     {proof.operations.length === 0 ? null : (

@@ -65,9 +65,7 @@ const describeNode = ({ name, led, faults, clock }: NodeRow, ns: number): readon
     name,
     ...(leadership === undefined
       ? []
-      : [
-          `leads from ${formatSeconds(leadership.from)} to ${formatSeconds(leadership.to)} s, as it reported`,
-        ]),
+      : [`leads from ${formatSeconds(leadership.from)} to ${formatSeconds(leadership.to)} s, as it reported`]),
     ...(offset === 0 ? [] : [describeOffset(offset)]),
     ...active.flatMap(describeWithEvidence),
   ]

@@ -22,9 +22,7 @@ export const OperationDetails = ({ scene, place, onFault }: OperationDetailsProp
   const { timeline } = scene
   const facts = scene.operations.facts(place)
   const { index, from, to, outcome, process } = facts
-  const active = timeline.faults.filter(
-    ({ fromNs, toNs }) => fromNs <= (to ?? timeline.endNs) && toNs >= from,
-  )
+  const active = timeline.faults.filter(({ fromNs, toNs }) => fromNs <= (to ?? timeline.endNs) && toNs >= from)
   const proves = timeline.violations.filter(({ ops }) => ops.includes(index))
   return (
     <section class="selected" aria-label={`Operation ${index}`}>
@@ -96,11 +94,7 @@ const valueFacts = ({ operations }: Scene, place: number, states: TimelineData['
     .filter(([, text]) => text !== '')
     .map(([name, text]) => ({
       name,
-      text: (
-        <bdi class={text.length > SHORT ? 'value long' : 'value'}>
-          {printableLine(text, VALUE_MAX)}
-        </bdi>
-      ),
+      text: <bdi class={text.length > SHORT ? 'value long' : 'value'}>{printableLine(text, VALUE_MAX)}</bdi>,
     }))
 }
 
@@ -122,9 +116,7 @@ export const FaultDetails = ({ fault }: { readonly fault: FaultView }) => {
       </h3>
       <FactList
         class="details"
-        facts={Object.entries(texts).flatMap(([name, text]) =>
-          text === '' ? [] : [{ name, text }],
-        )}
+        facts={Object.entries(texts).flatMap(([name, text]) => (text === '' ? [] : [{ name, text }]))}
       />
     </section>
   )

@@ -1,7 +1,7 @@
 /**
- * Draws the operations. When there is room, each is a bar: solid for ok, hollow with a cross for fail, and dashed with a
- * triangle and an open end for info. In a dense lane, each pixel column instead shows how busy the lane was, with a mark
- * above for fails and one below for infos.
+ * Draws the operations. When there is room, each is a bar: solid for ok, hollow with a cross for fail, and dashed with
+ * a triangle and an open end for info. In a dense lane, each pixel column instead shows how busy the lane was, with a
+ * mark above for fails and one below for infos.
  */
 import { FAIL, OK } from '../../operations/operations.ts'
 import { addShape, shorten } from '../canvas.ts'
@@ -49,10 +49,7 @@ export const drawLanes = (pen: DrawingContext): void => {
   drawShapes(pen, shapes)
 }
 
-const drawShapes = (
-  { canvas, palette }: DrawingContext,
-  { full, hollow, marks, labels }: Shapes,
-): void => {
+const drawShapes = ({ canvas, palette }: DrawingContext, { full, hollow, marks, labels }: Shapes): void => {
   canvas.fillStyle = palette.ok
   canvas.fill(full)
   canvas.lineWidth = 1.4
@@ -75,12 +72,7 @@ const drawShapes = (
   }
 }
 
-const addBar = (
-  pen: DrawingContext,
-  { full, hollow, marks, labels }: Shapes,
-  at: number,
-  top: number,
-): void => {
+const addBar = (pen: DrawingContext, { full, hollow, marks, labels }: Shapes, at: number, top: number): void => {
   const { scene, geometry, palette } = pen
   const { index, operations } = scene
   const place = index.places[at]!
@@ -138,8 +130,7 @@ const addColumns = (
       level = now
     }
     if (index.fails[next] !== index.fails[at]) marks.fail.rect(x, top + 1, 1, laneHeight * 0.24)
-    if (index.infos[next] !== index.infos[at])
-      marks.info.rect(x, top + laneHeight * 0.74, 1, laneHeight * 0.26)
+    if (index.infos[next] !== index.infos[at]) marks.info.rect(x, top + laneHeight * 0.74, 1, laneHeight * 0.26)
     at = next
   }
   endColumns(width)

@@ -4,11 +4,7 @@ import { GUTTER, NODE_ROW, timeToX } from './geometry.ts'
 import { type DrawingContext, drawOutlinedText, fitText } from './pen.ts'
 import type { NodeRow } from './scene.ts'
 
-export const drawNode = (
-  pen: DrawingContext,
-  { led, faults, clock }: NodeRow,
-  top: number,
-): void => {
+export const drawNode = (pen: DrawingContext, { led, faults, clock }: NodeRow, top: number): void => {
   const { canvas, geometry, palette } = pen
   for (const { fromNs, toNs } of faults) {
     const from = timeToX(geometry, fromNs)
@@ -72,12 +68,7 @@ export const describeOffset = (ms: number): string =>
   `clock ${formatDuration(Math.abs(ms))} ${ms < 0 ? 'behind' : 'ahead'}`
 
 /** Draws a fault as diagonal hatching. */
-const drawHatching = (
-  { canvas, geometry, palette }: DrawingContext,
-  x: number,
-  end: number,
-  y: number,
-) => {
+const drawHatching = ({ canvas, geometry, palette }: DrawingContext, x: number, end: number, y: number) => {
   const from = Math.max(x, GUTTER - 10)
   const to = Math.min(end, geometry.width + 10)
   if (to <= from) return

@@ -151,8 +151,7 @@ const drawRowNames = (pen: DrawingContext): void => {
   const every = Math.ceil(14 / laneHeight)
   const drawLaneNames = () => {
     for (const { name, row, top } of visibleRows(pen))
-      if (row % every === 0)
-        canvas.fillText(fitText(pen, name, GUTTER - 10), 2, top + laneHeight / 2)
+      if (row % every === 0) canvas.fillText(fitText(pen, name, GUTTER - 10), 2, top + laneHeight / 2)
   }
   drawClipped(pen, 0, lanesTop, drawLaneNames, GUTTER)
   if (scene.timeline.faults.length > 0) canvas.fillText('faults', 2, FAULTS_TOP + 10)
@@ -179,7 +178,6 @@ const drawNames = (pen: DrawingContext): void => {
   const starts = scene.timeline.phases.map(({ timeNs }) => timeToX(geometry, timeNs) + 4)
   scene.timeline.phases.forEach(({ phase }, at) => {
     const room = (starts[at + 1] ?? Number.POSITIVE_INFINITY) - starts[at]!
-    if (canvas.measureText(phase).width < room)
-      drawOutlinedText(pen, phase, starts[at]!, geometry.height - 8)
+    if (canvas.measureText(phase).width < room) drawOutlinedText(pen, phase, starts[at]!, geometry.height - 8)
   })
 }

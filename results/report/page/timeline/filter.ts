@@ -1,11 +1,5 @@
 /** Applies the view's filter to the operations. */
-import {
-  NOTHING,
-  numberCell,
-  type Operations,
-  outcomeNames,
-  textIdOf,
-} from '../../operations/operations.ts'
+import { NOTHING, numberCell, type Operations, outcomeNames, textIdOf } from '../../operations/operations.ts'
 import type { Filter } from '../view-state.ts'
 
 type Test = (place: number) => boolean
@@ -14,16 +8,11 @@ type Test = (place: number) => boolean
  * Returns a mask of the matching operations, or undefined if the filter is empty. O(operations).
  * @param texts a mask of the strings that contain the filter's query
  */
-export const matchOperations = (
-  operations: Operations,
-  filter: Filter,
-  texts: Uint8Array,
-): Uint8Array | undefined => {
+export const matchOperations = (operations: Operations, filter: Filter, texts: Uint8Array): Uint8Array | undefined => {
   const tests = testsOf(operations, filter, texts)
   if (tests.length === 0) return undefined
   const matches = new Uint8Array(operations.length)
-  for (let place = 0; place < matches.length; place++)
-    if (tests.every((passes) => passes(place))) matches[place] = 1
+  for (let place = 0; place < matches.length; place++) if (tests.every((passes) => passes(place))) matches[place] = 1
   return matches
 }
 
@@ -45,16 +34,16 @@ const testsOf = (operations: Operations, filter: Filter, texts: Uint8Array): rea
   })
   test(filter.key, (key) => {
     const cells = new Set(columns.key)
-    const wanted = new Set(
-      [...cells].filter((cell) => cell !== NOTHING && operations.text(cell) === key),
-    )
+    const wanted = new Set([...cells].filter((cell) => cell !== NOTHING && operations.text(cell) === key))
     return (place) => wanted.has(columns.key[place]!)
   })
   test(filter.query, (query) => queryTest(operations, query, texts))
   return tests
 }
 
-/** Builds the predicate for a search. Integers must match exactly, and strings by substring. `#12` matches operation 12. */
+/**
+ * Builds the predicate for a search. Integers must match exactly, and strings by substring. `#12` matches operation 12.
+ */
 const queryTest = (operations: Operations, query: string, texts: Uint8Array): Test => {
   const { index, key, input, output, error, f } = operations.columns
   const named = /^#(\d+)$/.exec(query)

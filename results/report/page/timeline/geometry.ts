@@ -1,6 +1,6 @@
 /**
- * The timeline's layout in px. Row labels are on the left. From top to bottom: the axis, fault labels, nodes, lanes, and
- * phase labels.
+ * The timeline's layout in px. Row labels are on the left. From top to bottom: the axis, fault labels, nodes, lanes,
+ * and phase labels.
  */
 import type { Window } from '../view-state.ts'
 import type { Scene } from './scene.ts'
@@ -47,12 +47,12 @@ export const computeHeights = ({ rows, nodes, faultLines }: Scene): Heights => {
   }
 }
 
-export const computeGeometry = (
-  scene: Scene,
-  width: number,
-  window: Window,
-  scroll: number,
-): Geometry => ({ ...computeHeights(scene), width, window, scroll })
+export const computeGeometry = (scene: Scene, width: number, window: Window, scroll: number): Geometry => ({
+  ...computeHeights(scene),
+  width,
+  window,
+  scroll,
+})
 
 /** Converts a time to an x coordinate. */
 export const timeToX = ({ width, window }: Geometry, ns: number): number =>

@@ -12,12 +12,7 @@ export type Hit =
 const OPERATION_REACH = 5
 const FAULT_REACH = 2
 
-export const findItemAt = (
-  scene: Scene,
-  geometry: Geometry,
-  x: number,
-  y: number,
-): Hit | undefined => {
+export const findItemAt = (scene: Scene, geometry: Geometry, x: number, y: number): Hit | undefined => {
   if (x < GUTTER || y < FAULTS_TOP) return undefined
   const { nodesTop, lanesTop, laneHeight, scroll } = geometry
   const { faults } = scene.timeline
@@ -35,19 +30,12 @@ export const findItemAt = (
     if (place !== undefined) return { kind: 'operation', place }
   }
   const line = Math.floor((y - FAULTS_TOP) / FAULT_LINE)
-  const fault = faults.findLast(
-    (one, at) => isActive(one) && (y >= lanesTop || scene.faultLines[at] === line),
-  )
+  const fault = faults.findLast((one, at) => isActive(one) && (y >= lanesTop || scene.faultLines[at] === line))
   return fault && { kind: 'fault', fault }
 }
 
 /** Returns the lane's operation that is nearest to `ns`, if one is within `reach`. */
-const operationAt = (
-  { index }: Scene,
-  lane: number,
-  ns: number,
-  reach: number,
-): number | undefined => {
+const operationAt = ({ index }: Scene, lane: number, ns: number, reach: number): number | undefined => {
   const [first, end] = index.within(lane, ns - reach, ns + reach)
   let nearest: number | undefined
   let least = Number.POSITIVE_INFINITY

@@ -1,9 +1,9 @@
 /**
- * Indexes the timeline's operations, so that drawing a frame costs time per pixel rather than per operation, at any zoom
- * and without sampling.
+ * Indexes the timeline's operations, so that drawing a frame costs time per pixel rather than per operation, at any
+ * zoom and without sampling.
  *
- * A counting sort groups the operations by lane and keeps them in time order. Prefix sums record the fails, infos and busy
- * time. A time range then takes two searches to find, and one subtraction to summarize.
+ * A counting sort groups the operations by lane and keeps them in time order. Prefix sums record the fails, infos and
+ * busy time. A time range then takes two searches to find, and one subtraction to summarize.
  *
  * Example: a lane's operations start at 0, 10, 20 and 30 and end as ok, fail, fail, ok, so `fails` is [0, 0, 1, 2, 2].
  * Entries 1 and 2 start between 5 and 25, so that range has fails[3] - fails[1] = 2 fails.
@@ -71,7 +71,10 @@ export class LaneIndex {
     return [reaches ? before : first, this.after(lane, to, first)]
   }
 
-  /** Returns the first index, from `low` on, of an operation in the lane that starts at or after `ns`; else the lane's end. */
+  /**
+   * Returns the first index, from `low` on, of an operation in the lane that starts at or after `ns`; else the lane's
+   * end.
+   */
   after(lane: number, ns: number, low: number): number {
     const end = this.starts[lane + 1]!
     // Search exponentially: drawing asks for one pixel after another, so the answer is usually near `low`.
@@ -86,14 +89,9 @@ export class LaneIndex {
   }
 }
 
-const starts = (
-  laneOf: Int32Array,
-  lanes: number,
-  matches: Uint8Array | undefined,
-): Uint32Array => {
+const starts = (laneOf: Int32Array, lanes: number, matches: Uint8Array | undefined): Uint32Array => {
   const counts = new Uint32Array(lanes + 1)
-  for (let place = 0; place < laneOf.length; place++)
-    if (matches?.[place] !== 0) counts[laneOf[place]! + 1]!++
+  for (let place = 0; place < laneOf.length; place++) if (matches?.[place] !== 0) counts[laneOf[place]! + 1]!++
   for (let lane = 0; lane < lanes; lane++) counts[lane + 1]! += counts[lane]!
   return counts
 }

@@ -1,9 +1,9 @@
 /**
  * Assigns each operation to a lane of the timeline, with one lane per client thread.
  *
- * As in Jepsen, a process never invokes again after an info, and its thread continues as process + concurrency. One pass
- * over the operations frees a lane at each info and hands it to the successor. With 10 threads, processes 3, 13 and 23
- * share a lane.
+ * As in Jepsen, a process never invokes again after an info, and its thread continues as process + concurrency. One
+ * pass over the operations frees a lane at each info and hands it to the successor. With 10 threads, processes 3, 13
+ * and 23 share a lane.
  */
 import { INFO, type Operations } from '../../operations/operations.ts'
 
@@ -20,11 +20,7 @@ export interface Lanes {
  * O(operations).
  * @param threads the number of client threads; if unknown, a new process takes over any free lane
  */
-export const assignLanes = (
-  operations: Operations,
-  threads: number | undefined,
-  endNs: number,
-): Lanes => {
+export const assignLanes = (operations: Operations, threads: number | undefined, endNs: number): Lanes => {
   const { process, outcome, from, to } = operations.columns
   const { length } = operations
   const laneOf = new Int32Array(length)
@@ -66,6 +62,4 @@ export const assignLanes = (
 
 /** Labels a lane with its processes: `3`, or `3, 13 … 93` if there are many. */
 export const laneName = (processes: readonly number[]): string =>
-  processes.length <= 2
-    ? processes.join(', ')
-    : `${processes[0]}, ${processes[1]} … ${processes.at(-1)}`
+  processes.length <= 2 ? processes.join(', ') : `${processes[0]}, ${processes[1]} … ${processes.at(-1)}`

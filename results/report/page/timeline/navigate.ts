@@ -27,8 +27,7 @@ export const findAdjacentOperation = (
   among: 'all' | 'lane',
 ): number => {
   for (let at = place + step; at >= 0 && at < operations.length; at += step)
-    if (matches?.[at] !== 0 && (among === 'all' || lanes.laneOf[at] === lanes.laneOf[place]))
-      return at
+    if (matches?.[at] !== 0 && (among === 'all' || lanes.laneOf[at] === lanes.laneOf[place])) return at
   return NONE
 }
 
@@ -44,7 +43,9 @@ export const findNearestOperation = ({ index, rows }: Scene, ns: number): number
   return best === undefined ? NONE : index.places[best]!
 }
 
-/** Returns the operation rows of the violation whose last operation was invoked first. Empty if there is no violation. */
+/**
+ * Returns the operation rows of the violation whose last operation was invoked first. Empty if there is no violation.
+ */
 export const findFirstViolation = (
   operations: Operations,
   { violations }: Pick<TimelineData, 'violations'>,
@@ -58,11 +59,7 @@ export const findFirstViolation = (
 const TOGETHER_NS = 2e9
 
 /** Selects the last operation of a violation, with the others in the window if they are close. */
-export const showViolation = (
-  view: View,
-  operations: Operations,
-  places: readonly number[],
-): void => {
+export const showViolation = (view: View, operations: Operations, places: readonly number[]): void => {
   if (places.length === 0) return
   const { index, from, to } = operations.columns
   const last = Math.max(...places)

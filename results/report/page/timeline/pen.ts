@@ -67,12 +67,7 @@ export const fitText = ({ canvas }: DrawingContext, text: string, room: number):
 }
 
 /** Draws text with an outline, so that it is readable on any background. */
-export const drawOutlinedText = (
-  { canvas, palette }: DrawingContext,
-  text: string,
-  x: number,
-  y: number,
-): void => {
+export const drawOutlinedText = ({ canvas, palette }: DrawingContext, text: string, x: number, y: number): void => {
   canvas.save()
   canvas.lineJoin = 'round'
   canvas.lineWidth = 4

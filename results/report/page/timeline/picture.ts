@@ -1,19 +1,12 @@
 /**
- * Owns the timeline's canvas and its pointer events: dragging pans, the wheel zooms, and a click selects. It redraws when
- * the window changes, at most once per frame, without re-rendering the rest of the page.
+ * Owns the timeline's canvas and its pointer events: dragging pans, the wheel zooms, and a click selects. It redraws
+ * when the window changes, at most once per frame, without re-rendering the rest of the page.
  */
 import { NONE } from '../../operations/operations.ts'
 import { onResizeOrThemeChange, palette } from '../canvas.ts'
 import type { View, Window } from '../view-state.ts'
 import { drawTimeline } from './draw.ts'
-import {
-  computeGeometry,
-  computeHeights,
-  type Geometry,
-  GUTTER,
-  rowTop,
-  xToTime,
-} from './geometry.ts'
+import { computeGeometry, computeHeights, type Geometry, GUTTER, rowTop, xToTime } from './geometry.ts'
 import { findItemAt, type Hit } from './hit.ts'
 import type { Scene } from './scene.ts'
 
@@ -126,8 +119,7 @@ export class TimelineCanvas {
     event.preventDefault()
     const { deltaX, deltaY, shiftKey } = event
     const across = shiftKey ? deltaY : deltaX
-    if (Math.abs(across) > (shiftKey ? 0 : Math.abs(deltaY)))
-      view.pan(across / (frame.clientWidth - GUTTER))
+    if (Math.abs(across) > (shiftKey ? 0 : Math.abs(deltaY))) view.pan(across / (frame.clientWidth - GUTTER))
     else view.zoom(1.0015 ** Math.max(-400, Math.min(400, deltaY)), this.nsOf(event))
   }
 

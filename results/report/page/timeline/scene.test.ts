@@ -4,15 +4,7 @@ import { pageData } from '../../render/page-data.ts'
 import { sampleRun } from '../../sample.test-helper.ts'
 import { roundTripOperations } from '../../testing/operations.ts'
 import { describeHit, formatBarLabel } from './describe.ts'
-import {
-  computeGeometry,
-  computeHeights,
-  FAULTS_TOP,
-  GUTTER,
-  rowTop,
-  timeToX,
-  xToTime,
-} from './geometry.ts'
+import { computeGeometry, computeHeights, FAULTS_TOP, GUTTER, rowTop, timeToX, xToTime } from './geometry.ts'
 import { findItemAt } from './hit.ts'
 import { assignLanes } from './lanes.ts'
 import { buildScene } from './scene.ts'

@@ -1,4 +1,7 @@
-/** Precomputes the data for drawing the timeline whenever the history or filter changes, so that a frame only does lookups. */
+/**
+ * Precomputes the data for drawing the timeline whenever the history or filter changes, so that a frame only does
+ * lookups.
+ */
 import type { NodeSeries } from '../../node-series.ts'
 import { NONE, type Operations } from '../../operations/operations.ts'
 import type { TimelineData } from '../../render/page-data.ts'
@@ -62,11 +65,7 @@ export const buildScene = ({ clocks, ...input }: SceneInput): Scene => {
   }
 }
 
-const nodeRow = (
-  name: string,
-  { leaders, faults, endNs }: TimelineData,
-  clocks: NodeSeries | undefined,
-): NodeRow => {
+const nodeRow = (name: string, { leaders, faults, endNs }: TimelineData, clocks: NodeSeries | undefined): NodeRow => {
   const led: Window[] = []
   leaders.forEach((sighting, at) => {
     if (!sighting.leaders.includes(name)) return

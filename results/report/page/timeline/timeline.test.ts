@@ -36,8 +36,7 @@ const runs = fc
       events.push({ ...common, type: 'invoke', value, time })
       time += took
       if (end === 'open') gone.add(thread)
-      else
-        events.push({ ...common, type: end, value, time, ...(end === 'fail' && { error: 'E7' }) })
+      else events.push({ ...common, type: end, value, time, ...(end === 'fail' && { error: 'E7' }) })
       if (end === 'info') process[thread]! += THREADS
     }
     return { operations: roundTripOperations(History.from(events)), endNs: time + 1 }
@@ -54,8 +53,7 @@ describe('lanes', () => {
           const lane = laneOf[place]!
           expect(processes[lane]).toContain(process[place])
           if (threads !== undefined)
-            for (const one of processes[lane]!)
-              expect(one % THREADS).toBe(process[place]! % THREADS)
+            for (const one of processes[lane]!) expect(one % THREADS).toBe(process[place]! % THREADS)
           const before = last.get(lane)
           if (before !== undefined) expect(until[before]).toBeLessThanOrEqual(from[place]!)
           expect(until[place]).toBeGreaterThanOrEqual(from[place]!)
@@ -88,9 +86,7 @@ test('range queries and prefix sums of the lane index match a linear scan', () =
         const to = from + span
         const { columns } = operations
         for (let lane = 0; lane < lanes.processes.length; lane++) {
-          const all = [...matches.keys()].filter(
-            (at) => matches[at] === 1 && lanes.laneOf[at] === lane,
-          )
+          const all = [...matches.keys()].filter((at) => matches[at] === 1 && lanes.laneOf[at] === lane)
           const [first, end] = index.within(lane, from, to)
           const found = [...index.places.subarray(first, end)]
           const begins = all.filter((at) => columns.from[at]! >= from && columns.from[at]! < to)
@@ -114,9 +110,7 @@ describe('a filter', () => {
   const found = (operations: Operations, filter: Parameters<typeof matchOperations>[1]) => {
     const texts = findTexts(textData(textsOf(operations)), filter.query ?? '')
     const matches = matchOperations(operations, filter, texts)
-    return Array.from({ length: operations.length }, (_, at) => at).filter(
-      (at) => matches?.[at] !== 0,
-    )
+    return Array.from({ length: operations.length }, (_, at) => at).filter((at) => matches?.[at] !== 0)
   }
   const textsOf = (operations: Operations) => {
     const texts: string[] = []
@@ -138,13 +132,9 @@ describe('a filter', () => {
         expect(found(operations, {})).toEqual(places(() => true))
         expect(found(operations, { key: '7' })).toEqual(places(({ key }) => key === '7'))
         expect(found(operations, { process: 1 })).toEqual(places(({ process }) => process === 1))
-        expect(found(operations, { outcome: 'info', f: 'read' })).toEqual(
-          places(({ outcome }) => outcome === 'info'),
-        )
+        expect(found(operations, { outcome: 'info', f: 'read' })).toEqual(places(({ outcome }) => outcome === 'info'))
         expect(found(operations, { f: 'write' })).toEqual([])
-        expect(found(operations, { query: 'SEVEN' })).toEqual(
-          places(({ input }) => input === '"seven"'),
-        )
+        expect(found(operations, { query: 'SEVEN' })).toEqual(places(({ input }) => input === '"seven"'))
         // Matches the integer 7, and 7 as a substring of lists and errors.
         expect(found(operations, { query: '7' })).toEqual(
           places(({ input, key, error }) => `${input}${key}${error}`.includes('7')),

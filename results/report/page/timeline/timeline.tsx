@@ -42,9 +42,7 @@ export const Timeline = ({ data, view }: PanelProps) => {
           {loading.missing}
         </p>
       ) : null}
-      {operations === undefined ? null : (
-        <Explorer data={data} operations={operations} view={view} />
-      )}
+      {operations === undefined ? null : <Explorer data={data} operations={operations} view={view} />}
     </>
   )
 }
@@ -100,14 +98,7 @@ const Explorer = ({ data, operations, view }: ExplorerProps) => {
         onStep={(by) => step(by, 'all')}
       />
       <TimelineLegend scene={scene} />
-      <Canvas
-        scene={scene}
-        view={view}
-        selected={selected}
-        onStep={step}
-        onViolation={toViolation}
-        onPick={pick}
-      />
+      <Canvas scene={scene} view={view} selected={selected} onStep={step} onViolation={toViolation} onPick={pick} />
       <Minimap scene={scene} view={view} />
       <p class="unseen" aria-live="polite">
         {selected === NONE ? '' : describeOperation(scene, selected).join('. ')}
@@ -126,14 +117,10 @@ const Explorer = ({ data, operations, view }: ExplorerProps) => {
 }
 
 /**
- * Returns a mask of the operations that match the filter, or undefined without a filter. It updates asynchronously, because
- * the worker searches the strings.
+ * Returns a mask of the operations that match the filter, or undefined without a filter. It updates asynchronously,
+ * because the worker searches the strings.
  */
-const useMatches = (
-  data: RunData,
-  operations: Operations,
-  filter: Filter,
-): Uint8Array | undefined => {
+const useMatches = (data: RunData, operations: Operations, filter: Filter): Uint8Array | undefined => {
   const [matches, setMatches] = useState<Uint8Array>()
   useEffect(() => {
     let isCurrent = true
@@ -158,10 +145,7 @@ const TimelineLegend = ({ scene }: { readonly scene: Scene }) => {
       entries={[
         [<OutcomeIcon outcome="ok" />, 'ok: full bar'],
         [<OutcomeIcon outcome="fail" />, 'fail: hollow bar, or a mark above a dense lane'],
-        [
-          <OutcomeIcon outcome="info" />,
-          'info: dashed bar with an open end, or a mark below a dense lane',
-        ],
+        [<OutcomeIcon outcome="info" />, 'info: dashed bar with an open end, or a mark below a dense lane'],
         ...swatch('hatched', 'fault', scene.timeline.faults.length > 0),
         ...swatch(
           'led',
@@ -169,10 +153,7 @@ const TimelineLegend = ({ scene }: { readonly scene: Scene }) => {
           scene.nodes.some(({ led }) => led.length > 0),
         ),
         ...swatch('proof', 'proves the violation', scene.violations.size > 0),
-        [
-          '',
-          'Drag to move. Ctrl + wheel to zoom (after a click, the wheel alone). Double-click to zoom in.',
-        ],
+        ['', 'Drag to move. Ctrl + wheel to zoom (after a click, the wheel alone). Double-click to zoom in.'],
       ]}
     />
   )
@@ -207,8 +188,7 @@ const Canvas = ({ scene, view, selected, onStep, onViolation, onPick }: CanvasPr
       spacer: spacer.current!,
       canvas: canvas.current!,
       view,
-      onPoint: (hit, x, y) =>
-        setTip(hit && { texts: describeHit(current.current.scene, hit), x, y }),
+      onPoint: (hit, x, y) => setTip(hit && { texts: describeHit(current.current.scene, hit), x, y }),
       onPick: (hit) =>
         current.current.onPick(
           hit?.kind === 'operation' ? hit.place : NONE,
@@ -227,8 +207,7 @@ const Canvas = ({ scene, view, selected, onStep, onViolation, onPick }: CanvasPr
     p: () => onStep(-1, 'all'),
     N: () => onStep(1, 'lane'),
     P: () => onStep(-1, 'lane'),
-    Enter: () =>
-      onPick(findNearestOperation(scene, (view.state.window.from + view.state.window.to) / 2)),
+    Enter: () => onPick(findNearestOperation(scene, (view.state.window.from + view.state.window.to) / 2)),
     v: onViolation,
     Escape: () => view.select(undefined),
   }

@@ -18,14 +18,9 @@ export const VisibleTable = ({ scene, view }: { readonly scene: Scene; readonly 
     ? `from ${formatSeconds(window.from)} to ${formatSeconds(window.to)} s`
     : 'in view'
   return (
-    <details
-      class="visible-operations"
-      onToggle={({ currentTarget }) => setOpen(currentTarget.open)}
-    >
+    <details class="visible-operations" onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
       <summary>{`Table of the ${formatCount(total)} operations ${range}`}</summary>
-      {isOpen ? (
-        <OperationsTable operations={firstOperations(scene, lanes)} digits={6} view={view} />
-      ) : null}
+      {isOpen ? <OperationsTable operations={firstOperations(scene, lanes)} digits={6} view={view} /> : null}
       {isOpen && total > ROWS_MAX ? (
         <p class="quiet">{`Only the first ${ROWS_MAX} are listed; zoom in or filter to see others.`}</p>
       ) : null}

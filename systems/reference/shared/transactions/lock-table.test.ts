@@ -1,19 +1,12 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import {
-  type LockClaim,
-  type LockEffects,
-  type LockOwner,
-  LockTable,
-  type Mode,
-} from './lock-table.ts'
+import { type LockClaim, type LockEffects, type LockOwner, LockTable, type Mode } from './lock-table.ts'
 
 const older: LockOwner = { name: 'older', began: 1 }
 const middle: LockOwner = { name: 'middle', began: 2 }
 const younger: LockOwner = { name: 'younger', began: 3 }
 const claim = (owner: LockOwner, lock: string, mode: Mode): LockClaim => ({ owner, lock, mode })
-const names = ({ granted }: LockEffects): readonly string[] =>
-  granted.map(({ owner }) => owner.name)
+const names = ({ granted }: LockEffects): readonly string[] => granted.map(({ owner }) => owner.name)
 
 describe('wound-wait', () => {
   test('an older transaction wounds a younger one, which loses all its locks', () => {
@@ -92,17 +85,7 @@ class Oracle {
   readonly pinned = new Set<string>()
 
   compatible(one: LockClaim, other: LockClaim): boolean {
-    const may = new Set([
-      'IS IS',
-      'IS IX',
-      'IS S',
-      'IS SIX',
-      'IX IX',
-      'S S',
-      'IX IS',
-      'S IS',
-      'SIX IS',
-    ])
+    const may = new Set(['IS IS', 'IS IX', 'IS S', 'IS SIX', 'IX IX', 'S S', 'IX IS', 'S IS', 'SIX IS'])
     return one.owner.name === other.owner.name || may.has(`${one.mode} ${other.mode}`)
   }
 }
@@ -135,10 +118,7 @@ const steps = fc.array(
 )
 
 /** Runs the steps as a node would: a waiting transaction makes no other claim and is not pinned. */
-const runSteps = (
-  stepList: readonly Step[],
-  check: (oracle: Oracle, table: LockTable) => void,
-): void => {
+const runSteps = (stepList: readonly Step[], check: (oracle: Oracle, table: LockTable) => void): void => {
   const table = new LockTable()
   const oracle = new Oracle()
   const over = (name: string): void => {
@@ -181,8 +161,7 @@ describe('after any sequence of claims and releases', () => {
           const held = [...oracle.held.values()].flat()
           for (const one of held) {
             expect(table.holds(one.owner.name, one.lock, one.mode)).toBe(true)
-            for (const other of held)
-              if (one.lock === other.lock) expect(oracle.compatible(one, other)).toBe(true)
+            for (const other of held) if (one.lock === other.lock) expect(oracle.compatible(one, other)).toBe(true)
           }
         }),
       ),

@@ -1,22 +1,24 @@
 /**
- * A lock table for partitions and their rows, with intention locks (Gray, Lorie, Putzolu, Traiger, "Granularity of locks and
- * degrees of consistency in a shared data base", 1976). Wound-wait prevents deadlocks: an older transaction wounds (aborts)
- * a younger one that holds a conflicting lock, and a younger one waits for an older one (Rosenkrantz, Stearns, Lewis,
- * "System level concurrency control for distributed database systems", 1978, section 4). A prepared transaction cannot be
- * wounded here; it is reported to the caller instead.
+ * A lock table for partitions and their rows, with intention locks (Gray, Lorie, Putzolu, Traiger, "Granularity of
+ * locks and degrees of consistency in a shared data base", 1976). Wound-wait prevents deadlocks: an older transaction
+ * wounds (aborts) a younger one that holds a conflicting lock, and a younger one waits for an older one (Rosenkrantz,
+ * Stearns, Lewis, "System level concurrency control for distributed database systems", 1978, section 4). A prepared
+ * transaction cannot be wounded here; it is reported to the caller instead.
  *
- * Example: T1 is older than T2, and both want an exclusive lock on x. If T1 has it, T2 waits. If T2 has it, T1 gets it at
- * once and T2 loses all its locks.
+ * Example: T1 is older than T2, and both want an exclusive lock on x. If T1 has it, T2 waits. If T2 has it, T1 gets it
+ * at once and T2 loses all its locks.
  *
- * Granting compares each waiter of a lock with its holders and with the older waiters, so it is at worst quadratic in the
- * number of transactions at that lock.
+ * Granting compares each waiter of a lock with its holders and with the older waiters, so it is at worst quadratic in
+ * the number of transactions at that lock.
  */
 import { isRow, partitionOf } from './messages.ts'
 
 /** Intention shared, intention exclusive, shared, shared with intention exclusive, and exclusive. */
 export type Mode = 'IS' | 'IX' | 'S' | 'SIX' | 'X'
 
-/** A transaction that holds or requests locks. For wound-wait, the one that began earlier is older; names break ties. */
+/**
+ * A transaction that holds or requests locks. For wound-wait, the one that began earlier is older; names break ties.
+ */
 export interface LockOwner {
   readonly name: string
   readonly began: number
@@ -35,8 +37,8 @@ export interface LockEffects {
   /** Transactions that have lost all their locks, and must not commit. */
   readonly wounded: readonly string[]
   /**
-   * Younger transactions that hold a conflicting lock, but are prepared and cannot be wounded here. The caller should ask
-   * their coordinators to abort them, because they may be waiting for the older transaction on another node.
+   * Younger transactions that hold a conflicting lock, but are prepared and cannot be wounded here. The caller should
+   * ask their coordinators to abort them, because they may be waiting for the older transaction on another node.
    */
   readonly prepared: readonly string[]
 }
@@ -61,8 +63,7 @@ export class LockTable {
     if (held === claim.mode) return { granted: [claim], wounded: [], prepared: [] }
     this.touch(owner.name, name)
     const earlier = lock.waiting.find((one) => one.owner.name === owner.name)
-    const wanted =
-      earlier === undefined ? claim : { ...claim, mode: combineModes(earlier.mode, claim.mode) }
+    const wanted = earlier === undefined ? claim : { ...claim, mode: combineModes(earlier.mode, claim.mode) }
     const others = lock.waiting.filter((one) => one !== earlier)
     lock.waiting = [...others, wanted].sort((a, b) => (isOlder(a.owner, b.owner) ? -1 : 1))
     const younger = [...lock.holders.values()]
@@ -77,9 +78,7 @@ export class LockTable {
   /** Takes all of these locks or none, without waiting or wounding. @returns whether it took them */
   claimNow(claims: readonly LockClaim[]): boolean {
     const isFree = (claim: LockClaim): boolean =>
-      [...(this.locks.get(claim.lock)?.holders.values() ?? [])].every(
-        (one) => !conflicts(one, claim),
-      )
+      [...(this.locks.get(claim.lock)?.holders.values() ?? [])].every((one) => !conflicts(one, claim))
     if (!claims.every(isFree)) return false
     for (const claim of claims) this.hold(claim)
     return true

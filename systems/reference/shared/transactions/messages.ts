@@ -1,7 +1,7 @@
 /**
- * The messages from a client to the node that coordinates its transactions. Reads go to the node at once, but the client
- * buffers its writes until the commit (Kung & Robinson 1981, section 2; Corbett and others 2012, section 4.2.1). A node
- * gives a retried request the same answer as before.
+ * The messages from a client to the node that coordinates its transactions. Reads go to the node at once, but the
+ * client buffers its writes until the commit (Kung & Robinson 1981, section 2; Corbett and others 2012, section 4.2.1).
+ * A node gives a retried request the same answer as before.
  */
 import type { Json } from '../../../../harness/index.ts'
 

@@ -1,7 +1,7 @@
 /**
- * The client side of transactions. Nothing takes effect before the client requests the commit, so a transaction that ends
- * earlier has definitely failed. Only the coordinator knows the outcome of a commit. A client that gets no reply asks again
- * about the same transaction; if it never gets one, the outcome is indeterminate.
+ * The client side of transactions. Nothing takes effect before the client requests the commit, so a transaction that
+ * ends earlier has definitely failed. Only the coordinator knows the outcome of a commit. A client that gets no reply
+ * asks again about the same transaction; if it never gets one, the outcome is indeterminate.
  */
 import {
   type Body,
@@ -58,12 +58,7 @@ export class Transactions {
     } catch (error) {
       // A failed compare-and-set reports the value that it read, so commit without writes to validate that read.
       if (error instanceof Refused) await this.commit(transaction, [], signal)
-      else
-        await this.send(
-          { type: 'abort', transaction },
-          new AbortController().signal,
-          ABORT_MS,
-        ).catch(() => {})
+      else await this.send({ type: 'abort', transaction }, new AbortController().signal, ABORT_MS).catch(() => {})
       return throwDefinite(error)
     }
     try {
@@ -80,11 +75,7 @@ export class Transactions {
     await (await this.conversation)?.close()
   }
 
-  private async commit(
-    transaction: string,
-    writes: readonly Write[],
-    signal: AbortSignal,
-  ): Promise<void> {
+  private async commit(transaction: string, writes: readonly Write[], signal: AbortSignal): Promise<void> {
     const request = { type: 'commit', transaction, writes } as const
     try {
       if (this.onCommitTimeout === 'ask-again') await this.ask(request, signal)
@@ -110,11 +101,7 @@ export class Transactions {
     }
   }
 
-  private async send(
-    request: TransactionRequest,
-    signal: AbortSignal,
-    withinMs: number,
-  ): Promise<Body> {
+  private async send(request: TransactionRequest, signal: AbortSignal, withinMs: number): Promise<Body> {
     const { cluster, node } = this.context
     this.conversation ??= cluster.messages!.open(node.name)
     return (await this.conversation).request(request, signal, withinMs)

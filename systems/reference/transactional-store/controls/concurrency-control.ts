@@ -27,7 +27,9 @@ export abstract class ConcurrencyControl {
     return 0
   }
 
-  /** Calls back when the shard may log the transaction's prepare record. Validation may still reject the transaction. */
+  /**
+   * Calls back when the shard may log the transaction's prepare record. Validation may still reject the transaction.
+   */
   admitPrepare(_part: TransactionPart, then: AdmitCallback): void {
     then(true)
   }

@@ -1,8 +1,8 @@
 /**
- * Snapshot isolation (Berenson and others, "A Critique of ANSI SQL Isolation Levels", 1995, section 4.2) across shards, as
- * in Percolator (Peng & Dabek 2010, section 2.2). A single timestamp oracle orders all snapshots and commits. A transaction
- * reads the versions that were committed before its snapshot, and waits for prepared transactions that may still commit such
- * a version. If two concurrent transactions write the same key, the first committer wins.
+ * Snapshot isolation (Berenson and others, "A Critique of ANSI SQL Isolation Levels", 1995, section 4.2) across shards,
+ * as in Percolator (Peng & Dabek 2010, section 2.2). A single timestamp oracle orders all snapshots and commits. A
+ * transaction reads the versions that were committed before its snapshot, and waits for prepared transactions that may
+ * still commit such a version. If two concurrent transactions write the same key, the first committer wins.
  *
  * Example: T1 and T2 take snapshots at 3 and 4, and T1 commits x at 5. T2 still reads the old x, and aborts if it also
  * writes x.
@@ -65,8 +65,8 @@ export class MultiversionControl extends ConcurrencyControl {
 }
 
 /**
- * The first-committer-wins check. It fails if one of the transaction's written keys was committed after its snapshot, or is
- * written by a prepared transaction.
+ * The first-committer-wins check. It fails if one of the transaction's written keys was committed after its snapshot,
+ * or is written by a prepared transaction.
  */
 export const isFirstCommitter: Validator = ({ began, writes }, machine) => {
   if (machine.has('TX9')) return true

@@ -24,7 +24,8 @@ test('a transaction that was prepared before a failover keeps its locks until it
   control.admitPrepare({ ...inserted, writes: [['p:1', 1]] }, (isAdmitted) => {
     if (isAdmitted) admitted.push('p:1')
   })
-  // The older reader cannot abort the prepared transaction itself, so it asks that transaction's coordinator to abort it.
+  // The older reader cannot abort the prepared transaction itself, so it asks that transaction's coordinator to abort
+  // it.
   expect([admitted, wounded]).toEqual([['x'], ['n1/a/2']])
   control.end('n1/a/2')
   expect(admitted.toSorted()).toEqual(['p:1', 'x', 'y'])

@@ -1,11 +1,11 @@
 /**
- * Strict two-phase locking (Bernstein, Hadzilacos, Goodman 1987, chapter 3): a transaction takes shared locks when it reads
- * and exclusive locks when it prepares, and holds all of them until it ends.
+ * Strict two-phase locking (Bernstein, Hadzilacos, Goodman 1987, chapter 3): a transaction takes shared locks when it
+ * reads and exclusive locks when it prepares, and holds all of them until it ends.
  *
- * Locks are only in memory. A node that takes over a shard restores the locks of prepared transactions; all others are lost.
- * To detect this, a transaction gets a lock epoch with its first lock, and can prepare only in the epoch in which it read.
- * For example, T reads x in epoch 7 and the node restarts. T's prepare still carries epoch 7, which the shard no longer has
- * for T, so T aborts.
+ * Locks are only in memory. A node that takes over a shard restores the locks of prepared transactions; all others are
+ * lost. To detect this, a transaction gets a lock epoch with its first lock, and can prepare only in the epoch in which
+ * it read. For example, T reads x in epoch 7 and the node restarts. T's prepare still carries epoch 7, which the shard
+ * no longer has for T, so T aborts.
  */
 import {
   type LockClaim,
@@ -52,8 +52,7 @@ export class TwoPhaseLocking extends ConcurrencyControl {
     this.acquire(reader.transaction, claims, (isAdmitted) => {
       then(isAdmitted)
       if (this.machine.has('TX5'))
-        for (const { owner, lock } of claims)
-          this.handleLockEffects(this.table.release(owner.name, lock))
+        for (const { owner, lock } of claims) this.handleLockEffects(this.table.release(owner.name, lock))
     })
   }
 

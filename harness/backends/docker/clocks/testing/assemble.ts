@@ -1,6 +1,6 @@
 /**
- * Assembles the sources in `asm/`. `scripts/build/shims.ts` generates the machine code with this, and a container test checks with it that
- * the generated code still matches the sources.
+ * Assembles the sources in `asm/`. `scripts/build/shims.ts` generates the machine code with this, and a container test
+ * checks with it that the generated code still matches the sources.
  */
 import type { Shim } from '../shims.ts'
 

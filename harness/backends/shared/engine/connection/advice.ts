@@ -21,28 +21,18 @@ export const readErrorCode = (error: unknown): string => String(Object(error).co
 export const describeEndpoint = ({ address, source }: Endpoint): string =>
   source === undefined ? address : `${address} (${source})`
 
-export const explainConnectionError = (
-  endpoint: Endpoint,
-  error: unknown,
-  platform: NodeJS.Platform,
-): string => {
+export const explainConnectionError = (endpoint: Endpoint, error: unknown, platform: NodeJS.Platform): string => {
   if (endpoint.kind === 'socket') return explainSocket(endpoint, error, platform)
   return endpoint.kind === 'tcp' ? explainTcp(endpoint, error) : explainSsh(endpoint, error)
 }
 
 const howToInstall = (platform: NodeJS.Platform): string => {
-  if (platform === 'darwin')
-    return 'start or install Docker Desktop, OrbStack, Colima or Podman machine'
-  if (platform === 'win32')
-    return 'start or install Docker Desktop, Rancher Desktop or Podman machine'
+  if (platform === 'darwin') return 'start or install Docker Desktop, OrbStack, Colima or Podman machine'
+  if (platform === 'win32') return 'start or install Docker Desktop, Rancher Desktop or Podman machine'
   return `start or install Docker or Podman; on Debian, run bash ${pathInPackage('scripts/install-docker.sh')}`
 }
 
-const explainSocket = (
-  endpoint: SocketEndpoint,
-  error: unknown,
-  platform: NodeJS.Platform,
-): string => {
+const explainSocket = (endpoint: SocketEndpoint, error: unknown, platform: NodeJS.Platform): string => {
   const code = readErrorCode(error)
   if (code === 'EACCES' || code === 'EPERM')
     return `permission denied on ${describeEndpoint(endpoint)}: ${howToGetAccess(endpoint, platform)}`
@@ -53,9 +43,7 @@ const explainSocket = (
   const { source } = endpoint
   if (source === undefined) return `${location}: ${start ?? howToInstall(platform)}`
   // Also suggest changing the setting, which may be left over from an engine that is no longer used.
-  const other = source.startsWith('Docker context')
-    ? 'choose another with "docker context use"'
-    : `unset ${source}`
+  const other = source.startsWith('Docker context') ? 'choose another with "docker context use"' : `unset ${source}`
   return `${location}: ${start ?? 'start that engine'}, or ${other}`
 }
 
@@ -79,9 +67,7 @@ const explainTcp = (endpoint: TcpEndpoint, error: unknown): string => {
   if (tls !== undefined) {
     // Extract just the reason, because OpenSSL's messages begin with memory addresses and source file names.
     const reason: string =
-      Object(error).reason ??
-      /SSL routines:\w*:([^:]+)/.exec(messageOf(error))?.[1] ??
-      messageOf(error)
+      Object(error).reason ?? /SSL routines:\w*:([^:]+)/.exec(messageOf(error))?.[1] ?? messageOf(error)
     if (/wrong version number|packet length too long/.test(reason))
       return `the server at ${location} does not use TLS: check the port, or turn TLS off (DOCKER_TLS_VERIFY, DOCKER_TLS)`
     if (/alert.*(certificate|unknown ca)/.test(reason))

@@ -1,6 +1,6 @@
 /**
- * Chooses the container engine, with the same precedence as `docker`: DOCKER_HOST, DOCKER_CONTEXT, then the current context.
- * Podman's CONTAINER_HOST comes next. The well-known sockets are tried only if none of these is set.
+ * Chooses the container engine, with the same precedence as `docker`: DOCKER_HOST, DOCKER_CONTEXT, then the current
+ * context. Podman's CONTAINER_HOST comes next. The well-known sockets are tried only if none of these is set.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
@@ -62,7 +62,10 @@ const findHome = (): string => {
 
 export type EngineCandidates = readonly [Endpoint, ...Endpoint[]]
 
-/** The engine that the user has configured, or else the well-known sockets in order. @throws NoEngineError for an invalid setting */
+/**
+ * The engine that the user has configured, or else the well-known sockets in order.
+ * @throws NoEngineError for an invalid setting
+ */
 export const listCandidates = (machine: ControllerHost): EngineCandidates => {
   const { env } = machine
   if (env.DOCKER_HOST) return [parseEndpoint(env.DOCKER_HOST, 'DOCKER_HOST', machine)]
@@ -90,9 +93,7 @@ export const parseEndpoint = (address: string, source: string, machine: Controll
 
 const usualSockets = ({ env, platform, home, temp, uid }: ControllerHost): readonly string[] => {
   if (platform === 'win32')
-    return ['dockerDesktopLinuxEngine', 'podman-machine-default'].map(
-      (name) => `npipe:////./pipe/${name}`,
-    )
+    return ['dockerDesktopLinuxEngine', 'podman-machine-default'].map((name) => `npipe:////./pipe/${name}`)
   const runtime = env.XDG_RUNTIME_DIR ?? `/run/user/${uid}`
   const podmanMachine = `${home}/.local/share/containers/podman/machine`
   return [
@@ -113,8 +114,7 @@ const usualSockets = ({ env, platform, home, temp, uid }: ControllerHost): reado
   ].map((path) => `unix://${path}`)
 }
 
-const configFolder = ({ env, home }: ControllerHost): string =>
-  env.DOCKER_CONFIG ?? join(home, '.docker')
+const configFolder = ({ env, home }: ControllerHost): string => env.DOCKER_CONFIG ?? join(home, '.docker')
 
 /** Ignores an unreadable file, as `docker` does. */
 const readJson = (file: string) => {
@@ -136,12 +136,8 @@ const readContext = (name: string, machine: ControllerHost): Endpoint => {
   if (typeof Host !== 'string') {
     const ids = existsSync(join(store, 'meta')) ? readdirSync(join(store, 'meta')) : []
     const known = ['default', ...ids.flatMap((other) => readMeta(other)?.Name ?? [])]
-    const setting = machine.env.DOCKER_CONTEXT
-      ? 'DOCKER_CONTEXT'
-      : join(configFolder(machine), 'config.json')
-    throw new NoEngineError(
-      `${setting}: unknown Docker context '${name}'${formatDidYouMean(name, known)}`,
-    )
+    const setting = machine.env.DOCKER_CONTEXT ? 'DOCKER_CONTEXT' : join(configFolder(machine), 'config.json')
+    throw new NoEngineError(`${setting}: unknown Docker context '${name}'${formatDidYouMean(name, known)}`)
   }
   const readTls = (): TlsSettings | undefined => {
     const tls = readTlsFiles(join(store, 'tls', id, 'docker'), !SkipTLSVerify)
@@ -150,7 +146,10 @@ const readContext = (name: string, machine: ControllerHost): Endpoint => {
   return parseAddress(Host, { source: `Docker context ${name}`, readTls })
 }
 
-/** The folder in which a Docker-in-Docker service has put certificates for its clients. The `docker` image looks there too. */
+/**
+ * The folder in which a Docker-in-Docker service has put certificates for its clients. The `docker` image looks there
+ * too.
+ */
 const serviceCertificates = ({ env }: ControllerHost): string | undefined => {
   const folder = env.DOCKER_TLS_CERTDIR && join(env.DOCKER_TLS_CERTDIR, 'client')
   return folder && existsSync(join(folder, 'key.pem')) ? folder : undefined

@@ -106,23 +106,17 @@ it.each([
   ['darwin', 'unix:///Users/me/.colima/default/docker.sock', 'ECONNREFUSED', /"colima start"/],
   ['linux', 'unix://', 'ENOENT', /^no Docker engine answers at .*install-docker\.sh$/],
   ['linux', 'unix://', 'EACCES', /^permission denied on .*usermod -aG docker/],
-] as const)(
-  'on %s, a connection to %s that fails with %s gets specific advice',
-  (platform, address, code, advice) => {
-    expect(explainConnectionError(parseAddress(address), { code }, platform)).toMatch(advice)
-  },
-)
+] as const)('on %s, a connection to %s that fails with %s gets specific advice', (platform, address, code, advice) => {
+  expect(explainConnectionError(parseAddress(address), { code }, platform)).toMatch(advice)
+})
 
 it.each([
   ['DOCKER_HOST', /start that engine, or unset DOCKER_HOST$/],
   ['Docker context old', /start that engine, or choose another with "docker context use"$/],
-])(
-  'if the engine from %s is down, the advice is to start it or change that setting',
-  (source, advice) => {
-    const endpoint = parseAddress('unix:///old.sock', { source })
-    expect(explainConnectionError(endpoint, { code: 'ENOENT' }, 'linux')).toMatch(advice)
-  },
-)
+])('if the engine from %s is down, the advice is to start it or change that setting', (source, advice) => {
+  const endpoint = parseAddress('unix:///old.sock', { source })
+  expect(explainConnectionError(endpoint, { code: 'ENOENT' }, 'linux')).toMatch(advice)
+})
 
 describe.skipIf(process.platform === 'win32')('a connection', () => {
   /** A server that answers every request as an engine answers /info, with the path of its socket as its name. */
@@ -234,16 +228,11 @@ describe.skipIf(process.platform === 'win32')('a connection', () => {
     expect(await Promise.all(Array.from({ length: 30 }, askName))).toEqual(Array(30).fill('far'))
     const logins = readFileSync(join(home, 'logins'), 'utf8').trim().split('\n')
     expect(logins.length).toBeLessThanOrEqual(5)
-    expect(logins[0]).toMatch(
-      /-T -l me -p 2222 -- host docker --host unix:\/\/\/run\/engine.sock system dial-stdio$/,
-    )
+    expect(logins[0]).toMatch(/-T -l me -p 2222 -- host docker --host unix:\/\/\/run\/engine.sock system dial-stdio$/)
   })
 
   it.each([
-    [
-      'echo Host key verification failed. >&2; exit 255',
-      /failed; "ssh -l me -p 2222 host" must work/,
-    ],
+    ['echo Host key verification failed. >&2; exit 255', /failed; "ssh -l me -p 2222 host" must work/],
     ['echo docker: not found >&2; exit 127', /docker: not found; ".* host docker .* version" must/],
     ['echo Welcome; exec cat', /it answers "Welcome"; the shell on the server must print nothing/],
   ])('over SSH fails with advice if ssh behaves like: %s', async (script, message) => {

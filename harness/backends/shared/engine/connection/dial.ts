@@ -14,8 +14,8 @@ export interface Connection extends Duplex {
 }
 
 /**
- * The connect timeout. Docker Desktop takes up to 10 s to wake its VM. For SSH, we let `ssh` time out first (30 s), because
- * its message is better.
+ * The connect timeout. Docker Desktop takes up to 10 s to wake its VM. For SSH, we let `ssh` time out first (30 s),
+ * because its message is better.
  */
 const deadlineMs = ({ kind }: Endpoint): number => (kind === 'ssh' ? 45_000 : 20_000)
 
@@ -76,8 +76,7 @@ export const dialAndPing = async (endpoint: Endpoint): Promise<Connection> => {
       return await ping(endpoint)
     } catch (error) {
       // Retry with backoff if a busy sshd has dropped the connection before the login.
-      const isDropped =
-        error instanceof SshFailure && error.message.includes('kex_exchange_identification')
+      const isDropped = error instanceof SshFailure && error.message.includes('kex_exchange_identification')
       if (!isDropped || retries === LOGIN_RETRIES) throw error
       await delay(250 * 2 ** retries)
     }
@@ -110,8 +109,5 @@ const findObjection = (endpoint: Endpoint, head: string): Error | undefined => {
         'choose "Switch to Linux containers" in the menu of Docker Desktop',
     )
   if (status === '200') return undefined
-  return new UnexpectedResponse(
-    head.split(/\r?\n/)[0]!,
-    status === undefined ? undefined : Number(status),
-  )
+  return new UnexpectedResponse(head.split(/\r?\n/)[0]!, status === undefined ? undefined : Number(status))
 }

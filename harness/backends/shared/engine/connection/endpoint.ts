@@ -50,7 +50,9 @@ export interface AddressContext {
   readonly source?: string
   /** Loads the TLS settings. It is called only for TCP addresses, since `docker` ignores TLS for all others. */
   readonly readTls?: () => TlsSettings | undefined
-  /** Set for an address from Podman's settings. Over SSH we then run `podman` on the server, and log in with `keyFile`. */
+  /**
+   * Set for an address from Podman's settings. Over SSH we then run `podman` on the server, and log in with `keyFile`.
+   */
   readonly podman?: { readonly keyFile: string | undefined }
 }
 
@@ -78,8 +80,7 @@ const withoutBrackets = (host: string): string => host.replace(/^\[(.*)\]$/, '$1
 
 const parseTcp = (rest: string, { source, readTls }: AddressContext): TcpEndpoint | undefined => {
   // The default port is 2375 even with TLS, as in `docker`.
-  const [all, host = 'localhost', port = '2375'] =
-    /^(\[[\da-f:.]+\]|[\w.-]+)?(?::(\d+)?)?\/?$/i.exec(rest) ?? []
+  const [all, host = 'localhost', port = '2375'] = /^(\[[\da-f:.]+\]|[\w.-]+)?(?::(\d+)?)?\/?$/i.exec(rest) ?? []
   if (all === undefined || Number(port) > 65535) return undefined
   return {
     kind: 'tcp',

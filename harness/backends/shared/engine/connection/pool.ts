@@ -1,9 +1,10 @@
 /**
- * This process's connection pool for one engine. The first request chooses the engine among the candidates. The choice is
- * final, so a run never continues on another engine.
+ * This process's connection pool for one engine. The first request chooses the engine among the candidates. The choice
+ * is final, so a run never continues on another engine.
  *
- * Node's own agent opens a new connection for every request that finds none idle. An SSH login takes far longer than most
- * requests, so here a request takes whichever comes first: a new connection, or one that another request has released.
+ * Node's own agent opens a new connection for every request that finds none idle. An SSH login takes far longer than
+ * most requests, so here a request takes whichever comes first: a new connection, or one that another request has
+ * released.
  */
 import { once } from 'node:events'
 import { Agent, type ClientRequest, get, type IncomingMessage } from 'node:http'
@@ -14,7 +15,10 @@ import { type Connection, dial, dialAndPing } from './dial.ts'
 import { type Endpoint, NoEngineError } from './endpoint.ts'
 import { MAX_SILENCE_MS, Watchdog } from './watchdog.ts'
 
-/** Limits concurrent SSH logins. By default, sshd drops connections once 10 logins are pending, from all clients together. */
+/**
+ * Limits concurrent SSH logins. By default, sshd drops connections once 10 logins are pending, from all clients
+ * together.
+ */
 const LOGINS_AT_ONCE = 3
 
 /** We close idle sockets after this time. If the engine or a proxy closed one first, that could race with a request. */
@@ -44,7 +48,10 @@ export class ConnectionPool extends Agent {
   private readonly unused = new Set<Connection>()
   private dialing = 0
   private readonly watchdog = new Watchdog(this)
-  /** Set for a while after the engine has stopped responding, so that teardown requests fail at once instead of timing out. */
+  /**
+   * Set for a while after the engine has stopped responding, so that teardown requests fail at once instead of timing
+   * out.
+   */
   private silence: NoEngineError | undefined
 
   constructor(
@@ -81,8 +88,7 @@ export class ConnectionPool extends Agent {
         failures.push({ endpoint, error })
       }
     // Report the most informative failure: an engine that rejects us, then a stale socket, then a missing one.
-    const rank = (error: unknown): number =>
-      ['ECONNREFUSED', 'ENOENT'].indexOf(readErrorCode(error))
+    const rank = (error: unknown): number => ['ECONNREFUSED', 'ENOENT'].indexOf(readErrorCode(error))
     const { endpoint, error } = failures.toSorted((a, b) => rank(a.error) - rank(b.error))[0]!
     throw this.describe(endpoint, error)
   }
@@ -138,8 +144,7 @@ export class ConnectionPool extends Agent {
   }
 
   private failWaiting(error: unknown): void {
-    for (const { request } of this.waiting.splice(0))
-      Reflect.apply(request.onSocket, request, [undefined, error])
+    for (const { request } of this.waiting.splice(0)) Reflect.apply(request.onSocket, request, [undefined, error])
   }
 
   private serve(): void {

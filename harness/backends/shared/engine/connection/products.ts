@@ -6,7 +6,9 @@
 export interface EngineProduct {
   /** Matches the path of its socket. */
   readonly socket: RegExp
-  /** Matches the engine's operating system or host name. This identifies the product if the socket path is a symlink. */
+  /**
+   * Matches the engine's operating system or host name. This identifies the product if the socket path is a symlink.
+   */
   readonly host?: RegExp
   readonly howToStart: string
   /** The prefix that runs a command on the engine's host, if that is a virtual machine. */
@@ -51,6 +53,9 @@ const PRODUCTS: readonly EngineProduct[] = [
   { socket: /^\/run\/user\//, howToStart: 'run "systemctl --user start docker"' },
 ]
 
-/** Identifies the product behind an engine's socket. @param host the engine's operating system and host name, if known */
+/**
+ * Identifies the product behind an engine's socket.
+ * @param host the engine's operating system and host name, if known
+ */
 export const findProduct = (path: string, host = ''): EngineProduct | undefined =>
   PRODUCTS.find((product) => product.socket.test(path) || product.host?.test(host))

@@ -33,7 +33,8 @@ export class SshStream extends Duplex {
   constructor({ destination, command }: SshEndpoint) {
     super({ allowHalfOpen: false })
     const options = OPTIONS.flatMap((option) => ['-o', option])
-    // Start ssh in its own process group, so that it survives Ctrl-C: the run still needs the engine to heal and clean up.
+    // Start ssh in its own process group, so that it survives Ctrl-C: the run still needs the engine to heal and clean
+    // up.
     this.child = spawn('ssh', [...options, '-T', ...destination, ...command], processGroupOptions)
     const { stdin, stdout, stderr } = this.child
     this.child.on('error', (error) => this.destroy(error))
@@ -43,7 +44,8 @@ export class SshStream extends Duplex {
     stderr.setEncoding('utf8').on('data', (text) => {
       this.errorOutput = (this.errorOutput + text).slice(-1000)
     })
-    // Close stderr soon after the exit. A ProxyCommand or ControlPersist process may hold it open, which would delay 'close'.
+    // Close stderr soon after the exit. A ProxyCommand or ControlPersist process may hold it open, which would delay
+    // 'close'.
     this.child.on('exit', (code) => {
       const timer = setTimeout(() => stderr.destroy(), 500)
       stderr.on('close', () => clearTimeout(timer))

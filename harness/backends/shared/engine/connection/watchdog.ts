@@ -1,6 +1,6 @@
 /**
- * Detects an engine that stops responding, as in a frozen virtual machine. Its connections stay open, and requests cannot
- * have their own timeouts, because a build or a wait for a container may take arbitrarily long.
+ * Detects an engine that stops responding, as in a frozen virtual machine. Its connections stay open, and requests
+ * cannot have their own timeouts, because a build or a wait for a container may take arbitrarily long.
  */
 import { succeeds } from '../../../../base/promises.ts'
 import type { Connection } from './dial.ts'
