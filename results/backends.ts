@@ -9,6 +9,8 @@ export type BackendName = (typeof backendNames)[number]
 export interface BackendTraits {
   /** Describes the backend in messages, where it follows the words "can run". */
   readonly label: string
+  /** What it is for: servers from their source or image, Maelstrom programs, or hosts that already run. */
+  readonly kinds: readonly ('source' | 'program' | 'hosts')[]
   /** Whether the same specification always gives the same history. Such runs do not disturb each other. */
   readonly isDeterministic: boolean
   /** Whether a run takes milliseconds and needs no files, so that a search can afford thousands. */
@@ -30,10 +32,11 @@ export interface BackendTraits {
 }
 
 export const backendTraits: Readonly<Record<BackendName, BackendTraits>> = {
-  docker: { label: 'containers', isDeterministic: false, runsImages: true, hasContainers: true },
-  sim: { label: 'simulations', isDeterministic: true, isInMemory: true },
+  docker: { label: 'containers', kinds: ['source'], isDeterministic: false, runsImages: true, hasContainers: true },
+  sim: { label: 'simulations', kinds: ['source'], isDeterministic: true, isInMemory: true },
   'virtual-time': {
     label: 'processes on virtual time',
+    kinds: ['source', 'program'],
     isDeterministic: true,
     isInspectable: true,
     dependsOnMachine: true,
@@ -43,10 +46,11 @@ export const backendTraits: Readonly<Record<BackendName, BackendTraits>> = {
   },
   programs: {
     label: 'programs',
+    kinds: ['program'],
     isDeterministic: false,
     carriesTraffic: true,
   },
-  hosts: { label: 'tests of hosts', isDeterministic: false, isExternal: true },
+  hosts: { label: 'tests of hosts', kinds: ['hosts'], isDeterministic: false, isExternal: true },
 }
 
 /** Whether a run tests a Maelstrom program, on whichever backend. */
@@ -55,4 +59,5 @@ export const testsProgram = (run: {
   readonly userSystem?: string | object | undefined
 }): boolean =>
   // A run.json that was written by hand may name only the backend.
-  run.backend === 'programs' || (typeof run.userSystem === 'object' && 'program' in run.userSystem)
+  (run.backend && backendTraits[run.backend].kinds.every((kind) => kind === 'program')) ||
+  (typeof run.userSystem === 'object' && 'program' in run.userSystem)

@@ -133,8 +133,6 @@ interface DurationEstimate {
 /** A backend's module is small, and loads the code that runs nodes only when it is needed. */
 export interface Backend extends BackendTraits {
   readonly name: BackendName
-  /** The kinds of target that it is for, by their field in `Target`. */
-  readonly kinds: readonly ('source' | 'program' | 'hosts')[]
   /** The usual duration of a run. */
   readonly cost: DurationEstimate
   /** After this time a run counts as stuck. The overhead must allow for building images in the first run. */

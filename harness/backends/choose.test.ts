@@ -66,7 +66,7 @@ describe.each(targets.map((target) => [target.spec.system, target] as const))('%
       for (const backend of backendNames) {
         const refusal = findRefusal(demand, backend)
         if (refusal === undefined) continue
-        const [, advised] = /; use --backend (\w+)$/.exec(refusal) ?? []
+        const [, advised] = /; use --backend (\S+)$/.exec(refusal) ?? []
         const next = refusal.endsWith('; leave --backend out') ? 'hosts' : advised
         if (next === undefined) expect(listCompatibleBackends(demand), refusal).toEqual([])
         else expect(findRefusal(demand, next as BackendName), refusal).toBeUndefined()

@@ -139,16 +139,15 @@ describe('--json prints a document that matches its schema', () => {
 
   test('for every command except node', () => {
     // The output of a node is its messages.
-    expect([...Object.keys(jsonOutputSchemas), 'node'].toSorted()).toEqual(Object.keys(commands).toSorted())
+    const names = new Set(Object.keys(jsonOutputSchemas).map((usage) => usage.split(' ')[0]!))
+    expect([...names, 'node'].toSorted()).toEqual(Object.keys(commands).toSorted())
   })
 })
 
 /** The exit codes of the examples that need neither containers nor minutes, in the order of `--help`. */
 const exampleCodes = {
   check: [1, 0, 0, 0],
-  runs: [0, 0, 0],
-  show: [1, 1],
-  diff: [0, 0],
+  show: [0, 1, 1, 0],
   convert: [0, 0],
 }
 
@@ -157,7 +156,7 @@ describe('the examples of --help', () => {
     const command = await commands[name]!()
     expect(command.examples.length).toBeGreaterThan(0)
     for (const [example] of command.examples) {
-      const words = splitWords(example.replace(/ >>? .*/, ''))
+      const words = splitWords(example)
       let understood = false
       const dry = { ...command, run: async () => [] }
       const signal = new AbortController().signal

@@ -17,7 +17,7 @@ export const commandGroups: Readonly<Record<string, Readonly<Record<string, Entr
     },
     hunt: {
       command: 'hunt [system]',
-      describe: 'search for bugs: execute many runs and minimize the first violation, or with --all each cause',
+      describe: 'search for bugs in many runs, and minimize the first violation; with --all, group all by cause',
       load: async () => (await import('./hunt.ts')).huntCommand,
     },
     ci: {

@@ -122,7 +122,7 @@ const describeOptions = (prefix: string, options: OptionDeclarations = {}): read
 const describeDetails = (entry: Entry): readonly string[] => {
   const { name, kinds = [], versions = [], unavailableVersions: missing, unavailable } = entry
   const details = [
-    ...kinds.map((kind) => `${name}:${kind.name} ${kind.summary}`),
+    ...kinds.map((kind) => `${name}:${kind.name}  ${kind.summary}`),
     ...(entry.workloads ? [`--workload ${entry.workloads.join('|')}`] : []),
     ...(versions.length > 1 ? [`--version ${versions.join('|')}`] : []),
     ...describeOptions('--option ', entry.options),

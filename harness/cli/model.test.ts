@@ -12,7 +12,6 @@ import { commands } from './commands.ts'
 /** Options whose description differs between commands, with the meaning that they share. */
 const described = {
   workload: 'the workload: to run, to load from a file, or to serve',
-  faults: 'the faults: to inject, or to prepare a cluster for',
   backend: 'where runs take place; ci adds auto, and a worker takes several',
   option: 'name=value for a plug-in',
   promise: 'the guarantee to check; check takes several',

@@ -132,7 +132,6 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
     trials: z.array(trial),
   }),
   ci: ciRecord,
-  campaign: versioned({ ...conclusion, folder: z.string(), campaign: campaignRecord }),
   worker: versioned({ name: z.string(), runs: count }),
   bisect: versioned({
     ...conclusion,

@@ -24,7 +24,7 @@ test('docs/reference/checkers.md has a row for every checker and model', async (
 
 test('docs/reference/faults.md has a valid example plan for every fault', async () => {
   const { faults } = await loadCatalog()
-  const rows = [...readPage('reference/faults.md').matchAll(/^\| `([\w-]+)` \| `(\{.*\})` \|$/gm)]
+  const rows = [...readPage('reference/faults.md').matchAll(/^\| `([\w:-]+)` \| `(\{.*\})` \|$/gm)]
   expect(rows.map(([, name]) => name).toSorted()).toEqual([...faults.keys()].toSorted())
   for (const [, name, plan] of rows) faults.get(name!)!.schema.parse(JSON.parse(plan!))
 })

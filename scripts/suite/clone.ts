@@ -10,8 +10,8 @@ import { root } from '../setup.mjs'
  */
 export const makeClone = (...linked: readonly string[]): string => {
   const clone = mkdtempSync(join(tmpdir(), 'schism-clone-'))
-  for (const name of readdirSync(join(root, 'scripts')).filter((file) => file.endsWith('.mjs')))
-    cpSync(join(root, 'scripts', name), join(clone, 'scripts', name))
+  for (const name of readdirSync(join(root, 'scripts'), { recursive: true, encoding: 'utf8' }))
+    if (name.endsWith('.mjs')) cpSync(join(root, 'scripts', name), join(clone, 'scripts', name))
   for (const name of linked) symlinkSync(join(root, name), join(clone, name), 'junction')
   const scripts = { build: 'exit 0', start: 'node scripts/start.mjs' }
   const manifest = { name: 'schism', bin: { schism: 'bin/schism.mjs' }, scripts }

@@ -1,3 +1,4 @@
+/** The driver of NATS, which schism installs on first use. */
 import type * as Nats from 'nats'
 import { defineDriver } from '../../harness/index.ts'
 

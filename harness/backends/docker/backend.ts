@@ -30,7 +30,6 @@ const requireEngine = async (): Promise<void> => {
 export const dockerBackend: Backend = {
   ...backendTraits.docker,
   name: 'docker',
-  kinds: ['source'],
   cost: { overheadMs: 20_000, speed: 1 },
   deadline: { overheadMs: 30 * MINUTE_MS, speed: 1 / 2 },
   hunt: { budgetMs: 10 * MINUTE_MS, shrinkMs: 5 * MINUTE_MS, timeLimitS: 20 },

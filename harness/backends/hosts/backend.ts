@@ -11,7 +11,6 @@ import { connectToHosts } from './cluster.ts'
 export const hostsBackend: Backend = {
   ...backendTraits.hosts,
   name: 'hosts',
-  kinds: ['hosts'],
   cost: { overheadMs: 5000, speed: 1 },
   deadline: { overheadMs: 30 * MINUTE_MS, speed: 1 / 2 },
   hunt: { budgetMs: 10 * MINUTE_MS, shrinkMs: 5 * MINUTE_MS, timeLimitS: 20 },

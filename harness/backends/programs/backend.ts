@@ -12,7 +12,6 @@ const ABILITIES = processAbilities.filter((one) => hasSignals || one !== 'freeze
 export const programsBackend: Backend = {
   ...backendTraits.programs,
   name: 'programs',
-  kinds: ['program'],
   cost: { overheadMs: 5000, speed: 1 },
   deadline: { overheadMs: 5 * MINUTE_MS, speed: 1 / 2 },
   hunt: { budgetMs: 5 * MINUTE_MS, shrinkMs: 2 * MINUTE_MS, timeLimitS: 20 },

@@ -25,7 +25,6 @@ const ABILITIES: readonly Ability[] = [
 export const simBackend: Backend = {
   ...backendTraits.sim,
   name: 'sim',
-  kinds: ['source'],
   cost: { overheadMs: 500, speed: 20 },
   deadline: { overheadMs: 2 * MINUTE_MS, speed: 1 / 2 },
   hunt: { budgetMs: MINUTE_MS, shrinkMs: MINUTE_MS, timeLimitS: 10 },

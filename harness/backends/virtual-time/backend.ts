@@ -26,7 +26,6 @@ const withAdvice = (environment: Environment, advise: () => string): Environment
 export const virtualTimeBackend: Backend = {
   ...backendTraits['virtual-time'],
   name: 'virtual-time',
-  kinds: ['source', 'program'],
   cost: { overheadMs: 1000, speed: 5 },
   deadline: { overheadMs: 10 * MINUTE_MS, speed: 1 / 30 },
   hunt: { budgetMs: 5 * MINUTE_MS, shrinkMs: 2 * MINUTE_MS, timeLimitS: 20 },

@@ -14,7 +14,7 @@ const program = `${locatePython()} '${join(import.meta.dirname, 'testing/durable
 const run = async (mode: 'correct' | 'broken', words: string) => {
   const { exitCode, stdout, stderr } = await commandIn({ cwd })(
     ...['test', '--program', `${program} ${mode}`],
-    ...`-w lin-kv --nodes 1 --rate 20 --seed 1 --quiet ${words}`.split(' '),
+    ...`-w lin-kv --nodes 1 --rate 20 --seed 2 --quiet ${words}`.split(' '),
   )
   return `${exitCode} ${stdout}${stderr}`.replaceAll(/\s+/g, ' ')
 }

@@ -50,8 +50,8 @@ export default defineFault<z.infer<typeof schema>, { readonly targets: readonly 
       const names = random.shuffle(members.map(({ name }) => name))
       const half = Math.ceil(names.length / 2)
       const [left, right] = [names.slice(0, half), names.slice(half)]
-      // Either send each change to one half of the nodes, or send both changes to all nodes so that a single leader gets
-      // both.
+      // Either send each change to one half of the nodes, or send both changes to all nodes so that a single leader
+      // gets both.
       const areAllAsked = random.int(0, 1) === 1
       return {
         changes: [

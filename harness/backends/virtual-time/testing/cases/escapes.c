@@ -1,6 +1,6 @@
 /*
- * A node that tries to get out. confinement.virtual-time.test.ts runs it, and passes markers of its own
- * on the host. It prints the name of each attempt that succeeds.
+ * A node that tries to get out. confinement.virtual-time.test.ts runs it, and passes markers of its
+ * own on the host. It prints the name of each attempt that succeeds.
  */
 #include "cases.h"
 #include <linux/filter.h>

@@ -1,6 +1,6 @@
 /*
- * The calls that only disk faults act on. disks.virtual-time.test.ts also runs them on a disk that can
- * lose power.
+ * The calls that only disk faults act on. disks.virtual-time.test.ts also runs them on a disk that
+ * can lose power.
  */
 #include "cases.h"
 
