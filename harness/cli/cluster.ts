@@ -33,7 +33,7 @@ export const clusterCommand = defineCommand({
     nodes: undefined,
     systemVersion: undefined,
     seed: 'chooses the nodes for targets such as "one"',
-    faults: 'faults to prepare for; only disk faults, grow, upgrade and downgrade need that',
+    faults: 'faults to prepare for; only disk faults, membership:grow and version need that',
   },
   options,
   common: ['compose', 'service', 'faults', 'nodes', 'seed'],

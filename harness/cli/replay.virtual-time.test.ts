@@ -64,12 +64,13 @@ test('on another machine, a replay searches near a finding instead of calling it
   const distinct = `id='"\\1-\\3"'`
   const sometimes = `[ $(($(od -An -N1 -tu1 /dev/urandom) % 2)) = 0 ] || ${distinct}`
   const words = writeScript(sometimes).slice(0, -2)
-  const hunt = '-f none --seeds 1..12 --all --shrink-runs 0 --jobs 1 --keep near --json'.split(' ')
-  const { trials, finding } = JSON.parse((await schism('hunt', ...words, ...hunt)).stdout)
+  const hunt = '-f none --seeds 1..12 --shrink-runs 0 --jobs 1 --keep near --json'.split(' ')
+  const { finding } = JSON.parse((await schism('hunt', ...words, ...hunt)).stdout)
   const plan = JSON.parse(readFileSync(join(finding, 'plan.json'), 'utf8'))
   expect(plan.exactOn).toMatchObject({ kernel: release(), node: process.version })
   expect(plan.exactOn.path).toContain('/usr/bin')
-  const { seed } = trials.find(({ outcome }: { outcome: string }) => outcome === 'valid')
+  const { results } = JSON.parse((await schism('replay', finding, '--seeds', '1..4', '--jobs', '1', '--json')).stdout)
+  const seed = 1 + results.findIndex(({ outcome }: { outcome: string }) => outcome === 'valid')
   const replay = (kernel: string) => {
     const changed = { ...plan, seed, exactOn: { ...plan.exactOn, kernel } }
     writeFileSync(join(finding, 'plan.json'), JSON.stringify(changed))

@@ -57,7 +57,7 @@ export default defineTemplate({
     const removal = {
       at: quiet - SHRINK_S,
       for: SHRINK_S + alone + apart,
-      fault: 'shrink',
+      fault: 'membership:shrink',
       plan: { targets: names.slice(0, 1) },
     }
     return {

@@ -28,13 +28,16 @@ const withDisks = <T>(work: (nodes: Nodes) => Promise<T>, rules: DiskRules = 'ex
     return work({ ...nodes, ...(faults as Required<SupervisedFaults>), run })
   }, rules)
 
-/** Returns the different results of a script after a power failure that follows another script. */
-const listOutcomes = (before: string, after: string, rounds = 30, rules?: DiskRules) =>
+/**
+ * Returns the different results of a script after a power failure that follows another script.
+ * @param possible how many there can be; the rounds end when all have occurred
+ */
+const listOutcomes = (before: string, after: string, rounds = 30, rules?: DiskRules, possible = Infinity) =>
   withDisks(async ({ run, disks }) => {
     const outcomes = new Set<string>()
     const prepare = `rm -rf ./*; sync; { ${before}; } >/dev/null 2>&1`
     await run('a', prepare)
-    for (let round = 1; round <= rounds; round++) {
+    for (let round = 1; round <= rounds && outcomes.size < possible; round++) {
       await disks.loseUnsynced(['a'])
       // A shell costs more than its script, so this one also prepares the next round.
       outcomes.add(await run('a', round < rounds ? `${after}; ${prepare}` : after))
@@ -63,6 +66,8 @@ describe('a power failure', () => {
           if (values === undefined) continue
           if (values[0]! < acknowledged) losses++
           acknowledged = values.at(-1)!
+          // The program has reached its end, so it has no later call.
+          if (values.length === 5) break
         }
       expect(acknowledged + losses).toBeGreaterThan(0)
       return losses
@@ -95,17 +100,17 @@ describe('a power failure', () => {
   test('keeps any combination of the pages of a file', async () => {
     const put = (page: number) => `printf ${page} | dd of=f bs=4096 seek=${page} conv=notrunc status=none`
     const write = `truncate -s 12288 f; sync f; ${[0, 1, 2].map(put).join('; ')}`
-    const outcomes = await listOutcomes(write, "tr -d '\\0' <f", 150)
+    const outcomes = await listOutcomes(write, "tr -d '\\0' <f", 150, 'ext4', 8)
     expect(outcomes).toEqual(['', '0', '01', '012', '02', '1', '12', '2'])
   })
 
   test('leaves a hole in an appended file, or an empty file after a rename, only by the rules of POSIX', async () => {
     const append = 'echo >f; sync; head -c 9000 /dev/urandom | tr "\\0" x >>f'
     const countHoles = "tr -dc '\\0' <f | head -c 1 | wc -c"
-    expect(await listOutcomes(append, countHoles, 20, 'posix')).toEqual(['0', '1'])
+    expect(await listOutcomes(append, countHoles, 20, 'posix', 2)).toEqual(['0', '1'])
     expect(await listOutcomes(append, countHoles, 20)).toEqual(['0'])
     const replace = 'echo old >f; sync; echo new >g; mv g f; sync .'
-    expect(await listOutcomes(replace, 'cat f', 20, 'posix')).toContain('')
+    expect(await listOutcomes(replace, 'cat f', 20, 'posix', 3)).toContain('')
   })
 
   test.each(['ext4', 'posix'] as const)(
@@ -126,7 +131,7 @@ describe('a power failure', () => {
   })
 
   test('can leave a file that was overwritten without a sync empty', async () => {
-    const outcomes = await listOutcomes('echo old >f; sync; echo new >f', 'cat f', 60)
+    const outcomes = await listOutcomes('echo old >f; sync; echo new >f', 'cat f', 60, 'ext4', 3)
     expect(outcomes).toEqual(['', 'new', 'old'])
   })
 

@@ -81,7 +81,8 @@ export class ManualFaults {
     const episode = await this.performer.inject(number)
     this.injected.set(number, episode)
     const { evidence, injection } = episode
-    if (evidence.held && !evidence.changesNothing) return { episode: number, targets: injection!.targets, evidence }
+    if (evidence.held && !evidence.changesNothing)
+      return { episode: number, fault, targets: injection!.targets, evidence }
     // Heal the fault, because a failed injection may have had partial effects.
     const rest = await this.heal(number).then(
       () => '',

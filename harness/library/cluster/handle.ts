@@ -48,12 +48,10 @@ export class ClusterHandle implements TestCluster {
 
   async inject(fault: string, plan?: unknown): Promise<ActiveFault> {
     const connection = this.#connection
-    const { episode, targets, evidence } = await connection.call('inject', fault, plan as Json)
+    const { episode, ...injected } = await connection.call('inject', fault, plan as Json)
     let healing: Promise<HealEvidence> | undefined
     const active: ActiveFault = {
-      fault: fault.split(':')[0]!,
-      targets,
-      evidence,
+      ...injected,
       heal: () => {
         this.#active.delete(active)
         healing ??= connection.call('heal', episode)

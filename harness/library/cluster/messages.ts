@@ -7,6 +7,8 @@ import type { Endpoint, HealEvidence } from './types.ts'
 export interface InjectionResult {
   /** Identifies this injection in a later `heal`. */
   readonly episode: number
+  /** The name of the fault, without the settings of a short form. */
+  readonly fault: string
   readonly targets: readonly string[]
   readonly evidence: Evidence
 }

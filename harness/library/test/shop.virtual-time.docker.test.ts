@@ -33,7 +33,7 @@ test.each(SHOP_SEEDED_BUGS.slice(0, -1))(
     expect(output, all).toMatch(/what happened .* api → db #\d+/)
     // The sample may already show a mistake without any fault, and so may a busy run, with slow links or after a delay.
     expect(output, all).toMatch(
-      /; no faults broken |; faults: slow|the last one before, delay-|the request "\w.*" from (api|worker) to \w+/,
+      /; no faults broken |; faults: slow|the last one before, request:delay|the request "\w.*" from (api|worker) to \w+/,
     )
   },
   // A hunt takes about two minutes of a processor, which other tests share.

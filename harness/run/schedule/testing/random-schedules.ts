@@ -115,7 +115,7 @@ const start = async (
       })
       return { cluster, faults }
     } catch (error) {
-      const [, name] = /^fault ([\w-]+) is not available here/.exec(messageOf(error)) ?? []
+      const [, name] = /^fault (\S+) is not available here/.exec(messageOf(error)) ?? []
       if (!(error instanceof EnvironmentError) || name === undefined) throw error
       say(`left out: ${error.message}`)
       faults.delete(name)
