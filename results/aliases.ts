@@ -1,6 +1,6 @@
 /**
- * Other spellings, mostly those of earlier versions. Scripts, stored runs and findings may use them. The help and the
- * docs do not, and only the code that reads input knows them.
+ * Other spellings, mostly those of earlier versions. Scripts, stored runs and findings may use them. Only the code that
+ * reads input knows them.
  */
 
 export const aliases = {
@@ -17,6 +17,7 @@ export const aliases = {
   entries: {
     'schism/checkers': 'schism',
     'schism/generators': 'schism',
+    'schism/run': 'schism',
     'schism/workloads': 'schism',
   },
   backends: { lockstep: 'virtual-time' },

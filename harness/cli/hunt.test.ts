@@ -142,6 +142,7 @@ describe('a one-line error is printed', () => {
     [['hunt', 'raft', '-o', 'bug=RA99'], /bug=RA99: expected none or RA1 or/],
     [['test', 'raft', '--backend', 'sim', '-o', 'bug=RA99'], /bug=RA99: expected none or RA1 or/],
     [['test', 'etcd', '-o', 'bug=RA3'], /--option bug: unknown/],
+    [['hunt', 'raft', '--without-faults', 'kill:n1'], /--without-faults kill:n1: expected only the name/],
     [['hunt', 'raft', '--seeds', 'many'], /--seeds many: expected FROM\.\.TO/],
     [['hunt', 'raft', '--seeds', '9..1'], /--seeds 9\.\.1: the end is smaller than the start/],
     [['hunt', 'raft', '--jobs', '0'], /--jobs 0: expected an integer from 1/],

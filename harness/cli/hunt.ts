@@ -58,7 +58,7 @@ const options = {
   'without-faults': {
     type: 'text',
     repeats: 'option',
-    summary: 'draw all faults but these, such as those that the system does not promise to survive',
+    summary: 'in place of --faults: draw all faults but these, which the system need not survive',
     group: 'search',
   },
   budget: {
@@ -146,6 +146,7 @@ const formatHuntCommand = (hunt: Hunt, args: Arguments<typeof options>): string 
     ...(parameters.faults?.length === 0 ? ['--faults', 'none'] : []),
     ...Object.entries(hunt.options).flatMap(([name, value]) => ['--option', `${name}=${value}`]),
     ...search.flatMap(([name, value]) => [`--${name}`, String(value)]),
+    ...(hunt.withoutFaults ? ['--without-faults', hunt.withoutFaults.join()] : []),
     ...(args.all ? ['--all'] : []),
   ]
   return `npx schism hunt ${words.map(quote).join(' ')}`

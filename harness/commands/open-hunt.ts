@@ -143,7 +143,10 @@ export const specifyHunt = async (
   const { seed: _, backend: asked, workload, ...given } = request.parameters
   const { planFile, options } = request
   const parse = (texts: readonly string[]) => parseFaults(texts, found.catalog.faults)
-  const withoutFaults = parse(request.withoutFaults ?? []).map(({ name }) => name)
+  const withoutFaults = parse(request.withoutFaults ?? []).map((choice) => {
+    if (choice.parts.length === 0) return choice.name
+    throw new UsageError(`--without-faults ${formatFault(choice)}: expected only the name of a fault`)
+  })
   if (withoutFaults.length > 0 && findScheduleSource(planFile, given) !== undefined)
     throw new UsageError('--without-faults: found it together with faults or a plan, expected only one of them')
   const { faults, ...own } = found.parameters?.(given) ?? {}

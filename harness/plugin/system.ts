@@ -66,7 +66,7 @@ export interface System<O extends Options = Options> {
   readonly version: string
   /** Further versions for `--version`, with their images. */
   readonly versions?: Readonly<Record<string, Image>>
-  /** How to change the version of a running cluster. Enables `upgrade` and `downgrade`. */
+  /** How to change the version of a running cluster. Enables the fault `version`. */
   readonly upgrades?: Upgrades
   /** Cluster sizes for `--nodes`. */
   readonly sizes: {
@@ -114,7 +114,7 @@ export interface System<O extends Options = Options> {
   primaries?(cluster: Cluster, signal: AbortSignal): Promise<readonly string[]>
   /** The wall clock of a node as the system reports it; undefined if it cannot. Evidence of clock faults. */
   wallTime?(node: ClusterNode, cluster: Cluster, signal: AbortSignal): Promise<WallTime | undefined>
-  /** How nodes are added and removed at run time. Enables `grow`, `shrink` and `replace`. */
+  /** How nodes are added and removed at run time. Enables the fault `membership`. */
   readonly membership?: MembershipProtocol
   /**
    * Nodes keep all their state in their data folders, so emptying those gives a new cluster. This makes hunts faster.

@@ -16,7 +16,7 @@ export interface Topology {
    * Set if the system does not, but schism can infer its leader from the traffic. A plan may then name `primary` too.
    */
   readonly canInferLeader?: true
-  /** Whether nodes can be added and removed at run time: enables `shrink`, `grow`, `replace`. */
+  /** Whether nodes can be added and removed at run time: enables the fault `membership`. */
   readonly hasMembership?: boolean
   /** The upgrade path, and the versions that the nodes start with. Absent if the version cannot change. */
   readonly versions?: { readonly steps: readonly string[]; readonly initial: readonly string[] }

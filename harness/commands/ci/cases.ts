@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { resolveFaultAlias } from '../../../results/aliases.ts'
 import type { BackendName } from '../../../results/backends.ts'
 import { testsProgram } from '../../../results/backends.ts'
 import { type FindingPlan, findingFiles, listFindings } from '../../../results/finding.ts'
@@ -113,7 +114,7 @@ const findEntrySystem = (
   const hasAll = ({ catalog }: ResolvedSystem): boolean =>
     catalog.workloads.has(workload) &&
     checkers.every((name) => catalog.checkers.has(name)) &&
-    schedule.episodes.every(({ fault }) => catalog.faults.has(fault))
+    schedule.episodes.every(({ fault }) => catalog.faults.has(resolveFaultAlias(fault, catalog.faults)))
   return named.findLast(hasAll) ?? named.at(-1)
 }
 

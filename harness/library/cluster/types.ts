@@ -31,7 +31,7 @@ export interface ClusterOptions extends AttachOptions {
   readonly version?: string | undefined
   /** The system's own options, such as `{ 'down-after-ms': 500 }`. */
   readonly options?: Readonly<Record<string, string | number | boolean>> | undefined
-  /** Faults to prepare for at startup. Only disk faults, `grow`, `upgrade` and `downgrade` must be listed. */
+  /** Faults to prepare for at startup. Only disk faults, `membership:grow` and `version` must be listed. */
   readonly faults?: readonly FaultName[] | undefined
   /** How long the system may take to become ready, ms, after its images are built. Default: 60000 for most systems. */
   readonly readyTimeoutMs?: number | undefined

@@ -68,6 +68,10 @@ const checkEpisodePlan = (where: string, episode: PlannedEpisode, context: Sched
   return plan
 }
 
+/** Lists the kinds of a fault, such as `bitflip` for `damage`. */
+export const listKindNames = (name: string, faults: ScheduleContext['faults']): readonly string[] =>
+  [...faults.keys()].flatMap((one) => (one.startsWith(`${name}:`) ? one.slice(name.length + 1) : []))
+
 /** Returns the plan as its fault parses it. @throws UsageError that begins with `where` */
 export const checkPlan = (
   where: string,
@@ -75,6 +79,8 @@ export const checkPlan = (
   { faults, topology }: Omit<ScheduleContext, 'timeLimitS'>,
 ): PlannedEpisode['plan'] => {
   const fault = faults.get(name)
+  const kinds = fault === undefined ? listKindNames(name, faults) : []
+  if (kinds.length > 0) throw new UsageError(`${where}.fault: expected ${name}:KIND with one of ${kinds.join(', ')}`)
   if (fault === undefined)
     throw new UsageError(
       `${where}.fault: unknown fault ${JSON.stringify(name)}${formatDidYouMean(name, [...faults.keys()])}`,

@@ -70,7 +70,6 @@ test('a written plan gets the same defaults', () => {
 
 test.each([
   ['syscall:crash:api', ['syscall:crash:api']],
-  ['syscall:api', ['syscall:crash:api', 'syscall:error:api', 'syscall:hold:api']],
   ['version', ['version:downgrade', 'version:upgrade']],
   ['crash-at-call:api', ['syscall:crash:api']],
   ['request:kill', ['request:kill']],
@@ -80,7 +79,11 @@ test.each([
   for (const { name } of choices) expect(faults.has(name), name).toBe(true)
 })
 
-test('a misspelled kind is not taken for a node', () => {
+test('a misspelled kind is not taken for a node, and a plan must name its kind', () => {
+  expect(() => parseFaults(['membership:remove'], faults)).toThrow('unknown kind "remove"')
+  expect(() => checkPlan('p', { fault: 'version', plan: {} }, { faults, topology })).toThrow(
+    'p.fault: expected version:KIND with one of downgrade, upgrade',
+  )
   expect(() => parseFaults(['damage:bitflp'], faults)).toThrow(
     'fault damage:bitflp: unknown kind "bitflp"; did you mean "bitflip"?',
   )

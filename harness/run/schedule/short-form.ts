@@ -8,11 +8,11 @@ import { resolveFaultAlias } from '../../../results/aliases.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
-import { findClosestName, formatDidYouMean } from '../../base/suggestion.ts'
+import { formatDidYouMean } from '../../base/suggestion.ts'
 import { CLIENTS } from '../../plugin/capabilities/traffic.ts'
 import type { Fault, FaultPlace } from '../../plugin/fault.ts'
 import type { Topology } from '../../plugin/topology.ts'
-import { checkPlan } from './check.ts'
+import { checkPlan, listKindNames } from './check.ts'
 import { listEndpoints, unknownEndpoints } from './targets.ts'
 
 type Fields = Readonly<Record<string, Json>>
@@ -34,15 +34,11 @@ export const parseFaults = (texts: readonly string[], faults: Catalog['faults'])
     const [name = '', ...parts] = resolveFaultAlias(text, faults).split(':')
     const [kind = '', ...rest] = parts
     if (faults.has(`${name}:${kind}`)) return [{ name: `${name}:${kind}`, parts: rest }]
-    const kinds = [...faults.keys()].filter((one) => one.startsWith(`${name}:`))
-    if (faults.has(name) || kinds.length === 0) {
-      requirePlugIn('fault', faults, name)
-      return [{ name, parts }]
-    }
-    const bare = kinds.map((one) => one.slice(name.length + 1))
-    if (kind !== '' && findClosestName(kind, bare) !== undefined)
-      throw new UsageError(`fault ${text}: unknown kind "${kind}"${formatDidYouMean(kind, bare)}`)
-    return kinds.map((one) => ({ name: one, parts }))
+    const kinds = listKindNames(name, faults)
+    if (kinds.length === 0) requirePlugIn('fault', faults, name)
+    if (faults.has(name)) return [{ name, parts }]
+    if (parts.length > 0) throw new UsageError(`fault ${text}: unknown kind "${kind}"${formatDidYouMean(kind, kinds)}`)
+    return kinds.map((one) => ({ name: `${name}:${one}`, parts }))
   })
 
 export const formatFault = ({ name, parts }: FaultChoice): string => [name, ...parts].join(':')

@@ -11,6 +11,7 @@
  * outages. A stale read that needs only a clock jump is another. If a finding reproduced in 10 of 30 repetitions, a
  * later session marks it fixed after 15 clean ones.
  */
+import { resolveFaultAlias } from '../../../results/aliases.ts'
 import type { CampaignFinding } from '../../../results/campaign.ts'
 import type { FindingPlan } from '../../../results/finding.ts'
 import type { RunRecord } from '../../../results/run.ts'
@@ -200,7 +201,7 @@ export class FindingTracker {
    */
   private covers(faults: readonly string[], others: readonly string[]): boolean {
     const kindOf = (fault: string): string => {
-      const { needs = [], acts } = this.catalog.faults.get(fault) ?? {}
+      const { needs = [], acts } = this.catalog.faults.get(resolveFaultAlias(fault, this.catalog.faults)) ?? {}
       const kinds = { volume: 'disk', files: 'disk', clock: 'clock', membership: 'membership' }
       const found = Object.entries(kinds).find(([need]) => needs.some((one) => one === need))
       return found?.[1] ?? (acts === 'disk' ? 'disk' : 'outage')
