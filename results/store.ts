@@ -123,7 +123,7 @@ export const listRuns = (store: string): readonly StoredRun[] => {
 export const isSchismOutput = (path: string): boolean => {
   const has = (name: string): boolean => existsSync(join(path, name))
   const isRun = has(files.run) && (has(files.history) || has(files.logs))
-  return isRun || has('events.ndjson') || has('ci.json')
+  return isRun || has('.schism-ci') || has('ci.json')
 }
 
 export const writeRun = (folder: string, run: RunRecord): void => writeJson(folder, files.run, run)

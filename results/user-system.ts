@@ -29,7 +29,6 @@ export const programSystem = z.strictObject({
   nodeNames: z.string().exactOptional().describe('separated by commas; default: n0, n1 and so on'),
   name,
 })
-export type ProgramSystem = z.infer<typeof programSystem>
 
 export const hostsSystem = z.strictObject({
   hosts: texts.describe('HOST, HOST:PORT or NAME=HOST:PORT'),
@@ -39,7 +38,6 @@ export const hostsSystem = z.strictObject({
   evidenceCommand: texts.exactOptional(),
   name,
 })
-export type HostsSystem = z.infer<typeof hostsSystem>
 
 /** The schema of a user's system. A plain string is the path of a file that exports a system. */
 export const userSystem = z.union([z.string(), composeSystem, programSystem, hostsSystem])

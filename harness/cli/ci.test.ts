@@ -110,16 +110,10 @@ describe('a matrix with one case of each outcome', () => {
     expect(filesOf(cases[1]!)).toEqual(whole.toSorted())
   })
 
-  test('writes its events to a file', () => {
-    const lines = readFileSync(join(folder, 'all', 'events.ndjson'), 'utf8')
-      .trimEnd()
-      .split('\n')
-    const events = lines.map((line) => JSON.parse(line))
-    expect(events.every(({ version, tMs }) => version === 1 && tMs >= 0)).toBe(true)
-    expect(events[0]).toMatchObject({ event: 'begin', cases: 8, matrix: 8 })
-    expect(events.at(-1)).toMatchObject({ event: 'end', code: 1, counts: { passed: 2, error: 3 } })
-    const kinds = new Set(events.map(({ event }) => event))
-    expect(kinds).toEqual(new Set(['begin', 'case-begin', 'case-end', 'retry', 'again', 'end']))
+  test('shows its progress', () => {
+    expect(ended.stderr).toMatch(/^8 cases$/m)
+    for (const word of ['passed', 'violation', 'retry', 'repeated'])
+      expect(ended.stderr).toMatch(RegExp(`^${word} `, 'm'))
   })
 
   test('writes reports for CI services, and on GitHub the step summary and annotations', () => {

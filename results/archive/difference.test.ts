@@ -134,7 +134,6 @@ describe('run rows', () => {
     expect(ids({ faults: ['pause', 'kill'] })).toEqual(['a', 'b'])
     expect(ids({ outcomes: ['violation'], workloads: ['register'] })).toEqual(['b'])
     expect(ids({ seed: 9 })).toEqual(['c'])
-    expect(ids({ since: '2026-02-01' })).toEqual(['c'])
     expect(ids({ search: 'STALE raft' })).toEqual(['b'])
     expect(ids({ search: 'reads=fast etcd' })).toEqual(['a', 'c'])
     expect(ids({ search: 'stale etcd' })).toEqual([])

@@ -1,4 +1,4 @@
-/** Filters runs by search words and by fields, for `schism show` and the pages of `schism serve`. */
+/** Filters runs by search words and by fields, for the pages of `schism serve`. */
 import type { RunRow } from './row.ts'
 
 export interface RunFilter {
@@ -10,14 +10,11 @@ export interface RunFilter {
   readonly faults?: readonly string[]
   readonly outcomes?: readonly string[]
   readonly seed?: number
-  /** Earliest start time; ISO 8601. */
-  readonly since?: string
 }
 
 /** The matching runs, in their original order. O(runs). */
 export const selectRuns = (rows: readonly RunRow[], chosen: RunFilter): readonly RunRow[] => {
-  const { search = '', systems = [], workloads = [], faults = [], outcomes = [] } = chosen
-  const { seed, since } = chosen
+  const { search = '', systems = [], workloads = [], faults = [], outcomes = [], seed } = chosen
   const words = search.toLowerCase().split(/\s+/).filter(Boolean)
   return rows.filter(
     (row) =>
@@ -26,7 +23,6 @@ export const selectRuns = (rows: readonly RunRow[], chosen: RunFilter): readonly
       faults.every((fault) => row.faults.includes(fault)) &&
       (outcomes.length === 0 || outcomes.includes(row.outcome)) &&
       (seed === undefined || row.seed === seed) &&
-      (since === undefined || row.startedAt >= since) &&
       (words.length === 0 || holdsAll(row, words)),
   )
 }

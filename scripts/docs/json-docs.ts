@@ -28,7 +28,6 @@ export const generateJsonPage = (): string => {
     ...Object.keys(jsonOutputSchemas).map((name) => section(name).replace('###', '### schism')),
     '## Parts',
     ...Object.keys(sharedSchemas).map(section),
-    EVENTS_SECTION,
   ].join('\n\n')}\n`
 }
 
@@ -40,25 +39,6 @@ const INTRODUCTION = [
   '`version` changes when a field is removed or changes its meaning. New fields can appear at any time, so ignore unknown fields.',
   'The package’s `dist/json-schema.json` contains the same as a JSON Schema, with one definition per command: `#/$defs/test`,',
   '`#/$defs/hunt`, …',
-].join('\n')
-
-const EVENTS_SECTION = [
-  '## Events of schism ci',
-  '',
-  'While the tests run, `schism ci` writes these events to `events.ndjson`, one JSON object per line. Each has',
-  'the fields `version`, `tMs` (time since the start) and `event`:',
-  '',
-  ...formatTable(
-    ['`event`', 'meaning', 'further fields'],
-    [
-      ['`begin`', 'the tests start', '`cases`, `matrix`, `shard`'],
-      ['`case-begin`', 'a test starts', '`name`, `backend`, `command`'],
-      ['`retry`', 'a test is retried after an infrastructure failure', '`name`, `nth`, `reason`'],
-      ['`again`', 'a violation was repeated', '`name`, `nth`, `outcome`'],
-      ['`case-end`', 'a test has ended', '`case`, as in [schism ci](#schism-ci)'],
-      ['`end`', 'all tests have ended', '`code`, `counts`'],
-    ],
-  ),
 ].join('\n')
 
 const fieldTable = (schema: Schema): string =>

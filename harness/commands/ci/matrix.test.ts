@@ -1,10 +1,11 @@
 /** The outcome of a matrix in which no case ran. */
 
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { formatMarkdownSummary } from '../../../results/ci/summary.ts'
+import { isSchismOutput } from '../../../results/store.ts'
 import { Progress } from '../../run/progress.ts'
 import { type CiOptions, readConfig } from './config.ts'
 import { runMatrix } from './matrix.ts'
@@ -46,8 +47,7 @@ test('a matrix without cases is unknown, but an empty shard is valid', async () 
   expect(await play([], 5)).toMatchObject({ code: 0, problems: [] })
 })
 
-test('the event file contains all events', async () => {
-  await play(['a'], 1, { budget: '1s' })
-  const lines = readFileSync(join(folder, 'events.ndjson'), 'utf8').trimEnd().split('\n')
-  expect(lines.map((line) => JSON.parse(line).event)).toEqual(['begin', 'case-end', 'end'])
+test('the folder counts as output of schism before it has a report', async () => {
+  await play(['a'], 1)
+  expect(isSchismOutput(folder)).toBe(true)
 })

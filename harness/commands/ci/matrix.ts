@@ -1,9 +1,10 @@
 /** Runs a matrix of cases and creates its record. */
 
 import { hostname } from 'node:os'
-import { type CiRecord, countByResult, listConclusions } from '../../../results/ci/record.ts'
+import { type CiRecord, ciFiles, listConclusions } from '../../../results/ci/record.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { exitCodeOf, INTERRUPTION, type Reason } from '../../../results/outcome.ts'
+import { writeAtomically } from '../../../results/store.ts'
 import { wallTime } from '../../base/clock.ts'
 import { computeDigest } from '../../base/digest.ts'
 import { version } from '../../base/version.ts'
@@ -11,7 +12,6 @@ import type { Executor } from '../../executor/executor.ts'
 import type { Progress } from '../../run/progress.ts'
 import type { Case } from './case.ts'
 import type { CiConfig } from './config.ts'
-import { CiEventLog } from './events.ts'
 import { runCases } from './runner.ts'
 import { sampleCases } from './sample.ts'
 import type { Shard } from './shard.ts'
@@ -39,19 +39,11 @@ export const runMatrix = async (options: MatrixOptions): Promise<CiRecord> => {
   const startedAt = wallTime().toISOString()
   const timeBudget = new TimeBudget(budgetMs)
   const concurrency = executor.concurrency.bind(executor)
-  const events = new CiEventLog(folder, () => timeBudget.tookMs(), options.progress)
-  const { emit } = events
-  emit({ event: 'begin', cases: cases.length, matrix: all.length, ...omitUndefined({ shard }) })
+  const printLine = (line: string): void => options.progress.printLine(line)
+  writeAtomically(folder, ciFiles.mark, '')
+  printLine(cases.length === all.length ? `${cases.length} cases` : `${cases.length} of ${all.length} cases`)
   const order = budgetMs === undefined ? cases : sampleCases(cases, { seed, budgetMs, concurrency })
-  const inOrder = await runCases({
-    cases: order,
-    config,
-    executor,
-    timeBudget,
-    signal,
-    folder,
-    emit,
-  })
+  const inOrder = await runCases({ cases: order, config, executor, timeBudget, signal, folder, printLine })
   timeBudget.close()
   const recordOf = new Map(order.map((one, at) => [one, inOrder[at]!]))
   const records = cases.map((one) => recordOf.get(one)!)
@@ -60,14 +52,9 @@ export const runMatrix = async (options: MatrixOptions): Promise<CiRecord> => {
     code: 'not-run',
     message: 'the configuration has no cases, so nothing was tested',
   }
-  const problems = [
-    ...(all.length === 0 ? [empty] : []),
-    ...(signal.aborted ? [INTERRUPTION] : []),
-    ...(events.failure === undefined ? [] : [events.failure]),
-  ]
+  const problems = [...(all.length === 0 ? [empty] : []), ...(signal.aborted ? [INTERRUPTION] : [])]
   const results = { matrix: all.length, unfinished, problems, cases: records }
   const code = exitCodeOf(listConclusions(results))
-  emit({ event: 'end', code, counts: countByResult(records) })
   return {
     version: 1,
     schism: version,

@@ -6,8 +6,6 @@ import { afterAll, beforeEach, expect, test, vi } from 'vitest'
 import { MAX_SUMMARY_BYTES } from '../../../results/ci/summary.ts'
 import { makeCase, makeRecord, sampleOutcomes } from '../../../results/ci/testing/sample.ts'
 import { exitCodeOf } from '../../../results/outcome.ts'
-import { Progress } from '../../run/progress.ts'
-import { CiEventLog } from './events.ts'
 import { publishReports } from './reports.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schism-reports-'))
@@ -48,16 +46,4 @@ test('the GitHub step summary stays within its size limit', () => {
   expect(sizeBehind(0)).toBeGreaterThan(5000)
   expect(sizeBehind(MAX_SUMMARY_BYTES - 4000)).toBeLessThanOrEqual(MAX_SUMMARY_BYTES)
   expect(sizeBehind(MAX_SUMMARY_BYTES + 1)).toBe(MAX_SUMMARY_BYTES + 1)
-})
-
-test('if the event file cannot be written, nothing throws', () => {
-  const own = join(folder, 'events')
-  mkdirSync(own)
-  const events = new CiEventLog(own, () => 5, new Progress('quiet'))
-  events.emit({ event: 'begin', cases: 1, matrix: 1 })
-  rmSync(own, { recursive: true })
-  events.emit({ event: 'retry', name: 'a', nth: 1, reason: 'b' })
-  expect(events.failure?.message).toMatch(/events\.ndjson cannot be written: no such file or folder/)
-  expect(existsSync(own)).toBe(false)
-  expect(readFileSync(join(folder, 'ci.json'), 'utf8')).toContain('"version": 1')
 })

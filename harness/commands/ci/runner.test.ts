@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest'
 import type { FindingPlan } from '../../../results/finding.ts'
 import type { Job, RunResult } from '../../executor/executor.ts'
 import type { Case } from './case.ts'
-import type { CiEvent } from './events.ts'
 import { type RunnerOptions, runCases } from './runner.ts'
 import { makeCase, makeResult } from './testing/cases.ts'
 import { TimeBudget } from './time-budget.ts'
@@ -14,7 +13,7 @@ const run = async (
   given: Partial<RunnerOptions> = {},
 ) => {
   const jobs: Job[] = []
-  const events: CiEvent[] = []
+  const lines: string[] = []
   const timeBudget = given.timeBudget ?? new TimeBudget()
   const records = await runCases({
     cases,
@@ -29,22 +28,22 @@ const run = async (
     },
     signal: new AbortController().signal,
     folder: '/nowhere',
-    emit: (event) => events.push(event),
+    printLine: (line) => lines.push(line),
     ...given,
     timeBudget,
   })
   timeBudget.close()
-  return { records, jobs, events }
+  return { records, jobs, lines }
 }
 
 const once = { config: { retries: 2, again: 0 } }
 
 describe('an infrastructure failure', () => {
   test('is retried, and reported even if the next run succeeds', async () => {
-    const { records, jobs, events } = await run([makeCase('a')], [makeResult('not-ready'), makeResult('valid')])
+    const { records, jobs, lines } = await run([makeCase('a')], [makeResult('not-ready'), makeResult('valid')])
     expect(jobs).toHaveLength(2)
     expect(records).toMatchObject([{ result: 'passed', code: 0, retried: ['it is not-ready'], run: 'runs/1' }])
-    expect(events.map(({ event }) => event)).toEqual(['case-begin', 'retry', 'case-end'])
+    expect(lines.join('\n')).toMatch(/^starts +a\nretry +a: .*\n.*passed.* a: /)
   })
 
   test('is an error after the last retry', async () => {

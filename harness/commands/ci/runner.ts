@@ -3,6 +3,8 @@
  * Violations are never retried, because a valid second run does not refute the first. Instead, after all cases, the
  * schedules of violations are repeated to measure how often they violate the model.
  */
+import { backendTraits } from '../../../results/backends.ts'
+import { formatCaseLine } from '../../../results/ci/console.ts'
 import type { CaseRecord } from '../../../results/ci/record.ts'
 import { hasReason, INTERRUPTION, isInfrastructureFailure } from '../../../results/outcome.ts'
 import { withConfidenceInterval } from '../../../results/violation-share.ts'
@@ -12,7 +14,6 @@ import { measureReproduction, repeatJob } from '../../executor/reproduction.ts'
 import type { Case } from './case.ts'
 import { recordCase, recordCaseNotRun } from './case-record.ts'
 import type { CiConfig } from './config.ts'
-import type { CiEvent } from './events.ts'
 import { runCase } from './run-case.ts'
 import type { TimeBudget } from './time-budget.ts'
 
@@ -25,7 +26,7 @@ export interface RunnerOptions {
   readonly signal: AbortSignal
   /** Folder of the record. */
   readonly folder: string
-  readonly emit: (event: CiEvent) => void
+  readonly printLine: (line: string) => void
 }
 
 /** Returns one record per case, in the order of the cases. */
@@ -80,20 +81,20 @@ class Attempts {
 
   async run(): Promise<void> {
     this.record = this.recordIfRefused() ?? (await this.runWithRetries())
-    this.running.emit({ event: 'case-end', case: this.record })
+    // There may be thousands of skipped cases, and the final report summarizes them.
+    if (this.record.result !== 'not-run') this.running.printLine(formatCaseLine(this.record))
   }
 
   /** Repeats the schedule of a violation to measure how often it violates the model. */
   async repeat(): Promise<void> {
     const { one, record, last } = this
-    const { executor, config, timeBudget, emit } = this.running
+    const { executor, config, timeBudget, printLine } = this.running
     if (record?.outcome !== 'violation' || last?.run === undefined) return
-    let nth = 0
     const share = await measureReproduction({
       executor,
       jobs: repeatJob({ spec: last.run, keep: 'never' }, config.again),
       isEnough: () => !timeBudget.fits(one),
-      onResult: ({ verdict: { outcome } }) => emit({ event: 'again', name: one.name, nth: ++nth, outcome }),
+      onResult: ({ verdict: { outcome } }) => printLine(`repeated   ${one.name}: ${outcome}`),
       signal: this.ending,
     })
     if (share.runs > 0) this.record = { ...record, again: withConfidenceInterval(share) }
@@ -113,9 +114,9 @@ class Attempts {
 
   private async runWithRetries(): Promise<CaseRecord> {
     const { one } = this
-    const { executor, timeBudget, emit, folder, signal } = this.running
-    const { backend, command } = one.run
-    emit({ event: 'case-begin', name: one.name, backend, command })
+    const { executor, timeBudget, printLine, folder, signal } = this.running
+    // A simulated run ends before a user could read the line.
+    if (!backendTraits[one.run.backend].isInMemory) printLine(`starts     ${one.name}`)
     const retried: string[] = []
     let tookMs = 0
     let result: RunResult
@@ -124,7 +125,7 @@ class Attempts {
       tookMs += result.tookMs
       if (!this.mayRetry(result, retried.length)) break
       retried.push(describeResult(result))
-      emit({ event: 'retry', name: one.name, nth: retried.length, reason: retried.at(-1)! })
+      printLine(`retry      ${one.name}: ${retried.at(-1)}`)
     }
     const { verdict } = result
     if (hasReason(verdict, 'not-run')) return this.recordIfRefused() ?? this.leftOut('not run:', 'was over')

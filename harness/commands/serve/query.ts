@@ -44,7 +44,6 @@ export const selectTablePage = (rows: readonly RunRow[], query: URLSearchParams)
 const selectionOf = (query: URLSearchParams): RunFilter => {
   const all = (name: string): readonly string[] => query.getAll(name).filter(Boolean)
   const seed = query.get('seed') ?? ''
-  const since = Date.parse(query.get('since') ?? '')
   return {
     search: query.get('search') ?? '',
     systems: all('system'),
@@ -52,7 +51,6 @@ const selectionOf = (query: URLSearchParams): RunFilter => {
     faults: all('fault'),
     outcomes: all('outcome'),
     ...(/^\d+$/.test(seed) ? { seed: Number(seed) } : {}),
-    ...(Number.isNaN(since) ? {} : { since: new Date(since).toISOString() }),
   }
 }
 

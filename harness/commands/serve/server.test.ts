@@ -190,7 +190,6 @@ describe('stored runs', () => {
     expect(await ids('search=nothing-like-it')).toEqual([])
     expect(await ids('seed=45100&workload=register&sort=outcome')).toEqual(['b-register', 'c-unfinished'])
     expect(await ids('workload=register&sort=-outcome&from=7')).toEqual(['c-unfinished', 'b-register'])
-    expect(await ids('workload=register&since=9999-01-01')).toEqual([])
   })
 
   test('have endpoints for their details, for runs with the same configuration, and for comparison', async () => {
