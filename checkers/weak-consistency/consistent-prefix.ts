@@ -65,8 +65,7 @@ const describeAnomaly = (history: History, settings: RegisterSettings, anomaly: 
     const summary = `${actions}: a value that nothing can have left there before`
     return { type: 'thin-air-read', summary, ops }
   }
-  const summary =
-    'no one order of the writes has prefixes, growing for every process, that explain all reads: ' + actions
+  const summary = `no one order of the writes has prefixes, growing for every process, that explain all reads: ${actions}`
   return { type: 'consistent-prefix', summary, ops }
 }
 

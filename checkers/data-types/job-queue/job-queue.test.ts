@@ -1,7 +1,7 @@
 /** Compares the checker with a model queue, and gives it one history for each rule that the model lacks. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type EventInput } from '../../core/history/history.ts'
+import type { EventInput } from '../../core/history/history.ts'
 import { ModelQueue, type QueueBug, queueBugs } from '../../testing/job-queues.ts'
 import { check, judge, toEvents, write } from '../../testing/job-reports.ts'
 import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'

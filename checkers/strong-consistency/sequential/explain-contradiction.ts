@@ -108,9 +108,7 @@ class ProcessFormatter<S, O> {
       return `${this.process(program.start[chain[0]!]!)} ${actions.join(', then ')}`
     })
     const more = length > MAX_SHOWN ? `; and ${length - MAX_SHOWN} more operations` : ''
-    return (
-      `${perProcess.join('; ')}${more} – ` + 'no single order that keeps the order of each process explains them all'
-    )
+    return `${perProcess.join('; ')}${more} – no single order that keeps the order of each process explains them all`
   }
 }
 

@@ -45,7 +45,7 @@ class FindingText {
       case 'write-co-init-read':
         return `${this.describe(read!)}, the initial value, although ${this.describe(by!)} before that: ${chain}`
       case 'write-co-read':
-        return `${this.describe(read!)}, although ${this.describe(by!)} after that value and before this read: ` + chain
+        return `${this.describe(read!)}, although ${this.describe(by!)} after that value and before this read: ${chain}`
       case 'cyclic-co':
         return `what each operation followed leads back to itself: ${chain}`
       case 'cyclic-cf':

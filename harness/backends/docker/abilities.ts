@@ -39,8 +39,7 @@ const rule = (family: string, hook: string, text: string): string =>
   `nft 'table ${family} schism { chain try { type filter hook ${hook} priority 0; ${text}; }; }'`
 
 const netem = 'tc qdisc add dev lo root netem delay 1ms reorder 50% corrupt 1%'
-const queue =
-  'iptables-nft -t security -A INPUT -j NFQUEUE --queue-num 7 --queue-bypass && ' + rule('inet', 'input', 'notrack')
+const queue = `iptables-nft -t security -A INPUT -j NFQUEUE --queue-num 7 --queue-bypass && ${rule('inet', 'input', 'notrack')}`
 const rate = [
   'ip link add schism0 type ifb',
   'ip link set schism0 up',

@@ -72,7 +72,7 @@ export function* listVariants(value: unknown): Generator<unknown> {
     for (const [at, item] of value.slice(0, 2).entries())
       for (const variant of listVariants(item)) yield value.with(at, variant)
     const [item = 0] = value
-    yield Array(Math.ceil(LONG_LIST_CHARACTERS / JSON.stringify(item).length)).fill(item)
+    yield Array(Math.ceil(LONG_LIST_CHARACTERS / `${JSON.stringify(item)},`.length)).fill(item)
   } else if (typeof value === 'object' && value !== null)
     for (const [name, part] of Object.entries(value).slice(0, CHANGED_PARTS))
       for (const variant of listVariants(part)) yield { ...value, [name]: variant }

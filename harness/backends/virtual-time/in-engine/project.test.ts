@@ -121,8 +121,8 @@ test('only the variables that the project or the run mentions are sent', async (
   const shell = { BUG: '1', TAG: '2', TOKEN: '3', GOGC: '4', PATH: '/bin', AWS_SECRET: 'x' }
   expect(Object.keys(pickVariables(project, { variables: { TOKEN: null, PATH: null } }, shell))).toEqual([
     'BUG',
-    'TAG',
     'GOGC',
+    'TAG',
     'SCHISM_FORWARDED_TOKEN',
     'SCHISM_FORWARDED_PATH',
   ])
