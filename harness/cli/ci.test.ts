@@ -111,9 +111,8 @@ describe('a matrix with one case of each outcome', () => {
   })
 
   test('shows its progress', () => {
-    expect(ended.stderr).toMatch(/^8 cases$/m)
-    for (const word of ['passed', 'violation', 'retry', 'repeated'])
-      expect(ended.stderr).toMatch(RegExp(`^${word} `, 'm'))
+    expect(ended.stderr).toMatch(/ s {2}8 cases$/m)
+    for (const word of ['passed', 'violation', 'retry', 'repeated']) expect(ended.stderr).toContain(` s  ${word} `)
   })
 
   test('writes reports for CI services, and on GitHub the step summary and annotations', () => {
