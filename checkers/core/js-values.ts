@@ -112,8 +112,10 @@ export const copyValue = <T>(value: T, { isShared, onHidden }: CopyOptions = {})
       for (const [key, one] of inner as Map<unknown, unknown>)
         Map.prototype.set.call(copy, copyInner(key), copyInner(one))
     if (kind === 'Set') for (const one of inner as Set<unknown>) Set.prototype.add.call(copy, copyInner(one))
+    // An assignment is much faster, but it would call an inherited setter, such as `__proto__`.
     for (const [name, one] of Object.entries(inner))
-      Object.defineProperty(copy, name, { ...ordinaryProperty, value: copyInner(one) })
+      if (name in copy) Object.defineProperty(copy, name, { ...ordinaryProperty, value: copyInner(one) })
+      else (copy as Record<string, unknown>)[name] = copyInner(one)
     return copy
   }
   return copyInner(value) as T
