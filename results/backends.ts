@@ -13,8 +13,10 @@ export interface BackendTraits {
   readonly kinds: readonly ('source' | 'program' | 'hosts')[]
   /** Whether the same specification always gives the same history. Such runs do not disturb each other. */
   readonly isDeterministic: boolean
-  /** Whether a run takes milliseconds and needs no files, so that a search can afford thousands. */
-  readonly isInMemory?: true
+  /** Whether the nodes write logs or data, so that even a run that nobody reads needs a folder. */
+  readonly needsFolder: boolean
+  /** Where delays have a known bound: how soon a system must make progress after a fault, unless it says; ms. */
+  readonly progressMs?: number
   /** Whether a replay can stop at an instant, branch from it, and trace system calls. */
   readonly isInspectable?: true
   /** Whether a history repeats exactly only on the same kind of machine, and real time may give another verdict. */
@@ -23,35 +25,40 @@ export interface BackendTraits {
   readonly recordsEvents?: true
   /** Whether schism carries the traffic between real processes, and so can infer their leader. */
   readonly carriesTraffic?: true
-  /** Whether it can run servers from their container images. */
-  readonly runsImages?: true
-  /** Whether the nodes are containers. A fault then takes a moment to act, and the nodes can outlive the run. */
-  readonly hasContainers?: true
-  /** Whether somebody else has started the nodes. All runs then share them, and must take turns. */
-  readonly isExternal?: true
+  /** Where it runs servers from their container images; absent if it cannot. */
+  readonly runsImages?: 'in-containers' | 'on-host'
+  /** Whether a fault takes a moment to act, so that a short one may pass unnoticed. */
+  readonly hasSlowFaults?: true
 }
 
 export const backendTraits: Readonly<Record<BackendName, BackendTraits>> = {
-  docker: { label: 'containers', kinds: ['source'], isDeterministic: false, runsImages: true, hasContainers: true },
-  sim: { label: 'simulations', kinds: ['source'], isDeterministic: true, isInMemory: true },
+  docker: {
+    label: 'containers',
+    kinds: ['source'],
+    isDeterministic: false,
+    needsFolder: true,
+    runsImages: 'in-containers',
+    hasSlowFaults: true,
+  },
+  sim: { label: 'simulations', kinds: ['source'], isDeterministic: true, needsFolder: false, progressMs: 4000 },
   'virtual-time': {
     label: 'processes on virtual time',
     kinds: ['source', 'program'],
     isDeterministic: true,
+    needsFolder: true,
     isInspectable: true,
     dependsOnMachine: true,
     recordsEvents: true,
     carriesTraffic: true,
-    runsImages: true,
+    runsImages: 'on-host',
   },
-  programs: {
-    label: 'programs',
-    kinds: ['program'],
-    isDeterministic: false,
-    carriesTraffic: true,
-  },
-  hosts: { label: 'tests of hosts', kinds: ['hosts'], isDeterministic: false, isExternal: true },
+  programs: { label: 'programs', kinds: ['program'], isDeterministic: false, needsFolder: true, carriesTraffic: true },
+  hosts: { label: 'tests of hosts', kinds: ['hosts'], isDeterministic: false, needsFolder: true },
 }
+
+/** Whether a run tests servers that somebody else has started. All runs share them, and must take turns. */
+export const testsHosts = ({ backend }: { readonly backend: BackendName }): boolean =>
+  backendTraits[backend].kinds.includes('hosts')
 
 /** Whether a run tests a Maelstrom program, on whichever backend. */
 export const testsProgram = (run: {

@@ -137,6 +137,10 @@ export interface Backend extends BackendTraits {
   readonly cost: DurationEstimate
   /** After this time a run counts as stuck. The overhead must allow for building images in the first run. */
   readonly deadline: DurationEstimate
+  /** The time that an interrupted run gets to heal its faults and remove its nodes, ms. Default: 90 s. */
+  readonly stopMs?: number
+  /** Whether the nodes can outlive the run, for `--keep-cluster`. */
+  readonly canKeepCluster?: true
   /** The default time limits of a hunt: for the whole search, for minimizing a violation, and for each run. */
   readonly hunt: {
     readonly budgetMs: number
@@ -156,6 +160,8 @@ export interface Backend extends BackendTraits {
   refuse(demand: RunRequirements): string | undefined
   /** Checks this host. A `missing` check rules out every run, and a `limited` one rules out the ability of its name. */
   probe(request: ProbeRequest): Promise<readonly SupportCheck[]>
+  /** Tries which of the abilities this host allows. Absent if every host allows all of them. */
+  probeAbilities?(request: ProbeRequest): Promise<readonly SupportCheck[]>
   /** The thorough checks of `schism doctor`. Absent if the backend needs nothing from the host. */
   examine?(context: Pick<ClusterRequest, 'progress' | 'signal'>): Promise<readonly SupportCheck[]>
   /** Returns the machine that executes the jobs; undefined if that is this host. Absent if it always is. */

@@ -35,7 +35,7 @@ export const adviseOtherBackend = (demand: RunRequirements, backend: BackendName
   const other = findAlternative(demand, backend)
   if (other === undefined) return ''
   // `--hosts` implies its backend, so the option has no such value.
-  return backends[other].isExternal ? '; leave --backend out' : `; use --backend ${other}`
+  return demand.target.hosts ? '; leave --backend out' : `; use --backend ${other}`
 }
 
 /** @throws UsageError with the reason and an alternative, if the backend refuses */

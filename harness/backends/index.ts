@@ -33,3 +33,7 @@ export const estimateMs = (
   const { overheadMs, speed } = backends[backend][kind]
   return overheadMs + (timeLimitS * 1000) / speed
 }
+
+/** Whether a run of a hunt takes at most a second, so that a search can afford thousands and nobody waits for one. */
+export const isQuick = (backend: BackendName): boolean =>
+  estimateMs({ backend, timeLimitS: backends[backend].hunt.timeLimitS }) <= 1000

@@ -149,6 +149,22 @@ describe('the exit code of a matrix', () => {
   })
 })
 
+test('an entry may be a hunt, which fails with its minimized run', async () => {
+  const store = { system: join(root, 'harness/testing/simulated-store.mjs'), faults: 'none', timeLimit: 1, rate: 50 }
+  const hunts = [
+    { ...store, options: { mode: 'garbage' }, hunt: '5m' },
+    { ...store, hunt: '1s' },
+  ]
+  const config = configOf('hunts.json', { runs: hunts })
+  const { exitCode, stdout } = await start(['ci', config, '--output', 'hunts', '--jobs', '1'])
+  const [broken, valid] = recordIn('hunts').cases
+  expect(valid).toMatchObject({ name: 'hunt simulated-store no faults seed 1', place: 'runs.1', result: 'passed' })
+  expect(broken).toMatchObject({ place: 'runs.0', result: 'violation' })
+  expect(existsSync(join(folder, 'hunts', broken!.run!, 'report.html'))).toBe(true)
+  expect(stdout).toContain('the operations that prove it')
+  expect(exitCode).toBe(1)
+})
+
 test('shards are merged, and a missing one is an error', async () => {
   const config = configOf('shards.json', { runs: [{ ...runs.valid, timeLimit: 2, seeds: 4 }] })
   const parts = [1, 2].map((part) =>

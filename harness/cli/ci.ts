@@ -9,10 +9,11 @@ import { runParameters } from '../../results/run-parameters.ts'
 import { loadCatalog } from '../base/catalog.ts'
 import { makeCases } from '../commands/ci/cases.ts'
 import { loadConfig } from '../commands/ci/file.ts'
-import { runMatrix } from '../commands/ci/matrix.ts'
+import { type MatrixOptions, runMatrix } from '../commands/ci/matrix.ts'
 import { publishReports } from '../commands/ci/reports.ts'
 import { parseShard, selectShard } from '../commands/ci/shard.ts'
 import { hasContainerEngine, withExecutors } from '../commands/execution.ts'
+import { executeHunt } from '../commands/hunt.ts'
 import { Progress } from '../run/progress.ts'
 import { defineCommand, warn } from './command.ts'
 import { createContext, executionOptions } from './execution.ts'
@@ -42,7 +43,7 @@ export const ciCommand = defineCommand({
   },
   common: ['budget', 'shard', 'jobs', 'seed', 'backend', 'output'],
   examples: [
-    ['ci', 'all tests of ./schism.config.ts'],
+    ['ci', 'all tests and hunts of ./schism.config.ts'],
     ['ci gate.config.json --budget 10m', 'a gate for pull requests'],
     ['ci --shard 1/3 --output results/runs/ci-1', 'the first of three shards; "schism merge" combines them'],
     ['ci --queue redis://queue.internal', 'on all machines that run "schism worker"'],
@@ -53,22 +54,17 @@ export const ciCommand = defineCommand({
     const config = { ...written, ...omitUndefined({ budget, jobs, seed, backend }) }
     const shard = args.shard === undefined ? undefined : parseShard(args.shard)
     const catalog = await loadCatalog(undefined, ['systems', 'protocols'])
-    const all = await makeCases({
-      source,
-      config,
-      catalog,
-      hasEngine: await hasContainerEngine(resolveQueueAddress(args)),
-      resolvePath,
-      warn,
-    })
+    const hasEngine = await hasContainerEngine(resolveQueueAddress(args))
+    const all = await makeCases({ source, config, catalog, hasEngine, resolvePath, warn, signal })
     const cases = shard === undefined ? all : selectShard(all, shard)
     const folder = resolve(args.output)
     const progress = new Progress(args.quiet || args.json ? 'quiet' : 'loud')
     const store = join(folder, ciFiles.runs)
     const context = createContext({ ...args, jobs: config.jobs }, store, signal, progress)
     const session = { title: `schism ci ${source}`, runs: cases.map(({ run }) => run) }
+    const hunt: MatrixOptions['hunt'] = (request, end) => executeHunt(request, { ...context, signal: end })
     const record = await withExecutors(context, session, ({ executor }) =>
-      runMatrix({ source, config, all, cases, shard, folder, executor, progress, signal }),
+      runMatrix({ source, config, all, cases, shard, folder, executor, hunt, progress, signal }),
     )
     return publishReports(record, folder, args.json === true, process.env)
   },

@@ -22,7 +22,7 @@ export const commandGroups: Readonly<Record<string, Readonly<Record<string, Entr
     },
     ci: {
       command: 'ci [config]',
-      describe: 'run all tests of a configuration file and write reports for CI',
+      describe: 'run the tests and hunts of a configuration file, with reports for CI',
       load: async () => (await import('./ci.ts')).ciCommand,
     },
     cluster: {

@@ -3,19 +3,13 @@
  * simulated, and all others run on virtual time, or in containers where that does not work.
  */
 
-import type { CaseRecord } from '../../results/ci/record.ts'
-import { quote } from '../../results/command-line.ts'
-import { omitUndefined } from '../../results/defined.ts'
-import { formatParameters, parameterNames } from '../../results/run-parameters.ts'
-import { formatSystem } from '../../results/user-system.ts'
-import { deriveOutcomeFields, recordCase } from '../commands/ci/case-record.ts'
+import { parameterNames } from '../../results/run-parameters.ts'
+import { recordHunt } from '../commands/ci/hunt-case.ts'
 import { JUnitFile } from '../commands/ci/junit-file.ts'
 import { describeHuntReport, executeHunt, type HuntReport } from '../commands/hunt.ts'
 import { minimizedRunToJson } from '../commands/minimized.ts'
-import { formatPlugIns } from '../run/own-files.ts'
-import { coverageToJson, describeCounts } from '../search/hunt/coverage.ts'
-import type { Hunt } from '../search/hunt/draw.ts'
-import { type Arguments, defineCommand, printJson, splitLists } from './command.ts'
+import { coverageToJson } from '../search/hunt/coverage.ts'
+import { defineCommand, printJson, splitLists } from './command.ts'
 import { createContext, executionOptions } from './execution.ts'
 import {
   budgetOption,
@@ -113,7 +107,7 @@ export const huntCommand = defineCommand({
       withoutFaults: splitLists(args['without-faults']),
     }
     const hunted = await executeHunt(request, createContext(args, resolveStore(args), signal))
-    await junit?.write([recordHunt(hunted, formatHuntCommand(hunted.hunt, args))])
+    await junit?.write([recordHunt(request, hunted)])
     if (args.json) printDocument(hunted)
     else console.log(describeHuntReport(hunted))
     return [hunted.summary]
@@ -130,51 +124,3 @@ const printDocument = ({ coverage, summary, minimized, campaign }: HuntReport): 
     coverage: coverageToJson(coverage),
     trials: coverage.runs.toSorted((a, b) => a.seed - b.seed),
   })
-
-/**
- * The command that repeats a hunt. The system and its options come from `hunt`, because the command line may contain
- * secrets.
- */
-const formatHuntCommand = (hunt: Hunt, args: Arguments<typeof options>): string => {
-  const { parameters, plan, seeds, runs, campaign } = args
-  const budget = args.budget && `${args.budget / 1000}s`
-  const search = Object.entries(omitUndefined({ plan, seeds, runs, budget, campaign }))
-  const words = [
-    ...formatSystem(hunt.userSystem ?? hunt.system),
-    ...formatPlugIns(hunt.plugIns),
-    ...formatParameters(parameters),
-    ...(parameters.faults?.length === 0 ? ['--faults', 'none'] : []),
-    ...Object.entries(hunt.options).flatMap(([name, value]) => ['--option', `${name}=${value}`]),
-    ...search.flatMap(([name, value]) => [`--${name}`, String(value)]),
-    ...(hunt.withoutFaults ? ['--without-faults', hunt.withoutFaults.join()] : []),
-    ...(args.all ? ['--all'] : []),
-  ]
-  return `npx schism hunt ${words.map(quote).join(' ')}`
-}
-
-/** Describes a hunt as one test case: its minimized run, or the totals of all runs. */
-const recordHunt = ({ hunt, coverage, summary, minimized }: HuntReport, place: string): CaseRecord => {
-  const name = `hunt ${hunt.system}`
-  const { tookMs, runs } = coverage
-  if (minimized !== undefined) {
-    const { run } = minimized
-    const one = { name, place, run, faults: run.faults.join(',') || 'none' }
-    return recordCase(one, { ...minimized, tookMs }, undefined, summary)
-  }
-  return {
-    name,
-    place,
-    command: place,
-    system: hunt.system,
-    workload: hunt.workload ?? 'any',
-    faults: hunt.faults?.join(',') ?? 'any',
-    backend: hunt.backend,
-    seed: runs[0]?.seed ?? 0,
-    ...deriveOutcomeFields(summary),
-    says: summary.reasons[0]?.message ?? describeCounts(coverage),
-    ...omitUndefined({ expected: summary.expected }),
-    tookMs,
-    retried: [],
-    environment: {},
-  }
-}

@@ -1,6 +1,6 @@
 /** `schism worker`: executes the runs that other commands put into a queue, until Ctrl-C. */
 
-import { type BackendName, backendNames } from '../../results/backends.ts'
+import { type BackendName, backendNames, testsHosts } from '../../results/backends.ts'
 import { type Conclusion, conclusionFromReason, VALID } from '../../results/outcome.ts'
 import { pluralize } from '../../results/report/text.ts'
 import { backends } from '../backends/index.ts'
@@ -97,7 +97,7 @@ async function work(args: Arguments<typeof options>, interrupt: AbortSignal): Pr
   return [VALID]
 }
 
-const takeable = backendNames.filter((name) => !backends[name].isExternal)
+const takeable = backendNames.filter((backend) => !testsHosts({ backend }))
 
 const parseBackends = (words: readonly string[], allowsCode: boolean): readonly BackendName[] => {
   const isAllowed = (name: BackendName) => allowsCode || backends[name].kinds.includes('source')

@@ -3,7 +3,7 @@
  * call them. This file opens their executor: on this machine, or on the workers of a queue.
  */
 
-import type { BackendName } from '../../results/backends.ts'
+import { type BackendName, testsHosts } from '../../results/backends.ts'
 import type { SystemSpec } from '../../results/run.ts'
 import { openStore } from '../../results/store.ts'
 import { backends, findObstacle } from '../backends/index.ts'
@@ -60,8 +60,7 @@ export const withExecutors = <T>(
 ): Promise<T> => {
   const { queueAddress: address, store, limits, jobs, observer, printLine, warn } = context
   const names = [...new Set(runs.map(({ backend }) => backend))]
-  const isExternal = names.length === 1 && backends[names[0]!].isExternal
-  if (isExternal && (address !== undefined || (jobs ?? 1) > 1))
+  if (runs.some(testsHosts) && (address !== undefined || (names.length === 1 && (jobs ?? 1) > 1)))
     throw new UsageError(
       `--${address === undefined ? 'jobs' : 'queue'}: cannot be combined with --hosts, because runs would disturb each other`,
     )

@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import type { BackendName } from '../../results/backends.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { chooseBackend, planOnBackend } from '../backends/choose.ts'
-import { backends } from '../backends/index.ts'
+import { backends, isQuick } from '../backends/index.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { EnvironmentError, UsageError } from '../base/errors.ts'
@@ -97,7 +97,7 @@ export const withHunt = async <T>(
       },
       minimize: (violation, effort, limitMs) =>
         minimize(violation, {
-          executor: backend.isInMemory ? execution.local : execution.executor,
+          executor: isQuick(backend.name) ? execution.local : execution.executor,
           catalog,
           limitMs,
           maxRuns: request.shrinkRuns,
@@ -124,9 +124,9 @@ const specifyWorkingHunt = async (
   const hunt = await specifyHunt(request, found, context)
   // With the workers of a queue, this machine need not be able to run anything.
   if (parameters.backend !== undefined || context.queueAddress) return hunt
-  const { runsImages, isDeterministic } = backends[hunt.backend]
   const hasOwnServers = hunt.userSystem !== undefined && found.source !== undefined
-  const needsTrial = (hasOwnServers && runsImages && isDeterministic) || (await isScriptInEngine(found, hunt.backend))
+  const isOnHost = backends[hunt.backend].runsImages === 'on-host'
+  const needsTrial = (hasOwnServers && isOnHost) || (await isScriptInEngine(found, hunt.backend))
   if (!needsTrial) return hunt
   const demand = deriveRunRequirements(found, parameters)
   const backend = await findFallback(drawRun(hunt, 1, found.catalog), demand, context)
@@ -198,8 +198,8 @@ const findHuntAbilities = async (
   { printLine, signal }: CommandContext,
 ): Promise<readonly string[] | undefined> => {
   const backend = backends[hunt.backend]
-  if (backend.isInMemory) return undefined
-  const ofWorkers = backend.hasContainers ? await queue?.awaitAbilities(backend.name, signal) : undefined
+  if (!backend.needsFolder) return undefined
+  const ofWorkers = backend.probeAbilities ? await queue?.awaitAbilities(backend.name, signal) : undefined
   signal.throwIfAborted()
   if (ofWorkers?.length === 0)
     throw new EnvironmentError('no worker that can run containers has joined within the budget')

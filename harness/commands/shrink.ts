@@ -14,7 +14,7 @@ import { readRun } from '../../results/read-run.ts'
 import { pluralize } from '../../results/report/text.ts'
 import { executedSchedule } from '../../results/schedule.ts'
 import { EXECUTED_FILE, files } from '../../results/store.ts'
-import { backends } from '../backends/index.ts'
+import { backends, isQuick } from '../backends/index.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { UsageError } from '../base/errors.ts'
 import { describeResult, type RunResult } from '../executor/executor.ts'
@@ -49,10 +49,10 @@ export const executeShrink = async (
   const { limits, printLine, signal } = context
   if (anomaly === undefined)
     throw new UsageError(`${recorded.folder}: this run has no violation; expected one that has, or a finding`)
-  const { hunt, isInMemory } = backends[run.backend]
+  const { hunt } = backends[run.backend]
   const session = { title: `schism shrink ${run.system}`, runs: [run] }
   return withExecutors(context, session, async (execution) => {
-    const executor = isInMemory ? execution.local : execution.executor
+    const executor = isQuick(run.backend) ? execution.local : execution.executor
     const begun = monotonicMs()
     const end = begun + (budgetMs ?? hunt.budgetMs)
     const options = { executor, catalog: found.catalog, printLine, signal }
@@ -86,7 +86,7 @@ const readViolation = async (
   anomaly: string,
   limits: CheckLimits,
 ): Promise<Violation | undefined> => {
-  if (folder === undefined || backends[backend].isInMemory) return undefined
+  if (folder === undefined || isQuick(backend)) return undefined
   if (![files.run, files.history, EXECUTED_FILE].every((name) => existsSync(join(folder, name)))) return undefined
   const judged = await judgeRun({ path: folder, withActivity: true }, limits, 'report')
   const executed = readJson(join(folder, EXECUTED_FILE), executedSchedule)

@@ -77,7 +77,7 @@ const chooseOnViolation = (
   if (!stops && !keepsCluster) return undefined
   if (queueAddress !== undefined)
     throw new UsageError(`--${stops ? 'stop-on-violation' : 'keep-cluster'}: cannot be combined with --queue`)
-  if (keepsCluster && !backends[backend].hasContainers)
+  if (keepsCluster && !backends[backend].canKeepCluster)
     throw new UsageError(`--keep-cluster: only works with containers, and the backend is ${backend}`)
   if (keepsCluster && runs > 1)
     throw new UsageError('--keep-cluster: cannot be combined with --runs, because each run would leave a cluster')

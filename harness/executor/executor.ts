@@ -12,7 +12,7 @@ import type { ExecutedSchedule } from '../../results/schedule.ts'
 import { makeUnjudgedVerdict } from '../../results/unjudged.ts'
 import type { KeptNode } from '../backends/cluster.ts'
 import type { ExecutedCodeInfo, RunControls } from '../backends/controls.ts'
-import { backends } from '../backends/index.ts'
+import { isQuick } from '../backends/index.ts'
 import type { Activity } from '../judge/activity.ts'
 import type { CheckLimits } from '../judge/limits.ts'
 import type { ReportText } from '../judge/report.ts'
@@ -142,7 +142,7 @@ export interface ExecutorOptions {
  */
 export const makeSearchJob = (spec: RunSpec): Job => ({
   spec,
-  keep: backends[spec.backend].isInMemory ? 'never' : 'unless-valid',
+  keep: isQuick(spec.backend) ? 'never' : 'unless-valid',
   isSearch: true,
 })
 

@@ -4,7 +4,7 @@
  */
 import { setMaxListeners } from 'node:events'
 import { setImmediate } from 'node:timers/promises'
-import type { BackendName } from '../../results/backends.ts'
+import { type BackendName, testsHosts } from '../../results/backends.ts'
 import { INTERRUPTION } from '../../results/outcome.ts'
 import type { RemoteHost, RemoteWorkspace } from '../backends/backend.ts'
 import { backends, defaultConcurrency, estimateMs } from '../backends/index.ts'
@@ -54,8 +54,7 @@ export class LocalExecutor implements Executor {
   constructor(private readonly options: LocalExecutorOptions) {}
 
   concurrency(backend: BackendName): number {
-    // Runs against the same hosts would disturb each other.
-    if (backends[backend].isExternal) return 1
+    if (testsHosts({ backend })) return 1
     return this.options.jobs ?? this.remote.processors.get(backend) ?? defaultConcurrency(backend)
   }
 
@@ -91,7 +90,7 @@ export class LocalExecutor implements Executor {
       if (signal.aborted) return failedResult(job, INTERRUPTION)
       const { observer } = this.options
       // Runs on real hosts need the terminal too, because their fault commands may prompt for a password.
-      const needsTerminal = watcher !== undefined || backends[backend].isExternal
+      const needsTerminal = watcher !== undefined || testsHosts({ backend })
       const isHere = !host && (!isIsolated() || (needsTerminal && !job.commit && !observer))
       const context = { ...watcher, ...this.observeHere(job), ...options, signal }
       observer?.onStart(job)

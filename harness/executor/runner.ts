@@ -33,11 +33,8 @@ import {
 import { requireOwnFolder, writeFiles } from './run-files.ts'
 import type { JobMessage, MessageFromRunner, MessageToRunner } from './runner-main.ts'
 
-/**
- * Time for healing faults and removing containers, ms. A simulation has nothing to clean up, so it only has to stop.
- * Once it has stopped, it gets the same time as a real run, because a kill during the check would lose its violation.
- */
-const GRACE_MS = { real: 90_000, simulated: 3000 }
+/** The usual time for healing faults and removing nodes, ms. */
+const STOP_MS = 90_000
 
 export interface RunnerOptions {
   /** The working directory of the runs; absent: that of this process. */
@@ -90,7 +87,8 @@ export class RunnerProcess {
   /** Whether the process died during a run, and so may have left containers behind. */
   hasCrashed = false
   private readonly child: HelperProcess
-  private graceMs = GRACE_MS.simulated
+  /** A process that has had no job has nothing to clean up. */
+  private graceMs = 3000
   private killer: NodeJS.Timeout | undefined
   private onExecuted: (() => void) | undefined
   private current: CurrentJob | undefined
@@ -113,10 +111,11 @@ export class RunnerProcess {
     watcher?: RunWatcher,
   ): Promise<RunResult> {
     const begun = monotonicMs()
-    const isSimulated = backends[job.spec.backend].isInMemory
-    const fullGraceMs = GRACE_MS.real + options.limits.timeoutMs
-    this.graceMs = isSimulated ? GRACE_MS.simulated : fullGraceMs
-    if (isSimulated) this.onExecuted = () => this.extendGrace(fullGraceMs)
+    const { stopMs } = backends[job.spec.backend]
+    const fullGraceMs = STOP_MS + options.limits.timeoutMs
+    this.graceMs = stopMs ?? fullGraceMs
+    // A kill during the check would lose the run's violation.
+    if (stopMs !== undefined) this.onExecuted = () => this.extendGrace(fullGraceMs)
     let cause: Reason | undefined
     const stop = (reason: Reason): void => {
       cause ??= reason

@@ -68,7 +68,7 @@ export const measureActivity = (
 ): Activity => {
   const installed = readEpisodes(history).filter(({ installedAt }) => installedAt !== undefined)
   // In containers, episodes that the system cannot have noticed are left out, such as a partition of idle links.
-  const unnoticed = readUnnoticedEpisodes(history, backendTraits[run.backend].hasContainers ? 'all' : 'unfired')
+  const unnoticed = readUnnoticedEpisodes(history, backendTraits[run.backend].hasSlowFaults ? 'all' : 'unfired')
   const noticed = installed.filter(({ episode }) => !unnoticed.has(episode))
   const { leaders, leaderChanges, isLeaderInferred } = readRunEvents(history)
   return {

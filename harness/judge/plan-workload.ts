@@ -16,7 +16,7 @@ import { excuseRepeatedJobs } from '../../checkers/run/repeated-jobs.ts'
 import { relaxForScript } from '../../checkers/run/script.ts'
 import type { RequestedLoad } from '../../checkers/run/slow-host.ts'
 import { excuseForcedDataLoss } from '../../checkers/run/tolerance.ts'
-import { backendTraits, testsProgram } from '../../results/backends.ts'
+import { backendTraits, testsHosts, testsProgram } from '../../results/backends.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { parseLatencyGoals } from '../../results/run-parameters.ts'
@@ -117,7 +117,7 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
  */
 export const withRunCheckers = (run: RunRecord, own: Checkers): Checkers => {
   const { schedule, lenientFaults, backend } = run
-  const hasServers = backendTraits[backend].runsImages === true && !testsProgram(run)
+  const hasServers = backendTraits[backend].runsImages !== undefined && !testsProgram(run)
   // The built-in systems document what they do about torn files. A user's system must start again, unless the user says
   // otherwise.
   const mayRefuseTornFiles = run.userSystem === undefined || run.acceptFailedRestart === true
@@ -127,7 +127,7 @@ export const withRunCheckers = (run: RunRecord, own: Checkers): Checkers => {
   )
   const first = {
     // schism does not see the processes of servers that somebody else has started.
-    'run-processes': backendTraits[backend].isExternal ? withRules([], crashes) : crashes,
+    'run-processes': testsHosts(run) ? withRules([], crashes) : crashes,
     'run-answers': malformedResponseChecker,
   }
   const last = {

@@ -5,7 +5,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { cpus, release } from 'node:os'
-import { backendTraits, testsProgram } from '../../results/backends.ts'
+import { backendNames, backendTraits, testsProgram } from '../../results/backends.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { parameterValues } from '../../results/parameter-values.ts'
 import type { RunRecord } from '../../results/run.ts'
@@ -33,9 +33,6 @@ import { applyShortForm, formatFault, parseFaults } from './schedule/short-form.
 import { expandTemplate } from './schedule/template.ts'
 import { buildRunTopology } from './schedule/topology.ts'
 import { hideOptions } from './secret-options.ts'
-
-/** Time limit for progress in simulations, ms, if the system claims none. A system that takes longer is stuck. */
-export const SIMULATED_PROGRESS_MS = 4000
 
 /**
  * The minimum request rate per second. Maelstrom programs are exempt, because its tutorial runs elections without
@@ -95,6 +92,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   if (workload.origin === undefined) checkCalls(request.planFile ?? 'the plan', schedule.calls ?? [], workload.client)
   const faults = [...new Set(schedule.episodes.map(({ fault }) => fault))]
   const { progressMs, hasConsumerGroups: _, ...claim } = findClaim(system, workload, request)
+  const usualProgressMs = backendTraits[backend].progressMs
   const files = omitUndefined({ userSystem, workloadFile: workload.file, plugIns })
   const checkers = chooseUserCheckers({ ...request, ...files }, workload, catalog)
   return {
@@ -121,7 +119,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     nodes,
     members: [...members, ...servingHelpers].map((member) => ({ ...member })),
     claim,
-    ...(backendTraits[backend].isInMemory ? { progress: { withinMs: progressMs ?? SIMULATED_PROGRESS_MS } } : {}),
+    ...(usualProgressMs && { progress: { withinMs: progressMs ?? usualProgressMs } }),
     environment: hostFacts,
   }
 }
@@ -150,8 +148,8 @@ const formatSizes = (sizes: readonly number[]): string =>
 /** Omits `--backend` from the printed command if the system would use that backend anyway. */
 const withoutObviousBackend = (request: RunRequest, { program }: System): RunRequest => {
   const { backend = 'docker', ...rest } = request
-  const { isExternal, hasContainers, isDeterministic } = backendTraits[backend]
-  const isUsual = isExternal || (testsProgram(request) ? isDeterministic : hasContainers)
+  const kind = testsProgram(request) ? 'program' : backendTraits[backend].kinds[0]!
+  const isUsual = backend === backendNames.find((name) => backendTraits[name].kinds.includes(kind))
   return program === undefined && isUsual ? rest : request
 }
 

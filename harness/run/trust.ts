@@ -12,7 +12,7 @@ import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { getOwnValue } from '../../checkers/core/maps.ts'
-import { type BackendName, backendTraits, testsProgram } from '../../results/backends.ts'
+import { backendTraits, testsProgram } from '../../results/backends.ts'
 import { quote } from '../../results/command-line.ts'
 import type { RunSpec, SystemSpec } from '../../results/run.ts'
 import { formatSystem } from '../../results/user-system.ts'
@@ -47,9 +47,6 @@ export const isSubsetOfCode = (code: ExternalCode, whole: ExternalCode): boolean
  */
 const COMMANDS: WorkloadName = 'commands'
 
-const runsImagesOnHost = (backend: BackendName): boolean =>
-  backendTraits[backend].runsImages === true && !backendTraits[backend].hasContainers
-
 export const listExternalCode = (spec: CodeSpec): readonly ExternalCode[] => {
   const { system = '', userSystem = system, workloadFile, workload, image, schedule, backend } = spec
   const code: ExternalCode[] = []
@@ -57,7 +54,7 @@ export const listExternalCode = (spec: CodeSpec): readonly ExternalCode[] => {
   else if (looksLikeFile(userSystem)) code.push({ kind: 'system', argv: ['--system', userSystem] })
   if (image !== undefined) code.push({ kind: 'image', argv: ['--image', image] })
   // Consent to run images in containers is no consent to run them as processes of this machine.
-  if (code.length > 0 && backend !== undefined && runsImagesOnHost(backend) && !testsProgram(spec))
+  if (code.length > 0 && backend && backendTraits[backend].runsImages === 'on-host' && !testsProgram(spec))
     code.push({
       kind: 'backend',
       argv: ['--backend', backend],

@@ -2,7 +2,7 @@
  * Suggests next steps for a run without a verdict. A known mistake (`causes.ts`) goes before the advice for a reason's
  * code.
  */
-import { backendTraits } from '../backends.ts'
+import { testsHosts } from '../backends.ts'
 import { hasReason, isLimitOfBackend, listErrorReasons, type ReasonCode } from '../outcome.ts'
 import { findCause, OPERATION_CAUSES, RUN_CAUSES } from './causes.ts'
 import type { ReportInput } from './findings.ts'
@@ -38,7 +38,7 @@ export const suggestNextSteps = (findings: ReportInput): readonly string[] => {
   // After an error or an interrupt, hide the checkers' reasons: a run that ended early always has too few operations.
   const reasons = verdict.outcome === 'error' ? listErrorReasons(verdict) : verdict.reasons
   const shown = verdict.outcome === 'interrupted' ? reasons.slice(0, 1) : reasons
-  const overrides = run === undefined ? adviceForFiles : backendTraits[run.backend].isExternal ? adviceForHosts : {}
+  const overrides = run === undefined ? adviceForFiles : testsHosts(run) ? adviceForHosts : {}
   const table = { ...advice, ...overrides }
   const name = printableLine(run?.id ?? verdict.input, 200)
   const texts = shown.flatMap(({ code }) => {

@@ -32,6 +32,7 @@ export const dockerBackend: Backend = {
   name: 'docker',
   cost: { overheadMs: 20_000, speed: 1 },
   deadline: { overheadMs: 30 * MINUTE_MS, speed: 1 / 2 },
+  canKeepCluster: true,
   hunt: { budgetMs: 10 * MINUTE_MS, shrinkMs: 5 * MINUTE_MS, timeLimitS: 20 },
   seeds: { finding: 1, shrink: 5 },
   listAbilities: () => ABILITIES,
@@ -40,6 +41,7 @@ export const dockerBackend: Backend = {
       ? whyFaultsUnsupported(demand, ABILITIES, 'log lines')
       : describeUnsupportedTarget(demand.target),
   probe,
+  probeAbilities: probe,
   examine: async (context) => (await import('./examine.ts')).examineEngine(context),
   open: async (_run, _target, { reuse }) => {
     await requireEngine()

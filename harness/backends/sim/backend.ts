@@ -27,6 +27,7 @@ export const simBackend: Backend = {
   name: 'sim',
   cost: { overheadMs: 500, speed: 20 },
   deadline: { overheadMs: 2 * MINUTE_MS, speed: 1 / 2 },
+  stopMs: 3000,
   hunt: { budgetMs: MINUTE_MS, shrinkMs: MINUTE_MS, timeLimitS: 10 },
   seeds: { finding: 48, shrink: 48 },
   listAbilities: () => ABILITIES,

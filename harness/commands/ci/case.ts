@@ -1,6 +1,6 @@
 /**
- * A case is one run of the matrix. All cases are planned before the first one starts, so that an impossible case is
- * reported at once, and not after half an hour.
+ * A case is one run or one hunt of the matrix. All cases are planned before the first one starts, so that an impossible
+ * case is reported at once, and not after half an hour.
  */
 
 import type { BackendName } from '../../../results/backends.ts'
@@ -8,10 +8,11 @@ import type { FindingPlan } from '../../../results/finding.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import type { Target } from '../../backends/backend.ts'
 import type { BackendPreferences } from '../../backends/choose.ts'
-import { backends } from '../../backends/index.ts'
+import { backends, estimateMs } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import type { RunRequest } from '../../run/request.ts'
+import type { HuntRequest } from '../open-hunt.ts'
 import type { CiConfig } from './config.ts'
 
 export interface Case {
@@ -19,12 +20,17 @@ export interface Case {
   readonly name: string
   /** Where the case is defined: a configuration entry such as `runs.0`, or the folder of a finding. */
   readonly place: string
+  /** The run. For a hunt, it is an example of the runs. */
   readonly run: RunRecord
   /** The case's faults, template or plan file, as shown in reports. */
   readonly faults: string
   /** The stored finding that this case replays, if any. */
   readonly finding?: FindingPlan
+  readonly hunt?: HuntRequest & { readonly budgetMs: number }
 }
+
+/** The usual duration of a case, ms. The last run of a hunt starts at the end of its budget. */
+export const estimateCaseMs = ({ run, hunt }: Case): number => estimateMs(run) + (hunt?.budgetMs ?? 0)
 
 export interface CaseContext {
   /** The configuration file, used as the prefix of error messages. */
@@ -36,6 +42,7 @@ export interface CaseContext {
   readonly resolvePath: (path: string) => string
   /** Called with warnings before any case runs. */
   readonly warn: (line: string) => void
+  readonly signal?: AbortSignal
 }
 
 export const describeFaults = ({ faults = [], template, planFile }: RunRequest): string =>

@@ -11,7 +11,7 @@ import type { RunRecord, SystemSpec } from '../../../results/run.ts'
 import { tally } from '../../../results/tally.ts'
 import { mapPaths, type UserSystem } from '../../../results/user-system.ts'
 import { chooseBackend, toRunRequirements } from '../../backends/choose.ts'
-import { backends, findObstacle } from '../../backends/index.ts'
+import { backends, findObstacle, isQuick } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
 import type { UserPlugInFiles } from '../../judge/input.ts'
@@ -35,12 +35,10 @@ export const makeCases = async (context: CaseContext): Promise<readonly Case[]> 
     for (const { given, promise } of entry.system)
       await withErrorPrefix(`${source}: runs.${nth}`, async () => {
         const moved = moveFiles(entry, context.resolvePath)
-        const system = await resolveEntrySystem(given, listFiles(moved), context)
+        const userSystem = movePaths(given, context.resolvePath)
+        const system = await resolveEntrySystem(userSystem, listFiles(moved), context)
         own.push(system)
-        const full = {
-          ...moved,
-          promise: entry.promise ?? (promise ? [promise] : undefined),
-        }
+        const full = { ...moved, userSystem, promise: entry.promise ?? (promise ? [promise] : undefined) }
         cases.push(...(await makeEntryCases(full, `runs.${nth}`, system, context)))
       })
   const found: Case[] = []
@@ -63,13 +61,9 @@ const listFindingFolders = ({ source, config, resolvePath }: CaseContext): reado
 const resolveEntrySystem = async (
   given: UserSystem,
   files: UserPlugInFiles,
-  { catalog, resolvePath, warn }: CaseContext,
+  { catalog, warn }: CaseContext,
 ): Promise<ResolvedSystem> => {
-  const system = await resolveSystem(movePaths(given, resolvePath), {
-    ...files,
-    catalog,
-    folder: process.cwd(),
-  })
+  const system = await resolveSystem(given, { ...files, catalog, folder: process.cwd() })
   for (const line of system.remarks) warn(line)
   return system
 }
@@ -148,7 +142,7 @@ const makeFindingCase = async (
   const { catalog, spec } = system
   for (const difference of listChangesSinceFinding(plan, catalog)) context.warn(`${folder}: ${difference}`)
   const { anomaly, others = [] } = plan.violates
-  const isSimulated = backends[plan.backend ?? 'sim'].isInMemory === true
+  const isSimulated = isQuick(plan.backend ?? 'sim')
   const request = {
     ...findingToRequest(plan, catalog),
     ...spec,
@@ -173,7 +167,7 @@ const makeFindingCase = async (
     place: folder,
     run: {
       ...run,
-      command: `${formatReplayCommand(folder)}${backends[run.backend].hasContainers ? ` --backend ${run.backend}` : ''}`,
+      command: `${formatReplayCommand(folder)}${run.backend !== (plan.backend ?? 'sim') ? ` --backend ${run.backend}` : ''}`,
     },
     faults: run.faults.join(',') || 'none',
     finding: plan,

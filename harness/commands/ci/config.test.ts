@@ -34,6 +34,16 @@ const casesIn = async (config: object) =>
   })
 
 describe('a configuration', () => {
+  test('has one hunt for each combination, and hunts with different seeds share no run', async () => {
+    const cases = await casesIn({ runs: [{ system: 'raft', hunt: '5m', faults: ['none', 'kill'], seeds: 2 }] })
+    expect(cases.map(({ name, run }) => [name, run.command])).toEqual([
+      ['hunt raft no faults seed 1', 'npx schism hunt raft --seed 1 --faults none --budget 300s'],
+      ['hunt raft no faults seed 1000004', 'npx schism hunt raft --seed 1000004 --faults none --budget 300s'],
+      ['hunt raft kill seed 1', 'npx schism hunt raft --faults kill --seed 1 --budget 300s'],
+      ['hunt raft kill seed 1000004', 'npx schism hunt raft --faults kill --seed 1000004 --budget 300s'],
+    ])
+  })
+
   test('moves an entry to the backend that its plan needs, and says so', async () => {
     const episode = { at: 1, for: 1, fault: 'kill', plan: { targets: 'all' } }
     const { plan } = catalog.faults.get('syscall:crash')!
@@ -173,6 +183,9 @@ describe('an invalid configuration', () => {
       { runs: [{ ...run, timeLimit: 'soon' }] },
       'runs.0.timeLimit: expected a duration from 1s to 1d, such as 30s or 5m',
     ],
+    [{ runs: [{ ...run, hunt: true }] }, /^runs\.0\.hunt: expected a duration/],
+    [{ runs: [{ ...run, hunt: '1m', faults: 'partitoin' }] }, /runs\.0: unknown fault "partitoin"; did you mean/],
+    [{ runs: [{ ...run, hunt: '1m', options: { bug: 'RA99' } }] }, /runs\.0: --option bug=RA99: expected none or/],
     [{ runs: [run], budget: -1 }, /^budget: /],
     [{ runs: [{ ...run, seeds: 0 }] }, /^runs\.0\.seeds: /],
     [{ runs: [{ ...run, backend: 'cloud' }] }, /^runs\.0\.backend: .*docker.*sim/],

@@ -5,7 +5,6 @@
  */
 
 import { z } from 'zod'
-import type { OptionDeclaration } from '../../../checkers/core/options.ts'
 import { parseOption } from '../../../checkers/core/options.ts'
 import { resolveBackendAlias } from '../../../results/aliases.ts'
 import {
@@ -42,28 +41,7 @@ export const schemaFromParser = <Value>(parse: (text: string) => { value: unknow
 
 const budget = { type: 'duration', unit: 'ms', min: 1, max: 24 * 86_400_000, summary: '' } as const
 
-const ciSettings = {
-  unfinished: {
-    type: 'choice',
-    choices: ['unknown', 'pass'],
-    summary: 'result of tests that did not fit into the budget',
-    usually: 'unknown',
-  },
-  retries: {
-    type: 'integer',
-    min: 0,
-    max: 20,
-    summary: 'retries after an infrastructure failure',
-    usually: '2',
-  },
-  again: {
-    type: 'integer',
-    min: 0,
-    max: 1000,
-    summary: 'repeat each violation this many times to see how reliably it occurs',
-    usually: '3',
-  },
-} as const satisfies Readonly<Record<string, OptionDeclaration>>
+const duration = schemaFromParser((text) => parseOption(budget, text)) as z.ZodType<number, string | number>
 
 const whole = ({ min, max }: { readonly min: number; readonly max: number }) => z.number().int().min(min).max(max)
 
@@ -139,6 +117,8 @@ const entryFields = {
   /** The number of seeds, starting at the first seed, or a list of seeds. */
   seeds: z.union([whole({ min: 1, max: 100_000 }), z.array(seed).min(1)]).optional(),
   options: plugInOptions.optional(),
+  /** Searches for this long, as `schism hunt --budget` does. The other fields then narrow the search. */
+  hunt: duration.optional(),
 }
 
 const entry = z.strictObject(entryFields)
@@ -149,15 +129,15 @@ const configFields = {
   /** Folders of findings to replay first. */
   findings: oneOrMore(z.string()).optional(),
   /** Time limit for all cases; default: none. */
-  budget: (schemaFromParser((text) => parseOption(budget, text)) as z.ZodType<number, string | number>).optional(),
+  budget: duration.optional(),
   /** The result of cases that did not fit into the budget. */
-  unfinished: z.enum(ciSettings.unfinished.choices).default('unknown'),
+  unfinished: z.enum(['unknown', 'pass']).default('unknown'),
   /** Number of parallel cases. Default: one per core in simulations, one with containers. */
   jobs: whole({ min: 1, max: 256 }).optional(),
   /** Retries after an infrastructure failure. */
-  retries: whole(ciSettings.retries).default(2),
+  retries: whole({ min: 0, max: 20 }).default(2),
   /** How often to repeat the schedule of a violation. */
-  again: whole(ciSettings.again).default(3),
+  again: whole({ min: 0, max: 1000 }).default(3),
   /** The first seed of entries that give only a number of seeds. */
   seed: seed.default(1),
   /**

@@ -1,51 +1,87 @@
-/** Creates the cases of a configuration entry: one run for each combination of its values. */
+/** Creates the cases of a configuration entry: one run or hunt for each combination of its values. */
 
+import { omitUndefined } from '../../../results/defined.ts'
 import { pluralize } from '../../../results/report/text.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { parameterNames, type RunParameters, toConfigName } from '../../../results/run-parameters.ts'
+import type { UserSystem } from '../../../results/user-system.ts'
 import { planOnBackend, requireCompatibleBackend, toRunRequirements } from '../../backends/choose.ts'
 import { hasReference } from '../../base/secret-references.ts'
 import { planRun } from '../../run/plan.ts'
 import { deriveRunRequirements, makeRequest, type RunRequest } from '../../run/request.ts'
+import { drawRun } from '../../search/hunt/draw.ts'
 import type { ResolvedSystem } from '../../targets/resolve.ts'
+import { specifyHunt } from '../open-hunt.ts'
 import { type Case, type CaseContext, describeFaults, findBackendPreferences } from './case.ts'
 import type { MatrixEntry } from './config.ts'
+import { formatHuntCommand } from './hunt-case.ts'
+
+/** An entry with one of its systems. */
+type Entry = MatrixEntry & { readonly userSystem: UserSystem }
+
+/** One combination of an entry's values, but for the seed. */
+interface Combination {
+  readonly entry: Entry
+  readonly system: ResolvedSystem
+  readonly parameters: Partial<RunParameters>
+  readonly planFile: string | undefined
+}
 
 /** Creates one case for each combination of an entry's values. @throws UsageError for an impossible case */
 export const makeEntryCases = async (
-  entry: MatrixEntry,
+  entry: Entry,
   place: string,
   system: ResolvedSystem,
   context: CaseContext,
 ): Promise<readonly Case[]> => {
-  const { config, resolvePath, warn } = context
-  const { options = {} } = entry
+  const make = entry.hunt === undefined ? makeTests : makeHunts
   const cases: Case[] = []
-  for (const planFile of entry.plan?.map(resolvePath) ?? [undefined])
-    for (const parameters of listCombinations(entry)) {
-      const first = await planOnBackend(
-        deriveRunRequirements(system, parameters),
-        findBackendPreferences(system, parameters.backend, false, context),
-        (backend) => {
-          const input = { system, backend, parameters, options, planFile, seed: config.seed, warn }
-          const request = makeRequest(input)
-          return { request, run: planRun(request, system.catalog) }
-        },
-      )
-      for (const seed of listSeeds(entry, first.request.seed)) {
-        const request = { ...first.request, seed }
-        const run = seed === first.run.seed ? first.run : planRun(request, system.catalog)
-        requireCompatibleBackend(toRunRequirements(run, system), run.backend)
-        cases.push({
-          name: nameCase(request, entry, run),
-          place,
-          run,
-          faults: describeFaults(request),
-        })
-      }
-    }
+  for (const planFile of entry.plan?.map(context.resolvePath) ?? [undefined])
+    for (const parameters of listCombinations(entry))
+      for (const one of await make({ entry, system, parameters, planFile }, context)) cases.push({ ...one, place })
   return cases
 }
+
+type MakeCases = (combination: Combination, context: CaseContext) => Promise<readonly Omit<Case, 'place'>[]>
+
+const makeTests: MakeCases = async ({ entry, system, parameters, planFile }, context) => {
+  const { config, warn } = context
+  const { options = {} } = entry
+  const first = await planOnBackend(
+    deriveRunRequirements(system, parameters),
+    findBackendPreferences(system, parameters.backend, false, context),
+    (backend) => {
+      const request = makeRequest({ system, backend, parameters, options, planFile, seed: config.seed, warn })
+      return { request, run: planRun(request, system.catalog) }
+    },
+  )
+  return listSeeds(entry, first.request.seed).map((seed) => {
+    const request = { ...first.request, seed }
+    const run = seed === first.run.seed ? first.run : planRun(request, system.catalog)
+    requireCompatibleBackend(toRunRequirements(run, system), run.backend)
+    return { name: nameCase(request, entry, run), run, faults: describeFaults(request) }
+  })
+}
+
+const makeHunts: MakeCases = async ({ entry, system, parameters, planFile }, context) => {
+  const { config, warn, signal = new AbortController().signal } = context
+  const { userSystem, options = {}, plugIns } = entry
+  const { asked } = findBackendPreferences(system, parameters.backend, true, context)
+  const given = { ...parameters, ...omitUndefined({ backend: asked }) }
+  const common = { system: userSystem, parameters: given, options, planFile, plugIns, budgetMs: entry.hunt! }
+  const specified = await specifyHunt(common, system, { printLine: warn, signal })
+  const example = drawRun(specified, 1, system.catalog)
+  return listSeeds(entry, config.seed).map((nth) => {
+    const seed = spreadSeed(nth)
+    const hunt = { ...common, parameters: { ...given, seed } }
+    const run = { ...example, seed, command: formatHuntCommand(specified, hunt) }
+    const named = { ...run, faults: ['any fault'], ...given, ...omitUndefined({ planFile }) }
+    return { name: `hunt ${nameCase(named, entry, run)}`, run, faults: describeFaults(named), hunt }
+  })
+}
+
+/** A hunt takes one seed after the other, so the hunts of neighbouring seeds start a million apart. Seed 1 stays 1. */
+const spreadSeed = (seed: number): number => Math.abs(((seed - 1) * 1_000_003 + 1) % 2e9)
 
 /** All combinations of the values that the entry lists. */
 const listCombinations = (entry: MatrixEntry): readonly Partial<RunParameters>[] =>

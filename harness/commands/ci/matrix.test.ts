@@ -22,6 +22,7 @@ const play = (names: readonly string[], matrix: number, given: Partial<CiOptions
     all: Array(matrix).fill(makeCase('any')),
     shard: undefined,
     executor: { concurrency: () => 1, backlog: () => 1, run: async () => makeResult('valid') },
+    hunt: () => expect.unreachable(),
     folder,
     progress: new Progress('quiet'),
     signal: new AbortController().signal,

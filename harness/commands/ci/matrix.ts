@@ -12,12 +12,12 @@ import type { Executor } from '../../executor/executor.ts'
 import type { Progress } from '../../run/progress.ts'
 import type { Case } from './case.ts'
 import type { CiConfig } from './config.ts'
-import { runCases } from './runner.ts'
+import { type RunnerOptions, runCases } from './runner.ts'
 import { sampleCases } from './sample.ts'
 import type { Shard } from './shard.ts'
 import { TimeBudget } from './time-budget.ts'
 
-export interface MatrixOptions {
+export interface MatrixOptions extends Pick<RunnerOptions, 'hunt' | 'folder' | 'signal'> {
   /** The configuration file and its content. */
   readonly source: string
   readonly config: CiConfig
@@ -25,12 +25,8 @@ export interface MatrixOptions {
   readonly all: readonly Case[]
   readonly cases: readonly Case[]
   readonly shard: Shard | undefined
-  /** Folder for the record. */
-  readonly folder: string
   readonly executor: Executor
   readonly progress: Progress
-  /** Aborts when the user interrupts the run. */
-  readonly signal: AbortSignal
 }
 
 export const runMatrix = async (options: MatrixOptions): Promise<CiRecord> => {
@@ -43,7 +39,7 @@ export const runMatrix = async (options: MatrixOptions): Promise<CiRecord> => {
   writeAtomically(folder, ciFiles.mark, '')
   printLine(cases.length === all.length ? `${cases.length} cases` : `${cases.length} of ${all.length} cases`)
   const order = budgetMs === undefined ? cases : sampleCases(cases, { seed, budgetMs, concurrency })
-  const inOrder = await runCases({ cases: order, config, executor, timeBudget, signal, folder, printLine })
+  const inOrder = await runCases({ ...options, cases: order, timeBudget, printLine })
   timeBudget.close()
   const recordOf = new Map(order.map((one, at) => [one, inOrder[at]!]))
   const records = cases.map((one) => recordOf.get(one)!)

@@ -1,6 +1,7 @@
 /** Which cases are retried, repeated or left out. The executor is a stub with scripted results. */
 import { describe, expect, test } from 'vitest'
 import type { FindingPlan } from '../../../results/finding.ts'
+import { EnvironmentError } from '../../base/errors.ts'
 import type { Job, RunResult } from '../../executor/executor.ts'
 import type { Case } from './case.ts'
 import { type RunnerOptions, runCases } from './runner.ts'
@@ -26,6 +27,7 @@ const run = async (
         return { ...result, run: { ...result.run!, ...job.spec } }
       },
     },
+    hunt: () => expect.unreachable(),
     signal: new AbortController().signal,
     folder: '/nowhere',
     printLine: (line) => lines.push(line),
@@ -177,4 +179,31 @@ test('simulations and containers never run at the same time, and keep their orde
   })
   expect(most).toEqual({ docker: 1, sim: 2, both: 0 })
   expect(jobs.map(({ spec }) => spec.seed)).toEqual([0, 1, 2, 3, 4, 5])
+})
+
+describe('a hunt', () => {
+  const hunt = { system: 'raft', parameters: {}, options: {}, budgetMs: 60_000 }
+
+  test('runs alone, and its failure does not end the other cases', async () => {
+    const events: string[] = []
+    const work = async (name: string) => {
+      events.push(name)
+      await new Promise(setImmediate)
+      events.push('end')
+    }
+    const sim = { backend: 'sim' } as const
+    const cases = [makeCase('a', sim), makeCase('b', sim, { hunt }), makeCase('c', sim, { hunt }), makeCase('d', sim)]
+    const { records } = await run(cases, () => work('run').then(() => makeResult('valid')), {
+      hunt: () => work('hunt').then(() => Promise.reject(new EnvironmentError('no engine'))),
+    })
+    expect(events).toEqual(['run', 'end', 'hunt', 'end', 'hunt', 'end', 'run', 'end'])
+    expect(records.map(({ code }) => code)).toEqual([0, 253, 253, 0])
+    expect(records[1]).toMatchObject({ name: 'b', says: expect.stringContaining('no engine') })
+  })
+
+  test('does not start if its whole time does not fit into the budget', async () => {
+    const cases = [makeCase('a', { backend: 'sim', timeLimitS: 1 }, { hunt })]
+    const { records } = await run(cases, [], { timeBudget: new TimeBudget(50_000) })
+    expect(records).toMatchObject([{ result: 'not-run', code: 2 }])
+  })
 })

@@ -3,17 +3,22 @@
  * Violations are never retried, because a valid second run does not refute the first. Instead, after all cases, the
  * schedules of violations are repeated to measure how often they violate the model.
  */
-import { backendTraits } from '../../../results/backends.ts'
 import { formatCaseLine } from '../../../results/ci/console.ts'
 import type { CaseRecord } from '../../../results/ci/record.ts'
 import { hasReason, INTERRUPTION, isInfrastructureFailure } from '../../../results/outcome.ts'
 import { withConfidenceInterval } from '../../../results/violation-share.ts'
+import { isQuick } from '../../backends/index.ts'
+import { classifyError } from '../../base/classify-error.ts'
+import { monotonicMs } from '../../base/clock.ts'
 import { runConcurrently } from '../../base/promises.ts'
-import { describeResult, type Executor, type RunResult } from '../../executor/executor.ts'
+import { describeResult, type Executor, failedResult, type RunResult } from '../../executor/executor.ts'
 import { measureReproduction, repeatJob } from '../../executor/reproduction.ts'
+import type { HuntReport } from '../hunt.ts'
+import type { HuntRequest } from '../open-hunt.ts'
 import type { Case } from './case.ts'
 import { recordCase, recordCaseNotRun } from './case-record.ts'
 import type { CiConfig } from './config.ts'
+import { recordHunt } from './hunt-case.ts'
 import { runCase } from './run-case.ts'
 import type { TimeBudget } from './time-budget.ts'
 
@@ -21,6 +26,8 @@ export interface RunnerOptions {
   readonly cases: readonly Case[]
   readonly config: Pick<CiConfig, 'retries' | 'again'>
   readonly executor: Pick<Executor, 'run' | 'backlog'>
+  /** Executes a hunt, which chooses its own backend and so opens its own executor. */
+  readonly hunt: (request: HuntRequest, signal: AbortSignal) => Promise<HuntReport>
   readonly timeBudget: TimeBudget
   /** Aborts when the user interrupts the run. */
   readonly signal: AbortSignal
@@ -55,13 +62,13 @@ const inBatches = async (
 
 /**
  * Groups consecutive cases by backend. The groups run one at a time, because simulations would take CPU time from
- * containers.
+ * containers. A hunt uses all jobs, so it is a group of its own.
  */
 const groupByCluster = (all: readonly Attempts[]): readonly (readonly Attempts[])[] => {
   const batches: Attempts[][] = []
   for (const one of all) {
-    const last = batches.at(-1)
-    if (last?.[0]?.one.run.backend === one.one.run.backend) last.push(one)
+    const first = batches.at(-1)?.[0]?.one
+    if (first?.run.backend === one.one.run.backend && !first.hunt && !one.one.hunt) batches.at(-1)!.push(one)
     else batches.push([one])
   }
   return batches
@@ -80,7 +87,8 @@ class Attempts {
   ) {}
 
   async run(): Promise<void> {
-    this.record = this.recordIfRefused() ?? (await this.runWithRetries())
+    this.record =
+      this.recordIfRefused() ?? (await (this.one.hunt ? this.runHunt(this.one.hunt) : this.runWithRetries()))
     // There may be thousands of skipped cases, and the final report summarizes them.
     if (this.record.result !== 'not-run') this.running.printLine(formatCaseLine(this.record))
   }
@@ -112,11 +120,25 @@ class Attempts {
     return recordCaseNotRun(this.one, `${what} ${budget} ${why}`)
   }
 
+  /** A hunt is not retried, because it goes on by itself after a run that has failed. */
+  private async runHunt(request: HuntRequest): Promise<CaseRecord> {
+    const { name, place } = this.one
+    const { hunt, printLine, folder, signal } = this.running
+    printLine(`starts     ${name}`)
+    const begun = monotonicMs()
+    const record = await hunt(request, this.ending).then(
+      (report) => ({ ...recordHunt(request, report, folder), name, place }),
+      (error: unknown) =>
+        recordCase(this.one, failedResult({ spec: this.one.run, keep: 'never' }, classifyError(error))),
+    )
+    const isStopped = record.outcome === 'interrupted' && !signal.aborted
+    return { ...(isStopped ? this.leftOut('stopped:', 'was over') : record), tookMs: Math.round(monotonicMs() - begun) }
+  }
+
   private async runWithRetries(): Promise<CaseRecord> {
     const { one } = this
     const { executor, timeBudget, printLine, folder, signal } = this.running
-    // A simulated run ends before a user could read the line.
-    if (!backendTraits[one.run.backend].isInMemory) printLine(`starts     ${one.name}`)
+    if (!isQuick(one.run.backend)) printLine(`starts     ${one.name}`)
     const retried: string[] = []
     let tookMs = 0
     let result: RunResult

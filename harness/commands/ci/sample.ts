@@ -3,9 +3,9 @@
  * and each seed gives another sample.
  */
 import type { BackendName } from '../../../results/backends.ts'
-import { backends, estimateMs } from '../../backends/index.ts'
+import { backends } from '../../backends/index.ts'
 import { random } from '../../base/random.ts'
-import type { Case } from './case.ts'
+import { type Case, estimateCaseMs } from './case.ts'
 
 export interface SampleOptions {
   readonly seed: number
@@ -28,20 +28,22 @@ export const sampleCases = (
       .fork('sample')
       .shuffle(cases.filter(({ finding }) => finding === undefined)),
   )
-  const costMs = ({ run }: Case): number => estimateMs(run) / concurrency(run.backend)
+  const costMs = (one: Case): number => estimateCaseMs(one) / (one.hunt ? 1 : concurrency(one.run.backend))
   let leftMs = budgetMs - findings.reduce((sum, one) => sum + costMs(one), 0)
   const end = others.findIndex((one) => {
     leftMs -= costMs(one)
     return leftMs < 0
   })
   const fitting = end < 0 ? others.length : end
-  return [...findings, ...simulationsFirst(others.slice(0, fitting)), ...simulationsFirst(others.slice(fitting))]
+  return [
+    ...findings,
+    ...cheapestBackendFirst(others.slice(0, fitting)),
+    ...cheapestBackendFirst(others.slice(fitting)),
+  ]
 }
 
-const simulationsFirst = (cases: readonly Case[]): readonly Case[] => [
-  ...cases.filter(({ run }) => backends[run.backend].isInMemory),
-  ...cases.filter(({ run }) => !backends[run.backend].isInMemory),
-]
+const cheapestBackendFirst = (cases: readonly Case[]): readonly Case[] =>
+  cases.toSorted((a, b) => backends[a.run.backend].cost.overheadMs - backends[b.run.backend].cost.overheadMs)
 
 /**
  * Orders cases so that a short prefix covers many different traits: entry, system, workload, faults, size and backend.

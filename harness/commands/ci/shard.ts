@@ -11,9 +11,8 @@
  * 1969).
  */
 import type { CiRecord } from '../../../results/ci/record.ts'
-import { estimateMs } from '../../backends/index.ts'
 import { UsageError } from '../../base/errors.ts'
-import type { Case } from './case.ts'
+import { type Case, estimateCaseMs } from './case.ts'
 
 export type Shard = NonNullable<CiRecord['shard']>
 
@@ -30,9 +29,9 @@ export const selectShard = (cases: readonly Case[], { index, of }: Shard): reado
   const loads = new Array<number>(of).fill(0)
   const parts = new Map<Case, number>()
   // The sort is stable, so cases of equal length keep the order of the matrix.
-  for (const one of cases.toSorted((a, b) => estimateMs(b.run) - estimateMs(a.run))) {
+  for (const one of cases.toSorted((a, b) => estimateCaseMs(b) - estimateCaseMs(a))) {
     const least = loads.indexOf(Math.min(...loads))
-    loads[least]! += estimateMs(one.run)
+    loads[least]! += estimateCaseMs(one)
     parts.set(one, least + 1)
   }
   return cases.filter((one) => parts.get(one) === index)

@@ -6,7 +6,7 @@ import type { BackendName } from '../../../results/backends.ts'
 import { estimateMs } from '../../backends/index.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { Interrupted } from '../../base/errors.ts'
-import type { Case } from './case.ts'
+import { type Case, estimateCaseMs } from './case.ts'
 
 export class TimeBudget {
   private readonly begun = monotonicMs()
@@ -40,7 +40,8 @@ export class TimeBudget {
   /** The estimated budget that would also cover the cases that were left out. */
   neededMs(left: readonly Case[], concurrency: (backend: BackendName) => number): number {
     const played = this.requiredCasesMs ?? this.tookMs()
-    return left.reduce((sum, one) => sum + this.expectedMs(one) / concurrency(one.run.backend), played)
+    const share = (one: Case): number => (one.hunt ? 1 : concurrency(one.run.backend))
+    return left.reduce((sum, one) => sum + this.expectedMs(one) / share(one), played)
   }
 
   /**
@@ -52,7 +53,7 @@ export class TimeBudget {
 
   private expectedMs(one: Case): number {
     const { took, estimated } = this.seen.get(one.run.backend) ?? { took: 0, estimated: 0 }
-    return estimateMs(one.run) * (estimated === 0 ? 1 : took / estimated)
+    return estimateCaseMs(one) * (estimated === 0 || one.hunt ? 1 : took / estimated)
   }
 
   /** Improves estimates with the duration of a finished case, ms. */

@@ -10,7 +10,7 @@ import type { BackendName } from '../../../results/backends.ts'
 import type { WorkerState } from '../../../results/campaign.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { INTERRUPTION, type Reason } from '../../../results/outcome.ts'
-import { backends } from '../../backends/index.ts'
+import { backends, isQuick } from '../../backends/index.ts'
 import { classifyError } from '../../base/classify-error.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { succeeds } from '../../base/promises.ts'
@@ -144,7 +144,7 @@ export class Coordinator implements Executor {
 
   /** How many jobs keep all workers busy. Simulations are so short that the next one must be waiting already. */
   backlog(backend: BackendName): number {
-    return (backends[backend].isInMemory ? 2 : 1) * this.concurrency(backend)
+    return (isQuick(backend) ? 2 : 1) * this.concurrency(backend)
   }
 
   /** Waits for a worker that takes runs of this kind, or until the signal aborts. */

@@ -7,7 +7,7 @@ import type { BackendName } from '../../../results/backends.ts'
 import { testsProgram } from '../../../results/backends.ts'
 import type { SystemSpec } from '../../../results/run.ts'
 import { backends, defaultConcurrency, findObstacle } from '../../backends/index.ts'
-import { EnvironmentError, UsageError } from '../../base/errors.ts'
+import { EnvironmentError } from '../../base/errors.ts'
 import { abilities } from '../../plugin/capabilities/abilities.ts'
 import { Coordinator, type CoordinatorOptions } from './coordinator.ts'
 import { listNeededVariables, listUserFiles, readInputs } from './inputs.ts'
@@ -60,8 +60,6 @@ export const withQueue = async <T>(
   request: QueueRequest,
   use: (coordinator: Coordinator) => Promise<T>,
 ): Promise<T> => {
-  if (request.backends.some((name) => backends[name].isExternal))
-    throw new UsageError('--queue: cannot be combined with --hosts, because runs would disturb each other')
   const hasServers = request.runs.some((run) => !testsProgram(run))
   const undo: (() => unknown)[] = []
   try {

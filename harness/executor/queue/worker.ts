@@ -12,6 +12,7 @@ import type { Redis } from 'ioredis'
 import type { BackendName } from '../../../results/backends.ts'
 import { backendTraits } from '../../../results/backends.ts'
 import { hasReason, INTERRUPTION } from '../../../results/outcome.ts'
+import { isQuick } from '../../backends/index.ts'
 import { classifyError } from '../../base/classify-error.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { Interrupted, messageOf } from '../../base/errors.ts'
@@ -354,14 +355,14 @@ export class QueueWorker {
         result: failedResult(job, { code: 'usage', message: NO_PERMISSION_MESSAGE }),
         files: {},
       }
-    const { isInMemory } = backendTraits[job.spec.backend]
+    const isShort = isQuick(job.spec.backend)
     this.running.add(job)
-    if (!isInMemory) {
+    if (!isShort) {
       this.options.printLine(`starts ${describeJob(job)}`)
       void succeeds(queued.updateProgress({ worker: this.name }))
     }
     this.warm ??= this.createExecutor()
-    const executor = isInMemory && !job.commit && listUserFiles(job.spec).length === 0 ? this.warm : one.executor
+    const executor = isShort && !job.commit && listUserFiles(job.spec).length === 0 ? this.warm : one.executor
     // A job from the queue is input, so this host validates and plans it, whatever the sender has done.
     const result = await executor.run({ ...job, isPlanned: false }, one.interrupt.signal)
     this.running.delete(job)

@@ -38,8 +38,7 @@ export const findAbilities = async (
   const offered = backend.listAbilities(target)
   if (target.source === undefined)
     return offered.filter((one) => faults !== undefined || USUAL_FOR_PROGRAMS.includes(one))
-  // Only the abilities of containers depend on the host.
-  const support = ofWorkers || !backend.hasContainers ? [] : await backend.probe({ hasServers: true, building })
+  const support = ofWorkers ? [] : ((await backend.probeAbilities?.({ hasServers: true, building })) ?? [])
   for (const line of describeSkippedFaults(support, target.catalog, faults)) building.progress(line)
   const lacking = support.flatMap(({ name, state }) => (state === 'ok' ? [] : [name]))
   if (!hasData(target.system)) lacking.push('files', 'volume', 'disk-rate')

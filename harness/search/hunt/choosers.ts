@@ -2,7 +2,7 @@
 
 import type { CampaignRecord } from '../../../results/campaign.ts'
 import { MAX_SEED } from '../../../results/run-parameters.ts'
-import { backends } from '../../backends/index.ts'
+import { isQuick } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { listSweptFaults, Sweep } from '../sweep/sweep.ts'
@@ -92,7 +92,7 @@ export const createGuidedChooser = (
   isTimeLimitOpen = false,
 ): RunChooser => {
   if (hasUserSchedule(hunt)) return createSeedOrderChooser(hunt, state, catalog)
-  if (!backends[hunt.backend].isInMemory) {
+  if (!isQuick(hunt.backend)) {
     const guide = new CoverageGuide(hunt, catalog, isTimeLimitOpen)
     if (state.guide) guide.restore(state.guide)
     const guided: RunChooser = {

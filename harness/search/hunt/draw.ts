@@ -9,7 +9,7 @@ import { testsProgram } from '../../../results/backends.ts'
 import type { RunRecord, RunSpec, SystemSpec } from '../../../results/run.ts'
 import { MAX_SEED, type RunParameters } from '../../../results/run-parameters.ts'
 import type { PlannedEpisode, Schedule } from '../../../results/schedule.ts'
-import { backends } from '../../backends/index.ts'
+import { backends, isQuick } from '../../backends/index.ts'
 import { listRequiredAbilities } from '../../backends/needs.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
@@ -21,7 +21,7 @@ import type { Random } from '../../plugin/random.ts'
 import type { System } from '../../plugin/system.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import { findClaim, findDefaultWorkload, supportedWorkloads } from '../../run/choose-workload.ts'
-import { planRun, SIMULATED_PROGRESS_MS } from '../../run/plan.ts'
+import { planRun } from '../../run/plan.ts'
 import { hasPossiblePlan } from '../../run/schedule/generate.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import { generateEventSchedule } from './event-schedules.ts'
@@ -158,8 +158,7 @@ const drawFaults = (
   const possible = (all ? possibleFaults(hunt, system, catalog) : faults)
     .map((name) => [name, requirePlugIn('fault', catalog.faults, name)] as const)
     .filter(([, fault]) => hasPossiblePlan(fault, topology))
-  const { isInMemory, isDeterministic } = backends[hunt.backend]
-  const isReal = !isInMemory
+  const { isDeterministic, needsFolder: isReal } = backends[hunt.backend]
   const isProgram = testsProgram(hunt)
   const request = {
     kind,
@@ -231,7 +230,7 @@ const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog): Configur
     supported.length > 0 ? supported : [hunt.workload ?? findDefaultWorkload(hunt.system, system, catalog, hunt)]
   const faults = hunt.faults ?? possibleFaults(hunt, system, catalog)
   // Only simulations vary the cluster size. Large real clusters start slowly, and a compose file fixes the size.
-  const usual = backends[hunt.backend].isInMemory ? system.sizes.allowed : [system.sizes.default]
+  const usual = isQuick(hunt.backend) ? system.sizes.allowed : [system.sizes.default]
   const sizes = hunt.nodes === undefined ? usual : [hunt.nodes]
   const configuration = fc.record({
     nodes: fc.constantFrom(...sizes.filter((size) => size > 1 || sizes.length === 1)),
@@ -296,10 +295,11 @@ const quietTime = (
   workload: string,
   catalog: Catalog,
 ): number => {
-  if (!backends[backend].isInMemory) return OPERATION_TIMEOUT_MS / 1000
+  const { progressMs } = backends[backend]
+  if (progressMs === undefined) return OPERATION_TIMEOUT_MS / 1000
   const found = requirePlugIn('system', catalog.systems, system)
   const { client } = requirePlugIn('workload', catalog.workloads, workload)
   const claim = found.claims(readDeclaredOptions(found, options))[client]
   // Add one operation timeout, because a client may still be waiting on a request from before the heal.
-  return ((claim?.progressMs ?? SIMULATED_PROGRESS_MS) + operationTimeoutMs) / 1000
+  return ((claim?.progressMs ?? progressMs) + operationTimeoutMs) / 1000
 }

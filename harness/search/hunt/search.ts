@@ -8,7 +8,7 @@ import { omitUndefined } from '../../../results/defined.ts'
 import { hasReason, INTERRUPTION, type Reason } from '../../../results/outcome.ts'
 import { pluralize } from '../../../results/report/text.ts'
 import type { RunRecord } from '../../../results/run.ts'
-import { backends } from '../../backends/index.ts'
+import { isQuick } from '../../backends/index.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { runConcurrently } from '../../base/promises.ts'
 import {
@@ -113,7 +113,7 @@ export class Search {
    */
   async execute(run: RunRecord, isSystematic = false, isRecorded = false): Promise<RunResult | undefined> {
     const { executor, printLine, signal } = this.options
-    const isSlow = !backends[run.backend].isInMemory && !isSystematic
+    const isSlow = !isQuick(run.backend) && !isSystematic
     const name = `seed ${run.seed}`
     if (isSlow) printLine(`${name}: ${describeRun(run)}`)
     const job = {

@@ -5,7 +5,7 @@ import { hasReason, listErrorReasons } from '../../../results/outcome.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { updateLatestLink } from '../../../results/store.ts'
 import { type ViolationRate, withConfidenceInterval } from '../../../results/violation-share.ts'
-import { backends } from '../../backends/index.ts'
+import { backends, isQuick } from '../../backends/index.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { UsageError } from '../../base/errors.ts'
@@ -76,13 +76,14 @@ const REPETITIONS = { runs: 5, share: 0.3 }
  */
 export const minimize = async (found: Violation, options: MinimizeOptions): Promise<MinimizedFinding> => {
   const { executor, catalog, maxRuns, similarRuns, printLine, signal } = options
-  const { isInMemory, isDeterministic, dependsOnMachine } = backends[found.run.backend]
+  const { isDeterministic, dependsOnMachine } = backends[found.run.backend]
+  const isCheap = isQuick(found.run.backend)
   const candidates = new ExecutorCandidateRunner(found.anomaly.type, options)
   const clock = maxRuns === undefined ? monotonicMs : createRunClock(candidates)
   const [limitMs, begun, begunMs] = [maxRuns ?? options.limitMs, clock(), monotonicMs()]
   const now = (): number => (signal.aborted || candidates.hasFailed ? Infinity : clock())
   const slowStrategy = isDeterministic ? exactStrategy : realTimeStrategy
-  const strategy = isInMemory ? simulationStrategy : slowStrategy
+  const strategy = isCheap ? simulationStrategy : slowStrategy
   const system = requirePlugIn('system', catalog.systems, found.run.system)
   const start = (violation: Violation, until: number) =>
     new Minimizer(withScheduleOnly(violation), strategy, {
@@ -97,9 +98,9 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
       `seed ${violation.run.seed} shows ${violation.anomaly.type} (${describeSize(measureRunSize(violation))}); minimizing`,
     )
   const reducingMs = isDeterministic ? limitMs : limitMs * (1 - REPETITIONS.share)
-  if (!isInMemory) announce(found)
+  if (!isCheap) announce(found)
   const minimizer = start(found, begun + reducingMs)
-  const { first, smallest } = isInMemory
+  const { first, smallest } = isCheap
     ? await minimizeSeveralRuns(found, {
         now,
         limitMs,
@@ -128,11 +129,11 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
   const shrinkMs = monotonicMs() - begunMs
   const finding = await storeFinding({ first, smallest: { ...smallest, result }, shrinkMs, passingLog }, options)
   const confirmation = dependsOnMachine ? await confirmFinding(smallest, executor, signal) : undefined
-  if (isLate && !isInMemory) printLine(`minimizing ran out of time; to continue: schism shrink ${finding.folder}`)
+  if (isLate && !isCheap) printLine(`minimizing ran out of time; to continue: schism shrink ${finding.folder}`)
   return {
     ...finding,
     candidates: candidates.count,
-    mayHaveNeedlessFaults: !isInMemory && !minimizer.needsAllFaults && smallest.run.schedule.episodes.length > 0,
+    mayHaveNeedlessFaults: !isCheap && !minimizer.needsAllFaults && smallest.run.schedule.episodes.length > 0,
     ...(checked && { exactness }),
     ...(confirmation && { confirmation }),
     ...(repeated?.runs && { repeated: withConfidenceInterval(repeated) }),
@@ -175,7 +176,7 @@ export class ExecutorCandidateRunner implements CandidateRunner {
     const { anomaly } = this
     const jobs = function* (): Generator<Job> {
       for (const run of runs)
-        yield backends[run.backend].isInMemory
+        yield isQuick(run.backend)
           ? { ...makeSearchJob(run), limits: { timeoutMs: CANDIDATE_CHECK_MS } }
           : makeSearchJob(run)
     }
@@ -192,7 +193,7 @@ export class ExecutorCandidateRunner implements CandidateRunner {
         // Ignore an interrupted run, because it did not execute its whole plan.
         if (hasReason(result.verdict, 'interrupted')) return
         const isShown = reproduces(result.verdict, anomaly)
-        if (!backends[spec.backend].isInMemory) this.report(spec, result, isShown)
+        if (!isQuick(spec.backend)) this.report(spec, result, isShown)
         onResult(spec as RunRecord, isShown && findViolation(result, anomaly))
       },
     })
