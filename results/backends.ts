@@ -58,7 +58,7 @@ export const backendTraits: Readonly<Record<BackendName, BackendTraits>> = {
 
 /** Whether a run tests servers that somebody else has started. All runs share them, and must take turns. */
 export const testsHosts = ({ backend }: { readonly backend: BackendName }): boolean =>
-  backendTraits[backend].kinds.includes('hosts')
+  backendTraits[backend].kinds.every((kind) => kind === 'hosts')
 
 /** Whether a run tests a Maelstrom program, on whichever backend. */
 export const testsProgram = (run: {
