@@ -58,6 +58,19 @@ test('a header declares only the functions of its own part, and the hooks are th
   expect(declared.filter(({ path }) => path === 'base/hooks.h')).toHaveLength(5)
 })
 
+// `build.sh` compiles a layer as one unit, in which C would silently make one variable of the two.
+test('two files of a layer have no static variable of the same name', () => {
+  const withoutBlocks = (code: string): string =>
+    /\{[^{}]*\}/.test(code) ? withoutBlocks(code.replaceAll(/\{[^{}]*\}/g, '')) : code
+  const names = sources.flatMap(({ part, code }) =>
+    findAll(withoutBlocks(code), /^static ([^;(=]+(?:=[^;]*)?);/gm).flatMap((declaration) =>
+      findAll(declaration.replaceAll(/\[[^\]]*\]|=[^,]*/g, ''), /(\w+)\s*(?:,|$)/g).map((name) => `${part} ${name}`),
+    ),
+  )
+  expect(names.length).toBeGreaterThan(50)
+  expect(names.filter((name, at) => names.indexOf(name) !== at)).toEqual([])
+})
+
 const findWriters = (target: string): string[] => {
   const write = new RegExp(`${target}(\\.\\w+|->\\w+|\\[\\w+\\])*(\\+\\+| [-+|&]?= )`)
   return sources.filter(({ code }) => write.test(code)).map(({ path }) => path)

@@ -15,9 +15,10 @@ $library -o "$output/vdso.so" guest/vdso.c $processor.ld -Wl,-T,guest/vdso.ld,--
 $library -o "$output/preload.so" guest/preload.c
 # The supervisor reads the memory of programs that it does not trust.
 hardened="$compile -O1 -iquote . -fPIE -fstack-protector-strong -fstack-clash-protection -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2"
-# Compiling the shared header only once saves a fifth of the time.
-echo '#include "base/base.h"' >"$output/shared.h"
-$hardened "$@" -c -x c-header "$output/shared.h" -o "$output/shared.h.gch"
-$hardened -pipe -pie -Wl,-z,relro,-z,now -include "$output/shared.h" "$@" -o "$output/supervisor" \
-  ./*.c $(ls ./*/*.c | grep -v -e /guest/ -e /processor/) processor/memory.c $processor*.c
-rm "$output/shared.h" "$output/shared.h.gch"
+# Each layer is one translation unit, which saves a third of the time of a user's first run.
+units=$(mktemp -d "$output/units.XXXXXX")
+for source in $(ls */*.c | grep -v -e guest/ -e processor/) processor/memory.c $processor*.c; do
+  echo "#include \"$source\"" >>"$units/${source%/*}.c"
+done
+$hardened -pipe -pie -Wl,-z,relro,-z,now -include base/base.h "$@" -o "$output/supervisor" ./*.c "$units"/*.c
+rm -r "$units"

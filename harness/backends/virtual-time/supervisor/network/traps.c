@@ -27,7 +27,7 @@ typedef struct {
 
 static Trap traps[MAX_TRAPS];
 static bool is_recording;
-static long requests, connections;
+static long requests, dialogue_count;
 
 SERVE(record_requests) { is_recording = true; }
 
@@ -97,7 +97,7 @@ static Fate note_request(Dialogue *dialogue, const Node *from, const Node *to, c
 /* Decides what happens to data that a node has just sent. */
 Fate note_packet(Dialogue *dialogue, bool is_from_opener, const Node *from, const Node *to,
                  const char *data, size_t size) {
-  dialogue->number = dialogue->number ?: ++connections;
+  dialogue->number = dialogue->number ?: ++dialogue_count;
   if (!is_from_opener) {
     bool follows_closely = dialogue->last_reply && now() - dialogue->last_reply < MIN_PAUSE;
     dialogue->last_reply = now();

@@ -166,7 +166,7 @@ const char *find_saved_path(const SavedFile *folder, const struct stat *status) 
   return NULL;
 }
 
-static void create(int folder, const SavedFile *file) {
+static void create_entry(int folder, const SavedFile *file) {
   mode_t mode = file->status.st_mode;
   if (S_ISDIR(mode)   ? mkdirat(folder, file->name, 0700)
       : S_ISLNK(mode) ? symlinkat(file->target, folder, file->name)
@@ -219,7 +219,7 @@ static void restore_file(const Folder *folder, const SavedFile *present, const S
     remove_file(folder, wanted->name);
     present = NULL;
   }
-  if (!present) create(folder->fd, wanted);
+  if (!present) create_entry(folder->fd, wanted);
   mode_t mode = wanted->status.st_mode;
   if (S_ISDIR(mode)) {
     Folder inner = enter(folder, wanted->name);

@@ -10,7 +10,7 @@
 #define FUTEX_LOCK_PI2 13
 #endif
 
-static long find_deadline(const Thread *thread, int operation) {
+static long find_futex_deadline(const Thread *thread, int operation) {
   long timeout = argument(thread, 3);
   if (!timeout) return NEVER;
   long time = read_duration(thread, timeout, 1);
@@ -28,7 +28,7 @@ static WaitResult join_queue(Thread *thread, int operation, uint32_t value) {
   thread->futex.is_shared = !(argument(thread, 1) & FUTEX_PRIVATE_FLAG);
   thread->futex.was_woken = false;
   if (!thread->futex.ticket) thread->futex.ticket = ++tickets;
-  return wait_for(thread, WAITS_FOR_FUTEX, find_deadline(thread, operation));
+  return wait_for(thread, WAITS_FOR_FUTEX, find_futex_deadline(thread, operation));
 }
 
 static void wait_on_futex(Thread *thread, int operation) {
