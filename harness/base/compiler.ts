@@ -1,11 +1,18 @@
-/** Tunes V8's optimizing compiler for processes that run much code briefly. */
+/** Tunes V8 for processes that run much code briefly. */
+import { availableParallelism } from 'node:os'
 import { setFlagsFromString } from 'node:v8'
 
-/**
- * Makes Node 20 wait about seven times as long before it optimizes a function. With its default, compiling takes a
- * third of the processor time of a short simulation (`harness/testing/digests.mjs`). Later versions have a cheaper
- * compiler for warm code, and lack this flag.
- */
-export const delayOptimization = (): void => {
+/** For new processes. With V8's small start, a short run spends a seventh of its time on collecting young objects. */
+export const V8_OPTIONS = ['--min-semi-space-size=16']
+
+/** Call it before most modules are loaded. */
+export const tuneV8 = (): void => {
+  // A running process cannot get `V8_OPTIONS`, but it can grow to that size in one step.
+  setFlagsFromString('--semi-space-growth-factor=32')
+  // On a small machine, the collector's threads only take the cores of other runs.
+  if (availableParallelism() <= 4) setFlagsFromString('--no-parallel-scavenge')
+  // Wait about seven times as long before a function is optimized. With the default of Node 20, compiling takes a third
+  // of the processor time of a short simulation (`harness/testing/digests.mjs`). Later versions have a cheaper compiler
+  // for warm code, and lack this flag.
   if (process.versions.v8.startsWith('11.')) setFlagsFromString('--interrupt-budget=500000')
 }

@@ -12,6 +12,7 @@ import { readFile } from 'node:fs/promises'
 import { basename, delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { isWindows, relativePath } from '../../results/platform.ts'
+import { V8_OPTIONS } from './compiler.ts'
 import { collectErrorMessages } from './errors.ts'
 
 /** Whether a process can be paused, and can be asked to end by a signal. */
@@ -71,7 +72,7 @@ export const forkHelper = (module: URL, options: HelperOptions = {}): ChildProce
   const child = fork(fileURLToPath(module), {
     ...rest,
     detached: true,
-    execArgv: [],
+    execArgv: V8_OPTIONS,
     stdio: ['ignore', stdout, isRelayed ? 'pipe' : stderr, 'ipc'],
   })
   if (isRelayed) child.stderr!.on('data', (text) => process.stderr.write(text))

@@ -6,7 +6,7 @@
 import type { ColorSupportLevel } from 'chalk'
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { classifyError } from '../base/classify-error.ts'
-import { delayOptimization } from '../base/compiler.ts'
+import { tuneV8 } from '../base/compiler.ts'
 import { Interrupted } from '../base/errors.ts'
 import { guardOutput, setColours } from '../base/output-guard.ts'
 import { killOwnTree } from '../base/platform.ts'
@@ -57,7 +57,7 @@ export type MessageFromRunner =
 
 // This process writes to the parent's standard error, so its output must be filtered too.
 guardOutput()
-delayOptimization()
+tuneV8()
 keepThreadPoolAwake()
 
 const runner = new JobRunner()

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 
 const load = (module) => import(new URL(`../../dist/packed/harness/${module}.js`, import.meta.url))
-const { delayOptimization } = await load('base/compiler')
+const { tuneV8 } = await load('base/compiler')
 const { loadCatalog } = await load('base/catalog')
 const { runInMemory } = await load('run/simulate')
 const { drawRun } = await load('search/hunt/draw')
@@ -15,7 +15,7 @@ const { drawRun } = await load('search/hunt/draw')
 /** Simulated seconds per run: long enough to inject and heal faults. */
 const TIME_LIMIT_S = 2
 
-delayOptimization()
+tuneV8()
 const catalog = await loadCatalog()
 const names = [...catalog.systems.keys()]
 const parts = []

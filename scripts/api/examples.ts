@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { execa } from 'execa'
+import { V8_OPTIONS } from '../../harness/base/compiler.ts'
 import { COMPILER_ENV, root } from '../setup.mjs'
 import { listTransitiveImports, packageEntryPoints } from './declarations.mjs'
 
@@ -102,7 +103,7 @@ export const runExamples = async (
   writeFileSync(join(project, 'all.mjs'), [fail, ...lines].join('\n'))
   const options = { cwd: project, reject: false, all: true, timeout: timeoutMs } as const
   // Each example runs once, so optimizing its code would cost more than it saves.
-  const { failed, timedOut, all } = await execa(process.execPath, ['--no-opt', 'all.mjs'], options)
+  const { failed, timedOut, all } = await execa(process.execPath, ['--no-opt', ...V8_OPTIONS, 'all.mjs'], options)
   if (timedOut) return `The examples did not end: one leaves a timer or a connection open.\n${all}`
   return failed ? all : undefined
 }

@@ -1,11 +1,11 @@
 /** Runs before every test file. */
 import fc from 'fast-check'
 import { expect } from 'vitest'
-import { delayOptimization } from '../../harness/base/compiler.ts'
+import { tuneV8 } from '../../harness/base/compiler.ts'
 import { forgetSecrets } from '../../harness/base/secrets.ts'
 import { chooseSeed } from './seed.ts'
 
-delayOptimization()
+tuneV8()
 forgetSecrets()
 // Forked processes would inherit the flags that suit this long-lived one.
 process.execArgv = []

@@ -5,7 +5,7 @@
 
 import type { Reason } from '../../../results/outcome.ts'
 import { classifyError } from '../../base/classify-error.ts'
-import { delayOptimization } from '../../base/compiler.ts'
+import { tuneV8 } from '../../base/compiler.ts'
 import { Interrupted } from '../../base/errors.ts'
 import { mapStrings, sanitizeText } from '../../base/foreign-text.ts'
 import { guardOutput } from '../../base/output-guard.ts'
@@ -20,7 +20,7 @@ export type MessageToChild = RunCall | 'abort'
 export type ChildCallOutcome = { readonly result: Result } | { readonly failure: Reason }
 export type MessageFromChild = { readonly event: RunEvent } | ChildCallOutcome
 
-delayOptimization()
+tuneV8()
 guardOutput()
 
 const controller = new AbortController()
