@@ -47,7 +47,8 @@ export const toSecretReference = (secret: string): string => {
 
 /** Replaces the secrets in an address or a command by references. */
 export const hideSecrets = (text: string): string => {
-  const secrets = listVariables()
+  // Reading the environment is slow, and a search hides the options of each run.
+  const secrets = (isCommonText(text) ? [] : listVariables())
     .filter(([name, value]) => isSecretName(name) || addPasswordsIn(value))
     .filter(([, value]) => !isCommonText(value))
     .sort(([, a], [, b]) => b.length - a.length)
