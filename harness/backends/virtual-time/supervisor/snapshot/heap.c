@@ -169,3 +169,7 @@ void restore_own_state(OwnState state) {
   load_bytes(state.variables, __data_start);
   memcpy(__start_lasting, lasting, sizeof lasting);
 }
+
+/* The other files of this layer use the functions. */
+#undef save_bytes
+#undef load_bytes
