@@ -60,8 +60,10 @@ test('the second run isolates one leader after another, on three nodes and with 
   for (const cut of cuts) expect([cut.plan, cut.for > 1.5]).toEqual([{ shape: 'isolate', targets: 'leader' }, true])
 })
 
+const withLeaderAndFiles = plan({ leaderChanges: 1, events: [SYNC] })
+
 test('follow-ups hit the same node, the new leader, and the node that handles a rare message', () => {
-  const { rounds } = plan({ leaderChanges: 1, events: [SYNC] })
+  const { rounds } = withLeaderAndFiles
   const episodes = rounds.flatMap(({ schedule }) => schedule.episodes).map((one) => JSON.stringify(one))
   for (const form of [/"kill".*\$last/, /leader-change.*"pause".*\$node/, /"rare".*"lose-unsynced"/, /"disk-error"/])
     expect(
@@ -82,7 +84,7 @@ test.each([0.5, 4, 30])('each seed gives a valid schedule if a failover takes %f
 })
 
 test('some runs of a program with files restart no node, and deliver a rare message late', () => {
-  const { rounds } = plan({ leaderChanges: 1, events: [SYNC] })
+  const { rounds } = withLeaderAndFiles
   const calm = rounds.filter(({ faults }) =>
     faults.every((name) => ['partition', 'pause', 'slow', 'loss'].includes(name)),
   )

@@ -111,6 +111,7 @@ test.each([...workloads])('the small runs of %s raise no false alarm for %s', as
     backend: 'sim',
     timeLimitS: 3,
     rate: 40,
+    concurrency: 3,
     options: {},
   } as const
   const sample = planRun({ ...drawRun(hunt, 1, catalog), timeLimitS: 3, schedule: { episodes: [] } }, catalog)

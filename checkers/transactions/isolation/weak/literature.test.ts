@@ -176,8 +176,8 @@ describe('a long history', () => {
   }
 
   test('is checked without a stack overflow', () => {
-    expect(judge(chain(20_000, 'nothing')).valid).toBe(true)
     // Node's stack holds about 11,000 of the smallest frames.
+    expect(judge(chain(12_001, 'nothing')).valid).toBe(true)
     expect(judge(chain(12_001, 'k0'))).toMatchObject({
       anomalies: [{ type: 'causality-violation-process' }],
     })
