@@ -240,3 +240,7 @@ const copyBinary = (binary: Binary): Binary => {
   if (!ArrayBuffer.isView(binary)) return elements.buffer
   return getTypeTag(binary) === 'DataView' ? new DataView(elements.buffer) : elements
 }
+
+/** Whether a value is an object, and no array. */
+export const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)

@@ -3,6 +3,7 @@
  * (`plugin/data-types.ts`). The checkers decide whether the content is right.
  */
 import type { Call } from '../../checkers/core/history/history.ts'
+import { isRecord } from '../../checkers/core/js-values.ts'
 import type { DataType } from '../plugin/data-types.ts'
 
 /**
@@ -19,8 +20,6 @@ interface Shape {
 const isInteger = Number.isSafeInteger
 const isIntegerOrNull = (value: unknown): boolean => value === null || isInteger(value)
 const isList = (value: unknown): boolean => Array.isArray(value) && value.every(isInteger)
-const isRecord = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 const integerOrNull: Shape = { expected: 'an integer or null', fits: isIntegerOrNull }
 const list: Shape = { expected: 'a list of integers', fits: isList }

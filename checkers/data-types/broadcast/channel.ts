@@ -1,5 +1,6 @@
 /** The broadcasts and reads of each channel, with messages numbered in the order of their first appearance. */
 import { FAIL, type History, INVOKE, type Key, NEMESIS, NONE, OK } from '../../core/history/history.ts'
+import { isRecord } from '../../core/js-values.ts'
 import { internKey } from '../../core/maps.ts'
 import { type Primitive, primitive, show, UnsupportedOperationError } from '../../core/model.ts'
 import { readList, unexpectedOperationError } from '../../shared/define-checker.ts'
@@ -117,10 +118,7 @@ const addRead = (channel: BroadcastChannel, start: number, end: number): void =>
 const nameReplica = (history: History, start: number): string =>
   findNodeName(history, start) ?? `process ${history.columns.process[start]}`
 
-const readMessage = (value: unknown): unknown => (isObject(value) ? value.message : value)
+const readMessage = (value: unknown): unknown => (isRecord(value) ? value.message : value)
 
 const readCauses = (value: unknown): readonly unknown[] =>
-  isObject(value) && Array.isArray(value.after) ? value.after : []
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
+  isRecord(value) && Array.isArray(value.after) ? value.after : []

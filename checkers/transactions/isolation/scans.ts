@@ -10,6 +10,7 @@
  */
 import { type EventInput, History, INVOKE, NEMESIS } from '../../core/history/history.ts'
 import { TRANSACTION } from '../../core/history/values.ts'
+import { isRecord } from '../../core/js-values.ts'
 import { primitive, UnsupportedOperationError } from '../../core/model.ts'
 
 export interface PredicateScan {
@@ -57,9 +58,6 @@ export const readRows = (history: History, initialKeys: readonly string[]): RowH
   hasRowOperations(history)
     ? new RowReader(history).read(initialKeys)
     : { history, scans: [], initials: undefined, strays: [] }
-
-const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** Converts numeric keys to strings. Scans return rows as JSON objects, whose keys are always strings. */
 const rowKey = (key: unknown): unknown => (typeof key === 'number' ? String(key) : key)
@@ -115,7 +113,7 @@ class RowReader {
     const transaction = this.transactions++
     const value: unknown = outcome === 'ok' ? completion!.value : invoke.value
     if (invoke.f === 'init') {
-      if (!isMap(value) || outcome !== 'ok' || this.initials !== undefined)
+      if (!isRecord(value) || outcome !== 'ok' || this.initials !== undefined)
         throw new UnsupportedOperationError(`operation ${index}: expected one successful init, with a map of rows`)
       this.initials = value
       return Object.keys(value).map((key) => ['r', key, null])
@@ -145,7 +143,7 @@ class RowReader {
     { text, matches }: Pick<PredicateScan, 'text' | 'matches'>,
     index: number,
   ): Readonly<Record<string, unknown>> {
-    if (!isMap(rows))
+    if (!isRecord(rows))
       throw new UnsupportedOperationError(
         `operation ${index}: rows ${JSON.stringify(rows)}: expected a map of keys to values`,
       )

@@ -2,6 +2,8 @@
  * Validates a test, and turns it into the parts that the engine knows: a workload, a client, and the services of a
  * compose file.
  */
+
+import { isRecord } from '../../../checkers/core/js-values.ts'
 import { type OptionDeclaration, parseOption } from '../../../checkers/core/options.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { parseParameter, type RunParameters } from '../../../results/run-parameters.ts'
@@ -49,9 +51,6 @@ const refuseUnknown = (prefix: string, given: object, known: readonly string[]):
   const name = Object.keys(given).find((one) => !known.includes(one))
   if (name !== undefined) throw new UsageError(`${prefix}unknown field "${name}"${formatDidYouMean(name, known)}`)
 }
-
-const isRecord = (found: unknown): found is object =>
-  typeof found === 'object' && found !== null && !Array.isArray(found)
 
 const isTexts = (found: unknown): boolean => Array.isArray(found) && found.every((one) => typeof one === 'string')
 
