@@ -48,8 +48,6 @@ const isLeftOver = (file) => {
   return stem !== undefined && !['.ts', '.tsx'].some((end) => existsSync(join(root, stem + end)))
 }
 
-// Packages that an earlier version copied there would hide the installed ones.
-remove('dist/node_modules')
 for (const file of listFiles('dist').filter(isLeftOver)) remove(`dist/${file}`)
 
 for (const page of [REPORT_PAGE, 'harness/commands/serve/page']) {

@@ -219,8 +219,7 @@ const measureSize = (path: string): number => {
 }
 
 const removeLeastUsed = (): void => {
-  // The second variable is the former name of the first.
-  const text = process.env.SCHISM_CACHE_SIZE || process.env.SCHISM_SNAPSHOTS_SIZE || DEFAULT_SIZE_LIMIT
+  const text = process.env.SCHISM_CACHE_SIZE || DEFAULT_SIZE_LIMIT
   let left = bytes.parse(text)
   if (left === null) throw new UsageError(`SCHISM_CACHE_SIZE=${text}: expected a size such as 10GB`)
   const entries = listEntries()
