@@ -29,7 +29,7 @@ export const ciCommand = defineCommand({
     },
   },
   options: {
-    budget: { ...budgetOption, usually: 'none; if it is too short, a sample of the tests runs' },
+    budget: { ...budgetOption, usually: 'none; tests that do not fit are unknown' },
     shard: { type: 'text', summary: 'run only this part of the tests: 1/3, 2/3, …' },
     seed: { ...runParameters.seed, usually: '1' },
     backend: {

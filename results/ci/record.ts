@@ -8,7 +8,7 @@ import { upgradeStoredRun } from '../aliases.ts'
 import { readJson } from '../archive/read-json.ts'
 import { reasonSchema } from '../archive/verdict.ts'
 import { backendNames } from '../backends.ts'
-import { type Conclusion, conclusionFromReason, deriveConclusion, hasReason, outcomes, VALID } from '../outcome.ts'
+import { type Conclusion, deriveConclusion, exitCodeOf, hasReason, outcomes, type Reason, VALID } from '../outcome.ts'
 import { judgedRule } from '../rules.ts'
 import { violationRateSchema } from '../violation-share.ts'
 
@@ -74,7 +74,6 @@ export const ciRecord = z.object({
   shard: z.object({ index: count, of: count }).optional().describe('part of the tests that was run; the first is 1'),
   matrix: count.describe('number of tests in all shards'),
   matrixDigest: z.string().optional().describe('digest of the names of all tests; shards must agree on it'),
-  unfinished: z.enum(['unknown', 'pass']).optional().describe('how tests count that did not fit into the budget'),
   budgetMs: z.number().optional(),
   neededMs: z.number().optional().describe('if the budget was too short: estimated time for all tests'),
   problems: z.array(reasonSchema).describe('errors outside of the tests, such as a missing shard'),
@@ -84,17 +83,16 @@ export const ciRecord = z.object({
 export type CiRecord = z.infer<typeof ciRecord>
 
 /** The conclusions that determine the exit code of a CI run or a shard. An empty shard is not an error. */
-export const listConclusions = (
-  record: Pick<CiRecord, 'cases' | 'problems' | 'unfinished' | 'matrix'>,
-): readonly Conclusion[] => {
-  const { cases, problems, unfinished, matrix } = record
-  const ran = cases.filter((one) => toCaseResult(one) !== 'not-run')
-  const isInVain = ran.length === 0 && (cases.length > 0 || matrix === 0)
-  return [
-    isInVain ? conclusionFromReason('not-run', 'no test has run') : VALID,
-    deriveConclusion(problems),
-    ...(unfinished === 'pass' ? ran : cases),
-  ]
+export const listConclusions = ({ cases, problems }: Pick<CiRecord, 'cases' | 'problems'>): readonly Conclusion[] => [
+  VALID,
+  deriveConclusion(problems),
+  ...cases,
+]
+
+/** The results of a record, with their exit code. @param matrix the number of cases in all shards */
+export const concludeMatrix = (matrix: number, cases: readonly CaseRecord[], problems: readonly Reason[]) => {
+  const results = { matrix, problems: [...problems], cases: [...cases] }
+  return { ...results, code: exitCodeOf(listConclusions(results)) }
 }
 
 /** Counts the cases by result. */

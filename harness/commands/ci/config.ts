@@ -130,8 +130,6 @@ const configFields = {
   findings: oneOrMore(z.string()).optional(),
   /** Time limit for all cases; default: none. */
   budget: duration.optional(),
-  /** The result of cases that did not fit into the budget. */
-  unfinished: z.enum(['unknown', 'pass']).default('unknown'),
   /** Number of parallel cases. Default: one per core in simulations, one with containers. */
   jobs: whole({ min: 1, max: 256 }).optional(),
   /** Retries after an infrastructure failure. */

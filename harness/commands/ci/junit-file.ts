@@ -2,8 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { dirname } from 'node:path'
-import { type CaseRecord, listConclusions } from '../../../results/ci/record.ts'
-import { exitCodeOf } from '../../../results/outcome.ts'
+import { type CaseRecord, concludeMatrix } from '../../../results/ci/record.ts'
 import { withFileError } from '../../../results/store.ts'
 import { wallTime } from '../../base/clock.ts'
 import { version } from '../../base/version.ts'
@@ -21,7 +20,6 @@ export class JUnitFile {
   /** @throws StoreError if the file can no longer be written */
   async write(cases: readonly CaseRecord[]): Promise<void> {
     const { junit } = await import('../../../results/ci/junit.ts')
-    const results = { matrix: cases.length, problems: [], cases: [...cases] }
     this.fill(
       junit({
         version: 1,
@@ -30,8 +28,7 @@ export class JUnitFile {
         tookMs: wallTime().getTime() - this.startedAt.getTime(),
         host: hostname(),
         config: '',
-        code: exitCodeOf(listConclusions(results)),
-        ...results,
+        ...concludeMatrix(cases.length, cases, []),
       }),
     )
   }

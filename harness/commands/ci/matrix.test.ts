@@ -28,8 +28,8 @@ const play = (names: readonly string[], matrix: number, given: Partial<CiOptions
     signal: new AbortController().signal,
   })
 
-test('a matrix in which no case ran is unknown, even if unfinished cases are configured to pass', async () => {
-  const record = await play(['a', 'b'], 2, { budget: '1s', unfinished: 'pass' })
+test('a matrix in which no case ran is unknown', async () => {
+  const record = await play(['a', 'b'], 2, { budget: '1s' })
   expect(record.cases.map(({ result, code }) => [result, code])).toEqual([
     ['not-run', 2],
     ['not-run', 2],

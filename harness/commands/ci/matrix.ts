@@ -1,9 +1,9 @@
 /** Runs a matrix of cases and creates its record. */
 
 import { hostname } from 'node:os'
-import { type CiRecord, ciFiles, listConclusions } from '../../../results/ci/record.ts'
+import { type CiRecord, ciFiles, concludeMatrix } from '../../../results/ci/record.ts'
 import { omitUndefined } from '../../../results/defined.ts'
-import { exitCodeOf, INTERRUPTION, type Reason } from '../../../results/outcome.ts'
+import { INTERRUPTION, type Reason } from '../../../results/outcome.ts'
 import { writeAtomically } from '../../../results/store.ts'
 import { wallTime } from '../../base/clock.ts'
 import { computeDigest } from '../../base/digest.ts'
@@ -13,7 +13,6 @@ import type { Progress } from '../../run/progress.ts'
 import type { Case } from './case.ts'
 import type { CiConfig } from './config.ts'
 import { type RunnerOptions, runCases } from './runner.ts'
-import { sampleCases } from './sample.ts'
 import type { Shard } from './shard.ts'
 import { TimeBudget } from './time-budget.ts'
 
@@ -31,26 +30,18 @@ export interface MatrixOptions extends Pick<RunnerOptions, 'hunt' | 'folder' | '
 
 export const runMatrix = async (options: MatrixOptions): Promise<CiRecord> => {
   const { source, config, all, cases, shard, folder, executor, signal } = options
-  const { budget: budgetMs, seed, unfinished } = config
+  const { budget: budgetMs } = config
   const startedAt = wallTime().toISOString()
   const timeBudget = new TimeBudget(budgetMs)
   const concurrency = executor.concurrency.bind(executor)
   const printLine = (line: string): void => options.progress.printLine(line)
   writeAtomically(folder, ciFiles.mark, '')
   printLine(cases.length === all.length ? `${cases.length} cases` : `${cases.length} of ${all.length} cases`)
-  const order = budgetMs === undefined ? cases : sampleCases(cases, { seed, budgetMs, concurrency })
-  const inOrder = await runCases({ ...options, cases: order, timeBudget, printLine })
+  const records = await runCases({ ...options, timeBudget, printLine })
   timeBudget.close()
-  const recordOf = new Map(order.map((one, at) => [one, inOrder[at]!]))
-  const records = cases.map((one) => recordOf.get(one)!)
   const left = signal.aborted ? [] : cases.filter((_, at) => records[at]!.result === 'not-run')
-  const empty: Reason = {
-    code: 'not-run',
-    message: 'the configuration has no cases, so nothing was tested',
-  }
+  const empty: Reason = { code: 'not-run', message: 'the configuration has no cases, so nothing was tested' }
   const problems = [...(all.length === 0 ? [empty] : []), ...(signal.aborted ? [INTERRUPTION] : [])]
-  const results = { matrix: all.length, unfinished, problems, cases: records }
-  const code = exitCodeOf(listConclusions(results))
   return {
     version: 1,
     schism: version,
@@ -61,7 +52,6 @@ export const runMatrix = async (options: MatrixOptions): Promise<CiRecord> => {
     matrixDigest: computeDigest(...all.map(({ name }) => `${name}\n`)).slice(0, 16),
     ...omitUndefined({ shard, budgetMs }),
     ...(left.length > 0 && { neededMs: Math.round(timeBudget.neededMs(left, concurrency)) }),
-    code,
-    ...results,
+    ...concludeMatrix(all.length, records, problems),
   }
 }

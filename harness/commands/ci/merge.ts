@@ -4,9 +4,9 @@
  */
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { type CaseRecord, type CiRecord, ciFiles, listConclusions, readCiRecord } from '../../../results/ci/record.ts'
+import { type CaseRecord, type CiRecord, ciFiles, concludeMatrix, readCiRecord } from '../../../results/ci/record.ts'
 import { listSubfolders } from '../../../results/finding.ts'
-import { exitCodeOf, type Reason } from '../../../results/outcome.ts'
+import type { Reason } from '../../../results/outcome.ts'
 import { relativePath } from '../../../results/platform.ts'
 import { UsageError } from '../../base/errors.ts'
 import { deriveOutcomeFields } from './case-record.ts'
@@ -37,8 +37,6 @@ export const mergeRecords = (all: readonly StoredCiRecord[], folder: string): Ci
   const byConfig = configs.map((config) => records.filter((record) => record.config === config))
   const problems = [...records.flatMap((record) => record.problems), ...byConfig.flatMap(findGaps)]
   const matrix = byConfig.reduce((sum, parts) => sum + Math.max(...parts.map((one) => one.matrix)), 0)
-  const unfinished: CiRecord['unfinished'] = records.every((one) => one.unfinished === 'pass') ? 'pass' : 'unknown'
-  const results = { matrix, unfinished, problems, cases: [...cases] }
   const needed = records.flatMap(({ neededMs }) => neededMs ?? [])
   return {
     version: 1,
@@ -49,8 +47,7 @@ export const mergeRecords = (all: readonly StoredCiRecord[], folder: string): Ci
     config: configs.join(' '),
     ...(first.budgetMs === undefined ? {} : { budgetMs: first.budgetMs }),
     ...(needed.length === 0 ? {} : { neededMs: Math.max(...needed) }),
-    code: exitCodeOf(listConclusions(results)),
-    ...results,
+    ...concludeMatrix(matrix, cases, problems),
   }
 }
 
