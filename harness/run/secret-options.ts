@@ -6,20 +6,19 @@ import type { RunSpec } from '../../results/run.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { hideSecrets, revealSecrets, toSecretReference } from '../base/secret-references.ts'
 import { isSecretName } from '../base/secrets.ts'
+import type { Workload } from '../plugin/workload.ts'
 
 type WithOptions = Pick<RunSpec, 'system' | 'userSystem' | 'options'> & {
   /** The name of the workload, or the path of its file. */
   readonly workload?: string | undefined
 }
 
-const listOwnOptions = (run: WithOptions, { systems, workloads }: Catalog) => {
-  const workload = [...workloads].find(
-    ([name, { file, origin }]) => origin !== undefined && (name === run.workload || file === run.workload),
+const listOwnOptions = (run: WithOptions, { systems, workloads }: Catalog): Workload['options'] => {
+  // A hunt that names no workload may draw any.
+  const possible = [...workloads].flatMap(([name, { file, origin, options }]) =>
+    origin !== undefined && [undefined, name, file].includes(run.workload) ? [options] : [],
   )
-  return {
-    ...(run.userSystem !== undefined && systems.get(run.system)?.options),
-    ...workload?.[1].options,
-  }
+  return Object.assign({}, run.userSystem !== undefined && systems.get(run.system)?.options, ...possible)
 }
 
 const mapTextOptions = <T extends WithOptions>(
