@@ -161,7 +161,7 @@ test('an entry may be a hunt, which fails with its minimized run', async () => {
   expect(valid).toMatchObject({ name: 'hunt simulated-store no faults seed 1', place: 'runs.1', result: 'passed' })
   expect(broken).toMatchObject({ place: 'runs.0', result: 'violation' })
   expect(existsSync(join(folder, 'hunts', broken!.run!, 'report.html'))).toBe(true)
-  expect(stdout).toContain('the operations that prove it')
+  expect(stdout).toMatch(/that prove it.*regression test: npx schism shrink hunts.runs.\S+ --keep findings/s)
   expect(exitCode).toBe(1)
 })
 

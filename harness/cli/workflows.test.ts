@@ -154,7 +154,7 @@ test('the example configuration is valid', async () => {
   writeFileSync(path, blocksOf('ts')[0]!)
   const { config } = await loadConfig(path)
   expect(config).toMatchObject({ budget: 600_000, retries: 2, again: 3 })
-  expect(config.runs).toHaveLength(4)
+  expect(config.runs).toHaveLength(5)
 })
 
 test('schism’s own configuration is valid', async () => {

@@ -3,14 +3,16 @@
 import { resolve } from 'node:path'
 import type { BackendName } from '../../results/backends.ts'
 import { omitUndefined } from '../../results/defined.ts'
+import { runParameters } from '../../results/run-parameters.ts'
 import { chooseBackend, planOnBackend } from '../backends/choose.ts'
 import { backends, isQuick } from '../backends/index.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { EnvironmentError, UsageError } from '../base/errors.ts'
+import { supportedWorkloads } from '../run/choose-workload.ts'
 import { resolveFileNames } from '../run/own-files.ts'
 import { resolveWorkloadName } from '../run/plan.ts'
-import { deriveRunRequirements, findScheduleSource } from '../run/request.ts'
+import { deriveRunRequirements, findScheduleSource, makeRequest, readFinding } from '../run/request.ts'
 import { formatFault, parseFaults } from '../run/schedule/short-form.ts'
 import { hideOptions } from '../run/secret-options.ts'
 import { findAbilities } from '../search/hunt/abilities.ts'
@@ -134,12 +136,38 @@ const specifyWorkingHunt = async (
   return specifyHunt({ ...request, parameters: { ...parameters, backend } }, found, context)
 }
 
+/** A finding as the plan brings its workload, its options and its parameters, as it does for a test. */
+const withFinding = (request: HuntRequest, system: ResolvedSystem, warn: (line: string) => void): HuntRequest => {
+  if (request.planFile === undefined || readFinding(request.planFile) === undefined) return request
+  const {
+    options,
+    seed: _,
+    backend: __,
+    faults: ___,
+    ...all
+  } = makeRequest({ ...request, system, backend: 'sim', warn })
+  const replayed = Object.entries(all).filter(([name]) => Object.hasOwn(runParameters, name))
+  return { ...request, options, parameters: { ...Object.fromEntries(replayed), ...request.parameters } }
+}
+
+/** @throws UsageError if the hunt would draw a workload that lacks one of the options */
+const requireOptionsOfAllWorkloads = ({ parameters, options }: HuntRequest, { system, catalog }: ResolvedSystem) => {
+  const drawn = parameters.workload ? [] : supportedWorkloads(system, catalog, { ...parameters, options })
+  for (const option of Object.keys(options).filter((name) => !Object.hasOwn(system.options, name))) {
+    const having = drawn.filter((name) => Object.hasOwn(catalog.workloads.get(name)!.options, option))
+    if (having.length > 0 && having.length < drawn.length)
+      throw new UsageError(`--option ${option}: not every workload has it; name one of ${having.join(', ')}`)
+  }
+}
+
 /** Completes a request with the system's own parameters, and chooses the backend. */
 export const specifyHunt = async (
-  request: HuntRequest,
+  written: HuntRequest,
   found: ResolvedSystem,
   { printLine: remark, signal }: Pick<CommandContext, 'printLine' | 'signal'>,
 ): Promise<Hunt> => {
+  const request = withFinding(written, found, remark)
+  requireOptionsOfAllWorkloads(request, found)
   const { seed: _, backend: asked, workload, ...given } = request.parameters
   const { planFile, options } = request
   const parse = (texts: readonly string[]) => parseFaults(texts, found.catalog.faults)

@@ -23,12 +23,18 @@ export interface SystemRequest {
 /** Loads the system and the user's files of plug-ins. @throws UsageError */
 export const loadGivenSystem = async (request: SystemRequest): Promise<ResolvedSystem> => {
   const { system: given } = request
-  const { image, systemVersion } = request.parameters
   const found = await loadSystem({
     system: typeof given === 'string' ? given : '',
     userSystem: given,
     ...listFilesToLoad(request.parameters, request.plugIns),
   })
+  requireImageChoice(request, found)
+  return found
+}
+
+/** @throws UsageError if the request names an image or a version, and the system has no such choice */
+export const requireImageChoice = ({ system: given, parameters }: SystemRequest, found: ResolvedSystem): void => {
+  const { image, systemVersion } = parameters
   const isCompose = typeof given === 'string' ? found.source?.test : 'compose' in given
   if (image !== undefined && isCompose)
     throw new UsageError(
@@ -37,5 +43,4 @@ export const loadGivenSystem = async (request: SystemRequest): Promise<ResolvedS
   const hasVersion = ![undefined, found.system.version].includes(systemVersion)
   if (found.source === undefined && (image !== undefined || hasVersion))
     throw new UsageError(`--${hasVersion ? 'version' : 'image'}: cannot be combined with ${findSystemArgument(found)}`)
-  return found
 }

@@ -36,12 +36,26 @@ const casesIn = async (config: object) =>
 describe('a configuration', () => {
   test('has one hunt for each combination, and hunts with different seeds share no run', async () => {
     const cases = await casesIn({ runs: [{ system: 'raft', hunt: '5m', faults: ['none', 'kill'], seeds: 2 }] })
+    const far = cases[1]!.run.seed
+    expect(far).toBeGreaterThan(1e6)
     expect(cases.map(({ name, run }) => [name, run.command])).toEqual([
       ['hunt raft no faults seed 1', 'npx schism hunt raft --seed 1 --faults none --budget 300s'],
-      ['hunt raft no faults seed 1000004', 'npx schism hunt raft --seed 1000004 --faults none --budget 300s'],
+      [`hunt raft no faults seed ${far}`, `npx schism hunt raft --seed ${far} --faults none --budget 300s`],
       ['hunt raft kill seed 1', 'npx schism hunt raft --faults kill --seed 1 --budget 300s'],
-      ['hunt raft kill seed 1000004', 'npx schism hunt raft --faults kill --seed 1000004 --budget 300s'],
+      [`hunt raft kill seed ${far}`, `npx schism hunt raft --faults kill --seed ${far} --budget 300s`],
     ])
+  })
+
+  test('lets a hunt keep a listed seed and its expectation, and does not minimize what it expects', async () => {
+    const [one] = await casesIn({ runs: [{ system: 'raft', hunt: '5s', seeds: [42], expect: 'violation:lost' }] })
+    expect(one!.run.command).toBe('npx schism hunt raft --seed 42 --budget 5s --expect violation:lost')
+    expect(one!.hunt).toMatchObject({ shrinkRuns: 0 })
+  })
+
+  test('gives a hunt the workload and the options of the finding that is its plan', async () => {
+    const plan = relative(folder, join(import.meta.dirname, '../../../corpus/findings/raft/RA3/plan.json'))
+    const [one] = await casesIn({ runs: [{ system: 'raft', hunt: '5s', plan }] })
+    expect(one!.run).toMatchObject({ workload: 'register', options: { bug: 'RA3' } })
   })
 
   test('moves an entry to the backend that its plan needs, and says so', async () => {
@@ -186,6 +200,10 @@ describe('an invalid configuration', () => {
     [{ runs: [{ ...run, hunt: true }] }, /^runs\.0\.hunt: expected a duration/],
     [{ runs: [{ ...run, hunt: '1m', faults: 'partitoin' }] }, /runs\.0: unknown fault "partitoin"; did you mean/],
     [{ runs: [{ ...run, hunt: '1m', options: { bug: 'RA99' } }] }, /runs\.0: --option bug=RA99: expected none or/],
+    [
+      { runs: [{ ...run, hunt: '1m', options: { 'ops-per-key': 9 } }] },
+      /ops-per-key: not every workload has it; name one/,
+    ],
     [{ runs: [run], budget: -1 }, /^budget: /],
     [{ runs: [{ ...run, seeds: 0 }] }, /^runs\.0\.seeds: /],
     [{ runs: [{ ...run, backend: 'cloud' }] }, /^runs\.0\.backend: .*docker.*sim/],

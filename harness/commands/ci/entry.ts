@@ -6,12 +6,14 @@ import type { RunRecord } from '../../../results/run.ts'
 import { parameterNames, type RunParameters, toConfigName } from '../../../results/run-parameters.ts'
 import type { UserSystem } from '../../../results/user-system.ts'
 import { planOnBackend, requireCompatibleBackend, toRunRequirements } from '../../backends/choose.ts'
+import { random } from '../../base/random.ts'
 import { hasReference } from '../../base/secret-references.ts'
 import { planRun } from '../../run/plan.ts'
 import { deriveRunRequirements, makeRequest, type RunRequest } from '../../run/request.ts'
 import { drawRun } from '../../search/hunt/draw.ts'
 import type { ResolvedSystem } from '../../targets/resolve.ts'
 import { specifyHunt } from '../open-hunt.ts'
+import { requireImageChoice } from '../system.ts'
 import { type Case, type CaseContext, describeFaults, findBackendPreferences } from './case.ts'
 import type { MatrixEntry } from './config.ts'
 import { formatHuntCommand } from './hunt-case.ts'
@@ -68,11 +70,14 @@ const makeHunts: MakeCases = async ({ entry, system, parameters, planFile }, con
   const { userSystem, options = {}, plugIns } = entry
   const { asked } = findBackendPreferences(system, parameters.backend, true, context)
   const given = { ...parameters, ...omitUndefined({ backend: asked }) }
-  const common = { system: userSystem, parameters: given, options, planFile, plugIns, budgetMs: entry.hunt! }
+  // Nobody reads the run of an expected violation, so minimizing it would only take the time of other cases.
+  const limits = { budgetMs: entry.hunt!, ...(given.expect !== undefined && { shrinkRuns: 0 }) }
+  const common = { system: userSystem, parameters: given, options, planFile, plugIns, ...limits }
+  requireImageChoice(common, system)
   const specified = await specifyHunt(common, system, { printLine: warn, signal })
   const example = drawRun(specified, 1, system.catalog)
-  return listSeeds(entry, config.seed).map((nth) => {
-    const seed = spreadSeed(nth)
+  return listSeeds(entry, config.seed).map((listed) => {
+    const seed = Array.isArray(entry.seeds) ? listed : spreadSeed(listed)
     const hunt = { ...common, parameters: { ...given, seed } }
     const run = { ...example, seed, command: formatHuntCommand(specified, hunt) }
     const named = { ...run, faults: ['any fault'], ...given, ...omitUndefined({ planFile }) }
@@ -80,8 +85,8 @@ const makeHunts: MakeCases = async ({ entry, system, parameters, planFile }, con
   })
 }
 
-/** A hunt takes one seed after the other, so the hunts of neighbouring seeds start a million apart. Seed 1 stays 1. */
-const spreadSeed = (seed: number): number => Math.abs(((seed - 1) * 1_000_003 + 1) % 2e9)
+/** A hunt takes one seed after the other, so hunts that began at neighbouring seeds would share nearly all runs. */
+const spreadSeed = (seed: number): number => (seed === 1 ? 1 : random(seed).fork('first seed').int(1, 2e9))
 
 /** All combinations of the values that the entry lists. */
 const listCombinations = (entry: MatrixEntry): readonly Partial<RunParameters>[] =>

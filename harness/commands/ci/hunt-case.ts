@@ -3,6 +3,8 @@
 import type { CaseRecord } from '../../../results/ci/record.ts'
 import { quote } from '../../../results/command-line.ts'
 import { omitUndefined } from '../../../results/defined.ts'
+import { relativePath } from '../../../results/platform.ts'
+import { pluralize } from '../../../results/report/text.ts'
 import { formatParameters } from '../../../results/run-parameters.ts'
 import { formatSystem } from '../../../results/user-system.ts'
 import { formatPlugIns } from '../../run/own-files.ts'
@@ -18,22 +20,26 @@ import { deriveOutcomeFields, recordCase } from './case-record.ts'
 export const recordHunt = (request: SingleHuntRequest, report: HuntReport, folder?: string): CaseRecord => {
   const { hunt, coverage, summary, violation, minimized } = report
   const { tookMs, runs, rules } = coverage
-  const name = `hunt ${hunt.system}`
   const place = formatHuntCommand(hunt, request)
-  if (minimized !== undefined) {
-    const { run } = minimized
-    const one = { name, place, run, faults: run.faults.join(',') || 'none' }
-    return recordCase(one, { ...minimized, tookMs }, folder, summary)
-  }
-  return {
-    name,
+  // CI services follow a case over time, so what names it must not depend on its outcome.
+  const identity = {
+    name: `hunt ${hunt.system}`,
     place,
-    command: place,
-    system: hunt.system,
     workload: hunt.workload ?? 'any',
     faults: hunt.faults?.join(',') ?? 'any',
+    seed: request.parameters.seed ?? runs[0]?.seed ?? 0,
+  }
+  if (minimized !== undefined) {
+    const record = recordCase({ ...identity, run: minimized.run }, { ...minimized, tookMs }, folder, summary)
+    const keep = `npx schism shrink ${quote(relativePath(process.cwd(), minimized.folder))} --keep findings`
+    const notes = `found after ${pluralize(runs.length, 'run')} of ${place}\nto keep it as a regression test: ${keep}`
+    return { ...record, ...identity, ...(record.detail && { detail: `${record.detail}\n\n${notes}` }) }
+  }
+  return {
+    ...identity,
+    command: place,
+    system: hunt.system,
     backend: hunt.backend,
-    seed: runs[0]?.seed ?? 0,
     ...deriveOutcomeFields(summary),
     says: violation?.anomaly.summary ?? summary.reasons[0]?.message ?? describeCounts(coverage),
     ...omitUndefined({ rules, expected: summary.expected }),
@@ -46,6 +52,7 @@ export const recordHunt = (request: SingleHuntRequest, report: HuntReport, folde
 /** The command that repeats a hunt. Its system and options come from `hunt`, because the request may have secrets. */
 export const formatHuntCommand = (hunt: Hunt, request: SingleHuntRequest): string => {
   const { parameters, planFile: plan, seeds, runs, budgetMs, campaign, all } = request
+  const { expect } = parameters
   const budget = budgetMs && `${budgetMs / 1000}s`
   const search = Object.entries(omitUndefined({ plan, seeds, runs, budget, campaign }))
   const words = [
@@ -57,6 +64,7 @@ export const formatHuntCommand = (hunt: Hunt, request: SingleHuntRequest): strin
     ...search.flatMap(([name, value]) => [`--${name}`, String(value)]),
     ...(hunt.withoutFaults ? ['--without-faults', hunt.withoutFaults.join()] : []),
     ...(all ? ['--all'] : []),
+    ...(expect === undefined ? [] : ['--expect', expect ? `violation:${expect}` : 'violation']),
   ]
   return `npx schism hunt ${words.map(quote).join(' ')}`
 }

@@ -4,6 +4,7 @@ import { hostname } from 'node:os'
 import { type CiRecord, ciFiles, concludeMatrix } from '../../../results/ci/record.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { INTERRUPTION, type Reason } from '../../../results/outcome.ts'
+import { pluralize } from '../../../results/report/text.ts'
 import { writeAtomically } from '../../../results/store.ts'
 import { wallTime } from '../../base/clock.ts'
 import { computeDigest } from '../../base/digest.ts'
@@ -36,7 +37,7 @@ export const runMatrix = async (options: MatrixOptions): Promise<CiRecord> => {
   const concurrency = executor.concurrency.bind(executor)
   const printLine = (line: string): void => options.progress.printLine(line)
   writeAtomically(folder, ciFiles.mark, '')
-  printLine(cases.length === all.length ? `${cases.length} cases` : `${cases.length} of ${all.length} cases`)
+  printLine(`${cases.length === all.length ? '' : `${cases.length} of `}${pluralize(all.length, 'case')}`)
   const records = await runCases({ ...options, timeBudget, printLine })
   timeBudget.close()
   const left = signal.aborted ? [] : cases.filter((_, at) => records[at]!.result === 'not-run')
