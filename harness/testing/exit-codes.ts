@@ -129,7 +129,7 @@ const commands: Readonly<Record<string, (scenario: Scenario) => Promise<readonly
   replay: async (scenario) => ['replay', await record(scenario)],
   bisect: async ({ mode, isInterrupted }) => {
     const runs = `--runs=${isInterrupted ? 10_000 : 3}`
-    return ['bisect', await record(finding), `--commits=old..${mode}`, runs, '--jobs=1']
+    return ['bisect', await record(finding), `--commits=old..${mode}`, runs]
   },
 }
 
