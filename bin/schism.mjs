@@ -30,7 +30,5 @@ if (!existsSync(entry)) {
   const { build } = await import('../scripts/setup.mjs')
   build()
 }
-const { tuneV8 } = await import(new URL('base/compiler.js', entry).href)
-tuneV8()
 uncaught = await import(new URL('base/uncaught.js', entry).href)
 await import(entry.href)

@@ -24,7 +24,7 @@ if (changed !== undefined) {
   }
   args.push('--passWithNoTests', ...files)
 }
-const { V8_OPTIONS } = await import('../dist/harness/base/compiler.js')
+const { V8_OPTIONS } = await import('../dist/harness/base/platform.js')
 // Vitest would also send colours into a pipe.
 const colours = process.stdout.isTTY || process.env.FORCE_COLOR ? {} : { NO_COLOR: '1' }
 const env = { ...colours, SCHISM_IS_BUILT: 'true' }

@@ -2,12 +2,9 @@
 import { availableParallelism } from 'node:os'
 import { setFlagsFromString } from 'node:v8'
 
-/** For new processes. With V8's small start, a short run spends a seventh of its time on collecting young objects. */
-export const V8_OPTIONS = ['--min-semi-space-size=16']
-
 /** Call it before most modules are loaded. */
 export const tuneV8 = (): void => {
-  // A running process cannot get `V8_OPTIONS`, but it can grow to that size in one step.
+  // A running process cannot get the `V8_OPTIONS` of `platform.ts`, but it can grow to that size in one step.
   setFlagsFromString('--semi-space-growth-factor=32')
   // On a small machine, the collector's threads only take the cores of other runs.
   if (availableParallelism() <= 4) setFlagsFromString('--no-parallel-scavenge')

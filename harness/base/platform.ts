@@ -12,7 +12,6 @@ import { readFile } from 'node:fs/promises'
 import { basename, delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { isWindows, relativePath } from '../../results/platform.ts'
-import { V8_OPTIONS } from './compiler.ts'
 import { collectErrorMessages } from './errors.ts'
 
 /** Whether a process can be paused, and can be asked to end by a signal. */
@@ -60,6 +59,9 @@ interface HelperOptions {
   readonly stdout?: 'ignore' | 'pipe'
   readonly stderr?: 'ignore' | 'pipe' | 'inherit'
 }
+
+/** For new processes. With V8's small start, a short run spends a seventh of its time on collecting young objects. */
+export const V8_OPTIONS = ['--min-semi-space-size=16']
 
 /**
  * Forks a helper process that survives Ctrl-C and the death of its parent, so that it can clean up. It exits with

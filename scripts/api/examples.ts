@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { execa } from 'execa'
-import { V8_OPTIONS } from '../../harness/base/compiler.ts'
+import { V8_OPTIONS } from '../../harness/base/platform.ts'
 import { COMPILER_ENV, root } from '../setup.mjs'
 import { listTransitiveImports, packageEntryPoints } from './declarations.mjs'
 
