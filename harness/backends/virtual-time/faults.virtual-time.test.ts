@@ -9,7 +9,7 @@ import { locatePython } from '../../testing/toolchains.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'schism-faults-'))
 afterAll(() => rmSync(cwd, { recursive: true }))
-const program = `${locatePython()} '${join(import.meta.dirname, 'testing/durable-kv.py')}'`
+const program = `${locatePython()} -S '${join(import.meta.dirname, 'testing/durable-kv.py')}'`
 
 const run = async (mode: 'correct' | 'broken', words: string) => {
   const { exitCode, stdout, stderr } = await commandIn({ cwd })(
