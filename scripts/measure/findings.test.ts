@@ -11,8 +11,9 @@ test('the script saves the finding of a bug and the record of a correct build, a
   const clone = makeClone()
   mkdirSync(join(clone, 'bin'))
   writeFileSync(join(clone, 'bin/schism.mjs'), `await import('${pathToFileURL(join(root, 'bin/schism.mjs'))}')`)
-  const words =
-    '--budget 10m --shrink-runs 0 --seeds 1..1 --jobs 1 raft:RA11 raft:RA11 outbox:none outbox:none'.split(' ')
+  const words = '--budget 10m --shrink-runs 0 --seeds 1..1 --jobs 1 raft:RA11 raft:RA11 outbox:none outbox:none'.split(
+    ' ',
+  )
   const { stdout } = await execa('node', ['scripts/measure/findings.mjs', ...words], {
     cwd: clone,
     env: WITHOUT_ISOLATION,
