@@ -36,6 +36,9 @@ const measureReply = (reply: Reply): number =>
 
 class Divergence extends Error {}
 
+/** How often the supervisor tries to sample a thread at one step. */
+const MAX_SAMPLINGS = 3
+
 export class Timeline {
   private readonly journal: Journal
   private readonly isShared: boolean
@@ -48,6 +51,8 @@ export class Timeline {
   private isLive = false
   private catchingUp: Promise<void> | undefined
   private deadEnds = ''
+  /** The steps at which the supervisor could not sample a busy thread, once for each attempt. */
+  private readonly failedSamples: number[] = []
   private hasRemembered = false
   private avoidsSnapshots = false
   private closing: Promise<void> | undefined
@@ -185,8 +190,12 @@ export class Timeline {
   private async meetsDeadEnd(reply: Reply): Promise<boolean> {
     const { name, values } = reply.at(-1)!
     if (name !== 'dead_end') return false
-    // Without an address there is nothing to avoid, so the snapshots of this run stay useful to the others.
-    if ((values as EventFields<'dead_end'>).address === 0) this.journal.counts.retries++
+    const { step, address } = values as EventFields<'dead_end'>
+    if (address === 0) this.failedSamples.push(step)
+    // Without an address there is nothing to avoid, so the snapshots of this run stay useful to the others. But a
+    // thread that can never be sampled would repeat the run for ever.
+    if (address === 0 && this.failedSamples.filter((one) => one === step).length < MAX_SAMPLINGS)
+      this.journal.counts.retries++
     else this.deadEnds += encodeMessage('avoid_dead_end', values).join('')
     await this.dropSupervisor()
     return true

@@ -191,11 +191,13 @@ static bool is_known(long address, const Thread *thread) {
  */
 void look_for_dead_end(Thread *thread, bool is_overdue) {
   static Sample samples[SAMPLES];
+  /* No way out is left, or sampling has failed here too often. */
+  if (dead_end_count == MAX_DEAD_ENDS || is_known(TRY_AGAIN, thread)) return;
   bool has_samples = take_samples(thread, samples);
   Loop loop = has_samples ? describe_loop(thread, samples) : (Loop){TRY_AGAIN, true};
   bool times_itself = !loop.is_waiting && shared_clock->readings >= 2;
   long address = times_itself && !is_known(LET_TIME_PASS, thread) ? LET_TIME_PASS : loop.address;
-  bool has_way_out = address && dead_end_count < MAX_DEAD_ENDS && !is_known(address, thread);
+  bool has_way_out = address && !is_known(address, thread);
   if (has_samples && !(has_way_out && (loop.is_waiting || is_overdue))) {
     ptrace(PTRACE_CONT, thread->tid, 0, 0);
     return;
