@@ -83,6 +83,14 @@ describe('a thread that loops without a system call goes on, and does so exactly
     expect(await run()).toEqual(first)
   })
 
+  test.runIf(process.arch === 'x64')(
+    'unless it can never be sampled, which must not repeat the run for ever',
+    async () => {
+      const { stuck } = await runCases(['solo', 'evade_samples'], { spinLimitMs: 500, flags: [] })
+      expect(stuck).toMatch(/computed for 0.5 s without a system call/)
+    },
+  )
+
   test('unless the loop is gone when the run is repeated', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'host-'))
     // Both attempts make the same system calls, and read other bytes.

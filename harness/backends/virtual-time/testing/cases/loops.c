@@ -47,3 +47,12 @@ SOLO_CASE(calibrate_for_long) {
   calibrate(100 * MS);
   printf("%ld\n", read_ns(CLOCK_MONOTONIC));
 }
+
+#ifdef __x86_64__
+/* Makes a system call only while somebody steps through it, so every attempt to sample it fails. */
+SOLO_CASE(evade_samples) {
+  const unsigned long trap_flag = 0x100;
+  for (;;)
+    if (__builtin_ia32_readeflags_u64() & trap_flag) sched_yield();
+}
+#endif
