@@ -83,13 +83,12 @@ describe('a thread that loops without a system call goes on, and does so exactly
     expect(await run()).toEqual(first)
   })
 
-  test.runIf(process.arch === 'x64')(
-    'unless it can never be sampled, which must not repeat the run for ever',
-    async () => {
+  // Only on x86-64 can a program see that somebody steps through it.
+  if (process.arch === 'x64')
+    test('unless it can never be sampled, which must not repeat the run for ever', async () => {
       const { stuck } = await runCases(['solo', 'evade_samples'], { spinLimitMs: 500, flags: [] })
       expect(stuck).toMatch(/computed for 0.5 s without a system call/)
-    },
-  )
+    })
 
   test('unless the loop is gone when the run is repeated', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'host-'))
