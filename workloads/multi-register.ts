@@ -9,6 +9,7 @@ import { createStatsChecker } from '../checkers/run/stats.ts'
 import { linearizable } from '../checkers/strong-consistency/linearizable/index.ts'
 import { defineWorkload, type MultiRegisterCall, type RegisterAccess } from '../harness/index.ts'
 import { iterateRandomly, limit, perKey, readKeys, stream } from '../harness/run/generators/index.ts'
+import { threadsPerKeyOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 export default defineWorkload({
@@ -18,14 +19,7 @@ export default defineWorkload({
   promises: promiseLevelsByWorkload.linearizable,
   options: {
     registers: { type: 'integer', summary: 'registers in a group', min: 2, max: 100, default: 4 },
-    'threads-per-key': {
-      type: 'integer',
-      summary: 'client threads that share a group',
-      min: 1,
-      max: 10_000,
-      default: 5,
-      drawn: [2, 5, 12],
-    },
+    'threads-per-key': { ...threadsPerKeyOption, summary: 'client threads that share a group' },
     'ops-per-key': {
       type: 'integer',
       summary: 'transactions on a group before its threads use a new one',

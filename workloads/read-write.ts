@@ -10,7 +10,7 @@ import register from '../checkers/models/register.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { defineWorkload, type ReadWriteCall } from '../harness/index.ts'
 import { iterateRandomly, limit, perKey, stream } from '../harness/run/generators/index.ts'
-import { settleTimeOption } from './shared/keys.ts'
+import { settleTimeOption, threadsPerKeyOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 import { planFinalReads, selectRegisterCheckers } from './shared/registers.ts'
 
@@ -20,14 +20,7 @@ export default defineWorkload({
   safe: ['read'],
   promises: promiseLevelsByWorkload.registers,
   options: {
-    'threads-per-key': {
-      type: 'integer',
-      summary: 'client threads that share a key',
-      min: 1,
-      max: 10_000,
-      default: 5,
-      drawn: [2, 5, 12],
-    },
+    'threads-per-key': threadsPerKeyOption,
     'ops-per-key': {
       type: 'integer',
       summary: 'operations on a key before its threads use a new one',

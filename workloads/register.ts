@@ -13,7 +13,7 @@ import { implies } from '../checkers/shared/promises.ts'
 import { boundedStaleness } from '../checkers/weak-consistency/bounded-staleness/index.ts'
 import { defineWorkload, type Generator, type Plan, type PlanContext, type RegisterCall } from '../harness/index.ts'
 import { limit, perKey, type Stream, stream } from '../harness/run/generators/index.ts'
-import { settleTimeOption } from './shared/keys.ts'
+import { settleTimeOption, threadsPerKeyOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 import { planFinalReads, selectRegisterCheckers } from './shared/registers.ts'
 
@@ -32,14 +32,7 @@ export const registerOptions = {
     choices: ['unique', 'few'],
     default: 'unique',
   },
-  'threads-per-key': {
-    type: 'integer',
-    summary: 'client threads that share a key',
-    min: 1,
-    max: 10_000,
-    default: 5,
-    drawn: [2, 5, 12],
-  },
+  'threads-per-key': threadsPerKeyOption,
   'ops-per-key': {
     type: 'integer',
     summary: 'operations on a key before its threads use a new one',
