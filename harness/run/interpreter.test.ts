@@ -3,6 +3,7 @@ import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
 import { Scheduler } from '../backends/shared/simulated/scheduler.ts'
 import { milliseconds } from '../base/clock.ts'
 import { BrokenClient, DefiniteError, Refused } from '../base/errors.ts'
+import type { Client } from '../plugin/client.ts'
 import type { Generator } from '../plugin/generator.ts'
 import { limit, once, repeat, sequence } from './generators/index.ts'
 import { Interpreter } from './interpreter.ts'
@@ -19,6 +20,27 @@ const outcomes = async (throws: Error, f: string) => {
     invoke: (_, __, nth) => (nth === 0 ? { afterMs: 5, throws } : { afterMs: 5 }),
   })
   return [...history].map(({ type, process }) => `${process} ${type}`)
+}
+
+/** Returns the events of one thread whose clients behave like `client`. A call times out after 100 ms. */
+const interpret = (
+  generator: Generator<Call>,
+  client: (clock: Scheduler) => Omit<Client<Call>, 'close'>,
+  onSent?: (invocation: HistoryEvent, statements: readonly string[]) => void,
+) => {
+  const clock = new Scheduler()
+  const events: HistoryEvent[] = []
+  const interpreter = new Interpreter<Call>({
+    threads: 1,
+    clock,
+    safe: new Set(),
+    timeoutMs: 100,
+    nodeOf: () => 'n1',
+    record: (event) => events[events.push({ ...event, index: events.length, time: 0 }) - 1]!,
+    open: async () => ({ ...client(clock), close: async () => {} }),
+    ...(onSent && { onSent }),
+  })
+  return { events, ended: clock.run(interpreter.run(generator, new AbortController().signal)) }
 }
 
 describe('completion types', () => {
@@ -83,54 +105,24 @@ describe('clients', () => {
   })
 
   test('a client that throws synchronously fails like one that rejects', async () => {
-    const clock = new Scheduler()
-    const types: string[] = []
     let nth = 0
-    const interpreter = new Interpreter<Call>({
-      threads: 1,
-      clock,
-      safe: new Set(),
-      timeoutMs: 100,
-      nodeOf: () => 'n1',
-      record: (event) => {
-        types.push(`${event.process} ${event.type}`)
-        return { ...event, index: types.length, time: 0 }
+    const { events, ended } = interpret(limit(3, repeat<Call>(write)), () => ({
+      invoke: ({ value }) => {
+        if (nth++ % 2 === 0) throw new DefiniteError('no')
+        return Promise.resolve(value)
       },
-      open: async () => ({
-        invoke: ({ value }) => {
-          if (nth++ % 2 === 0) throw new DefiniteError('no')
-          return Promise.resolve(value)
-        },
-        close: async () => {},
-      }),
-    })
-    const generator = limit(3, repeat<Call>(write))
-    await clock.run(interpreter.run(generator, new AbortController().signal))
+    }))
+    await ended
+    const types = events.map(({ process, type }) => `${process} ${type}`)
     const ok = ['0 invoke', '0 ok']
     expect(types).toEqual(['0 invoke', '0 fail', ...ok, '0 invoke', '0 fail'])
   })
 
   test('a call that the client lists as safe is a fail when it times out', async () => {
-    const clock = new Scheduler()
-    const types: string[] = []
-    const interpreter = new Interpreter<Call>({
-      threads: 1,
-      clock,
-      safe: new Set(),
-      timeoutMs: 100,
-      nodeOf: () => 'n1',
-      record: (event) => {
-        if (event.type !== 'invoke') types.push(`${event.f} ${event.type}`)
-        return { ...event, index: types.length, time: 0 }
-      },
-      open: async () => ({
-        invoke: () => new Promise(() => {}),
-        close: async () => {},
-        safe: ['dequeue'],
-      }),
-    })
     const generator = sequence<Call>(once({ f: 'dequeue', value: null }), once(write))
-    await clock.run(interpreter.run(generator, new AbortController().signal))
+    const { events, ended } = interpret(generator, () => ({ invoke: () => new Promise(() => {}), safe: ['dequeue'] }))
+    await ended
+    const types = events.filter(({ type }) => type !== 'invoke').map(({ f, type }) => `${f} ${type}`)
     expect(types).toEqual(['dequeue fail', 'write info'])
   })
 
@@ -139,30 +131,14 @@ describe('clients', () => {
     // The operation has already timed out, and another has begun.
     ['late', 130, ['0 invoke', '0 info', '1 invoke']],
   ])('a client that throws BrokenClient %s ends the run, and its operation is indeterminate', async (_, ms, seen) => {
-    const clock = new Scheduler()
-    const types: string[] = []
-    const interpreter = new Interpreter<Call>({
-      threads: 1,
-      clock,
-      safe: new Set(),
-      timeoutMs: 100,
-      nodeOf: () => 'n1',
-      record: (event) => {
-        types.push(`${event.process} ${event.type}`)
-        return { ...event, index: types.length, time: 0 }
-      },
-      open: async () => ({
-        invoke: () =>
-          new Promise((_, reject) => {
-            clock.after(milliseconds(ms), () => reject(new BrokenClient('it printed garbage')))
-          }),
-        close: async () => {},
-      }),
-    })
-    const generator = limit(3, repeat<Call>(write))
-    const running = interpreter.run(generator, new AbortController().signal)
-    await expect(clock.run(running)).rejects.toThrow('it printed garbage')
-    expect(types).toEqual(seen)
+    const { events, ended } = interpret(limit(3, repeat<Call>(write)), (clock) => ({
+      invoke: () =>
+        new Promise((_, reject) => {
+          clock.after(milliseconds(ms), () => reject(new BrokenClient('it printed garbage')))
+        }),
+    }))
+    await expect(ended).rejects.toThrow('it printed garbage')
+    expect(events.map(({ process, type }) => `${process} ${type}`)).toEqual(seen)
   })
 
   test('the timer of a wait that ended early has no effect', async () => {
@@ -214,25 +190,14 @@ describe('concurrency', () => {
 })
 
 test('the statements of each operation are reported with its invocation, also after a timeout', async () => {
-  const clock = new Scheduler()
   const reported: unknown[] = []
   let calls = 0
-  let index = 0
-  const interpreter = new Interpreter<Call>({
-    threads: 1,
-    clock,
-    open: async () => ({
-      invoke: () => (++calls === 2 ? new Promise(() => {}) : Promise.resolve(1)),
-      sent: () => [`statement ${calls}`],
-      close: async () => {},
-    }),
-    nodeOf: () => 'n1',
-    safe: new Set(),
-    timeoutMs: 100,
-    record: (event) => ({ ...event, index: index++ }) as HistoryEvent,
-    onSent: (invocation, statements) => reported.push([invocation.index, ...statements]),
-  })
-  await clock.run(interpreter.run(limit(3, repeat(write)), new AbortController().signal))
+  const client = {
+    invoke: () => (++calls === 2 ? new Promise(() => {}) : Promise.resolve(1)),
+    sent: () => [`statement ${calls}`],
+  }
+  const report = ({ index }: HistoryEvent, statements: readonly string[]) => reported.push([index, ...statements])
+  await interpret(limit(3, repeat(write)), () => client, report).ended
   expect(reported).toEqual([
     [0, 'statement 1'],
     [2, 'statement 2'],
@@ -243,26 +208,12 @@ test('the statements of each operation are reported with its invocation, also af
 describe('the node that served a call', () => {
   /** Writes at a client of n1 that sends each call to the next of `servers`. The server `hung` never answers. */
   const record = async (servers: readonly (string | undefined)[]) => {
-    const clock = new Scheduler()
-    const events: HistoryEvent[] = []
     let sent = 0
-    const interpreter = new Interpreter<Call>({
-      threads: 1,
-      clock,
-      open: async () => ({
-        invoke: () => (servers[sent++] === 'hung' ? new Promise(() => {}) : Promise.resolve(1)),
-        servedBy: () => servers[sent - 1],
-        close: async () => {},
-      }),
-      nodeOf: () => 'n1',
-      safe: new Set(),
-      timeoutMs: 100,
-      record: (event) => {
-        events.push(event as HistoryEvent)
-        return event as HistoryEvent
-      },
-    })
-    await clock.run(interpreter.run(limit(servers.length, repeat(write)), new AbortController().signal))
+    const { events, ended } = interpret(limit(servers.length, repeat(write)), () => ({
+      invoke: () => (servers[sent++] === 'hung' ? new Promise(() => {}) : Promise.resolve(1)),
+      servedBy: () => servers[sent - 1],
+    }))
+    await ended
     return events.map(({ type, node, servedBy }) => [type, node, servedBy])
   }
 
