@@ -1,0 +1,94 @@
+/** The known bugs of `corpus/known-bugs/` that a workload can show, and that have a control. */
+import { pathInPackage } from '../../harness/base/version.ts'
+import { readKnownBugs } from '../../results/known-bug.ts'
+import { type Bug, countSeeds, type Finding, type Subject } from './bug.ts'
+
+const known = readKnownBugs(pathInPackage('corpus/known-bugs'))
+
+/** What tells a bug from the others of its version. All that is given must hold. */
+interface Signature {
+  /** Matches `type: summary` of an anomaly. */
+  readonly anomaly: RegExp
+  /** Options of the run, without which the faulty code does not execute. */
+  readonly options?: Readonly<Record<string, RegExp>>
+  /** Matches one of the run's faults. */
+  readonly fault?: RegExp
+  readonly nodes?: number
+}
+
+const hasSignature = (finding: Finding, { anomaly, options = {}, fault, nodes }: Signature): boolean =>
+  finding.anomalies.some(({ type, summary }) => anomaly.test(`${type}: ${summary}`)) &&
+  Object.entries(options).every(([name, value]) => value.test(finding.options[name] ?? '')) &&
+  (fault === undefined || finding.faults.some((name) => fault.test(name))) &&
+  (nodes === undefined || finding.nodes === nodes)
+
+/** @param words the system, its version, and further arguments */
+const specify = (words: string): Subject => {
+  const [system, version, ...more] = words.split(' ')
+  const name = [system, version, ...more.filter((word) => !word.startsWith('--'))].join('-')
+  return { name, argv: [system!, '--version', version!, ...more] }
+}
+
+const defineBug = (name: string, area: Bug['area'], subject: string, control: string, signature: Signature): Bug => {
+  const { virtualTime } = known.get(name)!
+  const replay = ['replay', name, ...(virtualTime ? ['--backend', 'virtual-time'] : [])]
+  return {
+    name,
+    isReal: true,
+    area,
+    subject: specify(subject),
+    control: specify(control),
+    prove: (isControl) => ({ argv: isControl ? [...replay, '--control'] : replay }),
+    seeds: virtualTime?.seed === undefined ? countSeeds(3) : [virtualTime.seed],
+    explains: (finding) => hasSignature(finding, signature),
+  }
+}
+
+const ETCD = 'etcd 3.5.30'
+const MISSING_DELETE = /^missing: .*without \S+=null of/
+const CRASH = /kill|crash|lose-unsynced|restart/
+
+export const catalogBugs: readonly Bug[] = [
+  defineBug('etcd-progress-notice-too-early', 'replicated', 'etcd 3.4.23', ETCD, { anomaly: /^after-progress:/ }),
+  defineBug('etcd-stale-read', 'replicated', 'etcd 3.4.23', ETCD, { anomaly: /^stale-read:/, fault: /pause|hold/ }),
+  defineBug('etcd-watch-goes-back', 'replicated', 'etcd 3.4.23', ETCD, { anomaly: /^out-of-order:/ }),
+  defineBug('etcd-watch-misses-delete', 'replicated', 'etcd 3.4.23', ETCD, { anomaly: MISSING_DELETE }),
+  defineBug('etcd-future-watch-gets-old-changes', 'replicated', 'etcd 3.5.16', ETCD, { anomaly: /^before-start:/ }),
+  defineBug('etcd-compaction-crash-loses-delete', 'storage', 'etcd 3.5.16', ETCD, {
+    anomaly: MISSING_DELETE,
+    fault: CRASH,
+  }),
+  defineBug('etcd-single-node-loses-writes', 'storage', 'etcd 3.3.25', ETCD, {
+    anomaly: /^(lost|stale-read|nonlinearizable):/,
+    fault: CRASH,
+    nodes: 1,
+  }),
+  defineBug('galera-stale-read', 'replicated', 'galera 26.4.23', 'galera 26.4.23 --option sync-wait=15', {
+    anomaly: /^stale-read:/,
+  }),
+  defineBug(
+    'graphile-worker-crash-on-completion',
+    'application',
+    'graphile-worker 0.18.0',
+    'graphile-worker 0.18.0 --option rejections=logged',
+    { anomaly: /^crash: .*(ECONN|Connection terminated)/ },
+  ),
+  defineBug('mariadb-lost-update', 'storage', 'mariadb 10.11 --option snapshot-isolation=stock', 'mariadb 11.8', {
+    anomaly: /^(wrong-total|lost-update|G-single):/,
+  }),
+  defineBug('nats-two-compare-and-sets', 'replicated', 'nats 2.9.10', 'nats 2.10.27', {
+    anomaly: /^nonlinearizable: .*compare-and-set/,
+  }),
+  defineBug('postgres-merge-lost-update', 'storage', 'postgres 15.17', 'postgres 15.18', {
+    anomaly: /./,
+    options: { writes: /^merge$/ },
+  }),
+  defineBug('tarantool-dirty-read', 'replicated', 'tarantool 2.6.0', 'tarantool 2.6.0 --option reads=confirmed', {
+    anomaly: /^(dirty-read|G1a):/,
+  }),
+  defineBug('zookeeper-stale-server', 'replicated', 'zookeeper 3.9.3', 'zookeeper 3.9.6', { anomaly: /^divergence:/ }),
+  defineBug('zookeeper-watch-misses-changes', 'replicated', 'zookeeper 3.8.0', 'zookeeper 3.9.6', {
+    anomaly: /^(undelivered|missing):/,
+    options: { watches: /^mixed$/ },
+  }),
+]

@@ -1,0 +1,72 @@
+/** The two things that the benchmark does with a bug: it proves its harm, and it hunts it. */
+import type { Bug, Finding, Subject } from './bug.ts'
+import type { Hunted } from './score.ts'
+import type { Sighting, Workbench } from './workbench.ts'
+
+type Executor = Pick<Workbench, 'execute'>
+
+const describe = ({ anomalies: [first] }: Finding): string => `${first?.type}: ${first?.summary}`
+
+/** Executes the plan of a bug until it shows, and then on its control. @throws unless the control is valid */
+export const prove = async (workbench: Executor, bug: Bug): Promise<string> => {
+  const execute = (isControl: boolean, seed: number) => {
+    const command = bug.prove(isControl)
+    const words = command.argv[0] === 'replay' ? ['--seeds', `${seed}..${seed}`] : ['--seed', `${seed}`]
+    return workbench.execute({ ...command, argv: [...command.argv, ...words] })
+  }
+  let last = ''
+  for (const seed of bug.seeds) {
+    const { outcome, sightings } = await execute(false, seed)
+    const shown = sightings.find(bug.explains)
+    last = sightings[0] ? describe(sightings[0]) : outcome
+    if (shown === undefined) continue
+    const control = await execute(true, seed)
+    if (control.outcome !== 'valid') throw new Error(`with seed ${seed}, the control's outcome is ${control.outcome}`)
+    return `seed ${seed}: ${describe(shown)}`
+  }
+  throw new Error(`no seed shows it; the last run: ${last}`)
+}
+
+/** Builds the images of a subject, which must not count as time of its hunts. */
+export const warmUp = (workbench: Executor, subject: Subject): Promise<unknown> =>
+  workbench.execute({
+    ...subject,
+    argv: ['hunt', ...subject.argv, ...'--runs 1 --time-limit 1 --faults none --shrink-runs 0'.split(' ')],
+  })
+
+const round = (seconds: number): number => Math.round(seconds * 10) / 10
+
+/**
+ * Hunts with default options until all `bugs` have shown, or up to the cap. For a control, `bugs` is empty.
+ * @throws if the hunt ends before that, because it has then measured nothing
+ */
+export const hunt = async (
+  workbench: Executor,
+  subject: Subject,
+  bugs: readonly Bug[],
+  { seed, capS }: { readonly seed: number; readonly capS: number },
+): Promise<Hunted> => {
+  const hasAll = (seen: readonly Sighting[]) => bugs.length > 0 && bugs.every((bug) => seen.some(bug.explains))
+  // A version can have several bugs, so the hunt goes on after a violation, and spends no time on minimizing it.
+  const argv = ['hunt', ...subject.argv, ...`--seed ${seed} --jobs 1 --all --shrink-runs 0`.split(' ')]
+  const { outcome, runs, sightings, usedS } = await workbench.execute(
+    { ...subject, argv },
+    (seen, usedS) => usedS >= capS || hasAll(seen),
+  )
+  if (usedS < capS && !hasAll(sightings))
+    throw new Error(`the hunt has ended as ${outcome} after ${round(usedS)} processor seconds; is the host busy?`)
+  const found = bugs.flatMap(({ name, explains }) => {
+    const first = sightings.find(explains)
+    return first ? [[name, round(first.atS)] as const] : []
+  })
+  const others = sightings.filter((one) => !bugs.some((bug) => bug.explains(one)))
+  const byType = new Map(others.toReversed().map((one) => [one.anomalies[0]?.type, describe(one)]))
+  return {
+    subject: subject.name,
+    seed,
+    usedS: round(usedS),
+    runs,
+    foundS: Object.fromEntries(found),
+    unexplained: [...byType.values()],
+  }
+}

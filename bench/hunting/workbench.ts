@@ -1,0 +1,110 @@
+/** Installs the projects of the benchmark into a temporary folder, and executes schism there. */
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { execa } from 'execa'
+import { pathInPackage } from '../../harness/base/version.ts'
+import { files, listRuns } from '../../results/store.ts'
+import type { Command, Finding, Project } from './bug.ts'
+import { ProcessorTime } from './processor-time.ts'
+
+const POLL_MS = 200
+
+/** A violation that a command has stored. */
+export interface Sighting extends Finding {
+  /** The processor time that the command had used by then. */
+  readonly atS: number
+}
+
+export interface Execution {
+  readonly outcome: string
+  readonly runs: number
+  readonly sightings: readonly Sighting[]
+  readonly usedS: number
+}
+
+/** Returns a function that lists the violations in a store. A verdict can change: a later run may confirm a doubt. */
+const watchStore = (store: string) => {
+  const seen = new Map<string, { readonly changedMs: number; readonly sighting: Sighting | false }>()
+  return (nowS: number): readonly Sighting[] => {
+    for (const { folder } of listRuns(store)) {
+      const changedMs = statSync(join(folder, files.verdict), { throwIfNoEntry: false })?.mtimeMs
+      const before = seen.get(folder)
+      if (changedMs === undefined || changedMs === before?.changedMs) continue
+      const read = (name: string) => JSON.parse(readFileSync(join(folder, name), 'utf8'))
+      try {
+        const { outcome, anomalies } = read(files.verdict)
+        const sighting = outcome === 'violation' && (before?.sighting || { ...read(files.run), anomalies, atS: nowS })
+        seen.set(folder, { changedMs, sighting })
+      } catch (error) {
+        // A hunt removes valid runs.
+        if (existsSync(join(folder, files.verdict))) throw error
+      }
+    }
+    return [...seen.values()].flatMap(({ sighting }) => sighting || []).toSorted((a, b) => a.atS - b.atS)
+  }
+}
+
+export class Workbench {
+  readonly folder = mkdtempSync(join(tmpdir(), 'schism-bench-'))
+  private readonly installed = new Map<Project, Promise<string>>()
+
+  /**
+   * @param checkout the built schism to measure
+   * @param signal interrupts all commands; `execute` then throws
+   */
+  constructor(
+    private readonly checkout: string,
+    private readonly signal: AbortSignal,
+  ) {
+    mkdirSync(join(this.folder, 'node_modules'))
+    symlinkSync(resolve(checkout), join(this.folder, 'node_modules/schism'))
+  }
+
+  /**
+   * Executes a command, and interrupts it as soon as `isEnough` returns true. Its runs stay until `remove`.
+   * @throws if it prints no result
+   */
+  async execute(
+    { argv, project, env = {} }: Command,
+    isEnough: (sightings: readonly Sighting[], usedS: number) => boolean = () => false,
+  ): Promise<Execution> {
+    const cwd = project ? await this.install(project) : this.folder
+    const store = mkdtempSync(join(this.folder, 'runs-'))
+    const time = new ProcessorTime()
+    const schism = [process.execPath, resolve(this.checkout, 'bin/schism.mjs')]
+    const [file, ...words] = time.wrap([...schism, ...argv, '--store', store, '--json'])
+    // In a session of its own, it gets Ctrl-C only from here. A second one would keep it from cleaning up.
+    const child = execa(file!, words, { cwd, env, reject: false, detached: true })
+    const listSightings = watchStore(store)
+    const isOver = () => this.signal.aborted || isEnough(listSightings(time.seconds), time.seconds)
+    const ended = child.then(() => true)
+    while (!(await Promise.race([ended, delay(POLL_MS, false)])) && !isOver());
+    const usedS = time.seconds
+    child.kill('SIGINT')
+    const { stdout, stderr } = await child
+    time.remove()
+    this.signal.throwIfAborted()
+    // A hunt prints its trials, and a test its results.
+    const { results, trials = results, outcome = results?.[0]?.outcome } = JSON.parse(stdout || '{}')
+    if (outcome === undefined) throw new Error(stderr.trim().split('\n').at(-1))
+    return { outcome, runs: trials?.length ?? 0, sightings: listSightings(usedS), usedS }
+  }
+
+  remove(): void {
+    rmSync(this.folder, { recursive: true, force: true })
+  }
+
+  private install(project: Project): Promise<string> {
+    if (!this.installed.has(project)) {
+      const folder = join(this.folder, project.name)
+      cpSync(pathInPackage(project.source), folder, { recursive: true })
+      this.installed.set(
+        project,
+        project.install(folder).then(() => folder),
+      )
+    }
+    return this.installed.get(project)!
+  }
+}

@@ -1,0 +1,126 @@
+/**
+ * `npm run bench -- hunts [full | quick | proofs] [NAME …]`: measures how soon default hunts find the bugs of
+ * `corpus/benchmark/`, as Magma does for fuzzers (Hazimeh, Herrera and Payer 2020). Its README explains it.
+ *
+ *   --save FILE        keep the results there; a second call does only the hunts that the file lacks
+ *   --checkout FOLDER  measure the schism that is built there; default: this one
+ *   --jobs N           hunts at the same time; default: one per core
+ *   --seeds N          hunt each bug with this many seeds; default: 3, and 1 in the quick tier
+ */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { availableParallelism, cpus } from 'node:os'
+import { parseArgs } from 'node:util'
+import { execa } from 'execa'
+import { runConcurrently } from '../harness/base/promises.ts'
+import { pathInPackage } from '../harness/base/version.ts'
+import { type Bug, countSeeds, type Subject } from './hunting/bug.ts'
+import { bugs as allBugs, heldBack } from './hunting/bugs.ts'
+import { formatScores, listControlViolations, type Measurement } from './hunting/score.ts'
+import { hunt, prove, warmUp } from './hunting/trials.ts'
+import { Workbench } from './hunting/workbench.ts'
+
+const TIERS = {
+  full: { seeds: 3, capS: 120, isComplete: true },
+  quick: { seeds: 1, capS: 60, isComplete: false },
+  proofs: { seeds: 0, capS: 0, isComplete: true },
+}
+
+const refuse = (message: string): never => {
+  console.error(`bench hunts: ${message}`)
+  process.exit(254)
+}
+
+const parseCount = (name: string, text: string | undefined, usual: number): number =>
+  text === undefined ? usual : /^[1-9]\d*$/.test(text) ? Number(text) : refuse(`--${name} ${text}: expected a count`)
+
+const text = { type: 'string' } as const
+const { values, positionals } = parseArgs({
+  args: process.argv.slice(3),
+  allowPositionals: true,
+  options: { save: text, checkout: text, jobs: text, seeds: text },
+})
+const tierName = Object.hasOwn(TIERS, positionals[0] ?? '') ? (positionals.shift() as keyof typeof TIERS) : 'full'
+const { capS, isComplete, ...tier } = TIERS[tierName]
+const jobs = parseCount('jobs', values.jobs, availableParallelism())
+const seeds = countSeeds(parseCount('seeds', values.seeds, tier.seeds))
+const checkout = values.checkout ?? pathInPackage('.')
+
+const tierBugs = allBugs.filter(({ name }) => isComplete || !heldBack.has(name))
+for (const start of positionals.filter((start) => !tierBugs.some(({ name }) => name.startsWith(start))))
+  refuse(`${start}: expected ${Object.keys(TIERS).join(', ')}, or the beginning of the name of a bug in that tier`)
+const bugs = tierBugs.filter(({ name }) => positionals.length === 0 || positionals.some((one) => name.startsWith(one)))
+
+const interruption = new AbortController()
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => interruption.abort())
+let failures = 0
+
+/** Executes the tasks, and prints one line for each. A task that throws does not stop the others. */
+const executeAll = async (tasks: readonly (readonly [name: string, work: () => Promise<string>])[]): Promise<void> => {
+  const waiting = [...tasks]
+  let done = 0
+  const execute = async ([name, work]: (typeof tasks)[number]): Promise<void> => {
+    const result = await work().catch((error: Error) => {
+      failures++
+      return `FAILED: ${error.message}`
+    })
+    if (!interruption.signal.aborted) console.error(`${++done}/${tasks.length} ${name}: ${result}`)
+  }
+  await runConcurrently(
+    () => jobs,
+    () => (waiting.length === 0 || interruption.signal.aborted ? undefined : execute(waiting.shift()!)),
+  )
+}
+
+const openMeasurement = async (): Promise<Measurement> => {
+  const { stdout: commit } = await execa('git', ['describe', '--always', '--dirty', '--abbrev=8'], { cwd: checkout })
+  const empty = { commit, processor: cpus()[0]!.model, capS, hunts: [] }
+  if (values.save === undefined || !existsSync(values.save)) return empty
+  const saved: Measurement = JSON.parse(readFileSync(values.save, 'utf8'))
+  if (saved.commit === commit && saved.capS === capS) return saved
+  return refuse(`${values.save} has ${saved.commit} with a cap of ${saved.capS} s, expected ${commit} with ${capS} s`)
+}
+
+const listDistinct = (select: (bug: Bug) => Subject): readonly Subject[] => [
+  ...new Map(bugs.map(select).map((subject) => [subject.name, subject])).values(),
+]
+
+/** @returns whether no control has a violation */
+const measure = async (workbench: Workbench, opened: Measurement): Promise<boolean> => {
+  const hunts = [...opened.hunts]
+  const measurement = { ...opened, hunts }
+  const controls = isComplete ? listDistinct(({ control }) => control) : []
+  // The order lets an interrupted benchmark cover every bug with its first seed.
+  const missing = seeds
+    .flatMap((seed) =>
+      [...listDistinct(({ subject }) => subject), ...(seed === 1 ? controls : [])].map((subject) => ({
+        subject,
+        seed,
+      })),
+    )
+    .filter(({ subject, seed }) => !hunts.some((one) => one.subject === subject.name && one.seed === seed))
+  const warm = new Map<string, Promise<unknown>>()
+  const execute = async (subject: Subject, seed: number): Promise<string> => {
+    if (!warm.has(subject.name)) warm.set(subject.name, warmUp(workbench, subject))
+    await warm.get(subject.name)
+    // A saved hunt must serve all bugs of its subject, whichever were asked for.
+    const wanted = tierBugs.filter((bug) => bug.subject.name === subject.name)
+    const hunted = await hunt(workbench, subject, wanted, { seed, capS })
+    hunts.push(hunted)
+    if (values.save) writeFileSync(values.save, `${JSON.stringify(measurement, null, 2)}\n`)
+    return `${hunted.runs} runs${hunted.unexplained.map((text) => `\n    unexplained: ${text}`).join('')}`
+  }
+  await executeAll(missing.map(({ subject, seed }) => [`${subject.name}, seed ${seed}`, () => execute(subject, seed)]))
+  console.log(formatScores(measurement, bugs, heldBack))
+  const violations = listControlViolations(measurement, bugs)
+  for (const line of violations) console.log(`VIOLATION in the control ${line}`)
+  return violations.length === 0
+}
+
+const opened = await openMeasurement()
+const workbench = new Workbench(checkout, interruption.signal)
+if (tierName === 'proofs') await executeAll(bugs.map((bug) => [bug.name, () => prove(workbench, bug)]))
+else if (!(await measure(workbench, opened))) failures++
+const { aborted } = interruption.signal
+if (failures > 0 && !aborted) console.error(`The benchmark has failed. Its runs are in ${workbench.folder}`)
+else workbench.remove()
+process.exitCode = aborted ? 130 : Math.min(failures, 1)

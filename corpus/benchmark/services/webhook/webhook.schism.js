@@ -1,0 +1,11 @@
+import { defineTest, exactlyOnce, idempotent } from 'schism/test'
+import { send } from '../actions.js'
+
+export default defineTest({
+  compose: 'compose.yaml',
+  actions: { send },
+  invariants: {
+    'each event counts once': exactlyOnce('send', (app) => app.get('/events')),
+    'a redelivery is acknowledged': idempotent('send'),
+  },
+})
