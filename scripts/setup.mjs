@@ -46,7 +46,8 @@ const mayInstall = () =>
 export const build = () => {
   if (modified('node_modules/.package-lock.json') < modified('package-lock.json')) {
     console.error('installing dependencies…')
-    npm('ci --include=dev --no-audit --no-fund')
+    // The scripts would only compile optional native code for connections over SSH.
+    npm('ci --include=dev --ignore-scripts --no-audit --no-fund')
   }
   console.error('building schism…')
   npm('run --silent build', COMPILER_ENV)
