@@ -18,6 +18,13 @@ const startWorkers = async (cwd: string) => ({
   interrupted: await startWorker({ cwd, env: announceStarts(cwd) }),
 })
 
-testExitCodes(startWorkers)
+/**
+ * A queue ends a job in one of three ways: with a verdict, with an error, or by cancelling it. Each command meets all
+ * three here, and `test` shows that every kind of verdict survives the trip. What a command makes of a verdict does not
+ * depend on the executor, and `exit-codes.test.ts` proves it.
+ */
+const ENDINGS = ['violation', 'infrastructure failure', 'Ctrl-C']
+
+testExitCodes(startWorkers, { isProven: (command, scenario) => command !== 'test' && !ENDINGS.includes(scenario) })
 
 afterAll(() => Promise.all(queues.map((queue) => queue.stop())))

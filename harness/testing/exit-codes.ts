@@ -165,13 +165,17 @@ const prepareFolder = async (): Promise<void> => {
  */
 type ExecutorOptions = Readonly<Record<'usual' | 'interrupted', readonly string[]>>
 
-/**
- * Defines a test for each cell of the table.
- * @param realSignals the commands that get Ctrl-C as a signal to a process of their own
- */
+interface TableOptions {
+  /** The commands that get Ctrl-C as a signal to a process of their own. */
+  readonly realSignals?: readonly string[]
+  /** Whether other tests already prove this cell. */
+  readonly isProven?: (command: string, scenario: string) => boolean
+}
+
+/** Defines a test for each cell of the table. */
 export const testExitCodes = (
   prepare: (cwd: string) => Promise<ExecutorOptions>,
-  realSignals: readonly string[] = [],
+  { realSignals = [], isProven }: TableOptions,
 ): void => {
   let executorOptions: ExecutorOptions
 
@@ -181,7 +185,8 @@ export const testExitCodes = (
   })
 
   describe.each(Object.entries(commands))('%s', (name, makeArguments) => {
-    test.each(Object.entries(scenarios))('exits with the documented code in the scenario "%s"', async (_, scenario) => {
+    const cells = Object.entries(scenarios).filter(([scenario]) => !isProven?.(name, scenario))
+    test.each(cells)('exits with the documented code in the scenario "%s"', async (_, scenario) => {
       const args = [
         ...(await makeArguments(scenario)),
         name === 'ci' ? '--output' : '--store',

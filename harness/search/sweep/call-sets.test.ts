@@ -112,7 +112,8 @@ test.each([...workloads])('the small runs of %s raise no false alarm for %s', as
     timeLimitS: 3,
     rate: 40,
     concurrency: 3,
-    options: {},
+    // Each small run reads every object at its end, and needs only one of each type.
+    options: workload === 'crdt' ? { objects: '1' } : {},
   } as const
   const sample = planRun({ ...drawRun(hunt, 1, catalog), timeLimitS: 3, schedule: { episodes: [] } }, catalog)
   const recorder = new RunRecorder(sample.concurrency)
