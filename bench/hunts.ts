@@ -7,12 +7,15 @@
  *   --jobs N           hunts at the same time; default: one per core
  *   --seeds N          hunt each bug with this many seeds; default: 3, and 1 in the quick tier
  */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { createHash } from 'node:crypto'
+import { existsSync, readFileSync } from 'node:fs'
 import { availableParallelism, cpus } from 'node:os'
+import { basename, dirname } from 'node:path'
 import { parseArgs } from 'node:util'
 import { execa } from 'execa'
 import { runConcurrently } from '../harness/base/promises.ts'
 import { pathInPackage } from '../harness/base/version.ts'
+import { writeAtomically } from '../results/store.ts'
 import { type Bug, countSeeds, type Subject } from './hunting/bug.ts'
 import { bugs as allBugs, heldBack } from './hunting/bugs.ts'
 import { formatScores, listControlViolations, type Measurement } from './hunting/score.ts'
@@ -51,7 +54,7 @@ for (const start of positionals.filter((start) => !tierBugs.some(({ name }) => n
 const bugs = tierBugs.filter(({ name }) => positionals.length === 0 || positionals.some((one) => name.startsWith(one)))
 
 const interruption = new AbortController()
-for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => interruption.abort())
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interruption.abort())
 let failures = 0
 
 /** Executes the tasks, and prints one line for each. A task that throws does not stop the others. */
@@ -71,13 +74,20 @@ const executeAll = async (tasks: readonly (readonly [name: string, work: () => P
   )
 }
 
+/** Names the measured code by its commit, and by a digest of its uncommitted changes. */
+const identifyCheckout = async (): Promise<string> => {
+  const git = async (...words: string[]) => (await execa('git', words, { cwd: checkout })).stdout
+  const changes = await git('diff', 'HEAD', '--', ':!corpus/benchmark/*.json')
+  const digest = changes && `+${createHash('sha256').update(changes).digest('hex').slice(0, 8)}`
+  return `${await git('rev-parse', '--short=8', 'HEAD')}${digest}`
+}
+
 const openMeasurement = async (): Promise<Measurement> => {
-  const { stdout: commit } = await execa('git', ['describe', '--always', '--dirty', '--abbrev=8'], { cwd: checkout })
-  const empty = { commit, processor: cpus()[0]!.model, capS, hunts: [] }
+  const empty = { commit: await identifyCheckout(), processor: cpus()[0]!.model, capS, hunts: [] }
   if (values.save === undefined || !existsSync(values.save)) return empty
   const saved: Measurement = JSON.parse(readFileSync(values.save, 'utf8'))
-  if (saved.commit === commit && saved.capS === capS) return saved
-  return refuse(`${values.save} has ${saved.commit} with a cap of ${saved.capS} s, expected ${commit} with ${capS} s`)
+  const [found, expected] = [saved, empty].map((one) => `${one.commit} on ${one.processor}, capped at ${one.capS} s`)
+  return found === expected ? saved : refuse(`${values.save} has ${found}; expected ${expected}`)
 }
 
 const listDistinct = (select: (bug: Bug) => Subject): readonly Subject[] => [
@@ -103,14 +113,23 @@ const measure = async (workbench: Workbench, opened: Measurement): Promise<boole
     if (!warm.has(subject.name)) warm.set(subject.name, warmUp(workbench, subject))
     await warm.get(subject.name)
     // A saved hunt must serve all bugs of its subject, whichever were asked for.
-    const wanted = tierBugs.filter((bug) => bug.subject.name === subject.name)
-    const hunted = await hunt(workbench, subject, wanted, { seed, capS })
+    const isOfSubject = (bug: Bug) => bug.subject.name === subject.name
+    const hunted = await hunt(
+      workbench,
+      subject,
+      tierBugs.filter(isOfSubject),
+      { seed, capS },
+      allBugs.filter(isOfSubject),
+    )
     hunts.push(hunted)
-    if (values.save) writeFileSync(values.save, `${JSON.stringify(measurement, null, 2)}\n`)
-    return `${hunted.runs} runs${hunted.unexplained.map((text) => `\n    unexplained: ${text}`).join('')}`
+    if (values.save)
+      writeAtomically(dirname(values.save), basename(values.save), `${JSON.stringify(measurement, null, 2)}\n`)
+    return ['done', ...hunted.unexplained].join('\n    unexplained: ')
   }
   await executeAll(missing.map(({ subject, seed }) => [`${subject.name}, seed ${seed}`, () => execute(subject, seed)]))
   console.log(formatScores(measurement, bugs, heldBack))
+  const lacking = missing.length - (hunts.length - opened.hunts.length)
+  if (lacking > 0) console.log(`INCOMPLETE: ${lacking} of the hunts have no result, and do not count`)
   const violations = listControlViolations(measurement, bugs)
   for (const line of violations) console.log(`VIOLATION in the control ${line}`)
   return violations.length === 0

@@ -9,18 +9,25 @@ const known = readKnownBugs(pathInPackage('corpus/known-bugs'))
 interface Signature {
   /** Matches `type: summary` of an anomaly. */
   readonly anomaly: RegExp
-  /** Options of the run, without which the faulty code does not execute. */
-  readonly options?: Readonly<Record<string, RegExp>>
-  /** Matches one of the run's faults. */
+  /** Each matches a `name=value` among the options of the run. Without them, the faulty code does not execute. */
+  readonly options?: readonly RegExp[]
+  /** An option with which another bug of the version has the same anomaly. */
+  readonly without?: string
+  /** Matches one of the faults that took effect. */
   readonly fault?: RegExp
   readonly nodes?: number
 }
 
-const hasSignature = (finding: Finding, { anomaly, options = {}, fault, nodes }: Signature): boolean =>
-  finding.anomalies.some(({ type, summary }) => anomaly.test(`${type}: ${summary}`)) &&
-  Object.entries(options).every(([name, value]) => value.test(finding.options[name] ?? '')) &&
-  (fault === undefined || finding.faults.some((name) => fault.test(name))) &&
-  (nodes === undefined || finding.nodes === nodes)
+const hasSignature = (finding: Finding, { anomaly, options = [], without, fault, nodes }: Signature): boolean => {
+  const given = Object.entries(finding.options).map(([name, value]) => `${name}=${value}`)
+  return (
+    finding.anomalies.some(({ type, summary }) => anomaly.test(`${type}: ${summary}`)) &&
+    options.every((pattern) => given.some((option) => pattern.test(option))) &&
+    given.every((option) => option !== without) &&
+    (fault === undefined || finding.faults.some((name) => fault.test(name))) &&
+    (nodes === undefined || finding.nodes === nodes)
+  )
+}
 
 /** @param words the system, its version, and further arguments */
 const specify = (words: string): Subject => {
@@ -45,14 +52,29 @@ const defineBug = (name: string, area: Bug['area'], subject: string, control: st
 }
 
 const ETCD = 'etcd 3.5.30'
+// These controls have other bugs, or promise less by default. Their further arguments avoid that.
+const GALERA = 'galera 26.4.23 --option sync-wait=15 --workload register'
+const MARIADB = 'mariadb 11.8 --option snapshot-isolation=on'
+const NATS = 'nats 2.15.1 --option sync=always'
+const POSTGRES = 'postgres 15.18 --option sql-without=by-tid-range'
+
+const LOST_UPDATE = /^(wrong-total|lost-update|G-single):/
 const MISSING_DELETE = /^missing: .*without \S+=null of/
 const CRASH = /kill|crash|lose-unsynced|restart/
 
 export const catalogBugs: readonly Bug[] = [
   defineBug('etcd-progress-notice-too-early', 'replicated', 'etcd 3.4.23', ETCD, { anomaly: /^after-progress:/ }),
   defineBug('etcd-stale-read', 'replicated', 'etcd 3.4.23', ETCD, { anomaly: /^stale-read:/, fault: /pause|hold/ }),
-  defineBug('etcd-watch-goes-back', 'replicated', 'etcd 3.4.23', ETCD, { anomaly: /^out-of-order:/ }),
-  defineBug('etcd-watch-misses-delete', 'replicated', 'etcd 3.4.23', ETCD, { anomaly: MISSING_DELETE }),
+  defineBug('etcd-watch-goes-back', 'replicated', 'etcd 3.4.23', ETCD, {
+    anomaly: /^out-of-order:/,
+    without: 'progress=yes',
+    fault: /./,
+  }),
+  defineBug('etcd-watch-misses-delete', 'replicated', 'etcd 3.4.23', ETCD, {
+    anomaly: MISSING_DELETE,
+    options: [/^compact=[1-9]/],
+    without: 'progress=yes',
+  }),
   defineBug('etcd-future-watch-gets-old-changes', 'replicated', 'etcd 3.5.16', ETCD, { anomaly: /^before-start:/ }),
   defineBug('etcd-compaction-crash-loses-delete', 'storage', 'etcd 3.5.16', ETCD, {
     anomaly: MISSING_DELETE,
@@ -63,7 +85,7 @@ export const catalogBugs: readonly Bug[] = [
     fault: CRASH,
     nodes: 1,
   }),
-  defineBug('galera-stale-read', 'replicated', 'galera 26.4.23', 'galera 26.4.23 --option sync-wait=15', {
+  defineBug('galera-stale-read', 'replicated', 'galera 26.4.23', GALERA, {
     anomaly: /^stale-read:/,
   }),
   defineBug(
@@ -71,17 +93,17 @@ export const catalogBugs: readonly Bug[] = [
     'application',
     'graphile-worker 0.18.0',
     'graphile-worker 0.18.0 --option rejections=logged',
-    { anomaly: /^crash: .*(ECONN|Connection terminated)/ },
+    { anomaly: /^crash: .*(ECONN|Connection terminated|terminating connection)/ },
   ),
-  defineBug('mariadb-lost-update', 'storage', 'mariadb 10.11 --option snapshot-isolation=stock', 'mariadb 11.8', {
-    anomaly: /^(wrong-total|lost-update|G-single):/,
+  defineBug('mariadb-lost-update', 'storage', 'mariadb 10.11 --option snapshot-isolation=stock', MARIADB, {
+    anomaly: LOST_UPDATE,
   }),
-  defineBug('nats-two-compare-and-sets', 'replicated', 'nats 2.9.10', 'nats 2.10.27', {
-    anomaly: /^nonlinearizable: .*compare-and-set/,
+  defineBug('nats-two-compare-and-sets', 'replicated', 'nats 2.9.10', NATS, {
+    anomaly: /^nonlinearizable: .*did compare-and-set (\S+) to .*did compare-and-set \1 to /,
   }),
-  defineBug('postgres-merge-lost-update', 'storage', 'postgres 15.17', 'postgres 15.18', {
-    anomaly: /./,
-    options: { writes: /^merge$/ },
+  defineBug('postgres-merge-lost-update', 'storage', 'postgres 15.17', POSTGRES, {
+    anomaly: LOST_UPDATE,
+    options: [/^(writes=merge|sql=generated)$/, /^isolation=(repeatable-read|serializable)$/],
   }),
   defineBug('tarantool-dirty-read', 'replicated', 'tarantool 2.6.0', 'tarantool 2.6.0 --option reads=confirmed', {
     anomaly: /^(dirty-read|G1a):/,
@@ -89,6 +111,6 @@ export const catalogBugs: readonly Bug[] = [
   defineBug('zookeeper-stale-server', 'replicated', 'zookeeper 3.9.3', 'zookeeper 3.9.6', { anomaly: /^divergence:/ }),
   defineBug('zookeeper-watch-misses-changes', 'replicated', 'zookeeper 3.8.0', 'zookeeper 3.9.6', {
     anomaly: /^(undelivered|missing):/,
-    options: { watches: /^mixed$/ },
+    options: [/^watches=mixed$/],
   }),
 ]

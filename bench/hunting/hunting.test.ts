@@ -47,8 +47,12 @@ describe('a known bug', () => {
 
   test.each([
     ['etcd-stale-read', sight('stale-read', 1, { faults: ['partition'] })],
+    ['etcd-watch-goes-back', sight('out-of-order', 1, { faults: ['kill'], options: { progress: 'yes' } })],
     ['etcd-single-node-loses-writes', sight('lost', 1, { faults: ['kill'] })],
-    ['postgres-merge-lost-update', sight('wrong-total', 1, { options: { writes: 'update' } })],
+    [
+      'postgres-merge-lost-update',
+      sight('wrong-total', 1, { options: { writes: 'update', isolation: 'serializable' } }),
+    ],
   ])('does not explain its anomaly in a run that lacks its cause: %s', (name, finding) => {
     expect(named(name).explains(finding)).toBe(false)
   })
@@ -56,11 +60,11 @@ describe('a known bug', () => {
 
 describe('a hunt', () => {
   /** Shows the violations one after the other, and then ends at `endS`, unless it is stopped before. */
-  const play = (all: readonly Sighting[], endS: number): Pick<Workbench, 'execute'> => ({
+  const play = (all: readonly Sighting[], endS: number, validRuns = 1): Pick<Workbench, 'execute'> => ({
     async execute(_, isEnough) {
       const at = (usedS: number) => all.filter(({ atS }) => atS <= usedS)
       const usedS = Array.from({ length: endS }, (_, s) => s).find((s) => isEnough!(at(s), s)) ?? endS
-      return { outcome: 'valid', runs: 1, sightings: at(usedS), usedS }
+      return { outcome: 'valid', runs: 1, validRuns, sightings: at(usedS), usedS }
     },
   })
   const limits = { seed: 1, capS: 120 }
@@ -81,8 +85,17 @@ describe('a hunt', () => {
     expect(listControlViolations({ hunts: [{ ...hunted, subject: progress.subject.name }] }, [progress])).toEqual([])
   })
 
+  test('of a control does not pass without a valid run', async () => {
+    await expect(hunt(play([], 300, 0), progress.control, [], limits)).rejects.toThrow('no run of the control is valid')
+  })
+
+  test('does not report a bug that its tier leaves out', async () => {
+    const { foundS, unexplained } = await hunt(play(seen, 300), progress.subject, [staleRead], limits, [progress])
+    expect([Object.keys(foundS), unexplained]).toEqual([[staleRead.name], ['lost: text']])
+  })
+
   test('that ends before the cap is neither a miss nor a passed control', async () => {
-    await expect(hunt(play([], 50), progress.control, [], limits)).rejects.toThrow('after 50 processor seconds')
+    await expect(hunt(play([], 50), progress.control, [], limits)).rejects.toThrow('in 50 processor seconds')
     await expect(hunt(play([], 50), progress.subject, [progress], limits)).rejects.toThrow('has ended')
   })
 })

@@ -4,6 +4,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, rmdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { execa } from 'execa'
 import { EnvironmentError } from '../../harness/base/errors.ts'
 
 const ROOT = '/sys/fs/cgroup'
@@ -35,8 +36,12 @@ export class ProcessorTime {
       : Number(read('cpu.stat').match(/usage_usec (\d+)/)![1]) / 1e6
   }
 
-  /** @throws if a process is still in the group */
-  remove(): void {
+  /** Kills the processes that are left in the group, and removes it. */
+  async remove(): Promise<void> {
+    const listProcesses = () => readFileSync(join(this.group, 'cgroup.procs'), 'utf8').match(/\d+/g)
+    // Unlike `process.kill`, the program goes on if a process has just ended.
+    for (let left = listProcesses(); left !== null; left = listProcesses())
+      await execa('sh', ['-c', `kill -KILL ${left.join(' ')}; sleep 0.1`])
     rmdirSync(this.group)
   }
 }

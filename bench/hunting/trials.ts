@@ -1,4 +1,5 @@
 /** The two things that the benchmark does with a bug: it proves its harm, and it hunts it. */
+import { pluralize } from '../../results/report/text.ts'
 import type { Bug, Finding, Subject } from './bug.ts'
 import type { Hunted } from './score.ts'
 import type { Sighting, Workbench } from './workbench.ts'
@@ -38,29 +39,34 @@ const round = (seconds: number): number => Math.round(seconds * 10) / 10
 
 /**
  * Hunts with default options until all `bugs` have shown, or up to the cap. For a control, `bugs` is empty.
- * @throws if the hunt ends before that, because it has then measured nothing
+ * @param others further bugs of the subject, which are neither awaited nor reported
+ * @throws if the hunt ends before that, or if no run of a control has a verdict: it has then measured nothing
  */
 export const hunt = async (
   workbench: Executor,
   subject: Subject,
   bugs: readonly Bug[],
   { seed, capS }: { readonly seed: number; readonly capS: number },
+  others: readonly Bug[] = [],
 ): Promise<Hunted> => {
   const hasAll = (seen: readonly Sighting[]) => bugs.length > 0 && bugs.every((bug) => seen.some(bug.explains))
   // A version can have several bugs, so the hunt goes on after a violation, and spends no time on minimizing it.
   const argv = ['hunt', ...subject.argv, ...`--seed ${seed} --jobs 1 --all --shrink-runs 0`.split(' ')]
-  const { outcome, runs, sightings, usedS } = await workbench.execute(
+  const { outcome, runs, validRuns, sightings, usedS } = await workbench.execute(
     { ...subject, argv },
     (seen, usedS) => usedS >= capS || hasAll(seen),
   )
-  if (usedS < capS && !hasAll(sightings))
-    throw new Error(`the hunt has ended as ${outcome} after ${round(usedS)} processor seconds; is the host busy?`)
+  if (usedS < capS && !hasAll(sightings)) {
+    const seen = `${pluralize(sightings.length, 'violation')} in ${round(usedS)} processor seconds`
+    throw new Error(`the hunt has ended early as ${outcome}, with ${seen}; is the host busy?`)
+  }
+  if (bugs.length === 0 && validRuns === 0 && sightings.length === 0) throw new Error('no run of the control is valid')
   const found = bugs.flatMap(({ name, explains }) => {
     const first = sightings.find(explains)
     return first ? [[name, round(first.atS)] as const] : []
   })
-  const others = sightings.filter((one) => !bugs.some((bug) => bug.explains(one)))
-  const byType = new Map(others.toReversed().map((one) => [one.anomalies[0]?.type, describe(one)]))
+  const unexplained = sightings.filter((one) => ![...bugs, ...others].some((bug) => bug.explains(one)))
+  const byType = new Map(unexplained.toReversed().map((one) => [one.anomalies[0]?.type, describe(one)]))
   return {
     subject: subject.name,
     seed,

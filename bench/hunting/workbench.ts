@@ -10,6 +10,8 @@ import type { Command, Finding, Project } from './bug.ts'
 import { ProcessorTime } from './processor-time.ts'
 
 const POLL_MS = 200
+/** An interrupted command is killed after this time. */
+const CLEAN_UP_MS = 120_000
 
 /** A violation that a command has stored. */
 export interface Sighting extends Finding {
@@ -20,9 +22,18 @@ export interface Sighting extends Finding {
 export interface Execution {
   readonly outcome: string
   readonly runs: number
+  readonly validRuns: number
   readonly sightings: readonly Sighting[]
   readonly usedS: number
 }
+
+/** `run.json` also names the faults that were only planned. */
+const listInjectedFaults = (folder: string): readonly string[] =>
+  readFileSync(join(folder, files.history), 'utf8')
+    .split('\n')
+    .filter((line) => line.includes('"nemesis"'))
+    .map((line) => JSON.parse(line))
+    .flatMap(({ type, f, value }) => (type === 'ok' && value?.phase === 'injected' ? f : []))
 
 /** Returns a function that lists the violations in a store. A verdict can change: a later run may confirm a doubt. */
 const watchStore = (store: string) => {
@@ -35,7 +46,8 @@ const watchStore = (store: string) => {
       const read = (name: string) => JSON.parse(readFileSync(join(folder, name), 'utf8'))
       try {
         const { outcome, anomalies } = read(files.verdict)
-        const sighting = outcome === 'violation' && (before?.sighting || { ...read(files.run), anomalies, atS: nowS })
+        const sight = () => ({ ...read(files.run), faults: listInjectedFaults(folder), anomalies, atS: nowS })
+        const sighting = outcome === 'violation' && (before?.sighting || sight())
         seen.set(folder, { changedMs, sighting })
       } catch (error) {
         // A hunt removes valid runs.
@@ -80,16 +92,22 @@ export class Workbench {
     const listSightings = watchStore(store)
     const isOver = () => this.signal.aborted || isEnough(listSightings(time.seconds), time.seconds)
     const ended = child.then(() => true)
-    while (!(await Promise.race([ended, delay(POLL_MS, false)])) && !isOver());
-    const usedS = time.seconds
-    child.kill('SIGINT')
+    let usedS: number
+    try {
+      while (!(await Promise.race([ended, delay(POLL_MS, false)])) && !isOver());
+      usedS = time.seconds
+    } finally {
+      child.kill('SIGINT')
+      await Promise.race([ended, delay(CLEAN_UP_MS, false, { ref: false })])
+      await time.remove()
+    }
     const { stdout, stderr } = await child
-    time.remove()
     this.signal.throwIfAborted()
     // A hunt prints its trials, and a test its results.
-    const { results, trials = results, outcome = results?.[0]?.outcome } = JSON.parse(stdout || '{}')
+    const { results, trials = results ?? [], outcome = results?.[0]?.outcome } = JSON.parse(stdout || '{}')
     if (outcome === undefined) throw new Error(stderr.trim().split('\n').at(-1))
-    return { outcome, runs: trials?.length ?? 0, sightings: listSightings(usedS), usedS }
+    const validRuns = trials.filter((trial: { outcome: string }) => trial.outcome === 'valid').length
+    return { outcome, runs: trials.length, validRuns, sightings: listSightings(usedS), usedS }
   }
 
   remove(): void {
