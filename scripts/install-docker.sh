@@ -1,6 +1,6 @@
 #!/bin/bash
-# Installs and starts Docker on a Debian machine, with the other Debian packages that schism needs. Steps that are already
-# done are skipped, so it is safe to run again. Prints one line per step.
+# Installs and starts Docker on a Debian machine, with the other Debian packages that schism needs. Steps that are
+# already done are skipped, so it is safe to run again. Prints one line per step.
 set -euo pipefail
 
 packages=(docker.io debootstrap iptables nftables iproute2 ca-certificates)
@@ -28,7 +28,8 @@ install_missing() {
   cgroup_is_mounted || packages+=(cgroupfs-mount)
   local missing=() package
   for package in "${packages[@]}"; do
-    # Skip docker.io if any Docker engine is installed. Another vendor's engine works too, and would conflict with Debian's.
+    # Skip docker.io if any Docker engine is installed. Another vendor's engine works too, and would conflict with
+    # Debian's.
     [[ $package == docker.io ]] && { engine_answers || command -v dockerd >/dev/null; } && continue
     is_installed "$package" || missing+=("$package")
   done

@@ -1,5 +1,6 @@
 #!/bin/bash
-# Deploys examples/campaigns/stack.yml on two engines of this machine, and runs etcd on both workers. Needs root and "npm run build".
+# Deploys examples/campaigns/stack.yml on two engines of this machine, and runs etcd on both workers. Needs root and
+# "npm run build".
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 project=$(mktemp -d)

@@ -1,15 +1,16 @@
 #!/bin/bash
-# Starts a Docker engine that shares only the kernel with schism, to imitate Docker Desktop or a remote host. The engine has
-# its own network, processes and root folder, and of this machine's files it sees only the installed programs. This machine's
-# own engine stays as it is. Needs root. The new engine has no internet access, so "up" loads the given images into it.
+# Starts a Docker engine that shares only the kernel with schism, to imitate Docker Desktop or a remote host. The engine
+# has its own network, processes and root folder, and of this machine's files it sees only the installed programs. This
+# machine's own engine stays as it is. Needs root. The new engine has no internet access, so "up" loads the given images
+# into it.
 #
 #   bash scripts/suite/isolated-engine.sh up NAME [IMAGE …]   starts it; prints the variables that reach it by a Unix socket
 #   bash scripts/suite/isolated-engine.sh tls NAME            prints the variables that reach it by TCP with mutual TLS, on loopback
 #   bash scripts/suite/isolated-engine.sh ssh NAME            starts an sshd on loopback; prints the variables that reach it by SSH
 #   bash scripts/suite/isolated-engine.sh down NAME
 #
-# Its folder is /var/tmp/schism-engine-NAME, or NAME itself if that is an absolute path. If OWNER_PID is set for "up", the
-# engine is removed when that process ends, so a test that is killed leaves nothing behind.
+# Its folder is /var/tmp/schism-engine-NAME, or NAME itself if that is an absolute path. If OWNER_PID is set for "up",
+# the engine is removed when that process ends, so a test that is killed leaves nothing behind.
 set -euo pipefail
 PATH=$PATH:/usr/sbin:/sbin
 
@@ -33,8 +34,8 @@ down() {
   [[ -e $folder ]] || return 0
   [[ -d $folder/engine ]] || { echo "$folder is not the folder of an engine" >&2; exit 254; }
   stop "$folder/sshd.pid"
-  # Killing the init process of the PID namespace kills all other processes in it. Frozen processes die only once they are
-  # thawed.
+  # Killing the init process of the PID namespace kills all other processes in it. Frozen processes die only once they
+  # are thawed.
   stop "$folder/engine.pid"
   for state in $(cgroups -name freezer.state); do echo THAWED >"$state" || true; done
   for _ in $(seq 300); do
@@ -71,8 +72,8 @@ listening='
   close $file;
   exec @ARGV if @ARGV'
 
-# Runs as the first process in the new namespaces. It sets up the root file system, and then becomes init with dockerd as its
-# child.
+# Runs as the first process in the new namespaces. It sets up the root file system, and then becomes init with dockerd
+# as its child.
 inside() {
   local name root=$folder/root
   mount -t tmpfs -o mode=755 root "$root"
@@ -136,8 +137,8 @@ tls() {
   echo "DOCKER_CERT_PATH=$folder/client"
 }
 
-# Starts an sshd for the engine. ssh ignores $HOME when it looks for its configuration, so this also puts a wrapper named ssh
-# first in PATH, which passes our configuration file.
+# Starts an sshd for the engine. ssh ignores $HOME when it looks for its configuration, so this also puts a wrapper
+# named ssh first in PATH, which passes our configuration file.
 ssh() {
   local keys=$folder/ssh sshd
   sshd=$(type -P sshd) || { echo 'sshd is missing: apt-get install openssh-server' >&2; exit 253; }

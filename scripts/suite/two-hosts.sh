@@ -1,6 +1,6 @@
 #!/bin/bash
-# Starts a two-host Swarm on this machine: two more Docker engines, each in its own network namespace. This machine's own engine
-# stays as it is. Needs root. The hosts have no internet access, so "up" loads the given images into host 1.
+# Starts a two-host Swarm on this machine: two more Docker engines, each in its own network namespace. This machine's
+# own engine stays as it is. Needs root. The hosts have no internet access, so "up" loads the given images into host 1.
 #
 #   bash scripts/suite/two-hosts.sh up [IMAGE …]    prints the variables for schism; host 1 (198.19.255.1) manages the Swarm
 #   bash scripts/suite/two-hosts.sh down

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Usage: build-machine.sh FOLDER NPM_PACKAGE… Builds the kernel, initrd and disk of an arm64 machine with Debian's packages, and
-# installs QEMU and a cross compiler on this host. It needs root on Debian 12, and does nothing twice.
+# Usage: build-machine.sh FOLDER NPM_PACKAGE… Builds the kernel, initrd and disk of an arm64 machine with Debian's
+# packages, and installs QEMU and a cross compiler on this host. It needs root on Debian 12, and does nothing twice.
 set -euo pipefail
 machine=$1
 shift

@@ -1,5 +1,6 @@
 #!/bin/busybox sh
-# Process 1 of the emulated machine. It mounts the disk and the folders of the host, runs /job/run.sh, and turns the machine off.
+# Process 1 of the emulated machine. It mounts the disk and the folders of the host, runs /job/run.sh, and turns the
+# machine off.
 /bin/busybox --install -s /bin
 mount -t devtmpfs dev /dev
 for module in $(cat /modules/order); do insmod "/modules/$module"; done

@@ -1,5 +1,6 @@
-# Runs in a node's jail. "save" copies the data to /copy, and "restore" replaces the data with that copy. "compare" prints
-# how many files differ in type, size or time. It does not read contents, because a sparse file may be terabytes long.
+# Runs in a node's jail. "save" copies the data to /copy, and "restore" replaces the data with that copy. "compare"
+# prints how many files differ in type, size or time. It does not read contents, because a sparse file may be terabytes
+# long.
 
 set -e
 list() { find "$1" -ignore_readdir_race ! -type d ! -name '.schism-*' -printf '%P\t%y %s %T@\0'; }

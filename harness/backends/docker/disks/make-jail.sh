@@ -1,10 +1,10 @@
-# Usage: make-jail.sh JAIL. Creates a chroot for programs that open a node's files, and JAIL/enter, which runs a command in
-# it.
+# Usage: make-jail.sh JAIL. Creates a chroot for programs that open a node's files, and JAIL/enter, which runs a command
+# in it.
 #
-# A malicious node can put devices, or symlinks to /proc/PID/root, into its data folder at any moment. So the agent never
-# opens those paths from its own root. The jail contains only the node's data (/data), its copy (/copy) and the agent's
-# programs, read-only. It has no /proc, devices in the data do not work, and commands keep only the capabilities for file
-# access.
+# A malicious node can put devices, or symlinks to /proc/PID/root, into its data folder at any moment. So the agent
+# never opens those paths from its own root. The jail contains only the node's data (/data), its copy (/copy) and the
+# agent's programs, read-only. It has no /proc, devices in the data do not work, and commands keep only the capabilities
+# for file access.
 
 set -e
 jail=$1

@@ -8,8 +8,8 @@ mkfs.ext4 -q -F -m 0 -E nodiscard,lazy_itable_init=1,lazy_journal_init=1 "$image
 debugfs -w -R 'rmdir lost+found' "$image" 2>/dev/null
 [ -c /dev/loop-control ] || mknod /dev/loop-control c 10 237 2>/dev/null || true
 
-# Retry, because another process may take the free loop device first. The container's /dev has no loop devices, so create
-# the device files for the free one and the next four.
+# Retry, because another process may take the free loop device first. The container's /dev has no loop devices, so
+# create the device files for the free one and the next four.
 for try in $(seq 20); do
   free=$(perl -e 'open(my $c, "+<", "/dev/loop-control") or die "/dev/loop-control: $!\n";
     my $n = ioctl($c, 0x4C82, 0) or die "no free loop device: $!\n"; print $n + 0')

@@ -1,5 +1,5 @@
-# Runs in a node's jail. "fill" takes all free space with ballast files: first with fallocate, and the rest with dd. "empty"
-# deletes the ballast and syncs, so that a power failure right afterwards does not bring it back.
+# Runs in a node's jail. "fill" takes all free space with ballast files: first with fallocate, and the rest with dd.
+# "empty" deletes the ballast and syncs, so that a power failure right afterwards does not bring it back.
 
 ballast=/data/.schism-ballast
 if [ "$1" = fill ]; then

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Usage: build.sh OUTPUT_FOLDER [FLAGS FOR THE SUPERVISOR]. Builds the supervisor and the two libraries that its process trees load.
+# Usage: build.sh OUTPUT_FOLDER [FLAGS FOR THE SUPERVISOR]. Builds the supervisor and the two libraries that its process
+# trees load.
 set -eu
 output=$(cd "$1" && pwd)
 shift
