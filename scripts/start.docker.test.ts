@@ -15,10 +15,11 @@ symlinkSync(join(root, 'bin/schism.mjs'), join(clone, 'node_modules/.bin/schism'
 
 const README = readFileSync(join(root, 'README.md'), 'utf8')
 
-test('npm start loses writes of Redis in containers, and leaves a report', async () => {
+test('npm start tests Redis in containers to the end, and leaves a report', async () => {
   const { exitCode, text } = await runInTerminal(start!, clone)
   expect(exitCode, text).toBe(0)
   // The faults are random, and may spare the primary. The command then says so, and goes on to a simulation.
+  // `lost-writes.docker.test.ts` proves the loss with a plan.
   expect(text).toMatch(/^VIOLATION {2}redis-sentinel lost |did not show lost writes this time/m)
   expect(existsSync(join(clone, 'results/runs/latest/report.html'))).toBe(true)
 })

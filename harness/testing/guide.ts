@@ -84,7 +84,9 @@ export const runGuideStep = async ({ file, text, place }: Step, at: string): Pro
     return at
   }
   const [, code = '0', anomaly = 'lost|stale|too-low'] = /# exit code (\d+)(?:: (\S+))?$/.exec(text) ?? []
-  const { exitCode, stdout, all, cwd } = await runners[place ?? 'pipe'](text, at)
+  // On a busy machine, the default time limit would end the minimization at a different run.
+  const line = text.includes('--shrink') ? text : text.replace(' schism hunt ', '$&--shrink-runs 100000 ')
+  const { exitCode, stdout, all, cwd } = await runners[place ?? 'pipe'](line, at)
   expect(exitCode, `${text}\n${all}`).toBe(Number(code))
   // The comment quotes the headline, or names the anomaly in the lines below it.
   const violation = new RegExp(`^VIOLATION (.*(${anomaly})|[^]*[( ](${anomaly})[,:])`)

@@ -8,7 +8,7 @@ import { collectBrowserErrors, launchChromium } from '../../../results/report/te
 import { type SchismProcess, startQueue, startSchism, type TestQueue } from '../../testing/queue.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'schism-campaign-page-'))
-const options = ['-o', 'bug=RA4', '-w', 'register', '--time-limit', '2', '--shrink', '3s', '--budget', '5m']
+const options = ['-o', 'bug=RA4', '-w', 'register', '--time-limit', '2', '--shrink-runs', '50', '--budget', '5m']
 let queue: TestQueue
 let browser: Browser
 let campaign: SchismProcess

@@ -164,16 +164,20 @@ test('a run that times out is an error, and the next run still executes', async 
 
 test('a worker on which every run fails is excluded, and its runs are retried elsewhere', async () => {
   const broken = makeFolder('broken')
-  for (const folder of [cwd, broken]) writeFileSync(join(folder, 'start.mjs'), 'await import("./node.mjs")')
+  // The good worker's first run waits for the file `go`, so that the broken one gets the other runs.
+  const start = `import { existsSync } from 'node:fs'
+    while (existsSync('node.mjs') && !existsSync('go')) await new Promise((resolve) => setTimeout(resolve, 50))
+    await import('./node.mjs')`
+  for (const folder of [cwd, broken]) writeFileSync(join(folder, 'start.mjs'), start)
   cpSync(join(root, 'examples/program/node.mjs'), join(cwd, 'node.mjs'))
   const programs = ['--backend', 'programs', '--allow-code']
   await queue.startWorker('broken', { ...cheap, cwd: broken }, ...programs)
   await queue.startWorker('good', cheap, ...programs)
   const system = ['--program', 'node start.mjs', '-w', 'echo', '--nodes', '1', '--faults', 'none']
-  // In real time, the good worker is busy long enough for the broken one to fail three times.
-  system.push('--backend', 'programs')
+  system.push('--backend', 'programs', '-o', 'init-ms=300000')
   const options = ['--time-limit', '1', '--seeds', '1..3', '--json', '--queue', queue.address]
-  const { exitCode, stdout, stderr } = await schism('hunt', ...system, ...options)
+  const onStderr = (text: string) => text.includes('takes no runs') && writeFileSync(join(cwd, 'go'), '')
+  const { exitCode, stdout, stderr } = await commandIn({ cwd, env: queueEnv, onStderr })('hunt', ...system, ...options)
   expect(stderr).toMatch(/^schism: worker broken takes no runs: 3 runs failed there \(/)
   expect([exitCode, JSON.parse(stdout).trials.length]).toEqual([0, 3])
 })

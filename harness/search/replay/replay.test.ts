@@ -99,7 +99,7 @@ test.each([
 test('shrink minimizes a simulated run', async () => {
   const run = 'test raft --backend sim --option bug=RA4 -w set -f partition --time-limit 4 --rate 30 --seed 1'
   expect((await schism(...run.split(' '))).exitCode).toBe(1)
-  const { exitCode, stdout } = await schism('shrink', 'latest', '--jobs', '1', '--json')
+  const { exitCode, stdout } = await schism('shrink', 'latest', '--shrink-runs', '100000', '--jobs', '1', '--json')
   const { before, after } = JSON.parse(stdout).hunt
   jsonOutputSchemas.shrink!.parse(JSON.parse(stdout))
   expect([exitCode, before.operations > 50, after.operations <= 3, after.episodes]).toEqual([1, true, true, 1])
