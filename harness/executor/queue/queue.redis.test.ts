@@ -174,7 +174,7 @@ test('a worker on which every run fails is excluded, and its runs are retried el
   await queue.startWorker('broken', { ...cheap, cwd: broken }, ...programs)
   await queue.startWorker('good', cheap, ...programs)
   const system = ['--program', 'node start.mjs', '-w', 'echo', '--nodes', '1', '--faults', 'none']
-  system.push('--backend', 'programs', '-o', 'init-ms=300000')
+  system.push('--backend', 'programs', '-o', 'init-ms=60000')
   const options = ['--time-limit', '1', '--seeds', '1..3', '--json', '--queue', queue.address]
   const onStderr = (text: string) => text.includes('takes no runs') && writeFileSync(join(cwd, 'go'), '')
   const { exitCode, stdout, stderr } = await commandIn({ cwd, env: queueEnv, onStderr })('hunt', ...system, ...options)
