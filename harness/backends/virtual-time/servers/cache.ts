@@ -58,15 +58,20 @@ export const ensureCacheEntry = async (
   const folder = join(locateCache(), name)
   // The lock is checked first. Its owner may be about to remove the entry, because it looked for pins before ours
   // existed.
-  for (let turn = 0; isLocked(folder) || !existsSync(folder); turn++) {
+  for (let turn = 0; isLocked(folder) || !markAsUsed(folder); turn++) {
     if (tryLock(folder)) await makeEntry(folder, make, signal)
     else {
       if (turn === 20) progress('waiting for another run that prepares the same files')
       await setTimeout(250, undefined, { signal })
     }
   }
-  utimesSync(folder, wallTime(), wallTime())
   return folder
+}
+
+/** @returns whether the entry exists */
+const markAsUsed = (folder: string): boolean => {
+  collectErrorMessages(() => utimesSync(folder, wallTime(), wallTime()))
+  return existsSync(folder)
 }
 
 /**
@@ -93,7 +98,7 @@ const listPins = (folder: string): readonly string[] =>
     .map((name) => join(locateCache(), basename(name, '.lock')))
 
 /** Removes an entry unless it is pinned or locked. @returns whether it did */
-const removeUnused = (folder: string): boolean => {
+export const removeUnused = (folder: string): boolean => {
   const owner = identifyOwnController()
   if (!tryLock(folder)) return false
   try {

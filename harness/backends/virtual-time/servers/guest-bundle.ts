@@ -3,7 +3,7 @@
  * much faster than a thousand modules, and it depends neither on other parts of schism nor on the install path.
  */
 
-import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { SourceMap } from 'node:module'
 import { hostname } from 'node:os'
 import { dirname, join, relative, resolve } from 'node:path'
@@ -15,7 +15,7 @@ import { messageOf, UsageError } from '../../../base/errors.ts'
 import { resolveGuestPlaces } from '../../../base/source-places.ts'
 import { resolveSchismModule } from '../../../judge/user-file.ts'
 import type { SystemSource } from '../../backend.ts'
-import { ensureCacheEntry, type WaitOptions } from './cache.ts'
+import { ensureCacheEntry, removeUnused, type WaitOptions } from './cache.ts'
 import { implicitGlobals } from './implicit-globals.ts'
 
 const root = join(import.meta.dirname, '../../../..')
@@ -34,9 +34,9 @@ export interface GuestProgram {
 export const bundleSystem = async (main: string, source: SystemSource, waiting: WaitOptions): Promise<GuestProgram> => {
   const { test } = source
   // Only the errors of a test file name places.
-  const { code, mapFile } = await ensureBundle(writeEntry(main, source), test !== undefined, waiting)
+  const { code, mapText } = await ensureBundle(writeEntry(main, source), test !== undefined, waiting)
   let map: SourceMap | undefined
-  const readMap = () => (map ??= new SourceMap(JSON.parse(readFileSync(mapFile, 'utf8'))))
+  const readMap = () => (map ??= new SourceMap(JSON.parse(mapText!)))
   return {
     code,
     resolvePlaces: (message) => (test === undefined ? message : resolveGuestPlaces(message, readMap, dirname(test))),
@@ -63,7 +63,7 @@ const changedMs = (path: string): number => statSync(path, { throwIfNoEntry: fal
 interface Bundle {
   readonly code: string
   /** The source map, if one was asked for. */
-  readonly mapFile: string
+  readonly mapText?: string
   /** Its files, each with the time of its last change. */
   readonly times: readonly (readonly [file: string, ms: number])[]
 }
@@ -82,15 +82,23 @@ const ensureBundle = async (text: string, needsMap: boolean, waiting: WaitOption
     const { code, map, moduleIds } = await bundleGuest(text, needsMap)
     const files = [...moduleIds.filter((id) => id.startsWith('/')), import.meta.filename]
     const times = files.map((file) => [file, changedMs(file)])
-    writeFileSync(join(into, 'bundle.json'), JSON.stringify({ code, times }))
-    if (map) writeFileSync(join(into, 'map.json'), map.toString())
+    writeFileSync(join(into, 'bundle.json'), JSON.stringify({ code, times, mapText: map?.toString() }))
   })
-  const saved = JSON.parse(readFileSync(join(folder, 'bundle.json'), 'utf8'))
-  const bundle: Bundle = { ...saved, mapFile: join(folder, 'map.json') }
-  last = { text, bundle }
-  if (isCurrent(bundle)) return bundle
-  rmSync(folder, { recursive: true, force: true })
+  const bundle = readBundle(folder)
+  last = bundle && { text, bundle }
+  if (bundle && isCurrent(bundle)) return bundle
+  removeUnused(folder)
   return ensureBundle(text, needsMap, waiting)
+}
+
+/** Returns undefined if `schism clean`, or another run that found the bundle outdated, has just removed it. */
+const readBundle = (folder: string): Bundle | undefined => {
+  try {
+    return JSON.parse(readFileSync(join(folder, 'bundle.json'), 'utf8'))
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+    return undefined
+  }
 }
 
 /** The guest has no folders for `loadWorkload` to search, so it gets a version that picks from static imports. */
