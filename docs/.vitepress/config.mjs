@@ -1,8 +1,7 @@
 /** The configuration of the documentation site. `npm run docs:dev` serves the site; scripts/docs/site.mjs has the other commands. */
 import { slug } from 'github-slugger'
 import { defineConfig } from 'vitepress'
-import { base, exists } from './files.mjs'
-import { projectPages } from './generate/repository.mjs'
+import { base, exists, projectPages } from './files.mjs'
 import { renderLikeGitHub } from './markdown.mjs'
 import { search } from './search.mjs'
 import { buildSidebar, kinds } from './sidebar.mjs'

@@ -80,12 +80,31 @@ export const listLinks = (text) =>
     ])
     .filter((url) => url !== null && !isExternal(url))
 
+/** Its method `slug` gives the anchor of each heading of one page, as GitHub does. */
+export const createSlugger = () => new GithubSlugger()
+
 /** Lists the anchors that GitHub creates for a Markdown text. */
 export const listAnchors = (text) => {
-  const slugger = new GithubSlugger()
+  const slugger = createSlugger()
   return flatten(parse(text)).flatMap((token, at, tokens) =>
     token.type === 'heading_open'
       ? [slugger.slug(plainText(tokens[at + 1].children))]
       : listAttributes(token, 'id|name'),
   )
+}
+
+export const projectPages = [
+  { text: 'README', path: 'README.md' },
+  { text: 'Changelog', path: 'CHANGELOG.md' },
+  { text: 'Contributing', path: 'CONTRIBUTING.md' },
+  { text: 'Security', path: 'SECURITY.md' },
+  { text: 'License', path: 'LICENSE' },
+]
+
+/** Returns the Markdown file from which the site renders a file or folder of the repository. */
+export const pageOf = (path) => {
+  if (/^docs\/.*\.md$/.test(path)) return path
+  if (/^docs(\/|$)/.test(path) && exists(`${path}/index.md`)) return `${path}/index.md`
+  // VitePress ignores names that begin with a dot.
+  return `docs/repository/${path.replaceAll(/(?<=^|\/)\./g, 'dot-').replace(/\.md$/, '')}.md`
 }

@@ -1,7 +1,6 @@
 /** markdown-it plug-ins that let the site render pages that are written for GitHub. */
 import { posix, relative, sep } from 'node:path'
-import { isExternal, isImage, resolveLink, root } from './files.mjs'
-import { pageOf } from './generate/repository.mjs'
+import { isExternal, isImage, pageOf, resolveLink, root } from './files.mjs'
 
 /** Points links to source files and to pages outside docs/ at their copies on the site. */
 const rewriteLinks = ({ tokens, env }) => {

@@ -24,11 +24,11 @@ const vitepress = () =>
     ...options.filter((option) => option !== '--no-build'),
   )
 
-const checkLinks = (where) => node('docs/.vitepress/check/index.mjs', where)
+const checkLinks = (where) => node('scripts/docs/site/check.mjs', where)
 
 const generate = () => {
   if (!options.includes('--no-build')) build()
-  node('docs/.vitepress/generate/index.mjs')
+  node('scripts/docs/site/generate.mjs')
 }
 
 const steps = {

@@ -1,7 +1,7 @@
-/** Checks the built site: each link leads to an existing file and anchor, and no page loads anything from another host. */
+/** Checks the built site: each link leads to an existing file and anchor, and no page loads from another host. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
-import { isExternal } from '../files.mjs'
+import { isExternal } from '../../../docs/.vitepress/files.mjs'
 
 const REFERENCE = /<(a|img|source|script|link|iframe)\s(?:[^>]*?\s)?(?:href|src|srcset)="([^"]*)"/g
 

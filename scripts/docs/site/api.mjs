@@ -1,22 +1,15 @@
 /**
- * Generates one page for each entry of the package, from the declaration files of the last build. TypeDoc does not fit: it needs
- * an older compiler, and it omits the types that public signatures use but no entry exports.
+ * Generates one page for each entry of the package, from the declaration files of the last build. TypeDoc does not
+ * fit: it needs an older compiler, and it omits the types that public signatures use but no entry exports.
  */
 import { readFileSync } from 'node:fs'
-import GithubSlugger from 'github-slugger'
-import {
-  listExports,
-  listReferencedDeclarations,
-  listUsed,
-  packageEntryPoints,
-} from '../../../scripts/api/declarations.mjs'
-import { write } from '../files.mjs'
+import { createSlugger, write } from '../../../docs/.vitepress/files.mjs'
+import { listExports, listReferencedDeclarations, listUsed, packageEntryPoints } from '../../api/declarations.mjs'
 
 const SECTIONS = { function: 'Functions', value: 'Classes and constants', type: 'Types' }
 
 /** Escapes `<` outside code, where Vue would read it as the start of an element. */
-const escapeTags = (text) =>
-  text.replaceAll(/(```[\s\S]*?```|`[^`]*`)|</g, (_, code) => code ?? '&lt;')
+const escapeTags = (text) => text.replaceAll(/(```[\s\S]*?```|`[^`]*`)|</g, (_, code) => code ?? '&lt;')
 
 const toMarkdown = (docstring) =>
   escapeTags(docstring.replaceAll(/\/\*\* ?|\s*\*\//g, '\n').replaceAll(/^ *\* ?/gm, ''))
@@ -26,9 +19,9 @@ const toMarkdown = (docstring) =>
     .replaceAll(/^@(\w)(\w+)/gm, (_, first, rest) => `\n**${first.toUpperCase()}${rest}**`)
     .trim()
 
-/** Assigns each declaration the anchor that its heading will get. Names that differ only in case get a numeric suffix. */
+/** Assigns each declaration the anchor that its heading will get. Names that differ only in case get a number. */
 const layOut = (page, named) => {
-  const slugger = new GithubSlugger()
+  const slugger = createSlugger()
   slugger.slug(page.title)
   const sections = Object.entries(SECTIONS).flatMap(([kind, heading]) => {
     const own = named.filter(([, declaration]) => declaration.kind === kind)
@@ -50,9 +43,7 @@ const layOutEntry = ({ name, types }) => {
   const header = /^\/\*\*[\s\S]*?\*\//.exec(readFileSync(types, 'utf8'))?.[0] ?? ''
   const introduction = [
     toMarkdown(header).replaceAll(/`?docs\/([\w/-]+\.md)`?/g, '[the guide](../../$1)'),
-    foreign.length > 0
-      ? `This entry also re-exports ${foreign.join(', ')} from other packages.`
-      : '',
+    foreign.length > 0 ? `This entry also re-exports ${foreign.join(', ')} from other packages.` : '',
   ].join('\n\n')
   return layOut(
     { title: name, file: `${name.replace('/', '-')}.md`, introduction },
@@ -65,8 +56,7 @@ const layOutSupportingTypes = (entryPages) => {
   const others = listReferencedDeclarations(exported)
     .filter((declaration) => !exported.includes(declaration))
     .toSorted((a, b) => a.name.localeCompare(b.name, 'en'))
-  const introduction =
-    'The signatures of the API use these declarations, but no entry exports them by name.'
+  const introduction = 'The signatures of the API use these declarations, but no entry exports them by name.'
   return layOut(
     { title: 'Supporting types', file: 'supporting-types.md', introduction },
     others.map((declaration) => [declaration.name, declaration]),

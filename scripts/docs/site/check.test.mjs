@@ -1,8 +1,8 @@
 /** Proves that the link check can fail. It uses node:test, because vitest runs without the packages of docs/. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { checkSiteLinks } from './site.mjs'
-import { checkMentions, checkPage, checkSidebar } from './sources.mjs'
+import { checkSiteLinks } from './check-site.mjs'
+import { checkMentions, checkPage, checkSidebar } from './check-sources.mjs'
 
 const check = (text) => checkPage('docs/guides/ci.md', text)
 

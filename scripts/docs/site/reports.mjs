@@ -1,9 +1,9 @@
-/** Renders the reports that the site embeds with the current build of schism, so that they never show an outdated design. */
+/** Renders the reports that the site embeds with the current build of schism, so that their design is current. */
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { read, root, write } from '../files.mjs'
+import { read, root, write } from '../../../docs/.vitepress/files.mjs'
 
 const STORE = 'results/runs'
 

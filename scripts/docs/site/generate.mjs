@@ -1,7 +1,7 @@
 /** Generates the parts of the site that git ignores. It needs a build of schism. */
 import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { read, root, write } from '../files.mjs'
+import { read, root, write } from '../../../docs/.vitepress/files.mjs'
 import { writeApiPages } from './api.mjs'
 import { writeReports } from './reports.mjs'
 import { writeRepositoryPages } from './repository.mjs'
@@ -16,7 +16,4 @@ writeApiPages()
 writeRepositoryPages()
 writeReports()
 // Mermaid's own bundle is served as it is, because bundling it again would double the time of the build.
-write(
-  'docs/public/generated/mermaid.js',
-  read('docs/node_modules/@mermaid-js/tiny/dist/mermaid.tiny.js'),
-)
+write('docs/public/generated/mermaid.js', read('docs/node_modules/@mermaid-js/tiny/dist/mermaid.tiny.js'))

@@ -8,9 +8,9 @@ import {
   listPages,
   read,
   resolveLink,
-} from '../files.mjs'
-import { reports } from '../generate/reports.mjs'
-import { kinds, listEntries } from '../sidebar.mjs'
+} from '../../../docs/.vitepress/files.mjs'
+import { kinds, listEntries } from '../../../docs/.vitepress/sidebar.mjs'
+import { reports } from './reports.mjs'
 
 const anchorsByPage = new Map()
 
@@ -33,7 +33,7 @@ export const checkPage = (page, text = read(page)) => [
   ),
   ...[...text.matchAll(/^<!-- report: (.*) -->/gm)]
     .filter(([, name]) => !(name in reports))
-    .map(([, name]) => `${page}: docs/.vitepress/generate/reports.mjs has no report ${name}`),
+    .map(([, name]) => `${page}: scripts/docs/site/reports.mjs has no report ${name}`),
 ]
 
 /** Finds messages and comments that name a missing page, such as "See docs/guides/ci.md". */
@@ -60,9 +60,7 @@ export const checkSidebar = (pages = listPages('docs')) => {
 
 export const checkSources = () => {
   const files = listFiles()
-  const code = files.filter(
-    (file) => /\.(m?[jt]sx?|ya?ml|sh|py)$/.test(file) && !file.startsWith('docs/.vitepress/'),
-  )
+  const code = files.filter((file) => /\.(m?[jt]sx?|ya?ml|sh|py)$/.test(file) && !file.startsWith('scripts/docs/site/'))
   return [
     ...files.filter((file) => file.endsWith('.md')).flatMap((page) => checkPage(page)),
     ...code.flatMap((file) => checkMentions(file)),

@@ -1,6 +1,6 @@
 /**
- * Copies each file outside docs/ that a page links to into docs/repository/, as a page. The same relative link then works on
- * GitHub and on the site, wherever the site is hosted.
+ * Copies each file outside docs/ that a page links to into docs/repository/, as a page. The same relative link
+ * then works on GitHub and on the site, wherever the site is hosted.
  */
 import { posix } from 'node:path'
 import {
@@ -10,26 +10,12 @@ import {
   listFiles,
   listLinks,
   listPages,
+  pageOf,
+  projectPages,
   read,
   resolveLink,
   write,
-} from '../files.mjs'
-
-export const projectPages = [
-  { text: 'README', path: 'README.md' },
-  { text: 'Changelog', path: 'CHANGELOG.md' },
-  { text: 'Contributing', path: 'CONTRIBUTING.md' },
-  { text: 'Security', path: 'SECURITY.md' },
-  { text: 'License', path: 'LICENSE' },
-]
-
-/** Returns the Markdown file from which the site renders a file or folder of the repository. */
-export const pageOf = (path) => {
-  if (/^docs\/.*\.md$/.test(path)) return path
-  if (/^docs(\/|$)/.test(path) && exists(`${path}/index.md`)) return `${path}/index.md`
-  // VitePress ignores names that begin with a dot.
-  return `docs/repository/${path.replaceAll(/(?<=^|\/)\./g, 'dot-').replace(/\.md$/, '')}.md`
-}
+} from '../../../docs/.vitepress/files.mjs'
 
 /** The page of a folder with more files lists only their names. */
 const MAX_FILES_SHOWN = 8
@@ -68,7 +54,6 @@ export const writeRepositoryPages = () => {
   for (const path of reached) {
     if (!exists(path) || isImage(path)) continue
     if (pageOf(path).startsWith('docs/repository/')) write(pageOf(path), toPage(path))
-    if (path.endsWith('.md'))
-      for (const url of listLinks(read(path))) reached.add(resolveLink(url, path).path)
+    if (path.endsWith('.md')) for (const url of listLinks(read(path))) reached.add(resolveLink(url, path).path)
   }
 }
