@@ -3,21 +3,20 @@
  * and all names that a user can type. Accept an intended change with `npx vitest run harness/behaviour.test.ts -u`
  * and review the diff of `corpus/snapshots/`.
  */
-import { cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
+import { createTestFolder } from '../results/testing/folders.ts'
 import { commandIn } from './testing/command.ts'
 
 const corpus = join(import.meta.dirname, '../corpus')
 const record = (name: string): string => join(corpus, 'snapshots', `${name}.json`)
 const schism = commandIn({ cwd: corpus })
 
-const empty = mkdtempSync(join(tmpdir(), 'schism-behaviour-'))
+const empty = createTestFolder()
 // Use a copy, because checking a run rewrites its verdict and its report.
 cpSync(join(corpus, 'histories/recorded'), join(empty, 'recorded'), { recursive: true })
 cpSync(join(corpus, 'findings/raft/RA3'), join(empty, 'findings/raft/RA3'), { recursive: true })
-afterAll(() => rmSync(empty, { recursive: true }))
 
 interface Result {
   readonly input: string

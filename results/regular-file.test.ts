@@ -1,11 +1,11 @@
-import { mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { readRegularFile } from './regular-file.ts'
+import { createTestFolder } from './testing/folders.ts'
 
 test('a link below the root cannot lead to a file outside it, but the root may be a link', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'schism-links-'))
+  const folder = createTestFolder()
   for (const name of ['node/plain', 'host']) {
     mkdirSync(join(folder, name), { recursive: true })
     writeFileSync(join(folder, name, 'file'), name)

@@ -1,18 +1,14 @@
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import type { HistoryEvent } from '../checkers/core/history/history.ts'
 import { readRun } from './read-run.ts'
 import { sampleRun } from './report/sample.test-helper.ts'
 import { createRunFolder, HistoryLog, listRuns, runFolder, StoreError, writeRun, writeVerdict } from './store.ts'
+import { createTestFolder } from './testing/folders.ts'
 
-let root = ''
-beforeAll(() => {
-  root = mkdtempSync(join(tmpdir(), 'schism-store-'))
-})
-afterAll(() => rmSync(root, { recursive: true, force: true }))
+const root = createTestFolder()
 
 const readLines = (folder: string): readonly HistoryEvent[] =>
   readFileSync(join(folder, 'history.jsonl'), 'utf8')
@@ -39,7 +35,7 @@ describe('a store', () => {
   })
 
   test('does not replace a regular file named latest', () => {
-    const store = mkdtempSync(join(root, 'occupied-'))
+    const store = createTestFolder()
     writeFileSync(join(store, 'latest'), 'precious')
     createRunFolder(store, 'a')
     expect(readFileSync(join(store, 'latest'), 'utf8')).toBe('precious')

@@ -1,14 +1,14 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type Anomaly, unlimited, type Verdict } from '../core/checker.ts'
+import { unlimited, type Verdict } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
 import { parseHistoryLines, restrictToOperations } from '../testing/histories.ts'
 import { interleavings } from '../testing/interleavings.ts'
 import { propertyRuns } from '../testing/runs.ts'
+import { listAnomalies } from '../testing/verdicts.ts'
 import { electionSafetyChecker } from './election-safety.ts'
 
 const numRuns = propertyRuns(600)
-const found = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
 const observeLeader = (process: number, value: unknown): string[] => [
   `${process} invoke leader`,
   `${process} ok leader ${JSON.stringify(value)}`,
@@ -31,7 +31,7 @@ describe('a term with two leaders is a violation', () => {
   // Ongaro and Ousterhout 2014, figure 3: "at most one leader can be elected in a given term".
   test('when two clients observe them', () => {
     const text = [...observeLeader(0, { term: 4, leader: 'n1' }), ...observeLeader(1, { term: 4, leader: 'n3' })]
-    expect(found(judge(...text))).toEqual([
+    expect(listAnomalies(judge(...text))).toEqual([
       {
         type: 'two-leaders',
         ops: [0, 2],
@@ -48,7 +48,7 @@ describe('a term with two leaders is a violation', () => {
       { term: 4, leader: 'n1' },
       { term: 4, leader: 'n2' },
     ]
-    expect(found(judge(...observeLeader(0, both)))[0]?.ops).toEqual([0])
+    expect(listAnomalies(judge(...observeLeader(0, both)))[0]?.ops).toEqual([0])
   })
 
   test('when the nemesis observes them', () => {
@@ -59,7 +59,7 @@ describe('a term with two leaders is a violation', () => {
       value: { kind: 'leader', term: 2, leader },
     })
     const history = History.from([observed('n1'), observed('n2')])
-    expect(found(electionSafetyChecker(history, unlimited))[0]?.ops).toEqual([0, 1])
+    expect(listAnomalies(electionSafetyChecker(history, unlimited))[0]?.ops).toEqual([0, 1])
   })
 })
 
@@ -89,7 +89,7 @@ test('on random histories, the checker finds exactly the terms with two leaders'
   }
   fc.assert(
     fc.property(interleavings({ call, answer, maxEvents: 20 }), (history) => {
-      const [anomaly] = found(electionSafetyChecker(history, unlimited))
+      const [anomaly] = listAnomalies(electionSafetyChecker(history, unlimited))
       expect([...(anomaly?.elements ?? [])].toSorted()).toEqual(findSplitTerms(history))
       if (anomaly === undefined) return
       expect(findSplitTerms(restrictToOperations(history, anomaly.ops))).toHaveLength(1)

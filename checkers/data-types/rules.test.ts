@@ -8,6 +8,7 @@ import { type Checker, unlimited } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
 import directory from '../models/directory.ts'
 import { linearizable } from '../strong-consistency/linearizable/index.ts'
+import { listPermutations } from '../testing/causal-oracle.ts'
 import { restrictToOperations } from '../testing/histories.ts'
 import { propertyRuns } from '../testing/runs.ts'
 import { listAnomalyTypes } from '../testing/verdicts.ts'
@@ -52,10 +53,6 @@ const judgeSequence = (check: Checker, ...ops: readonly Op[]): string =>
   judge(check, inRounds(...ops.map((op) => [op])))
 const isAccepted = (verdict: string): boolean => ['true', 'unknown'].includes(verdict)
 
-const permutations = <T>(items: readonly T[]): T[][] =>
-  items.length === 0
-    ? [[]]
-    : items.flatMap((item, at) => permutations(items.toSpliced(at, 1)).map((rest) => [item, ...rest]))
 const subsets = <T>(items: readonly T[]): T[][] =>
   items.reduce<T[][]>((all, item) => all.flatMap((some) => [some, some.concat([item])]), [[]])
 
@@ -104,7 +101,7 @@ describe('file-contents', () => {
         const writes = some.map((one, record) => ({ ...one, record }))
         const executions = subsets(writes)
           .filter((done) => writes.every((one) => one.how === 'info' || done.includes(one) === (one.how === 'ok')))
-          .flatMap(permutations)
+          .flatMap(listPermutations)
           .filter((order) =>
             order.every((one, at) =>
               order.slice(at).every((later) => later.how === 'info' || later.round >= one.round),
@@ -164,7 +161,7 @@ describe('delivery', () => {
           const delivered = other ?? committed
           const isPossible = subsets([...outcomes.keys()])
             .filter((done) => outcomes.every((how, id) => how === 'info' || done.includes(id) === (how === 'ok')))
-            .flatMap(permutations)
+            .flatMap(listPermutations)
             .some((order) => order.join() === committed.join() && order.join() === delivered.join())
           const read: Op = ['read', { committed, delivered }]
           const history = inRounds(
@@ -190,7 +187,7 @@ describe('job-output', () => {
       ['a', 1],
       ['a', 2],
       ['b', 1],
-    ]).flatMap(permutations))
+    ]).flatMap(listPermutations))
       expect(judgeSequence(createJobOutputChecker(0), submit, done(...lines))).toBe(
         ['a,2,b,1', 'b,1,a,2'].includes(lines.join()) ? 'true' : 'wrong-output',
       )

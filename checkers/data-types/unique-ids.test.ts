@@ -5,6 +5,7 @@ import { findDuplicateIds } from '../testing/basics.ts'
 import { parseHistoryLines, restrictToOperations } from '../testing/histories.ts'
 import { interleavings } from '../testing/interleavings.ts'
 import { propertyRuns } from '../testing/runs.ts'
+import { listAnomalies } from '../testing/verdicts.ts'
 import { uniqueIdsChecker } from './unique-ids.ts'
 
 const numRuns = propertyRuns(600)
@@ -70,7 +71,7 @@ test('on random histories the checker finds exactly the duplicate IDs, with mini
   fc.assert(
     fc.property(histories, (history) => {
       const verdict = uniqueIdsChecker(history, unlimited)
-      const [anomaly] = verdict.valid === false ? verdict.anomalies : []
+      const [anomaly] = listAnomalies(verdict)
       const expected = findDuplicateIds(history)
       expect((anomaly?.elements ?? []).toSorted()).toEqual(expected.toSorted())
       if (anomaly === undefined) return

@@ -1,9 +1,10 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type Anomaly, unlimited, type Verdict } from '../core/checker.ts'
+import { unlimited, type Verdict } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
 import { interleavings } from '../testing/interleavings.ts'
 import { assertWithCoverage, propertyRuns } from '../testing/runs.ts'
+import { listAnomalies } from '../testing/verdicts.ts'
 import plugIn, { createProgressChecker, MIN_FAILED_ATTEMPTS } from './progress.ts'
 
 const numRuns = propertyRuns(600)
@@ -57,7 +58,6 @@ const at = (...events: readonly (Row | readonly EventInput[] | EventInput)[]): H
   )
 
 const within = (withinMs: number, history: History): Verdict => createProgressChecker({ withinMs })(history, unlimited)
-const found = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
 
 /** An operation that is invoked at `ms` and refused `after` ms later. */
 const refused = (process: number, ms: number, after = 10): readonly EventInput[] => [
@@ -73,7 +73,7 @@ describe('no-progress', () => {
   const stuck = at(answered(0, 0), kill(0, 100, 200), ...[300, 400, 700, 1200].map((ms) => refused(0, ms)))
 
   test('is reported if all operations are refused for too long after the last heal', () => {
-    expect(found(within(900, stuck))).toEqual([
+    expect(listAnomalies(within(900, stuck))).toEqual([
       {
         type: 'no-progress',
         summary:
@@ -99,7 +99,7 @@ describe('no-progress', () => {
       ...[1, 2, 3].map((process): Row => [400, process, 'invoke']),
       answered(0, 2000),
     )
-    expect(found(within(1600, hung))).toMatchObject([{ ops: [3, 5, 6, 7, 8] }])
+    expect(listAnomalies(within(1600, hung))).toMatchObject([{ ops: [3, 5, 6, 7, 8] }])
     expect(within(1610, hung).valid).toBe(true)
   })
 
@@ -107,7 +107,7 @@ describe('no-progress', () => {
     const reason = '2 lead, in 3 terms'
     const waited = observed(60_300, { kind: 'unrecovered', afterMs: 60_000, reason })
     const never = at(answered(0, 0), kill(0, 100, 200), waited)
-    expect(found(within(59_000, never))).toEqual([
+    expect(listAnomalies(within(59_000, never))).toEqual([
       {
         type: 'no-progress',
         summary:
@@ -128,7 +128,7 @@ describe('no-progress', () => {
         kill(0, 0, 100),
         ...[200, 500, 800].flatMap((ms) => [on(target, refused(0, ms)), on(other, answered(1, ms + 1))]),
       )
-      const [anomaly] = found(within(600, partly))
+      const [anomaly] = listAnomalies(within(600, partly))
       expect(anomaly).toMatchObject({ type: 'no-progress', ops: [3, 7, 11] })
       expect(anomaly!.summary).toContain(expectedText)
       expect(within(610, partly).valid).toBe(true)
@@ -147,7 +147,7 @@ describe('no-progress', () => {
         ]).flat(),
       )
     expect(within(1000, contended(13)).valid).toBe(true)
-    expect(found(within(1000, contended(80)))[0]!.summary).toContain('nothing on node n1')
+    expect(listAnomalies(within(1000, contended(80)))[0]!.summary).toContain('nothing on node n1')
   })
 
   test('is reported even in a run without faults', () => {
@@ -155,7 +155,7 @@ describe('no-progress', () => {
       observed(0, { kind: 'phase', phase: 'main' }),
       ...[0, 1, 2].map((process) => refused(process, 100, 5000)),
     )
-    expect(found(within(1000, dead))[0]!.summary).toContain('without any fault')
+    expect(listAnomalies(within(1000, dead))[0]!.summary).toContain('without any fault')
   })
 })
 
@@ -302,7 +302,7 @@ test('the operations of a no-progress proof are a violation by themselves', () =
           event.type === 'ok' && event.index > 5 ? { ...event, type: 'fail' as const, error: 'refused' } : event,
         ),
       )
-      const [anomaly] = found(within(withinMs, refusedAll))
+      const [anomaly] = listAnomalies(within(withinMs, refusedAll))
       if (anomaly === undefined) return
       const named = new Set(anomaly.ops)
       const kept = [...refusedAll.operations()]
@@ -312,7 +312,7 @@ test('the operations of a no-progress proof are a violation by themselves', () =
       const end = refusedAll.event(refusedAll.length - 1)
       const last = kept.at(-1)!.index === end.index ? [] : [observed(end.time / 1e6, { kind: 'x' })]
       const proof = History.from([...kept.map(({ index: _, ...event }) => event), ...last])
-      expect(found(within(withinMs, proof))).toHaveLength(1)
+      expect(listAnomalies(within(withinMs, proof))).toHaveLength(1)
     }),
     { numRuns },
   )

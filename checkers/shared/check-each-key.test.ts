@@ -9,6 +9,7 @@ import { uniqueIdsChecker } from '../data-types/unique-ids.ts'
 import { parseHistoryLines } from '../testing/histories.ts'
 import { type InterleavingOptions, interleavings } from '../testing/interleavings.ts'
 import { propertyRuns } from '../testing/runs.ts'
+import { listAnomalies } from '../testing/verdicts.ts'
 import { strongEventualChecker } from '../weak-consistency/strong-eventual/index.ts'
 import { splitByKey } from './split-by-key.ts'
 
@@ -65,8 +66,6 @@ const subjects: Readonly<Record<string, readonly [Checker, Omit<InterleavingOpti
 const extractKey = (history: History, key: Key): History =>
   History.from([...history].filter((event) => event.key === key).map(({ key: _, ...event }) => event))
 
-const anomaliesOf = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
-
 describe.each(Object.entries(subjects))('the %s checker on a history with keys', (_, [check, { call, answer }]) => {
   const keyed = fc.tuple(call, fc.constantFrom(...keys)).map(([generated, key]) => ({ ...generated, key }))
 
@@ -82,13 +81,13 @@ describe.each(Object.entries(subjects))('the %s checker on a history with keys',
           judged.length === 0 ? 'unknown' : combineValidity(judged.map(([, { valid }]) => valid)),
         )
         const expected = each.flatMap(([key, one]) =>
-          anomaliesOf(one).map(({ summary, ...rest }) => ({
+          listAnomalies(one).map(({ summary, ...rest }) => ({
             ...rest,
             summary: `key ${key}: ${summary}`,
           })),
         )
         const order = (a: Anomaly, b: Anomaly) => (a.summary < b.summary ? -1 : 1)
-        expect(anomaliesOf(verdict).toSorted(order)).toEqual(expected.toSorted(order))
+        expect(listAnomalies(verdict).toSorted(order)).toEqual(expected.toSorted(order))
         for (const [name, value] of Object.entries(verdict.stats!))
           if (name !== 'keys' && name !== 'unjudgedKeys')
             expect(value).toBe(each.reduce((sum, [, { stats }]) => sum + Number(stats?.[name] ?? 0), 0))

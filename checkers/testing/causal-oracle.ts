@@ -195,7 +195,7 @@ export const isConsistentPrefix = (history: History): boolean =>
   })
 
 /** All permutations of a list. */
-export const listPermutations = (all: readonly number[]): number[][] =>
+export const listPermutations = <T>(all: readonly T[]): T[][] =>
   all.length === 0
     ? [[]]
-    : all.flatMap((one) => listPermutations(all.filter((other) => other !== one)).map((rest) => [one, ...rest]))
+    : all.flatMap((one, at) => listPermutations(all.toSpliced(at, 1)).map((rest) => [one, ...rest]))

@@ -25,6 +25,12 @@ export const parseHistoryLines = (...text: readonly string[]): History =>
     }),
   )
 
+/** The invocation and the completion of a successful operation. */
+export const okEvents = (process: number, f: string, value: unknown, result = value): EventInput[] => [
+  { process, type: 'invoke', f, value },
+  { process, type: 'ok', f, value: result },
+]
+
 /** Restricts a history to the given operations, which are identified by their invocation indexes. */
 export const restrictToOperations = (history: History, ops: readonly number[]): History => {
   const positions = [...history.columns.index.keys()].filter(

@@ -5,7 +5,7 @@ import { type EventInput, History } from '../core/history/history.ts'
 import { restrictHistory } from '../shared/minimize.ts'
 import { transactionalHistories } from '../testing/isolation-histories.ts'
 import { createHistoryBuilders, fail, type Txn } from '../testing/transactions.ts'
-import { summarizeVerdict } from '../testing/verdicts.ts'
+import { requireAnomalies, summarizeVerdict } from '../testing/verdicts.ts'
 import { createListAppendChecker } from './list-append.ts'
 
 const { concurrent, oneByOne } = createHistoryBuilders('list-append')
@@ -16,8 +16,7 @@ const judge = (history: History, level = 'strict-serializable') =>
 describe('an anomaly report', () => {
   test('has a summary with a reason for each step, and edges between operations', () => {
     const { verdict } = judge(concurrent('ax1ay1', 'ax2ry', 'rx12'))
-    if (verdict.valid !== false) throw new Error('a violation')
-    expect(verdict.anomalies).toEqual([
+    expect(requireAnomalies(verdict)).toEqual([
       {
         type: 'G-single-item',
         summary:
@@ -89,8 +88,7 @@ test('finds a long G-single cycle among many cycles with two anti-dependencies',
     { type: 'ok', process: 0, f: 'txn', value },
   ])
   const { verdict } = judge(History.from(events), 'snapshot-isolation')
-  if (verdict.valid !== false) throw new Error('a violation')
-  const [cycle] = verdict.anomalies
+  const [cycle] = requireAnomalies(verdict)
   expect(cycle.type).toBe('G-single-item')
   expect(cycle.edges).toHaveLength(length)
   expect(cycle.edges!.filter(({ relation }) => relation === 'rw')).toHaveLength(1)

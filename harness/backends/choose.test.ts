@@ -1,9 +1,9 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { type BackendName, backendNames } from '../../results/backends.ts'
 import type { Schedule } from '../../results/schedule.ts'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { listPlugInNames, loadCatalog } from '../base/catalog.ts'
 import { collectErrorMessages, UsageError } from '../base/errors.ts'
 import { random } from '../base/random.ts'
@@ -16,8 +16,7 @@ import { chooseBackend, listCompatibleBackends, requireCompatibleBackend, toRunR
 import { backends } from './index.ts'
 
 const catalog = await loadCatalog()
-const folder = mkdtempSync(join(tmpdir(), 'schism-choose-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 
 const resolve = (system: Parameters<typeof resolveSystem>[0]) => resolveSystem(system, { catalog, folder })
 

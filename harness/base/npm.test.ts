@@ -1,20 +1,20 @@
 /** Installs packages with the real npm, from a registry on loopback. */
 import { createHash } from 'node:crypto'
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { createRequire } from 'node:module'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { gzipSync } from 'node:zlib'
 import { pack } from 'tar-stream'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { aws4 } from '../../systems/s3/shared/signature.ts'
 import { EnvironmentError, UsageError } from './errors.ts'
 import { defineDriver, installNpmPackages, npmLockName } from './npm.ts'
 
-const home = mkdtempSync(join(tmpdir(), 'schism-npm-'))
+const home = createTestFolder()
 const published = {
   '1.0.0': '2020-01-01T00:00:00Z',
   '1.1.0': '2021-01-01T00:00:00Z',
@@ -65,7 +65,6 @@ beforeAll(async () => {
 afterAll(() => {
   vi.unstubAllEnvs()
   registry.close()
-  rmSync(home, { recursive: true })
 })
 
 test('a driver is installed once, without its scripts, with the dependencies of its day', async () => {

@@ -1,7 +1,7 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { programOptions } from '../backends/shared/maelstrom/options.ts'
 import { loadNamedFiles } from '../judge/own-plug-ins.ts'
 import { planWorkload } from '../judge/plan-workload.ts'
@@ -105,8 +105,7 @@ test.each<[OptionTexts, string]>([
 })
 
 describe("a user's file", () => {
-  const folder = mkdtempSync(join(tmpdir(), 'schism-options-'))
-  afterAll(() => rmSync(folder, { recursive: true }))
+  const folder = createTestFolder()
   const keys = { type: 'integer', summary: 'number of keys', min: 1, max: 9, default: 3 }
 
   test.each<[object, string]>([

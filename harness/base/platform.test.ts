@@ -1,10 +1,9 @@
 /** Tests the code paths for macOS and Windows on any host, by faking `process.platform`. */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { execa, execaSync } from 'execa'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { WITHOUT_ISOLATION } from '../testing/built.ts'
 import { toContainerPath } from './platform.ts'
 
@@ -18,8 +17,7 @@ const hasNamespaces = !execaSync('unshare', ['-rm', 'true'], { reject: false }).
 test.skipIf(!hasNamespaces)(
   'a program is tested without /proc and with an empty PATH (needs the namespaces of Linux)',
   async () => {
-    const cwd = mkdtempSync(join(tmpdir(), 'schism-platform-'))
-    onTestFinished(() => rmSync(cwd, { recursive: true }))
+    const cwd = createTestFolder()
     const hide = ['-rm', 'sh', '-c', 'mount -t tmpfs none /proc && PATH= exec "$@"', 'sh']
     const schism = [process.execPath, pretend('darwin'), join(root, 'bin/schism.mjs')]
     const program = ['--program', join(root, 'examples/program/node.mjs')]

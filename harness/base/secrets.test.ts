@@ -1,8 +1,8 @@
 /** Which texts are secrets, and how they are masked and replaced. `cli/secrets.test.ts` tests whole commands. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { hidePassword } from '../executor/queue/redis.ts'
 import type { Protocol } from '../plugin/protocol.ts'
 import { sanitizeLogs } from '../run/clean-records.ts'
@@ -13,8 +13,7 @@ import { sanitizeText } from './foreign-text.ts'
 import { hideSecrets, hideVariables, revealSecrets } from './secret-references.ts'
 import { addSecret, addSecretVariables, maskSecrets } from './secrets.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'schism-secrets-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 
 test('a variable is masked if its name suggests a secret, or if its value contains a password', () => {
   const secret = ['PGPASSWORD', 'MYSQL_PWD', 'API_KEY', 'GH_TOKEN', 'SCHISM_QUEUE_SECRET']
@@ -110,7 +109,7 @@ test.each(['redis://pw1@h', 'redis://:pw1@h', 'redis://u:a@pw1@h', ':pw1@h', 're
 
 test('cleaning a log removes secrets and escapes, even across chunks, and keeps all other bytes', async () => {
   addSecret('canary-ü-log')
-  const logs = mkdtempSync(join(folder, 'logs-'))
+  const logs = createTestFolder()
   const filler = Buffer.alloc(2 ** 20 - 5, 'x')
   const other = Buffer.concat([Buffer.from('\tÛ…\r\n'), Buffer.from([0xff, 0x9b])])
   const write = (...parts: readonly (string | Buffer)[]) => Buffer.concat(parts.map((part) => Buffer.from(part)))

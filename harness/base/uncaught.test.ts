@@ -1,21 +1,18 @@
 /** Uncaught errors during a run. These tests need real processes, because vitest installs its own handlers. */
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { Loopback } from '../testing/loopback.ts'
 import { startSchism } from '../testing/queue.ts'
 import { findPlugInFile } from './catalog.ts'
 import { toRunningFile } from './packed.ts'
 import { classifyUncaught } from './uncaught.ts'
 
-const cwd = mkdtempSync(join(tmpdir(), 'schism-uncaught-'))
+const cwd = createTestFolder()
 const loopback = new Loopback()
-afterAll(async () => {
-  await loopback.stop()
-  rmSync(cwd, { recursive: true })
-})
+afterAll(() => loopback.stop())
 
 test('if a driver keeps throwing during a fault, the fault is still healed and the verdict written', async () => {
   const port = await loopback.listen(createServer((_, response) => response.end('null')))

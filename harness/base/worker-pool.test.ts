@@ -1,12 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { workerPool } from './worker-pool.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'schism-worker-pool-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 
 test('a thread that cannot start fails the waiting tasks', async () => {
   const file = join(folder, 'broken.mjs')

@@ -1,18 +1,17 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { validateWorkflow } from '@action-validator/core'
 import { execa } from 'execa'
 import { Deployment } from 'kubernetes-models/apps/v1'
 import { Service } from 'kubernetes-models/v1'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { parseAllDocuments } from 'yaml'
 import { jsonOutputSchemas } from '../../results/archive/documents.ts'
 import type { CampaignRecord } from '../../results/campaign.ts'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { commandIn } from '../testing/command.ts'
 
-const cwd = mkdtempSync(join(tmpdir(), 'schism-campaign-'))
-afterAll(() => rmSync(cwd, { recursive: true }))
+const cwd = createTestFolder()
 const schism = commandIn({ cwd })
 const readExample = (path: string): string => readFileSync(join(import.meta.dirname, '../../examples', path), 'utf8')
 

@@ -1,18 +1,17 @@
 /** Tests `schism check` on the report folders that etcd's robustness tests write. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { type Limits, unlimited } from '../../checkers/core/checker.ts'
 import etcdReport from '../../checkers/data-types/etcd-report/index.ts'
 import { type EtcdRecords, type Json, recordEtcd } from '../../checkers/testing/etcd.ts'
 import { readTestSeed } from '../../checkers/testing/runs.ts'
 import { listAnomalyTypes } from '../../checkers/testing/verdicts.ts'
 import { readHistoryFolder } from '../../results/formats/read.ts'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { commandIn } from '../testing/command.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'schism-etcd-'))
-afterAll(() => rmSync(root, { recursive: true }))
+const root = createTestFolder()
 const schism = commandIn({ cwd: root })
 
 /**
@@ -20,7 +19,7 @@ const schism = commandIn({ cwd: root })
  * numbers.
  */
 const write = ({ operations, watches }: EtcdRecords): string => {
-  const folder = mkdtempSync(join(root, 'report-'))
+  const folder = createTestFolder()
   const files = {
     'client-1/operations.json': operations.filter(({ ClientId }) => ClientId < 2),
     'client-2/operations.json': operations.filter(({ ClientId }) => ClientId >= 2),

@@ -1,11 +1,11 @@
 /** `schism check --follow` and `schism test --stop-on-violation`, from the command line. */
-import { appendFileSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { appendFileSync, cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { commandIn } from '../testing/command.ts'
 
-const cwd = mkdtempSync(join(tmpdir(), 'schism-follow-'))
+const cwd = createTestFolder()
 const schism = commandIn({ cwd })
 
 const operation = (f: string, value: unknown, result = value): string =>

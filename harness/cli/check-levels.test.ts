@@ -1,10 +1,8 @@
 /** `schism check` at levels of consistency and isolation. */
-import { rmSync } from 'node:fs'
-import { afterAll, describe, expect, test } from 'vitest'
-import { createEdnFolder, event, staleRead } from '../testing/edn-files.ts'
+import { describe, expect, test } from 'vitest'
+import { createEdnFolder, event, ok, staleRead } from '../testing/edn-files.ts'
 
-const { folder, schism, judged, file } = createEdnFolder()
-afterAll(() => rmSync(folder, { recursive: true }))
+const { schism, judged, file } = createEdnFolder()
 
 const stale = file('stale.edn', staleRead)
 
@@ -65,7 +63,7 @@ describe('transactions', () => {
   })
 
   test('on registers are checked at an isolation level if one is chosen', async () => {
-    const path = file('levels.edn', [event(0, 'invoke', 'txn', '[[:w 1 1]]'), event(0, 'ok', 'txn', '[[:w 1 1]]')])
+    const path = file('levels.edn', [ok(0, 'txn', '[[:w 1 1]]')])
     const checkers = async (...args: string[]) => Object.keys((await judged(path, ...args)).results[0].checkers)
     expect(await checkers('-c', 'serializable,PL-2')).toEqual(['serializable', 'PL-2'])
     expect(await checkers('-c', 'all')).toEqual(['spectrum'])
@@ -74,12 +72,9 @@ describe('transactions', () => {
 
   test('on registers use --version-order to infer the order of writes', async () => {
     const path = file('register.edn', [
-      event(0, 'invoke', 'txn', '[[:w 1 1]]'),
-      event(0, 'ok', 'txn', '[[:w 1 1]]'),
-      event(1, 'invoke', 'txn', '[[:w 1 2]]'),
-      event(1, 'ok', 'txn', '[[:w 1 2]]'),
-      event(0, 'invoke', 'txn', '[[:r 1 nil]]'),
-      event(0, 'ok', 'txn', '[[:r 1 1]]'),
+      ok(0, 'txn', '[[:w 1 1]]'),
+      ok(1, 'txn', '[[:w 1 2]]'),
+      ok(0, 'txn', '[[:r 1 nil]]', '[[:r 1 1]]'),
     ])
     const plain = ['-m', 'rw-register', '-c', 'serializable']
     // A stale read: serializable, unless the registers themselves are linearizable.

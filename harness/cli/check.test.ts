@@ -1,54 +1,38 @@
 /** `schism check` on histories from other tools: options, limits and messages. */
-import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import type { Conclusion } from '../../results/outcome.ts'
 import { commandIn } from '../testing/command.ts'
-import { createEdnFolder, event, staleRead } from '../testing/edn-files.ts'
+import { createEdnFolder, event, ok, staleRead } from '../testing/edn-files.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 const { folder, schism, judged, file } = createEdnFolder()
-afterAll(() => rmSync(folder, { recursive: true }))
 
 /**
  * A compare-and-set fails although the register held the expected value. That is a violation only if failure means a
  * mismatch.
  */
 const refused = file('refused.edn', [
-  event(0, 'invoke', 'write', '5'),
-  event(0, 'ok', 'write', '5'),
+  ok(0, 'write', '5'),
   event(0, 'invoke', 'cas', '[5 6]'),
   event(0, 'fail', 'cas', '[5 6]'),
-  event(0, 'invoke', 'read', 'nil'),
-  event(0, 'ok', 'read', '5'),
+  ok(0, 'read', 'nil', '5'),
 ])
 const stale = file('stale.edn', staleRead)
-const set = file('set.edn', [
-  event(0, 'invoke', 'add', '1'),
-  event(0, 'ok', 'add', '1'),
-  event(1, 'invoke', 'read', 'nil'),
-  event(1, 'ok', 'read', '#{1}'),
-])
+const set = file('set.edn', [ok(0, 'add', '1'), ok(1, 'read', 'nil', '#{1}')])
 
 describe('a model with settings', () => {
   const valid = async (...args: string[]) => (await judged(...args)).results[0].valid
 
   test('takes its initial state from the options', async () => {
-    const zero = file('zero.edn', [event(0, 'invoke', 'read', 'nil'), event(0, 'ok', 'read', '0')])
+    const zero = file('zero.edn', [ok(0, 'read', 'nil', '0')])
     expect(await valid(zero, '-m', 'register')).toBe(false)
     expect(await valid(zero, '-m', 'register', '--initial', '0')).toBe(true)
-    const keyed = file('zeros.edn', [
-      event(0, 'invoke', 'read', '[:x nil]'),
-      event(0, 'ok', 'read', '[:x 0]'),
-      event(0, 'invoke', 'read', '[:y nil]'),
-      event(0, 'ok', 'read', '[:y 1]'),
-    ])
+    const keyed = file('zeros.edn', [ok(0, 'read', '[:x nil]', '[:x 0]'), ok(0, 'read', '[:y nil]', '[:y 1]')])
     expect(await valid(keyed, '-m', 'register', '--initial', '0', '--initial', 'y=1')).toBe(true)
-    const maps = file('maps.edn', [
-      event(0, 'invoke', 'read', '[{:a 1 :b 2} nil]'),
-      event(0, 'ok', 'read', '[{:a 1 :b 2} 7]'),
-    ])
+    const maps = file('maps.edn', [ok(0, 'read', '[{:a 1 :b 2} nil]', '[{:a 1 :b 2} 7]')])
     expect(await valid(maps, '-m', 'register', '--initial', '{"b": 2, "a": 1}=7')).toBe(true)
   })
 
@@ -65,12 +49,10 @@ describe('a model with settings', () => {
 
   test('reads the observed value of a failed compare-and-set, in any format', async () => {
     const told = file('told.edn', [
-      event(0, 'invoke', 'write', '5'),
-      event(0, 'ok', 'write', '5'),
+      ok(0, 'write', '5'),
       event(0, 'invoke', 'cas', '[1 6]'),
       event(0, 'fail', 'cas', '[1 6 3]'),
-      event(0, 'invoke', 'read', 'nil'),
-      event(0, 'ok', 'read', '5'),
+      ok(0, 'read', 'nil', '5'),
     ])
     expect(await valid(told)).toBe(false)
     expect(await valid(told, '--failed-cas', 'drop')).toBe(true)
@@ -78,8 +60,7 @@ describe('a model with settings', () => {
 
   test('applies the rule for a failed compare-and-set to a failed dequeue too', async () => {
     const queue = file('queue.edn', [
-      event(0, 'invoke', 'enqueue', '1'),
-      event(0, 'ok', 'enqueue', '1'),
+      ok(0, 'enqueue', '1'),
       event(1, 'invoke', 'dequeue', 'nil'),
       event(1, 'fail', 'dequeue', 'nil'),
     ])
@@ -92,24 +73,15 @@ describe('a model with settings', () => {
   })
 
   test('does not affect a checker with the same name as the model', async () => {
-    const late = file('late-set.edn', [
-      event(0, 'invoke', 'add', '2'),
-      event(0, 'ok', 'add', '2'),
-      event(1, 'invoke', 'read', 'nil'),
-      event(1, 'ok', 'read', '#{1}'),
-      event(1, 'invoke', 'read', 'nil'),
-      event(1, 'ok', 'read', '#{1 2}'),
-    ])
+    const late = file('late-set.edn', [ok(0, 'add', '2'), ok(1, 'read', 'nil', '#{1}'), ok(1, 'read', 'nil', '#{1 2}')])
     const begun = [late, '-m', 'set', '--initial', '[1]']
     expect(await valid(late, '-m', 'set')).toBe(false)
     expect(await valid(...begun)).toBe(true)
     expect(await valid(...begun, '-c', 'linearizable')).toBe(false)
     const counter = file('counter.edn', [
       event(0, 'invoke', 'add', '[:a 2]'),
-      event(1, 'invoke', 'read', '[:a nil]'),
-      event(1, 'ok', 'read', '[:a 5]'),
-      event(1, 'invoke', 'read', '[:a nil]'),
-      event(1, 'ok', 'read', '[:a 3]'),
+      ok(1, 'read', '[:a nil]', '[:a 5]'),
+      ok(1, 'read', '[:a nil]', '[:a 3]'),
       event(0, 'ok', 'add', '[:a 2]'),
     ])
     expect(await valid(counter, '-m', 'counter', '--initial', 'a=3')).toBe(true)
@@ -194,10 +166,7 @@ describe('the default model', () => {
   })
 
   test('is multi-register for transactions on registers, with a note that suggests rw-register', async () => {
-    const path = file('moment.edn', [
-      event(0, 'invoke', 'txn', '[[:w 1 1] [:r 2 nil]]'),
-      event(0, 'ok', 'txn', '[[:w 1 1] [:r 2 nil]]'),
-    ])
+    const path = file('moment.edn', [ok(0, 'txn', '[[:w 1 1] [:r 2 nil]]')])
     const { stdout } = await schism('check', path)
     expect(stdout.replace(/\s+/g, ' ')).toContain(
       'note model inferred from the operations: multi-register; --model rw-register checks isolation levels',
@@ -210,12 +179,7 @@ describe('the default model', () => {
 
 describe('a violation that depends on assumptions', () => {
   test('suggests the initial value that the first reads returned', async () => {
-    const path = file('began.edn', [
-      event(0, 'invoke', 'read', 'nil'),
-      event(0, 'ok', 'read', '0'),
-      event(0, 'invoke', 'write', '4'),
-      event(0, 'ok', 'write', '4'),
-    ])
+    const path = file('began.edn', [ok(0, 'read', 'nil', '0'), ok(0, 'write', '4')])
     const { results, exitCode } = await judged(path)
     expect(exitCode).toBe(1)
     expect(results[0].notes.join()).toMatch(/--initial 0, which finds no violation/)
@@ -223,14 +187,7 @@ describe('a violation that depends on assumptions', () => {
   })
 
   test('is unknown if a weaker model fits the same operations and the user chose none', async () => {
-    const path = file('unordered.edn', [
-      event(0, 'invoke', 'enqueue', '1'),
-      event(0, 'ok', 'enqueue', '1'),
-      event(0, 'invoke', 'enqueue', '2'),
-      event(0, 'ok', 'enqueue', '2'),
-      event(0, 'invoke', 'dequeue', 'nil'),
-      event(0, 'ok', 'dequeue', '2'),
-    ])
+    const path = file('unordered.edn', [ok(0, 'enqueue', '1'), ok(0, 'enqueue', '2'), ok(0, 'dequeue', 'nil', '2')])
     const { results, exitCode } = await judged(path)
     expect(exitCode).toBe(2)
     expect(results[0].reasons[0].message).toMatch(/--model queue finds a violation .*, --model total-queue finds none$/)
@@ -239,7 +196,7 @@ describe('a violation that depends on assumptions', () => {
 })
 
 describe('an option of a checker', () => {
-  const overdrawn = file('overdrawn.edn', [event(0, 'invoke', 'read', 'nil'), event(0, 'ok', 'read', '{0 12, 1 -2}')])
+  const overdrawn = file('overdrawn.edn', [ok(0, 'read', 'nil', '{0 12, 1 -2}')])
   const bank = ['--model', 'bank', overdrawn]
 
   test('can change the verdict', async () => {
@@ -259,14 +216,7 @@ describe('an option of a checker', () => {
 })
 
 test('a set history with removals is checked by the set model, because the set checker cannot handle removals', async () => {
-  const removed = file('removed.edn', [
-    event(0, 'invoke', 'add', '1'),
-    event(0, 'ok', 'add', '1'),
-    event(0, 'invoke', 'remove', '1'),
-    event(0, 'ok', 'remove', '1'),
-    event(1, 'invoke', 'contains', '1'),
-    event(1, 'ok', 'contains', '[1 true]'),
-  ])
+  const removed = file('removed.edn', [ok(0, 'add', '1'), ok(0, 'remove', '1'), ok(1, 'contains', '1', '[1 true]')])
   const { results } = await judged(removed)
   expect(Object.keys(results[0].checkers)).toEqual(['linearizable'])
 })

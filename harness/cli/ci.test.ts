@@ -1,10 +1,10 @@
 /** The real `schism ci` and `schism merge` in the simulation: exit codes of every outcome, reports, interrupts. */
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { beforeAll, describe, expect, test, vi } from 'vitest'
 import { type CaseRecord, type CiRecord, ciRecord } from '../../results/ci/record.ts'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { commandIn } from '../testing/command.ts'
 
 /** The timeouts are long because these tests run whole matrices, possibly on a busy machine. */
@@ -12,8 +12,7 @@ vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 })
 
 const root = join(import.meta.dirname, '..', '..')
 const bin = join(root, 'bin', 'schism.mjs')
-const folder = mkdtempSync(join(tmpdir(), 'schism-ci-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 
 const stepSummary = join(folder, 'step-summary.md')
 

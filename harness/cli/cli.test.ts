@@ -1,20 +1,15 @@
 /** Runs the CLI on invalid input and on known histories, and checks its messages and exit codes. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import { createTestFolder, writerIn } from '../../results/testing/folders.ts'
 import { commandIn } from '../testing/command.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'schism-cli-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 
 const schism = commandIn({ cwd: folder })
 
-const file = (name: string, text: string): string => {
-  const path = join(folder, name)
-  writeFileSync(path, text)
-  return path
-}
+const file = writerIn(folder)
 const lines = (...events: object[]): string => events.map((event) => `${JSON.stringify(event)}\n`).join('')
 const write = (process: number, type: string, value: number) => ({
   process,

@@ -2,15 +2,15 @@
  * The real commands as users and programs call them: what each prints with `--json` is validated against its schema,
  * and the examples of every `--help` are run, or at least parsed where that would take containers or minutes.
  */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { execa } from 'execa'
 import { split as splitWords } from 'shlex'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { beforeAll, describe, expect, test } from 'vitest'
 import { jsonOutputSchemas } from '../../results/archive/documents.ts'
 import { sampleRun } from '../../results/report/sample.test-helper.ts'
 import { createRunFolder, files, HistoryLog, writeRun, writeVerdict } from '../../results/store.ts'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { cacheFolder } from '../base/cache-folder.ts'
 import { commandIn } from '../testing/command.ts'
 import { chooseForceColor } from './colours.ts'
@@ -19,9 +19,8 @@ import { createParser } from './parser.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 const bin = join(root, 'bin', 'schism.mjs')
-const folder = mkdtempSync(join(tmpdir(), 'schism-commands-'))
+const folder = createTestFolder()
 const store = join(folder, 'results', 'runs')
-afterAll(() => rmSync(folder, { recursive: true }))
 
 const options = {
   reject: false,
@@ -174,7 +173,7 @@ describe('the examples of --help', () => {
 
   test.each(Object.entries(exampleCodes))('of %s exit with %j', async (name, codes) => {
     // In a new folder, `latest` is the sample run with its violation.
-    const cwd = mkdtempSync(join(folder, 'examples-'))
+    const cwd = createTestFolder()
     writeSamples(cwd)
     const { examples } = await commands[name]!()
     expect(examples).toHaveLength(codes.length)

@@ -1,10 +1,9 @@
-import { readFileSync, rmSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { createEdnFolder, staleRead } from '../testing/edn-files.ts'
 
 const { folder, schism, judged, file } = createEdnFolder()
-afterAll(() => rmSync(folder, { recursive: true }))
 
 const stale = file('stale.edn', staleRead)
 

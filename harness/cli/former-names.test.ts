@@ -3,21 +3,20 @@
  * them.
  */
 
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { ciRecord } from '../../results/ci/record.ts'
 import { makeCase, makeRecord } from '../../results/ci/testing/sample.ts'
 import { findingPlan } from '../../results/finding.ts'
 import { readRun } from '../../results/read-run.ts'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { readConfig } from '../commands/ci/config.ts'
 import { parseTestOptions } from '../library/run/parse-options.ts'
 import { commandIn } from '../testing/command.ts'
 
 const root = join(import.meta.dirname, '../..')
-const store = mkdtempSync(join(tmpdir(), 'schism-former-'))
-afterAll(() => rmSync(store, { recursive: true }))
+const store = createTestFolder()
 const schism = commandIn({ cwd: store })
 
 test('--cluster selects the backend, and a run.json with "cluster" is still read', async () => {

@@ -1,10 +1,10 @@
 /**
  * The commands are consistent: an option means the same in each of them, and each of them accepts every kind of run.
  */
-import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { beforeAll, describe, expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { commandIn } from '../testing/command.ts'
 import { listOptions } from './command.ts'
 import { commands } from './commands.ts'
@@ -35,10 +35,9 @@ test('an option has one description in all commands, or is listed with its meani
 })
 
 describe('the run argument of a command', () => {
-  const cwd = mkdtempSync(join(tmpdir(), 'schism-model-'))
+  const cwd = createTestFolder()
   const schism = commandIn({ cwd })
   const names = { id: '', folder: '', file: '', report: '', latest: 'latest', finding: 'finding' }
-  afterAll(() => rmSync(cwd, { recursive: true }))
 
   beforeAll(async () => {
     const finding = join(import.meta.dirname, '../../corpus/findings/raft/RA3')

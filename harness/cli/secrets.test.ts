@@ -1,19 +1,18 @@
 /**
  * Passes a canary secret, in every supported way, to systems that print it. It must not appear in any file or output.
  */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { split } from 'shlex'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { describeInputMismatch, listNeededVariables, readInputs } from '../executor/queue/inputs.ts'
 import { commandIn } from '../testing/command.ts'
 import { ESCAPE, isLeak, listLeaks, SECRET } from '../testing/leaky.ts'
 import { startSchism } from '../testing/queue.ts'
 
 const testing = join(import.meta.dirname, '../testing')
-const cwd = mkdtempSync(join(tmpdir(), 'schism-secrets-'))
-afterAll(() => rmSync(cwd, { recursive: true }))
+const cwd = createTestFolder()
 
 mkdirSync(join(cwd, 'results'))
 

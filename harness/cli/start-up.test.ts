@@ -3,21 +3,20 @@
  * machine.
  */
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 
 const root = join(import.meta.dirname, '../..')
-const folder = mkdtempSync(join(tmpdir(), 'schism-start-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 
 /**
  * Runs a command and lists the modules that it loaded. V8's coverage data names every script, whether imported or
  * required.
  */
 const listLoaded = (...args: readonly string[]) => {
-  const coverage = mkdtempSync(join(folder, 'coverage-'))
+  const coverage = createTestFolder()
   execFileSync(process.execPath, [join(root, 'bin/schism.mjs'), ...args], {
     cwd: folder,
     env: { ...process.env, NODE_V8_COVERAGE: coverage, FORCE_COLOR: '0' },

@@ -1,12 +1,11 @@
 /** An unusable user-defined system gives exit code 254 and a one-line error that says where the problem is. */
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { commandIn } from '../testing/command.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'schism-given-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 
 const schism = commandIn({ cwd: folder })
 

@@ -2,12 +2,12 @@
  * Tests the examples in docs/guides/ci.md: the workflows parse and use only existing inputs and options, the
  * configuration is valid, and the action's script passes its inputs to the command.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { afterAll, describe, expect, test, vi } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { loadConfig } from '../commands/ci/file.ts'
 import { WITHOUT_ISOLATION } from '../testing/built.ts'
 import { ciCommand } from './ci.ts'
@@ -16,8 +16,7 @@ import { ciCommand } from './ci.ts'
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 })
 
 const root = join(import.meta.dirname, '..', '..')
-const folder = mkdtempSync(join(tmpdir(), 'schism-workflows-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 
 const textOf = (path: string): string => readFileSync(join(root, path), 'utf8')
 const page = textOf('docs/guides/ci.md')

@@ -1,15 +1,15 @@
 /** A hunt must test the deployment that the user has declared. */
-import { mkdtempSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { virtualTimeBackend } from '../backends/virtual-time/backend.ts'
 import { createGuidedChooser, withSweep } from '../search/hunt/choosers.ts'
 import { fewerNodes } from '../search/minimize/reductions.ts'
 import { loadSystem } from '../targets/resolve.ts'
 import { specifyHunt } from './open-hunt.ts'
 
-const file = join(mkdtempSync(join(tmpdir(), 'schism-replicas-')), 'compose.yaml')
+const file = join(createTestFolder(), 'compose.yaml')
 
 /** Returns the sizes of the first runs of a hunt and of their minimization, and its advice. */
 const planHunt = async (replicas: number, given: { readonly nodes?: number } = {}) => {

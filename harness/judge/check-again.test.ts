@@ -1,12 +1,11 @@
 /** `schism check` on a stored run: an incomplete check never overwrites the stored verdict. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { commandIn } from '../testing/command.ts'
 
-const cwd = mkdtempSync(join(tmpdir(), 'schism-check-again-'))
-afterAll(() => rmSync(cwd, { recursive: true }))
+const cwd = createTestFolder()
 const schism = commandIn({ cwd })
 const latest = (name: string): string => join(cwd, 'results/runs/latest', name)
 const storedOutcome = (): string => JSON.parse(readFileSync(latest('verdict.json'), 'utf8')).outcome

@@ -4,13 +4,9 @@ import { type EventInput, History } from '../../checkers/core/history/history.ts
 import { setChecker } from '../../checkers/data-types/set/index.ts'
 import register from '../../checkers/models/register.ts'
 import { linearizable } from '../../checkers/strong-consistency/linearizable/index.ts'
+import { okEvents } from '../../checkers/testing/histories.ts'
 import { explainViolation } from './explanation.ts'
 import { makeVerdictRecord } from './record.ts'
-
-const operation = (process: number, f: string, value: unknown, seen = value): EventInput[] => [
-  { type: 'invoke', process, f, value },
-  { type: 'ok', process, f, value: seen },
-]
 
 const explain = (check: Checker, events: readonly EventInput[], limits = unlimited) => {
   const history = History.from(events)
@@ -18,7 +14,7 @@ const explain = (check: Checker, events: readonly EventInput[], limits = unlimit
   return explainViolation(verdict, { checker: check }, history, limits)
 }
 
-const stale = [...operation(0, 'write', 1), ...operation(0, 'write', 2), ...operation(1, 'read', null, 1)]
+const stale = [...okEvents(0, 'write', 1), ...okEvents(0, 'write', 2), ...okEvents(1, 'read', null, 1)]
 
 describe('explaining violations', () => {
   test('a linearizability violation gets a partial linearization and the strongest satisfied level', async () => {
@@ -31,7 +27,7 @@ describe('explaining violations', () => {
   })
 
   test('a violation from a checker without a model gets no explanation', async () => {
-    const verdict = await explain(setChecker, [...operation(0, 'add', 1), ...operation(0, 'read', null, [])])
+    const verdict = await explain(setChecker, [...okEvents(0, 'add', 1), ...okEvents(0, 'read', null, [])])
     expect(verdict.valid).toBe(false)
     expect(verdict).not.toHaveProperty('witness')
     expect(verdict).not.toHaveProperty('placement')
@@ -45,6 +41,6 @@ describe('explaining violations', () => {
 })
 
 test('a valid history gets no explanation', async () => {
-  const verdict = await explain(linearizable(register), operation(0, 'write', 1))
+  const verdict = await explain(linearizable(register), okEvents(0, 'write', 1))
   expect(Object.keys(verdict)).not.toContain('placement')
 })

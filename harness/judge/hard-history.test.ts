@@ -1,8 +1,8 @@
 /** Checks of hard multi-key histories must stay within their time and memory limits. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { commandIn } from '../testing/command.ts'
 import type { CheckLimits } from './limits.ts'
 
@@ -11,8 +11,7 @@ const root = join(import.meta.dirname, '..', '..')
 const { JudgePool } = (await import(
   join(root, 'dist', 'packed', 'harness', 'judge', 'pool.js')
 )) as typeof import('./pool.ts')
-const folder = mkdtempSync(join(tmpdir(), 'schism-hard-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 const schism = commandIn({ cwd: folder })
 
 const keys = 6

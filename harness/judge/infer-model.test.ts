@@ -1,16 +1,12 @@
 /** Many workloads share operation names. Each history must get the right model, or none. */
 import { describe, expect, test } from 'vitest'
-import { type EventInput, History } from '../../checkers/core/history/history.ts'
+import { History } from '../../checkers/core/history/history.ts'
+import { okEvents } from '../../checkers/testing/histories.ts'
 import { inferModel } from './infer-model.ts'
 
 /** A history of successful operations by one process, each with its argument and result. */
 const history = (...operations: readonly (readonly [f: string, asked: unknown, told?: unknown])[]) =>
-  History.from(
-    operations.flatMap(([f, asked, told = asked]): EventInput[] => [
-      { type: 'invoke', process: 0, f, value: asked },
-      { type: 'ok', process: 0, f, value: told },
-    ]),
-  )
+  History.from(operations.flatMap(([f, asked, told]) => okEvents(0, f, asked, told)))
 
 describe('the model is inferred from the operations and their values', () => {
   test.each([

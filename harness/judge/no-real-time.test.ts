@@ -1,16 +1,15 @@
 /** No verdict on a history without real time depends on the order in which its sessions were interleaved. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
 import { type ReadOptions, readHistoryFrom } from '../../results/formats/read.ts'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { commandIn } from '../testing/command.ts'
 import type { CheckerChoice } from './input.ts'
 import { selectCheckers, withModel } from './select.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'schism-untimed-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 const schism = commandIn({ cwd: folder })
 
 const check = async (text: string, choice: CheckerChoice = {}, options: ReadOptions = {}) => {

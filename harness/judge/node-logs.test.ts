@@ -1,15 +1,14 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { beforeEach, expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { scanLogFolder } from './node-logs.ts'
 
 let folder: string
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'schism-logs-'))
+  folder = createTestFolder()
 })
-afterEach(() => rmSync(folder, { recursive: true }))
 
 test('a panic is reported with its node and line, without the timestamp', () => {
   writeFileSync(join(folder, 'n1.log'), '2026-11-21T10:00:00.000000000Z ready to serve\n')

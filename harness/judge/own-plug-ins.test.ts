@@ -2,22 +2,21 @@
  * Faults, checkers and templates from a user's files. The test of docs/guides/extending.md covers those in a system's
  * file.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { split } from 'shlex'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
 import { History } from '../../checkers/core/history/history.ts'
+import { createTestFolder, writerIn } from '../../results/testing/folders.ts'
 import { needsPermission } from '../executor/queue/permission.ts'
 import { commandIn } from '../testing/command.ts'
 import { defineChecker } from './define-checker.ts'
 
-const cwd = mkdtempSync(join(tmpdir(), 'schism-own-'))
-afterAll(() => rmSync(cwd, { recursive: true }))
+const cwd = createTestFolder()
 const schism = (line: string) => commandIn({ cwd })(...split(line))
-const write = (name: string, text: string): void => writeFileSync(join(cwd, name), text)
+const write = writerIn(cwd)
 const readLatest = (name: string) => JSON.parse(readFileSync(join(cwd, 'results/runs/latest', name), 'utf8'))
 
 write(

@@ -1,15 +1,14 @@
 /** Runs the examples of docs/guides/library.md in a project of their own, against the built package. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 
 const root = join(import.meta.dirname, '../..')
 const page = readFileSync(join(root, 'docs/guides/library.md'), 'utf8')
 
-const project = mkdtempSync(join(tmpdir(), 'schism-library-docs-'))
-afterAll(() => rmSync(project, { recursive: true }))
+const project = createTestFolder()
 mkdirSync(join(project, 'node_modules'))
 symlinkSync(root, join(project, 'node_modules/schism'))
 for (const name of ['vitest', 'fast-check', '@types'])

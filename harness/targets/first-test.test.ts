@@ -1,16 +1,13 @@
 /** `schism init` in a project with a compose file, and the services that a test file chooses by default. */
 
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { buildTopology } from '../run/schedule/topology.ts'
 import { commandIn } from '../testing/command.ts'
 import { format, web } from './kubernetes/testing/objects.ts'
 import { loadSystem } from './resolve.ts'
-
-const root = mkdtempSync(join(tmpdir(), 'schism-first-test-'))
-afterAll(() => rmSync(root, { recursive: true, force: true }))
 
 const COMPOSE = `services:
   store: { image: 'library/postgres:16@sha256:abc' }
@@ -25,11 +22,7 @@ const COMPOSE = `services:
 `
 
 const createProject = (files: Readonly<Record<string, string>>) => {
-  const cwd = mkdtempSync(join(root, 'shop-'))
-  for (const [name, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(cwd, name)), { recursive: true })
-    writeFileSync(join(cwd, name), text)
-  }
+  const cwd = createTestFolder(files)
   return { cwd, schism: commandIn({ cwd }) }
 }
 
@@ -100,7 +93,7 @@ test('faults do not choose the links of a service that has ended before the run'
 })
 
 test('a project may lie in a folder whose name has a colon', async () => {
-  const cwd = mkdtempSync(join(root, 'run:1-'))
+  const cwd = mkdtempSync(join(createTestFolder(), 'run:1-'))
   writeFileSync(join(cwd, 'c.yaml'), 'services: { web: { image: web, expose: [80], volumes: [".:/app:ro"] } }')
   const userSystem = { compose: [join(cwd, 'c.yaml')], services: [], client: 'http' }
   const { system } = await loadSystem({ system: '', userSystem })

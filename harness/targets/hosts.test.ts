@@ -1,15 +1,15 @@
 /** `--hosts` against servers on loopback, with faults that are shell commands. */
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { afterAll, expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { commandIn } from '../testing/command.ts'
 
-const cwd = mkdtempSync(join(tmpdir(), 'schism-hosts-'))
+const cwd = createTestFolder()
 const registers = new Map<string | undefined, string>()
 
 /** The servers share their registers, and b is the leader. A server reads null while a file with its name exists. */

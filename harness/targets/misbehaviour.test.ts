@@ -1,15 +1,15 @@
 /** Programs and servers that crash, hang or answer garbage, from the command line to the stored verdict. */
-import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
 import { listErrorReasons } from '../../results/outcome.ts'
 import type { VerdictRecord } from '../../results/run.ts'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { commandIn } from '../testing/command.ts'
 import { Loopback } from '../testing/loopback.ts'
 
-const cwd = mkdtempSync(join(tmpdir(), 'schism-misbehaviour-'))
+const cwd = createTestFolder()
 const latest = join(cwd, 'results/runs/latest')
 const schism = commandIn({ cwd })
 /** A run reads the sources in the project of its program, so this one is not in the repository. */

@@ -1,25 +1,18 @@
 /** Tests that every compose file either becomes a system or is rejected with a usage error that names the file. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import fc from 'fast-check'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { edgeCaseEdits, inheritedNames, withEdits } from '../../checkers/testing/odd-values.ts'
 import { assertWithCoverage, propertyRuns } from '../../checkers/testing/runs.ts'
+import { createTestFolder, writerIn } from '../../results/testing/folders.ts'
 import { loadCatalog } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
 import { ComposeProject } from './compose/read.ts'
 import { createComposeSystem } from './compose-system.ts'
 
 const catalog = await loadCatalog(undefined, ['systems'])
-const folder = mkdtempSync(join(tmpdir(), 'schism-odd-compose-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 
-const write = (name: string, text: string): string => {
-  const path = join(folder, name)
-  writeFileSync(path, text)
-  return path
-}
+const write = writerIn(folder)
 write('more.env', 'B=2\n')
 
 /** Loads compose files. Returns the container settings as JSON, or the usage error with the folder's path removed. */

@@ -1,11 +1,11 @@
 /**
  * Maelstrom programs from the command line to the verdict: correct ones, wrong ones, and those that break the protocol.
  */
-import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { describe, expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { withoutIsolation } from '../testing/built.ts'
 import { commandIn } from '../testing/command.ts'
 import { readGuide, runGuideStep } from '../testing/guide.ts'
@@ -13,7 +13,7 @@ import { requireToolchain } from '../testing/toolchains.ts'
 import { starterLanguages } from './starts.ts'
 
 const bin = join(import.meta.dirname, '../../bin/schism.mjs')
-const cwd = mkdtempSync(join(tmpdir(), 'schism-programs-'))
+const cwd = createTestFolder()
 const schism = commandIn({ cwd })
 
 /** Writes a node that never replicates: correct as a single node, incorrect in a cluster of two. */

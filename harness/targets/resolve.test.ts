@@ -1,12 +1,12 @@
 /** Tests how user-supplied systems are resolved and named, and that each mistake causes a one-line error. */
 
 import { once } from 'node:events'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import type { UserSystem } from '../../results/user-system.ts'
 import { backends } from '../backends/index.ts'
 import { loadCatalog } from '../base/catalog.ts'
@@ -15,8 +15,7 @@ import { planRun } from '../run/plan.ts'
 import type { ComposeSystem } from './compose-system.ts'
 import { resolveSystem } from './resolve.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'schism-own-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 const catalog = await loadCatalog()
 
 const file = (name: string, text: string): string => {

@@ -2,16 +2,15 @@
  * Follows docs/tutorials/find-and-fix-a-bug.md in a terminal, and compares the visible text with the output on the
  * page.
  */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { WITHOUT_ISOLATION } from '../testing/built.ts'
 import { runInTerminal } from '../testing/terminal.ts'
 
 const root = join(import.meta.dirname, '../..')
-const cwd = mkdtempSync(join(tmpdir(), 'schism-tutorial-'))
-afterAll(() => rmSync(cwd, { recursive: true }))
+const cwd = createTestFolder()
 
 const squeeze = (text: string): string => text.replaceAll(/\s+/g, ' ').trim()
 

@@ -1,14 +1,17 @@
 /** For tests only: writes histories in Jepsen's EDN format to a temporary folder, and runs the CLI there. */
-import { mkdtempSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+
+import { createTestFolder, writerIn } from '../../results/testing/folders.ts'
 import { commandIn } from './command.ts'
 
 export const event = (process: number, type: string, f: string, value: string): string =>
   `{:type :${type}, :f :${f}, :value ${value}, :process ${process}}`
 
+/** The invocation and the completion of a successful operation. */
+export const ok = (process: number, f: string, value: string, result = value): string =>
+  `${event(process, 'invoke', f, value)}\n${event(process, 'ok', f, result)}`
+
 export const createEdnFolder = () => {
-  const folder = mkdtempSync(join(tmpdir(), 'schism-check-'))
+  const folder = createTestFolder()
   const schism = commandIn({ cwd: folder })
   return {
     folder,
@@ -19,20 +22,13 @@ export const createEdnFolder = () => {
       return { exitCode, results: JSON.parse(stdout).results }
     },
     /** Writes a file. @returns its path */
-    file: (name: string, lines: readonly string[]): string => {
-      const path = join(folder, name)
-      writeFileSync(path, `${lines.join('\n')}\n`)
-      return path
-    },
+    file: (name: string, lines: readonly string[]): string => writerIn(folder)(name, `${lines.join('\n')}\n`),
   }
 }
 
 /** A process reads 1 although 2 was acknowledged: sequentially consistent, but not linearizable. */
 export const staleRead: readonly string[] = [
-  event(0, 'invoke', 'write', '[:x 1]'),
-  event(0, 'ok', 'write', '[:x 1]'),
-  event(0, 'invoke', 'write', '[:x 2]'),
-  event(0, 'ok', 'write', '[:x 2]'),
-  event(1, 'invoke', 'read', '[:x nil]'),
-  event(1, 'ok', 'read', '[:x 1]'),
+  ok(0, 'write', '[:x 1]'),
+  ok(0, 'write', '[:x 2]'),
+  ok(1, 'read', '[:x nil]', '[:x 1]'),
 ]

@@ -2,11 +2,11 @@
  * The table of exit codes in docs/concepts/runs.md: every command that executes runs, in every scenario. The tested
  * system is a user's file in the simulation.
  */
-import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { beforeAll, describe, expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { commandIn } from './command.ts'
 import { queueEnv, startSchism } from './queue.ts'
 
@@ -144,7 +144,7 @@ const commitMode = async (mode: string, tag = mode): Promise<void> => {
 }
 
 const prepareFolder = async (): Promise<void> => {
-  cwd = mkdtempSync(join(tmpdir(), 'schism-exit-codes-'))
+  cwd = createTestFolder()
   recorded.clear()
   cpSync(join(import.meta.dirname, 'simulated-store.mjs'), join(cwd, 'store.mjs'))
   writeFileSync(join(cwd, 'a-file'), '')

@@ -64,13 +64,13 @@ export const testFault = (clock: Clock, behaviour: FakeFaultBehaviour = {}): Fau
   return fault as unknown as Fault
 }
 
-export const testTopology = (size = 3): Topology => ({
+export const testTopology = (size = 3, hasPrimaries = true): Topology => ({
   members: Array.from({ length: size }, (_, place) => ({
     name: `n${place + 1}`,
     role: 'server',
     serves: true,
   })),
-  hasPrimaries: true,
+  hasPrimaries,
 })
 
 /** A cluster of nodes that do nothing; `n1` is the primary. */

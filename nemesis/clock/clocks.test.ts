@@ -1,13 +1,10 @@
 import { describe, expect, test } from 'vitest'
-import { type Fault, random, type Topology } from '../../harness/index.ts'
+import { type Fault, random } from '../../harness/index.ts'
+import { testTopology } from '../../harness/testing/faults.ts'
 import clockDrift from './clock-drift.ts'
 import clockJump from './clock-jump.ts'
 import clockStrobe from './clock-strobe.ts'
 
-const topology = (hasPrimaries: boolean): Topology => ({
-  members: ['n1', 'n2', 'n3'].map((name) => ({ name, role: 'server', serves: true })),
-  hasPrimaries,
-})
 const faults: Readonly<
   Record<
     string,
@@ -25,20 +22,20 @@ describe('plans of clock faults', () => {
   for (const [name, { plan, schema }] of Object.entries(faults)) {
     test(`${name}: generated plans are valid and deterministic`, () => {
       for (let seed = 0; seed < 200; seed++) {
-        const generated = plan(topology(seed % 2 === 0), random(seed), seed % 5)
+        const generated = plan(testTopology(3, seed % 2 === 0), random(seed), seed % 5)
         expect(schema.safeParse(generated).success).toBe(true)
-        expect(plan(topology(seed % 2 === 0), random(seed), seed % 5)).toEqual(generated)
+        expect(plan(testTopology(3, seed % 2 === 0), random(seed), seed % 5)).toEqual(generated)
       }
     })
 
     test(`${name}: the first plan targets the primary if there is one`, () => {
-      expect(plan(topology(true), random(1), 0).targets).toBe('primary')
-      expect(plan(topology(false), random(1), 0).targets).not.toBe('primary')
+      expect(plan(testTopology(3, true), random(1), 0).targets).toBe('primary')
+      expect(plan(testTopology(3, false), random(1), 0).targets).not.toBe('primary')
     })
   }
 
   test('clock-jump: the first plan jumps forward or back by a typical lease duration', () => {
-    const sizes = Array.from({ length: 100 }, (_, seed) => clockJump.plan(topology(true), random(seed), 0).ms)
+    const sizes = Array.from({ length: 100 }, (_, seed) => clockJump.plan(testTopology(3, true), random(seed), 0).ms)
     expect(sizes.every((ms) => Math.abs(ms) >= 2000 && Math.abs(ms) <= 60_000)).toBe(true)
     expect(new Set(sizes.map(Math.sign))).toEqual(new Set([-1, 1]))
   })

@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type Fault, random, type Topology } from '../../harness/index.ts'
+import { type Fault, random } from '../../harness/index.ts'
+import { testTopology } from '../../harness/testing/faults.ts'
 import bitflip from './damage/bitflip.ts'
 import copyChunk from './damage/copy-chunk.ts'
 import snapshotRestore from './damage/snapshot-restore.ts'
@@ -23,14 +24,7 @@ const faults = {
   'damage:truncate': truncate,
 } as unknown as Readonly<Record<string, Fault>>
 
-const topology = (size: number): Topology => ({
-  members: Array.from({ length: size }, (_, index) => ({
-    name: `n${index + 1}`,
-    role: 'server',
-    serves: true,
-  })),
-  hasPrimaries: size % 2 === 1,
-})
+const topology = (size: number) => testTopology(size, size % 2 === 1)
 
 describe.each(Object.entries(faults))('generated plans of %s', (_, fault) => {
   test('match the schema, are deterministic, name only existing nodes and are never rejected', () => {

@@ -1,33 +1,14 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type Cluster, random, type Topology } from '../../harness/index.ts'
+import { random, type Topology } from '../../harness/index.ts'
+import { testCluster, testTopology } from '../../harness/testing/faults.ts'
 import { type Links, linksSchema, planLinks, resolveLinks, sharedLinkFaultFields } from './links.ts'
 
 const findUnknownEnds = (links: Links, of: Topology) => sharedLinkFaultFields.unknownNodes({ links }, of)
 const refuseLinks = (links: Links, of: Topology) => sharedLinkFaultFields.refuses({ links }, of)
 
-const topology = (size: number, hasPrimaries = true): Topology => ({
-  members: Array.from({ length: size }, (_, n) => ({
-    name: `n${n + 1}`,
-    role: 'server',
-    serves: true,
-  })),
-  hasPrimaries,
-  hasMembership: false,
-})
-const cluster = (size: number): Cluster => ({
-  nodes: topology(size).members.map((member) => ({
-    ...member,
-    address: '',
-    endpoint: () => ({ host: '', port: 0 }),
-  })),
-  exec: async () => '',
-  uptimeMs: () => 0,
-  sleep: async () => {},
-  primaries: async () => ['n1'],
-})
 const listLinks = async (wanted: Parameters<typeof resolveLinks>[1], size = 3) =>
-  (await resolveLinks(cluster(size), wanted)).links.map(({ from, to }) => `${from}>${to}`).toSorted()
+  (await resolveLinks(testCluster(size), wanted)).links.map(({ from, to }) => `${from}>${to}`).toSorted()
 
 describe('the links of a fault plan', () => {
   test('by default connect the target with every other node in both directions', async () => {
@@ -48,21 +29,21 @@ describe('the links of a fault plan', () => {
     ).toEqual(['n1>n2'])
   })
   test('are rejected if an end is unknown or both ends are the same node', () => {
-    expect(findUnknownEnds([{ from: 'n1', to: 'n9' }], topology(3))).toEqual(['n9'])
-    expect(findUnknownEnds([{ from: 'clients', to: 'n1' }], topology(3))).toEqual([])
-    expect(findUnknownEnds({ of: 'primary' }, topology(3, false))).toEqual(['primary'])
-    expect(refuseLinks([{ from: 'n1', to: 'n1' }], topology(3))).toContain('to itself')
-    expect(refuseLinks({ of: 'all' }, topology(1))).toContain('clients')
-    expect(refuseLinks({ of: 'all', with: 'clients' }, topology(1))).toBeUndefined()
+    expect(findUnknownEnds([{ from: 'n1', to: 'n9' }], testTopology(3))).toEqual(['n9'])
+    expect(findUnknownEnds([{ from: 'clients', to: 'n1' }], testTopology(3))).toEqual([])
+    expect(findUnknownEnds({ of: 'primary' }, testTopology(3, false))).toEqual(['primary'])
+    expect(refuseLinks([{ from: 'n1', to: 'n1' }], testTopology(3))).toContain('to itself')
+    expect(refuseLinks({ of: 'all' }, testTopology(1))).toContain('clients')
+    expect(refuseLinks({ of: 'all', with: 'clients' }, testTopology(1))).toBeUndefined()
   })
   test('are valid, deterministic and between known nodes if the plan is generated', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 9 }), fc.nat(9), fc.integer(), (size, nth, seed) => {
-        const plan = planLinks(topology(size), random(seed), nth)
+        const plan = planLinks(testTopology(size), random(seed), nth)
         expect(linksSchema.parse(JSON.parse(JSON.stringify(plan)))).toEqual(plan)
-        expect(findUnknownEnds(plan, topology(size))).toEqual([])
-        expect(refuseLinks(plan, topology(size))).toBeUndefined()
-        expect(planLinks(topology(size), random(seed), nth)).toEqual(plan)
+        expect(findUnknownEnds(plan, testTopology(size))).toEqual([])
+        expect(refuseLinks(plan, testTopology(size))).toBeUndefined()
+        expect(planLinks(testTopology(size), random(seed), nth)).toEqual(plan)
       }),
     )
   })

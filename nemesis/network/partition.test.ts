@@ -1,17 +1,10 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { random, type Topology } from '../../harness/index.ts'
+import { random } from '../../harness/index.ts'
+import { testTopology } from '../../harness/testing/faults.ts'
 import partition, { computeGrudge, type PartitionPlan } from './partition.ts'
 
-const topology = (size: number, hasPrimaries = true): Topology => ({
-  members: Array.from({ length: size }, (_, index) => ({
-    name: `n${index + 1}`,
-    role: 'server',
-    serves: true,
-  })),
-  hasPrimaries,
-})
-const names = (size: number) => topology(size).members.map(({ name }) => name)
+const names = (size: number) => testTopology(size).members.map(({ name }) => name)
 
 describe('partition shapes', () => {
   test('isolating a node cuts its links in both directions, and no other links', () => {
@@ -24,7 +17,7 @@ describe('partition shapes', () => {
 
   test('cutting the link from n1 to the role "server" isolates n1 from all other servers', () => {
     const plan = { shape: 'link', from: 'n1', to: 'server' } as const
-    expect(computeGrudge(plan, names(3), topology(3).members)).toEqual(
+    expect(computeGrudge(plan, names(3), testTopology(3).members)).toEqual(
       computeGrudge({ shape: 'isolate', targets: ['n1'] }, names(3)),
     )
   })
@@ -71,9 +64,9 @@ describe('partition shapes', () => {
 
   test('a plan that would cut no link is rejected', () => {
     const refuses = partition.refuses!
-    expect(refuses({ shape: 'link', from: 'n1', to: 'n1' }, topology(3))).toContain('to itself')
-    expect(refuses({ shape: 'isolate', targets: ['n1'] }, topology(1))).toContain('clients')
-    expect(refuses({ shape: 'clients', targets: ['n1'] }, topology(1))).toBeUndefined()
+    expect(refuses({ shape: 'link', from: 'n1', to: 'n1' }, testTopology(3))).toContain('to itself')
+    expect(refuses({ shape: 'isolate', targets: ['n1'] }, testTopology(1))).toContain('clients')
+    expect(refuses({ shape: 'clients', targets: ['n1'] }, testTopology(1))).toBeUndefined()
   })
 
   test('a plan requires packet queueing from the cluster only if it sets "hold"', () => {
@@ -96,11 +89,11 @@ describe('partition shapes', () => {
 
 describe('partition plans', () => {
   test('the first plan isolates the primary if there is one', () => {
-    expect(partition.plan(topology(5), random(1), 0)).toEqual({
+    expect(partition.plan(testTopology(5), random(1), 0)).toEqual({
       shape: 'isolate',
       targets: 'primary',
     })
-    expect(partition.plan(topology(5, false), random(1), 0)).not.toMatchObject({
+    expect(partition.plan(testTopology(5, false), random(1), 0)).not.toMatchObject({
       targets: 'primary',
     })
   })
@@ -113,9 +106,9 @@ describe('partition plans', () => {
         fc.integer(),
         fc.boolean(),
         (size, nth, seed, hasPrimaries) => {
-          const plan = partition.plan(topology(size, hasPrimaries), random(seed), nth)
+          const plan = partition.plan(testTopology(size, hasPrimaries), random(seed), nth)
           expect(partition.schema.parse(JSON.parse(JSON.stringify(plan)))).toEqual(plan)
-          expect(partition.unknownNodes(plan, topology(size))).toEqual([])
+          expect(partition.unknownNodes(plan, testTopology(size))).toEqual([])
           const resolved = 'targets' in plan && plan.targets === 'primary' ? { ...plan, targets: ['n1'] } : plan
           const cut = Object.values(computeGrudge(resolved, names(size))).flat().length
           expect(cut).toBeGreaterThan(0)
@@ -125,6 +118,6 @@ describe('partition plans', () => {
   })
 
   test('the same seed gives the same plan', () => {
-    expect(partition.plan(topology(5), random(7), 3)).toEqual(partition.plan(topology(5), random(7), 3))
+    expect(partition.plan(testTopology(5), random(7), 3)).toEqual(partition.plan(testTopology(5), random(7), 3))
   })
 })

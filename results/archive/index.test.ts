@@ -3,29 +3,23 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readFileSync,
   rmSync,
   symlinkSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { beforeEach, describe, expect, test } from 'vitest'
 import { sampleRun } from '../report/sample.test-helper.ts'
 import { createRunFolder, StoreError, writeAtomically, writeRun, writeVerdict } from '../store.ts'
+import { createTestFolder } from '../testing/folders.ts'
 import { INDEX_FILE, RunIndex } from './index.ts'
 import { resolveRun } from './resolve.ts'
 
-let root = ''
 let store = ''
-beforeAll(() => {
-  root = mkdtempSync(join(tmpdir(), 'schism-index-'))
-})
-afterAll(() => rmSync(root, { recursive: true, force: true }))
 beforeEach(() => {
-  store = mkdtempSync(join(root, 'store-'))
+  store = createTestFolder()
 })
 
 const samples = { set: sampleRun('set', { seconds: 20 }), register: sampleRun('register') }
@@ -140,7 +134,7 @@ describe('the index of a store', () => {
   })
 
   test('does not leak the content of a file behind a symbolic link', () => {
-    const secret = join(root, 'secret')
+    const secret = join(createTestFolder(), 'secret')
     writeFileSync(secret, 'secret')
     const path = join(keep('a', 'register'), 'run.json')
     rmSync(path)
@@ -198,7 +192,7 @@ describe('resolving a run', () => {
     expect(() => of('20260102T000000-etcd-a2')).toThrow(/did you mean "20260102T000000-etcd-a1"/)
     expect(() => of('x')).toThrow(/no run "x"; "schism show" lists them/)
     expect(() => of('./nowhere')).toThrow(/no such file or folder/)
-    expect(() => of(root)).toThrow(/not a run's folder/)
+    expect(() => of(createTestFolder())).toThrow(/not a run's folder/)
   })
 
   test('finds runs that "schism ci" made', () => {
@@ -218,6 +212,6 @@ describe('resolving a run', () => {
     const newest = keep('b', 'set')
     rmSync(join(store, 'latest'))
     expect(resolveRun(store, 'latest')).toBe(newest)
-    expect(() => resolveRun(mkdtempSync(join(root, 'empty-')), 'latest')).toThrow(/no run yet/)
+    expect(() => resolveRun(createTestFolder(), 'latest')).toThrow(/no run yet/)
   })
 })

@@ -1,14 +1,13 @@
-import { appendFileSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { appendFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { sampleRun } from '../report/sample.test-helper.ts'
 import { createRunFolder, files, HistoryLog, writeAtomically, writeRun, writeVerdict } from '../store.ts'
+import { createTestFolder } from '../testing/folders.ts'
 import { readStoredRun, verdictForReport } from './stored.ts'
 import { readStoredHistory } from './stored-history.ts'
 
-const store = mkdtempSync(join(tmpdir(), 'schism-stored-'))
-afterAll(() => rmSync(store, { recursive: true }))
+const store = createTestFolder()
 
 const sample = sampleRun('register', { seconds: 20 })
 const events = [...sample.history]

@@ -9,6 +9,7 @@ import kv from '../../checkers/models/kv.ts'
 import { linearizable } from '../../checkers/strong-consistency/linearizable/index.ts'
 import { sequential } from '../../checkers/strong-consistency/sequential/index.ts'
 import { restrictToOperations } from '../../checkers/testing/histories.ts'
+import { requireAnomalies } from '../../checkers/testing/verdicts.ts'
 import { readHistory } from './read.ts'
 
 const folder = join(import.meta.dirname, '../../corpus/histories/porcupine')
@@ -19,10 +20,8 @@ const verdicts = readFileSync(join(folder, 'verdicts-etcd.tsv'), 'utf8')
   .map((row) => row.split('\t'))
 
 /** Rechecks only the operations of the proof. */
-const again = (history: History, verdict: Verdict, check: ReturnType<typeof linearizable>) => {
-  if (verdict.valid !== false) throw new Error('there is no proof')
-  return check(restrictToOperations(history, verdict.anomalies[0].ops), unlimited).valid
-}
+const again = (history: History, verdict: Verdict, check: ReturnType<typeof linearizable>) =>
+  check(restrictToOperations(history, requireAnomalies(verdict)[0].ops), unlimited).valid
 
 describe('a Jepsen run against etcd', () => {
   const check = linearizable(casRegister)

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { detectFormat, FormatError, readHistory, readHistoryFrom } from './read.ts'
+import { createTestFolder } from '../testing/folders.ts'
+import { FormatError, readHistory, readHistoryFrom } from './read.ts'
 
 const line = (fields: Record<string, unknown>): string =>
   JSON.stringify({ type: 'invoke', process: 0, f: 'read', value: null, ...fields })
@@ -60,22 +60,18 @@ describe('a history in JSON lines', () => {
   })
 
   test('is read from a file that spans several chunks', () => {
-    const folder = mkdtempSync(join(tmpdir(), 'schism-formats-'))
-    try {
-      const path = join(folder, 'history.jsonl')
-      const padding = 'é'.repeat(500)
-      const lines = Array.from({ length: 12_000 }, (_, i) =>
-        line({ process: i >>> 1, type: i % 2 === 0 ? 'invoke' : 'ok', value: padding + i }),
-      )
-      writeFileSync(path, lines.join('\n'))
-      const { history } = readHistory(path)
-      expect(history.length).toBe(12_000)
-      expect(history.event(11_999).value).toBe(`${padding}11999`)
-      writeFileSync(path, [...lines.slice(0, 9000), 'x', ...lines].join('\n'))
-      expect(() => readHistory(path)).toThrow(/history\.jsonl:9001: found "x": expected one JSON/)
-    } finally {
-      rmSync(folder, { recursive: true })
-    }
+    const folder = createTestFolder()
+    const path = join(folder, 'history.jsonl')
+    const padding = 'é'.repeat(500)
+    const lines = Array.from({ length: 12_000 }, (_, i) =>
+      line({ process: i >>> 1, type: i % 2 === 0 ? 'invoke' : 'ok', value: padding + i }),
+    )
+    writeFileSync(path, lines.join('\n'))
+    const { history } = readHistory(path)
+    expect(history.length).toBe(12_000)
+    expect(history.event(11_999).value).toBe(`${padding}11999`)
+    writeFileSync(path, [...lines.slice(0, 9000), 'x', ...lines].join('\n'))
+    expect(() => readHistory(path)).toThrow(/history\.jsonl:9001: found "x": expected one JSON/)
   })
 })
 
@@ -196,10 +192,11 @@ describe("Porcupine's formats", () => {
   ]
 
   test('are recognised from their content', () => {
+    const detectFormat = (text: string) => readHistoryFrom(text, 'history').format
     expect(detectFormat(etcd.join('\n'))).toBe('porcupine-etcd')
     expect(detectFormat(kv.join('\n'))).toBe('porcupine-kv')
     expect(detectFormat(line({}))).toBe('jsonl')
-    expect(detectFormat('index,time,type')).toBeUndefined()
+    expect(() => detectFormat('index,time,type')).toThrow(/expected.*jsonl \(/)
   })
 
   test('distinguish a failed compare-and-set from an error', () => {

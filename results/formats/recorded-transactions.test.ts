@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { type Checker, unlimited } from '../../checkers/core/checker.ts'
 import { restrictToOperations } from '../../checkers/testing/histories.ts'
+import { listAnomalies } from '../../checkers/testing/verdicts.ts'
 import { createListAppendChecker } from '../../checkers/transactions/list-append.ts'
 import { createRwRegisterChecker } from '../../checkers/transactions/rw-register.ts'
 import { readHistory } from './read.ts'
@@ -65,7 +66,7 @@ test.each(Object.entries(expectedLevels))(
     if (breaks === undefined) return
     const [level, type] = breaks
     const verdict = at(level)(history, unlimited)
-    const anomalies = verdict.valid === false ? verdict.anomalies : []
+    const anomalies = listAnomalies(verdict)
     const shown = anomalies.find((anomaly) => anomaly.type === type)
     expect(shown, `${type} among ${anomalies.map((anomaly) => anomaly.type)}`).toBeDefined()
     expect(at(level)(restrictToOperations(history, shown!.ops), unlimited).valid).toBe(false)

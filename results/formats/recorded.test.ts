@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
 import { restrictToOperations } from '../../checkers/testing/histories.ts'
+import { listAnomalies } from '../../checkers/testing/verdicts.ts'
 import spectrum from '../../checkers/weak-consistency/spectrum/index.ts'
 import { levels } from '../../checkers/weak-consistency/spectrum/levels.ts'
 import { readHistory } from './read.ts'
@@ -29,7 +30,7 @@ test.each(Object.entries(expectedLevels))(
     const { history } = readHistory(join(folder, name))
     const verdict = spectrum.check(history, unlimited)
     expect(verdict.stats).toEqual({ strongest, weakestBroken })
-    for (const { summary, ops } of verdict.valid === false ? verdict.anomalies : []) {
+    for (const { summary, ops } of listAnomalies(verdict)) {
       const level = levels.find(({ name }) => summary.startsWith(`not ${name}: `))!
       expect(level.plugin.check(restrictToOperations(history, ops), unlimited).valid).toBe(false)
     }

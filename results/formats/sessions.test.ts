@@ -1,19 +1,8 @@
 /** The formats of dbcop, PolySI and Cobra, and other histories without real time. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import type { History } from '../../checkers/core/history/history.ts'
+import { createTestFolder } from '../testing/folders.ts'
 import { FormatError, readHistoryFolder, readHistoryFrom } from './read.ts'
-
-const root = mkdtempSync(join(tmpdir(), 'schism-sessions-'))
-afterAll(() => rmSync(root, { recursive: true }))
-
-const folderOf = (files: Readonly<Record<string, Buffer>>): string => {
-  const folder = mkdtempSync(join(root, 'history-'))
-  for (const [name, bytes] of Object.entries(files)) writeFileSync(join(folder, name), bytes)
-  return folder
-}
 
 const transactions = ({ history }: { readonly history: History }) => {
   expect(history.hasRealTime).toBe(false)
@@ -68,7 +57,7 @@ test.each([
 })
 
 test("dbcop's folder is read like its file", () =>
-  expect(transactions(readHistoryFolder(folderOf({ 'history.bincode': bincode })))).toEqual(expected))
+  expect(transactions(readHistoryFolder(createTestFolder({ 'history.bincode': bincode })))).toEqual(expected))
 
 test("in dbcop's text, a read of 0 sees the initial state unless a transaction writes 0", () =>
   expect(transactions(readHistoryFrom('// two\n[x:=0 y==0]!\n---\n[x==0 x==?]', 'h'))).toEqual([
@@ -115,7 +104,7 @@ const log = (...fields: readonly (string | number | bigint)[]): Buffer =>
 
 test("a read in Cobra's logs is linked to a write only if all their fields match", () => {
   const [key, initial] = [-(2n ** 62n) - 1n, 0xbebeebee]
-  const folder = folderOf({
+  const folder = createTestFolder({
     'T2.log': log('S', 1, 'R', 7, 70, key, 5, 'R', 7, 70, key, 6, 'R', initial, initial, 3, 9, 'C', 1),
     'T10.log': log('S', 7, 'W', 70, key, 5, 'C', 7, 'S', 8, 'W', 70, key, 5),
     'T10.debug': Buffer.from('text'),
@@ -138,7 +127,7 @@ test("a read in Cobra's logs is linked to a write only if all their fields match
 
 test('a single Cobra log without its folder is rejected, and so is a corrupt log', () => {
   expect(() => readHistoryFrom(log('S', 1, 'C', 1), 'T0.log')).toThrow('expected the folder')
-  const folder = folderOf({ 'T0.log': log('S', 1, 'X', 1) })
+  const folder = createTestFolder({ 'T0.log': log('S', 1, 'X', 1) })
   expect(() => readHistoryFolder(folder)).toThrow('T0.log: byte 9: found "X": expected R, W or C')
 })
 

@@ -1,11 +1,10 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
-import { buildPage, cachedPage } from './page-build.ts'
+import { expect, test } from 'vitest'
+import { createTestFolder } from '../testing/folders.ts'
+import { cachedPage } from './page-build.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'schism-build-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 
 test('a page is bundled into a script, a style and a worker, and rebuilt when a source changes', async () => {
   const [sources, cache] = [join(folder, 'page'), join(folder, 'cache')]
@@ -30,13 +29,13 @@ test('a page is bundled into a script, a style and a worker, and rebuilt when a 
 })
 
 test('a page carries the licence of each package in it, and a package without one is refused', async () => {
-  const sources = join(folder, 'licensed')
+  const [sources, cache] = [join(folder, 'licensed'), join(folder, 'licensed-cache')]
   const library = join(sources, 'node_modules/@some/library')
   mkdirSync(library, { recursive: true })
   writeFileSync(join(sources, 'main.tsx'), `import '@some/library'`)
   writeFileSync(join(library, 'package.json'), '{ "name": "@some/library", "version": "1.2.3" }')
   writeFileSync(join(library, 'index.js'), 'console.log(1)')
-  await expect(buildPage(sources)).rejects.toThrow(/library cannot be bundled: it has no licence/)
+  await expect(cachedPage(sources, cache)).rejects.toThrow(/library cannot be bundled: it has no licence/)
   writeFileSync(join(library, 'LICENSE.md'), 'Copyright Somebody\r\n')
-  expect((await buildPage(sources)).script).toContain('/*! @some/library 1.2.3\n\nCopyright Somebody\n*/')
+  expect((await cachedPage(sources, cache)).script).toContain('/*! @some/library 1.2.3\n\nCopyright Somebody\n*/')
 })

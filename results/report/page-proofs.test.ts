@@ -4,15 +4,13 @@ import { type EventInput, History } from '../../checkers/core/history/history.ts
 import register from '../../checkers/models/register.ts'
 import { findWitness } from '../../checkers/strong-consistency/linearizable/witness.ts'
 import sequential from '../../checkers/strong-consistency/sequential/index.ts'
+import { okEvents } from '../../checkers/testing/histories.ts'
+import { requireAnomalies } from '../../checkers/testing/verdicts.ts'
 import causal from '../../checkers/weak-consistency/causal.ts'
 import type { FoundAnomaly, VerdictRecord } from '../run.ts'
 import { pageProofs } from './page-proofs.ts'
 import { readRunEvents } from './run-events.ts'
 
-const call = (process: number, f: string, value: unknown, seen = value): EventInput[] => [
-  { type: 'invoke', process, f, value },
-  { type: 'ok', process, f, value: seen },
-]
 const timed = (events: readonly EventInput[]): History =>
   History.from(events.map((event, at) => ({ ...event, time: at * 1e6 })))
 
@@ -33,7 +31,7 @@ const proofsOf = (history: History, anomaly: Partial<FoundAnomaly>, change: Part
     readRunEvents(history),
   )
 
-const three = timed([...call(0, 'write', 1), ...call(1, 'write', 2), ...call(0, 'read', null, 1)])
+const three = timed([...okEvents(0, 'write', 1), ...okEvents(1, 'write', 2), ...okEvents(0, 'read', null, 1)])
 const edge = (from: number, to: number, relation = 'ww') => ({
   from,
   to,
@@ -42,12 +40,9 @@ const edge = (from: number, to: number, relation = 'ww') => ({
 })
 
 const keyed = (process: number, f: string, key: string, value: unknown): EventInput[] =>
-  call(process, f, f === 'read' ? null : value, value).map((event) => ({ ...event, key }))
+  okEvents(process, f, f === 'read' ? null : value, value).map((event) => ({ ...event, key }))
 
-const anomalyOf = (verdict: Verdict): Anomaly => {
-  if (verdict.valid !== false) throw new Error('expected a violation')
-  return verdict.anomalies[0]
-}
+const anomalyOf = (verdict: Verdict): Anomaly => requireAnomalies(verdict)[0]
 
 describe('a cycle', () => {
   test('becomes a graph with its edges in order and the supporting edges listed separately', () => {
@@ -86,7 +81,7 @@ describe('a cycle', () => {
 })
 
 test('the drawing omits transitive real-time edges and marks the contradicting operation', () => {
-  const others = timed([0, 1, 2].flatMap((process) => call(process, 'write', process)))
+  const others = timed([0, 1, 2].flatMap((process) => okEvents(process, 'write', process)))
   const { drawing } = proofsOf(others, { type: 'stale-read', ops: [0, 2, 4] }).proofs[0]!
   expect(drawing!.before).toEqual([
     { from: 0, to: 1 },
@@ -127,10 +122,10 @@ describe('the proof of a violation', () => {
 
 test('the linearizable prefix shows its states, the stuck operation and the pending ones', () => {
   const history = timed([
-    ...call(0, 'write', 1),
+    ...okEvents(0, 'write', 1),
     { type: 'invoke', process: 5, f: 'write', value: 7 },
-    ...call(1, 'write', 2),
-    ...call(0, 'read', null, 1),
+    ...okEvents(1, 'write', 2),
+    ...okEvents(0, 'read', null, 1),
   ])
   const found = findWitness(history, register, unlimited)
   const { partial } = proofsOf(history, { ops: [0] }, { witness: found })
@@ -150,11 +145,11 @@ test('the linearizable prefix shows its states, the stuck operation and the pend
 describe('sessions', () => {
   test('are shown for processes with several operations in a proof that uses process order', () => {
     const history = timed([
-      ...call(0, 'write', 1),
-      ...call(1, 'read', null, 1),
-      ...call(0, 'write', 2),
-      ...call(0, 'read', null, 1),
-      ...call(0, 'read', null, 2),
+      ...okEvents(0, 'write', 1),
+      ...okEvents(1, 'read', null, 1),
+      ...okEvents(0, 'write', 2),
+      ...okEvents(0, 'read', null, 1),
+      ...okEvents(0, 'read', null, 2),
     ])
     const proof = { ops: [0, 4, 6], edges: [edge(4, 6, 'process')] }
     const [session, ...others] = proofsOf(history, proof).proofs[0]!.sessions
@@ -169,7 +164,7 @@ describe('sessions', () => {
   })
 
   test('omit operations far from the proof, and count them', () => {
-    const history = timed(Array.from({ length: 200 }, (_, n) => call(0, 'write', n)).flat())
+    const history = timed(Array.from({ length: 200 }, (_, n) => okEvents(0, 'write', n)).flat())
     const proof = { ops: [0, 398], edges: [edge(0, 398, 'process')] }
     const [session] = proofsOf(history, proof).proofs[0]!.sessions
     expect(session!.operations.length).toBeLessThan(30)

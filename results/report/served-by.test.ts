@@ -1,11 +1,11 @@
 /** Follows the field `servedBy` from a stored history to the reports. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { History } from '../../checkers/core/history/history.ts'
 import { readHistoryFrom } from '../formats/read.ts'
 import { HistoryLog } from '../store.ts'
+import { createTestFolder } from '../testing/folders.ts'
 import { layOutProof } from './drawing.ts'
 import { buildProof } from './proof.ts'
 import { readRunEvents } from './run-events.ts'
@@ -19,17 +19,13 @@ const history = History.from([
 ])
 
 test('a stored history keeps the node that served an operation', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'schism-served-by-'))
-  try {
-    const path = join(folder, 'history.jsonl')
-    const writer = new HistoryLog(path)
-    for (const event of history) writer.append(event)
-    writer.close()
-    const stored = readHistoryFrom(readFileSync(path, 'utf8'), 'history.jsonl').history
-    expect([...stored].map(({ servedBy }) => servedBy)).toEqual([undefined, 'r1', undefined, undefined])
-  } finally {
-    rmSync(folder, { recursive: true })
-  }
+  const folder = createTestFolder()
+  const path = join(folder, 'history.jsonl')
+  const writer = new HistoryLog(path)
+  for (const event of history) writer.append(event)
+  writer.close()
+  const stored = readHistoryFrom(readFileSync(path, 'utf8'), 'history.jsonl').history
+  expect([...stored].map(({ servedBy }) => servedBy)).toEqual([undefined, 'r1', undefined, undefined])
 })
 
 test('checkers see only the assigned nodes', () => {

@@ -1,8 +1,8 @@
 /** Tests the REST client against fake servers that follow the protocol, reject requests, or send garbage. */
 import { createServer, type RequestListener } from 'node:http'
 import { afterEach, describe, expect, test } from 'vitest'
-import { type Call, type Client, DefiniteError, MalformedAnswer, Refused, type Target } from '../../harness/index.ts'
-import { Loopback, makeStubCluster } from '../../harness/testing/loopback.ts'
+import { type Call, DefiniteError, MalformedAnswer, Refused, type Target } from '../../harness/index.ts'
+import { createLoopbackContext, failureOf, Loopback } from '../../harness/testing/loopback.ts'
 import http from './http.ts'
 
 const loopback = new Loopback()
@@ -11,21 +11,7 @@ const never = new AbortController().signal
 
 const targetOf = async (answer: RequestListener, argument = ''): Promise<Target> => {
   const port = await loopback.listen(createServer(answer))
-  const node = {
-    name: 'n1',
-    role: 'server',
-    serves: true,
-    address: '198.18.0.10',
-    endpoint: () => ({ host: '127.0.0.1', port }),
-  }
-  return {
-    cluster: makeStubCluster([node]),
-    node,
-    options: {},
-    environment: {},
-    command: [],
-    argument,
-  }
+  return { ...createLoopbackContext(port), environment: {}, command: [], argument }
 }
 
 /** A server that implements the REST protocol under a path prefix. */
@@ -62,12 +48,6 @@ const fakeRestServer = (prefix: string): RequestListener => {
   }
 }
 
-const failure = (client: Client, call: Call): Promise<unknown> =>
-  client.invoke(call, never).then(
-    (value) => expect.unreachable(`completed with ${JSON.stringify(value)}`),
-    (error: unknown) => error,
-  )
-
 describe('the REST client', () => {
   test('supports registers and sets under a prefix, and reports the actual value of a failed compare-and-set', async () => {
     const target = await targetOf(fakeRestServer('/api/v1'), '/api/v1/')
@@ -77,7 +57,7 @@ describe('the REST client', () => {
     expect(await invoke({ f: 'read', key: 1, value: null })).toBeNull()
     expect(await invoke({ f: 'write', key: 1, value: 5 })).toBe(5)
     expect(await invoke({ f: 'cas', key: 1, value: [5, 6] })).toEqual([5, 6])
-    const refusal = await failure(register, { f: 'cas', key: 1, value: [5, 7] })
+    const refusal = await failureOf(register, { f: 'cas', key: 1, value: [5, 7] })
     expect((refusal as Refused).value).toEqual([5, 7, 6])
     expect(await invoke({ f: 'read', key: 1, value: null })).toBe(6)
     const set = await http.clients.set(target)
@@ -97,7 +77,7 @@ describe('the REST client', () => {
   ])('reports a write with status %i as %s', async (status, outcome) => {
     const target = await targetOf((_, response) => void response.writeHead(status).end('no'))
     const client = await http.clients.register(target)
-    const error = await failure(client, { f: 'write', key: 1, value: 5 })
+    const error = await failureOf(client, { f: 'write', key: 1, value: 5 })
     expect(error instanceof DefiniteError).toBe(outcome === 'fail')
     await client.close()
   })
@@ -105,18 +85,18 @@ describe('the REST client', () => {
   test('reports a write as indefinite if the connection breaks, and as failed if it never connects', async () => {
     const target = await targetOf((request) => request.socket.destroy())
     const client = await http.clients.register(target)
-    expect(await failure(client, { f: 'write', key: 1, value: 5 })).not.toBeInstanceOf(DefiniteError)
+    expect(await failureOf(client, { f: 'write', key: 1, value: 5 })).not.toBeInstanceOf(DefiniteError)
     await client.close()
     await loopback.stop()
     const closed = await http.clients.register(target)
-    expect(await failure(closed, { f: 'write', key: 1, value: 5 })).toBeInstanceOf(DefiniteError)
+    expect(await failureOf(closed, { f: 'write', key: 1, value: 5 })).toBeInstanceOf(DefiniteError)
     await closed.close()
   })
 
   test.each(['not JSON', '"5"', '1.5', '{"value": 5}'])('the body %j is a malformed answer', async (body) => {
     const target = await targetOf((_, response) => void response.end(body))
     const client = await http.clients.register(target)
-    const error = await failure(client, { f: 'read', key: 1, value: null })
+    const error = await failureOf(client, { f: 'read', key: 1, value: null })
     expect(error).toBeInstanceOf(MalformedAnswer)
     await client.close()
   })
@@ -130,7 +110,7 @@ describe('the REST client', () => {
     ['something other than HTTP', 'rubbish\r\n', true],
   ])('reports only complete, invalid responses as malformed: %s', async (_, bytes, isMalformed) => {
     const client = await http.clients.set(await targetOf(({ socket }) => void socket.end(bytes)))
-    const error = await failure(client, { f: 'read', value: null })
+    const error = await failureOf(client, { f: 'read', value: null })
     expect(error).toBeInstanceOf(Error)
     expect(error instanceof MalformedAnswer).toBe(isMalformed)
     await client.close()
@@ -139,7 +119,7 @@ describe('the REST client', () => {
   test('reports a 409 without a value as a definite failure', async () => {
     const target = await targetOf((_, response) => void response.writeHead(409).end('conflict'))
     const client = await http.clients.register(target)
-    const error = await failure(client, { f: 'cas', key: 1, value: [1, 2] })
+    const error = await failureOf(client, { f: 'cas', key: 1, value: [1, 2] })
     expect(error).toBeInstanceOf(DefiniteError)
     expect(error).not.toBeInstanceOf(Refused)
     await client.close()

@@ -1,14 +1,14 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
+import { unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { findBroadcastViolations } from '../../testing/broadcast-oracle.ts'
 import { expectMinimalProofs } from '../../testing/minimal-proofs.ts'
 import { propertyRuns } from '../../testing/runs.ts'
+import { listAnomalies } from '../../testing/verdicts.ts'
 import { type BroadcastPromise, broadcastPromises, createBroadcastChecker } from './index.ts'
 
 const numRuns = propertyRuns(120)
-const found = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
 
 /** Builds a sequential history from lines `NODE broadcast MESSAGE [after …]` and `NODE read MESSAGE …`. */
 const parseNodeHistory = (...text: readonly string[]): History =>
@@ -46,7 +46,7 @@ describe('reliable broadcast', () => {
   // Cachin, Guerraoui and Rodrigues, section 3.2: the sender crashes before it has sent to all.
   test('is violated when only some nodes deliver a message; best-effort is not', () => {
     const text = ['a broadcast 1', 'b read 1', 'c read']
-    expect(found(judge('reliable', ...text))).toMatchObject([
+    expect(listAnomalies(judge('reliable', ...text))).toMatchObject([
       {
         type: 'disagreement',
         ops: [0, 2, 4],
@@ -60,17 +60,17 @@ describe('reliable broadcast', () => {
 
   // Maelstrom's doc/03-broadcast/02-performance.md: messages sent once into a partition.
   test('reports an acknowledged message that no node delivers as lost', () => {
-    expect(found(judge('reliable', 'a broadcast 1', 'a read', 'b read'))).toMatchObject([
+    expect(listAnomalies(judge('reliable', 'a broadcast 1', 'a read', 'b read'))).toMatchObject([
       { type: 'lost', ops: [0, 4], elements: [1] },
     ])
   })
 
   test('reports duplicates and phantoms, and so do all other broadcast guarantees', () => {
     for (const promise of broadcastPromises) {
-      expect(found(judge(promise, 'a broadcast 1', 'a read 1 1'))).toMatchObject([
+      expect(listAnomalies(judge(promise, 'a broadcast 1', 'a read 1 1'))).toMatchObject([
         { type: 'duplicated', ops: [0, 2], elements: [1] },
       ])
-      expect(found(judge(promise, 'a broadcast 1', 'a read 1 7'))).toMatchObject([
+      expect(listAnomalies(judge(promise, 'a broadcast 1', 'a read 1 7'))).toMatchObject([
         { type: 'phantom', ops: [2], elements: [7] },
       ])
     }
@@ -88,7 +88,7 @@ describe('delivery order', () => {
   test('FIFO is violated if a node delivers the second message of a sender before, or without, the first', () => {
     const sent = ['a broadcast 1', 'a broadcast 2']
     for (const read of ['b read 2 1', 'b read 2'])
-      expect(found(judge('fifo', ...sent, read, 'a read 1 2'))[0]).toMatchObject({
+      expect(listAnomalies(judge('fifo', ...sent, read, 'a read 1 2'))[0]).toMatchObject({
         type: 'fifo-order',
         ops: [0, 2, 4],
       })
@@ -111,7 +111,7 @@ describe('delivery order', () => {
   // Hadzilacos and Toueg 1994, section 4.2: FIFO order alone lets a reply overtake the original message.
   test('causal order is violated when a reply overtakes the original message; FIFO order is not', () => {
     const text = ['a broadcast 1', 'b broadcast 2 after 1', 'c read 2 1', 'a read 1 2', 'b read 1 2']
-    expect(found(judge('causal', ...text))).toMatchObject([
+    expect(listAnomalies(judge('causal', ...text))).toMatchObject([
       {
         type: 'causal-order',
         ops: [0, 2, 4],
@@ -127,7 +127,7 @@ describe('delivery order', () => {
     const sent = ['a broadcast 1', 'b broadcast 2 after 1', 'c broadcast 3 after 2']
     const all = ['a read 1 2 3', 'b read 1 2 3']
     expect(judge('causal', ...sent, ...all, 'c read 1 2 3').valid).toBe(true)
-    expect(found(judge('causal', ...sent, ...all, 'c read 3 1 2'))[0]).toMatchObject({
+    expect(listAnomalies(judge('causal', ...sent, ...all, 'c read 3 1 2'))[0]).toMatchObject({
       type: 'causal-order',
     })
   })
@@ -135,7 +135,9 @@ describe('delivery order', () => {
   // Hadzilacos and Toueg 1994, section 4.3: under causal order, processes may deliver concurrent messages in any order.
   test('delivering concurrent messages in different orders violates total order, but not causal order', () => {
     const text = ['a broadcast 1', 'b broadcast 2', 'a read 1 2', 'b read 2 1']
-    expect(found(judge('total', ...text))).toMatchObject([{ type: 'total-order', ops: [0, 2, 4, 6], elements: [1, 2] }])
+    expect(listAnomalies(judge('total', ...text))).toMatchObject([
+      { type: 'total-order', ops: [0, 2, 4, 6], elements: [1, 2] },
+    ])
     expect(judge('causal', ...text).valid).toBe(true)
   })
 })
@@ -153,7 +155,7 @@ describe('the broadcast checker', () => {
 
   test('once one node delivers an unacknowledged message, requires all nodes to deliver it within the grace period', () => {
     const check = createBroadcastChecker({ graceMs: 1000 })
-    expect(found(check(withReadDelay(1), unlimited))[0]?.type).toBe('disagreement')
+    expect(listAnomalies(check(withReadDelay(1), unlimited))[0]?.type).toBe('disagreement')
     expect(check(withReadDelay(0.9), unlimited)).toMatchObject({
       reason: 'shown too late to be judged: 1',
     })
@@ -170,7 +172,7 @@ describe('the broadcast checker', () => {
       { process, node: 'a', type: 'ok', f, key: 'x', value },
     ]
     const history = History.from([...call(0, 'broadcast', 1), ...call(0, 'read', [])])
-    expect(found(createBroadcastChecker({ channel: 'x' })(history, unlimited))[0]?.summary).toContain(
+    expect(listAnomalies(createBroadcastChecker({ channel: 'x' })(history, unlimited))[0]?.summary).toContain(
       'channel x: 1 of 1 acknowledged message lost',
     )
     expect(createBroadcastChecker({ channel: 'y' })(history, unlimited).valid).toBe('unknown')
@@ -257,7 +259,7 @@ describe.each(broadcastPromises)('on random histories of %s broadcast', (promise
     const check = createBroadcastChecker({ promise })
     fc.assert(
       fc.property(scenarios.map(buildHistory), (history) => {
-        const anomalies = found(check(history, unlimited))
+        const anomalies = listAnomalies(check(history, unlimited))
         const types = anomalies.map(({ type }) => type)
         expect(types.toSorted()).toEqual([...findBroadcastViolations(history, promise)].toSorted())
         expectMinimalProofs(history, check)

@@ -6,6 +6,7 @@ import { countReadsOutOfBounds } from '../../testing/basics.ts'
 import { parseHistoryLines, restrictToOperations } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
 import { propertyRuns } from '../../testing/runs.ts'
+import { listAnomalies } from '../../testing/verdicts.ts'
 import { counterChecker, createCounterChecker } from './index.ts'
 
 const numRuns = propertyRuns(600)
@@ -155,7 +156,7 @@ test('on random histories the checker agrees with the oracle, and every proof is
       const expected = countReadsOutOfBounds(history, initial)
       expect(verdict.stats).toMatchObject(expected)
       expect(verdict.valid === false).toBe(expected.tooLow + expected.tooHigh > 0)
-      for (const { type, ops } of verdict.valid === false ? verdict.anomalies : []) {
+      for (const { type, ops } of listAnomalies(verdict)) {
         const wrong = (some: readonly number[]): number => {
           const { tooLow, tooHigh } = countReadsOutOfBounds(restrictToOperations(history, some), initial)
           return type === 'too-low' ? tooLow : tooHigh

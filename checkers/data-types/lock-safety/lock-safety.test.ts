@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
+import { unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import mutex from '../../models/mutex.ts'
 import { linearizable } from '../../strong-consistency/linearizable/index.ts'
@@ -8,11 +8,11 @@ import { hasFencingViolation, hasTwoHolders } from '../../testing/basics.ts'
 import { parseHistoryLines, restrictToOperations } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
 import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
+import { listAnomalies } from '../../testing/verdicts.ts'
 import { createLockSafetyChecker, lockSafetyChecker } from './index.ts'
 
 const numRuns = propertyRuns(600)
 const judge = (...text: readonly string[]): Verdict => lockSafetyChecker(parseHistoryLines(...text), unlimited)
-const found = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
 const okOperation = (process: number, f: string, value = ''): string[] => [
   `${process} invoke ${f}`,
   `${process} ok ${f}${value === '' ? '' : ` ${value}`}`,
@@ -79,7 +79,7 @@ describe('a lock is safe when', () => {
 describe('a lock is not safe when', () => {
   // Jepsen on etcd 3.4.3 (2020), §3.3 Locks: two clients hold one lock at the same time.
   test('two processes hold it at the same moment', () => {
-    const [anomaly] = found(
+    const [anomaly] = listAnomalies(
       judge(...okOperation(0, 'acquire'), ...okOperation(1, 'acquire'), ...okOperation(0, 'release')),
     )
     expect(anomaly).toEqual({
@@ -93,7 +93,9 @@ describe('a lock is not safe when', () => {
 
   test('another process acquires it after a release that failed', () => {
     const failed = [...okOperation(0, 'acquire'), '0 invoke release', '0 fail release']
-    expect(found(judge(...failed, ...okOperation(1, 'acquire')))).toMatchObject([{ type: 'two-holders', ops: [0, 4] }])
+    expect(listAnomalies(judge(...failed, ...okOperation(1, 'acquire')))).toMatchObject([
+      { type: 'two-holders', ops: [0, 4] },
+    ])
     // The second release succeeds and frees the lock.
     expect(judge(...failed, ...okOperation(0, 'release'), ...okOperation(1, 'acquire')).valid).toBe(true)
   })
@@ -101,7 +103,7 @@ describe('a lock is not safe when', () => {
   // Kleppmann, "How to do distributed locking" (2016): the token increases with every acquire.
   test('a later acquire is given a smaller token', () => {
     const text = [...okOperation(0, 'acquire', '34'), ...okOperation(0, 'release'), ...okOperation(1, 'acquire', '33')]
-    expect(found(judge(...text))).toMatchObject([
+    expect(listAnomalies(judge(...text))).toMatchObject([
       {
         type: 'fencing-order',
         ops: [0, 4],
@@ -121,12 +123,12 @@ describe('a lock is not safe when', () => {
       '0 ok release',
       '1 ok acquire {"token":2}',
     ]
-    expect(found(judge(...text))).toMatchObject([{ type: 'fencing-order', ops: [0, 1] }])
+    expect(listAnomalies(judge(...text))).toMatchObject([{ type: 'fencing-order', ops: [0, 1] }])
   })
 
   test('a process is given a smaller token after a release that failed', () => {
     const text = [...okOperation(0, 'acquire', '5'), '0 invoke release', '0 fail release !not-held']
-    expect(found(judge(...text, ...okOperation(0, 'acquire', '3')))).toMatchObject([
+    expect(listAnomalies(judge(...text, ...okOperation(0, 'acquire', '3')))).toMatchObject([
       { type: 'fencing-order', ops: [0, 4] },
     ])
   })
@@ -141,12 +143,12 @@ describe('a lock is not safe when', () => {
       '3 ok acquire 3',
       '1 ok release',
     ]
-    expect(found(judge(...text))).toMatchObject([{ type: 'fencing-order', ops: [2, 3] }])
+    expect(listAnomalies(judge(...text))).toMatchObject([{ type: 'fencing-order', ops: [2, 3] }])
   })
 
   test('a process is given its old token after it released the lock', () => {
     const text = [...okOperation(0, 'acquire', '5'), ...okOperation(0, 'release'), ...okOperation(0, 'acquire', '5')]
-    expect(found(judge(...text))).toMatchObject([
+    expect(listAnomalies(judge(...text))).toMatchObject([
       { ops: [0, 2, 4], summary: expect.stringContaining('and had released it at event 2') },
     ])
   })
@@ -161,7 +163,7 @@ describe('a lock is not safe when', () => {
     })
     const events = [at(0, 'invoke', null), at(1, 'ok', 5), at(20, 'invoke', null), at(21, 'ok', 4)]
     const verdict = createLockSafetyChecker({ leaseMs: 10 })(History.from(events), unlimited)
-    expect(found(verdict)).toMatchObject([{ type: 'fencing-order', ops: [0, 2] }])
+    expect(listAnomalies(verdict)).toMatchObject([{ type: 'fencing-order', ops: [0, 2] }])
   })
 })
 
@@ -172,7 +174,7 @@ test('string tokens make the fencing order unknown, but two holders are still de
     valid: 'unknown',
     reason: expect.stringContaining('fencing tokens such as "b7" grow cannot be told'),
   })
-  expect(found(judge(...first, ...second))).toMatchObject([{ type: 'two-holders' }])
+  expect(listAnomalies(judge(...first, ...second))).toMatchObject([{ type: 'two-holders' }])
   expect(judge(...okOperation(0, 'acquire', '"OK"')).valid).toBe(true)
 })
 
@@ -190,7 +192,7 @@ test('fenced holders need tokens', () => {
       parseHistoryLines(...okOperation(0, 'acquire', first), ...okOperation(1, 'acquire', second)),
       unlimited,
     )
-  expect(found(judgeTokens('null', 'null'))).toMatchObject([{ type: 'two-holders' }])
+  expect(listAnomalies(judgeTokens('null', 'null'))).toMatchObject([{ type: 'two-holders' }])
   expect(judgeTokens('1', 'null')).toMatchObject({
     valid: 'unknown',
     reason: expect.stringContaining('1 of 2 acquires returned no fencing token'),
@@ -226,7 +228,7 @@ test('a renewed lease lasts until the release', () => {
     return createLockSafetyChecker({ leaseMs: 2 })(History.from(events), unlimited)
   }
   expect(judged('').valid).toBe(true)
-  expect(found(judged('{"renewed":true}'))).toMatchObject([{ type: 'two-holders', ops: [0, 2, 4] }])
+  expect(listAnomalies(judged('{"renewed":true}'))).toMatchObject([{ type: 'two-holders', ops: [0, 2, 4] }])
 })
 
 test('on random histories the checker agrees with the oracle, and every proof is minimal', () => {
@@ -257,8 +259,8 @@ test('on random histories the checker agrees with the oracle, and every proof is
       // Skip histories without timestamps, because leases cannot be checked on them.
       if (verdict.valid === 'unknown' && leaseMs !== undefined && !history.timed) return
       for (const type of ['two-holders', 'fencing-order'])
-        expect(found(verdict).some((one) => one.type === type)).toBe(hasAnomaly(type, history))
-      for (const { type, ops } of found(verdict)) {
+        expect(listAnomalies(verdict).some((one) => one.type === type)).toBe(hasAnomaly(type, history))
+      for (const { type, ops } of listAnomalies(verdict)) {
         expect(hasAnomaly(type, restrictToOperations(history, ops))).toBe(true)
         for (const op of ops)
           expect(
@@ -299,7 +301,7 @@ test('agrees with linearizability against mutex if every process alternates betw
   assertWithCoverage(
     fc.property(histories, (history) => {
       if (!takesTurns(history)) return
-      const isValid = found(lockSafetyChecker(history, unlimited)).length === 0
+      const isValid = listAnomalies(lockSafetyChecker(history, unlimited)).length === 0
       seen[`${isValid}`]++
       expect(linearizable(mutex)(history, unlimited).valid).toBe(isValid)
     }),

@@ -4,11 +4,11 @@ import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import { parseHistoryLines, restrictToOperations } from '../../testing/histories.ts'
 import { correctLogHistories, findLogAnomalies, logHistories } from '../../testing/log.ts'
 import { propertyRuns } from '../../testing/runs.ts'
+import { listAnomalies } from '../../testing/verdicts.ts'
 import { createLogChecker, logChecker } from './index.ts'
 
 const numRuns = propertyRuns(600)
 const judge = (...text: readonly string[]): Verdict => logChecker(parseHistoryLines(...text), unlimited)
-const found = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
 
 /**
  * Sends messages to partition 0. A plain message is acknowledged without an offset; `[5, 1]` is message 1 at offset 5.
@@ -65,7 +65,7 @@ const exampleByAnomaly: Readonly<Record<string, readonly string[]>> = {
 
 describe('the log checker reports', () => {
   test.each(Object.entries(exampleByAnomaly))('only %s for a minimal example of that anomaly', (type, text) => {
-    expect(found(judge(...text)).map((anomaly) => anomaly.type)).toEqual([type])
+    expect(listAnomalies(judge(...text)).map((anomaly) => anomaly.type)).toEqual([type])
   })
 
   test('int-send-skip only if transactions are isolated', () => {
@@ -101,7 +101,7 @@ describe('the log checker reports', () => {
 
   test('unseen for an indeterminate transaction of which only one message is visible', () => {
     const torn = ['invoke', 'info'].map((type) => `0 ${type} txn [["send", 0, 1], ["send", 0, 2]]`)
-    expect(found(judge(...torn, ...assign(1, 0), ...poll(1, [0, 1]), ...poll(1)))).toMatchObject([
+    expect(listAnomalies(judge(...torn, ...assign(1, 0), ...poll(1, [0, 1]), ...poll(1)))).toMatchObject([
       { type: 'unseen', elements: [2] },
     ])
   })
@@ -111,11 +111,11 @@ describe('the log checker reports', () => {
       '0 invoke txn [["send", 0, 1], ["poll", null]]',
       '0 fail txn [["send", 0, 1], ["poll", {"0": [[0, 1]]}]] !aborted',
     )
-    expect(found(verdict)).toMatchObject([{ type: 'G1a' }, { type: 'precommitted-read' }])
+    expect(listAnomalies(verdict)).toMatchObject([{ type: 'G1a' }, { type: 'precommitted-read' }])
   })
 
   test('a lost write with the operations that prove it', () => {
-    expect(found(judge(...exampleByAnomaly['lost-write']!))).toEqual([
+    expect(listAnomalies(judge(...exampleByAnomaly['lost-write']!))).toEqual([
       {
         type: 'lost-write',
         ops: [0, 2, 4, 6],
@@ -198,13 +198,13 @@ test('on random histories the checker agrees with the oracle', () => {
       const verdict = createLogChecker({ transactions: 'isolated' })(history, unlimited)
       const isCycle = ({ type }: Anomaly): boolean => /^G(0|1c)/.test(type)
       const types = Object.fromEntries(
-        found(verdict)
+        listAnomalies(verdict)
           .filter((one) => !isCycle(one))
           .map(({ type, elements }) => [type, elements!.toSorted()]),
       )
       const { cycle, ...others } = findLogAnomalies(history)
       expect(types).toEqual(others)
-      expect(found(verdict).some(isCycle)).toBe(cycle !== undefined)
+      expect(listAnomalies(verdict).some(isCycle)).toBe(cycle !== undefined)
     }),
     { numRuns },
   )
@@ -213,7 +213,7 @@ test('on random histories the checker agrees with the oracle', () => {
 test('a correct log is never a violation', () => {
   fc.assert(
     fc.property(correctLogHistories, (history) => {
-      expect(found(logChecker(history, unlimited))).toEqual([])
+      expect(listAnomalies(logChecker(history, unlimited))).toEqual([])
     }),
     { numRuns },
   )
@@ -222,7 +222,7 @@ test('a correct log is never a violation', () => {
 test('the operations of a proof show the anomaly on their own', () => {
   fc.assert(
     fc.property(logHistories, (history) => {
-      const anomalies = found(logChecker(history, unlimited))
+      const anomalies = listAnomalies(logChecker(history, unlimited))
       // Skip conflicting offsets: without the other operations, such a message could get a different offset.
       fc.pre(!anomalies.some(({ type }) => ['duplicate', 'inconsistent-offsets'].includes(type)))
       for (const { type, ops } of anomalies)

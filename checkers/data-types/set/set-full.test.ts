@@ -5,6 +5,7 @@ import { type EventInput, History, type Operation } from '../../core/history/his
 import { parseHistoryLines, restrictToOperations } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
 import { propertyRuns } from '../../testing/runs.ts'
+import { listAnomalies } from '../../testing/verdicts.ts'
 import { createSetChecker } from './index.ts'
 
 const numRuns = propertyRuns(500)
@@ -196,7 +197,7 @@ describe.each([false, true])('on random histories, linearizable: %s', (lineariza
     fc.assert(
       fc.property(histories, (history) => {
         const verdict = createSetChecker({ linearizable })(history, unlimited)
-        const anomalies = verdict.valid === false ? verdict.anomalies : []
+        const anomalies = listAnomalies(verdict)
         const elements = (type: string) => (anomalies.find((one) => one.type === type)?.elements ?? []).toSorted()
         const expected = (fate: Fate) =>
           [0, 1, 2].filter((element) => classifyElement(history, element, linearizable) === fate)

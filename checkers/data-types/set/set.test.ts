@@ -1,10 +1,11 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
+import { unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { parseHistoryLines } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
 import { propertyRuns } from '../../testing/runs.ts'
+import { listAnomalies } from '../../testing/verdicts.ts'
 import { createSetChecker, setChecker } from './index.ts'
 
 const strict = createSetChecker({ linearizable: true })
@@ -21,7 +22,6 @@ const judge = (...text: readonly string[]): Verdict => setChecker(parseHistoryLi
 const replicated = (...text: readonly string[]): History =>
   History.from([...parseHistoryLines(...text)].map((event) => ({ ...event, node: `n${event.process}` })))
 const withoutIndexAndTime = ({ index: _, time: __, ...event }: EventInput): EventInput => event
-const found = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
 
 describe('a set is valid when', () => {
   test('the final read contains every acknowledged element', () => {
@@ -51,13 +51,13 @@ describe('a set is valid when', () => {
       valid: true,
       stats: { stale: 1, lost: 0 },
     })
-    expect(found(strict(history, unlimited))[0]?.type).toBe('stale-read')
+    expect(listAnomalies(strict(history, unlimited))[0]?.type).toBe('stale-read')
   })
 })
 
 describe('a set is invalid when', () => {
   test('the final read lacks an acknowledged element, which is reported as lost', () => {
-    const [anomaly] = found(judge(...add(0, 1), ...add(0, 2), ...add(1, 3), ...read(2, [1])))
+    const [anomaly] = listAnomalies(judge(...add(0, 1), ...add(0, 2), ...add(1, 3), ...read(2, [1])))
     expect(anomaly).toMatchObject({ type: 'lost', ops: [2, 6], elements: [2, 3] })
     expect(anomaly?.summary).toMatch(
       /^2 of 3 acknowledged adds are lost: 2, 3, acknowledged from .*; 2 is missing from the read that process 2/,
@@ -67,7 +67,7 @@ describe('a set is invalid when', () => {
   test('a node never gets an acknowledged element that other nodes have', () => {
     const adds = [...add(1, 5), ...add(2, 6), ...add(3, 7)]
     const history = replicated(...adds, ...read(3, [5]), ...read(1, [5, 6, 7]), ...read(2, [5, 6]))
-    const [anomaly] = found(setChecker(history, unlimited))
+    const [anomaly] = listAnomalies(setChecker(history, unlimited))
     expect(anomaly).toMatchObject({ type: 'divergence', ops: [4, 10], elements: [6, 7] })
     expect(anomaly?.summary).toBe(
       '2 of 3 acknowledged adds are missing from some replicas in the end: n2 lacks 1 (7), ' +
@@ -77,7 +77,7 @@ describe('a set is invalid when', () => {
 
   test('concurrent final reads differ in a history without node names', () => {
     const reads = ['0 invoke read', '1 invoke read', '0 ok read [1]', '1 ok read []']
-    const [anomaly] = found(judge(...add(0, 1), ...reads))
+    const [anomaly] = listAnomalies(judge(...add(0, 1), ...reads))
     expect(anomaly).toMatchObject({ type: 'divergence', ops: [0, 3], elements: [1] })
     expect(anomaly?.summary).toContain('process 1 lacks 1 (1)')
     expect(judge(...add(0, 1), ...read(1, []), ...read(0, [1])).valid).toBe(true)
@@ -85,36 +85,36 @@ describe('a set is invalid when', () => {
 
   test('an acknowledged element is read once and then disappears', () => {
     const verdict = judge(...add(0, 1), ...read(1, [1]), ...read(1, []))
-    expect(found(verdict)).toMatchObject([{ type: 'lost', ops: [0, 4] }])
+    expect(listAnomalies(verdict)).toMatchObject([{ type: 'lost', ops: [0, 4] }])
   })
 
   test('a read returns an element that was never added', () => {
-    const [anomaly] = found(judge(...add(0, 1), ...read(1, [1, 9])))
+    const [anomaly] = listAnomalies(judge(...add(0, 1), ...read(1, [1, 9])))
     expect(anomaly).toMatchObject({ type: 'unexpected', ops: [2], elements: [9] })
     expect(anomaly?.summary).toContain('but nobody ever added it')
   })
 
   test('a read returns an element whose add failed', () => {
     const text = ['0 invoke add 1', '0 fail add 1 !refused', ...add(1, 2), ...read(1, [1, 2])]
-    const [anomaly] = found(judge(...text))
+    const [anomaly] = listAnomalies(judge(...text))
     expect(anomaly).toMatchObject({ type: 'unexpected', ops: [0, 4] })
     expect(anomaly?.summary).toContain('but every add of it failed')
   })
 
   test('an element is read before its add began', () => {
-    const [anomaly] = found(judge(...read(1, [5]), ...add(0, 5), ...read(1, [5])))
+    const [anomaly] = listAnomalies(judge(...read(1, [5]), ...add(0, 5), ...read(1, [5])))
     expect(anomaly).toMatchObject({ type: 'unexpected', ops: [0, 2] })
   })
 
   test('a read contains an element twice', () => {
-    expect(found(judge(...add(0, 1), ...read(1, [1, 1])))).toMatchObject([
+    expect(listAnomalies(judge(...add(0, 1), ...read(1, [1, 1])))).toMatchObject([
       { type: 'duplicated', ops: [0, 2], elements: [1] },
     ])
   })
 
   test('linearizability is required, and a read lacks an element that an earlier read returned', () => {
     const text = ['0 invoke add 1', ...read(1, [1]), ...read(2, []), '0 ok add 1', ...read(1, [1])]
-    const [anomaly] = found(strict(parseHistoryLines(...text), unlimited))
+    const [anomaly] = listAnomalies(strict(parseHistoryLines(...text), unlimited))
     expect(anomaly).toMatchObject({ type: 'stale-read', ops: [0, 1, 3] })
     expect(setChecker(parseHistoryLines(...text), unlimited).valid).toBe(true)
   })
@@ -122,8 +122,8 @@ describe('a set is invalid when', () => {
   test('linearizability is required, and an indeterminate add appears and then disappears', () => {
     const text = ['0 invoke add 1', '0 info add 1 !timeout', ...read(1, [1]), ...read(2, [])]
     const verdict = strict(parseHistoryLines(...text), unlimited)
-    expect(found(verdict)).toMatchObject([{ type: 'lost', ops: [0, 2, 4] }])
-    expect(found(verdict)[0]?.summary).toMatch(/^1 element that had been there is lost: 1, there at/)
+    expect(listAnomalies(verdict)).toMatchObject([{ type: 'lost', ops: [0, 2, 4] }])
+    expect(listAnomalies(verdict)[0]?.summary).toMatch(/^1 element that had been there is lost: 1, there at/)
     expect(verdict.stats).not.toHaveProperty('lost.firstAckS')
     expect(setChecker(parseHistoryLines(...text), unlimited).valid).toBe(true)
   })
@@ -236,7 +236,9 @@ describe('on random histories', () => {
         const broken = [...events.slice(0, -1), { ...final, value: elements.filter((e) => e !== gone) }]
         const acked = events.some(({ type, f, value }) => type === 'ok' && f === 'add' && value === gone)
         const verdict = setChecker(History.from(broken), unlimited)
-        expect(found(verdict).map(({ type, elements: lost }) => [type, lost])).toEqual(acked ? [['lost', [gone]]] : [])
+        expect(listAnomalies(verdict).map(({ type, elements: lost }) => [type, lost])).toEqual(
+          acked ? [['lost', [gone]]] : [],
+        )
       }),
       { numRuns: propertyRuns(5000) },
     )
@@ -256,7 +258,7 @@ test('finds the 200 lost elements among 200,000', () => {
     events.push({ process, type: 'ok', f: 'read', value: kept })
   }
   const history = History.from(events)
-  const [anomaly] = found(setChecker(history, unlimited))
+  const [anomaly] = listAnomalies(setChecker(history, unlimited))
   expect(anomaly?.summary).toMatch(/^200 of 200000 acknowledged adds are lost: 0, 1000, 2000/)
   expect(anomaly?.elements?.length).toBe(200)
 })
@@ -271,7 +273,7 @@ describe('initial elements', () => {
       valid: true,
       stats: { stable: 2 },
     })
-    expect(found(checkWithInitial(parseHistoryLines(...text, ...read(0, [2])), unlimited))).toMatchObject([
+    expect(listAnomalies(checkWithInitial(parseHistoryLines(...text, ...read(0, [2])), unlimited))).toMatchObject([
       {
         type: 'lost',
         ops: [6],
@@ -301,8 +303,8 @@ describe('initial elements', () => {
         })
         const verdict = checkWithInitial(history, unlimited)
         expect(verdict.valid).toBe(asAdded.valid)
-        expect(found(verdict).map(({ type, elements }) => [type, elements?.toSorted()])).toEqual(
-          found(asAdded).map(({ type, elements }) => [type, elements?.toSorted()]),
+        expect(listAnomalies(verdict).map(({ type, elements }) => [type, elements?.toSorted()])).toEqual(
+          listAnomalies(asAdded).map(({ type, elements }) => [type, elements?.toSorted()]),
         )
       }),
       { numRuns: propertyRuns(400) },

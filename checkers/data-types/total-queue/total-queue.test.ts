@@ -1,15 +1,15 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
+import { unlimited, type Verdict } from '../../core/checker.ts'
 import { classifyQueueElements } from '../../testing/basics.ts'
 import { parseHistoryLines, restrictToOperations } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
 import { propertyRuns } from '../../testing/runs.ts'
+import { listAnomalies } from '../../testing/verdicts.ts'
 import { createTotalQueueChecker, totalQueueChecker } from './index.ts'
 
 const numRuns = propertyRuns(600)
 const judge = (...text: readonly string[]): Verdict => totalQueueChecker(parseHistoryLines(...text), unlimited)
-const found = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
 const enqueue = (value: number): string[] => [`0 invoke enqueue ${value}`, `0 ok enqueue ${value}`]
 const dequeue = (value: number | null): string[] => ['1 invoke dequeue', `1 ok dequeue ${value}`]
 const drain = (elements: readonly number[]): string[] => ['1 invoke drain', `1 ok drain ${JSON.stringify(elements)}`]
@@ -80,7 +80,7 @@ describe("Jepsen's total-queue-test", () => {
 
 describe('a queue is invalid when', () => {
   test('an acknowledged element is never dequeued and the queue is found empty, which is reported as lost', () => {
-    const [anomaly] = found(judge(...enqueue(1), ...enqueue(2), ...drain([1])))
+    const [anomaly] = listAnomalies(judge(...enqueue(1), ...enqueue(2), ...drain([1])))
     expect(anomaly).toEqual({
       type: 'lost',
       ops: [2, 4],
@@ -95,13 +95,13 @@ describe('a queue is invalid when', () => {
     const text = ['2 invoke dequeue', '2 info dequeue !timeout', ...enqueue(1), ...enqueue(2)]
     const verdict = judge(...text, ...dequeue(null))
     expect(verdict).toMatchObject({ valid: false, stats: { lost: 1 } })
-    expect(found(verdict)[0]).toMatchObject({ ops: [2, 6], elements: [1, 2] })
-    expect(found(verdict)[0]?.summary).toContain('can have taken no more than 1 of them')
+    expect(listAnomalies(verdict)[0]).toMatchObject({ ops: [2, 6], elements: [1, 2] })
+    expect(listAnomalies(verdict)[0]?.summary).toContain('can have taken no more than 1 of them')
   })
 
   test('an element is dequeued although its enqueue failed', () => {
     const text = ['0 invoke enqueue 1', '0 fail enqueue 1 !refused', ...dequeue(1)]
-    expect(found(judge(...text))).toMatchObject([
+    expect(listAnomalies(judge(...text))).toMatchObject([
       {
         type: 'unexpected',
         ops: [2],
@@ -165,7 +165,7 @@ describe('on random histories', () => {
         const verdict = createTotalQueueChecker({ delivery: 'exactly-once' })(history, unlimited)
         const { lost, waiting, unexpected, duplicated } = classifyQueueElements(history)
         expect(verdict.stats).toMatchObject({ lost })
-        const elements = (type: string) => found(verdict).find((one) => one.type === type)?.elements
+        const elements = (type: string) => listAnomalies(verdict).find((one) => one.type === type)?.elements
         expect((elements('unexpected') ?? []).toSorted()).toEqual(unexpected.toSorted())
         expect((elements('duplicated') ?? []).toSorted()).toEqual(duplicated.toSorted())
         expect(verdict.valid === false).toBe(lost + unexpected.length + duplicated.length > 0)
@@ -179,7 +179,7 @@ describe('on random histories', () => {
     fc.assert(
       fc.property(histories, (history) => {
         const check = createTotalQueueChecker({ delivery: 'exactly-once' })
-        for (const { type, ops } of found(check(history, unlimited))) {
+        for (const { type, ops } of listAnomalies(check(history, unlimited))) {
           const hasAnomaly = (some: readonly number[]): boolean => {
             const fates = classifyQueueElements(restrictToOperations(history, some))
             if (type === 'lost') return fates.lost > 0

@@ -1,15 +1,15 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
+import { unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { expectMinimalProofs } from '../../testing/minimal-proofs.ts'
 import { propertyRuns } from '../../testing/runs.ts'
+import { listAnomalies } from '../../testing/verdicts.ts'
 import { findWatchViolations } from '../../testing/watch-oracle.ts'
 import type { KeyChange } from './events.ts'
 import { createWatchChecker, type WatchOptions } from './index.ts'
 
 const numRuns = propertyRuns(400)
-const found = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
 
 type Notice = readonly [revision: number, changes?: readonly KeyChange[]]
 interface Op {
@@ -50,7 +50,7 @@ const judge = (options: WatchOptions, ...ops: readonly Op[]): Verdict => {
   return createWatchChecker(options)(History.from(events), unlimited)
 }
 const findAnomalyTypes = (...ops: readonly Op[]): readonly string[] =>
-  found(judge({ promise: 'linearizable' }, ...ops)).map(({ type }) => type)
+  listAnomalies(judge({ promise: 'linearizable' }, ...ops)).map(({ type }) => type)
 
 const a1: KeyChange = ['a', 1]
 const a2: KeyChange = ['a', 2]
@@ -81,7 +81,7 @@ describe('a watch', () => {
         { process: 1, type: 'ok', f: 'watch', value: { from: 1, notices: [[2, [a1]]] } },
       ])
     expect(createWatchChecker({})(history('info'), unlimited).valid).toBe(true)
-    expect(found(createWatchChecker({})(history('fail'), unlimited))).toMatchObject([{ type: 'phantom' }])
+    expect(listAnomalies(createWatchChecker({})(history('fail'), unlimited))).toMatchObject([{ type: 'phantom' }])
   })
 
   test('that promises only order may lose changes', () => {
@@ -98,7 +98,7 @@ describe('a watch', () => {
   ])('that promises only order must not report %s', (_, type, ...rest) => {
     const notices = rest as readonly Notice[]
     const verdict = judge({ promise: 'ordered' }, ...writes, open(0, 1, ...notices))
-    expect(found(verdict)).toMatchObject([{ type }])
+    expect(listAnomalies(verdict)).toMatchObject([{ type }])
   })
 
   test('may repeat a progress notice, but its progress must not go back', () => {
@@ -129,7 +129,7 @@ describe('the checker detects the known bug in which', () => {
     const within = open(0, 2, ...log, log[0]!, log[1]!, log[2]!)
     expect(findAnomalyTypes(...writes, within)).toEqual(['out-of-order', 'duplicated'])
     const verdict = judge({}, ...writes, open(0, 2, ...log), resume(0, 5, log[1]!, log[2]!))
-    expect(found(verdict)).toMatchObject([
+    expect(listAnomalies(verdict)).toMatchObject([
       {
         type: 'out-of-order',
         ops: [8],
@@ -140,7 +140,7 @@ describe('the checker detects the known bug in which', () => {
   })
 
   test('a watch of a future revision reports old changes (etcd-io/etcd#20221)', () => {
-    expect(found(judge({}, ...writes, open(1, 2, ...log), open(0, 20_000, log[2]!)))).toMatchObject([
+    expect(listAnomalies(judge({}, ...writes, open(1, 2, ...log), open(0, 20_000, log[2]!)))).toMatchObject([
       {
         type: 'before-start',
         ops: [8],
@@ -155,7 +155,7 @@ describe('the checker detects the known bug in which', () => {
 
   test('a watch from the compacted revision misses the delete at that revision (etcd-io/etcd#18089)', () => {
     const verdict = judge({}, ...writes, write(5, ['c', 7]), open(0, 4, [5, [['c', 7]]]))
-    expect(found(verdict)).toMatchObject([
+    expect(listAnomalies(verdict)).toMatchObject([
       {
         type: 'missing',
         ops: [4, 8],
@@ -170,7 +170,7 @@ describe('the checker detects the known bug in which', () => {
     // No write reports its revision, so only the other watch proves that the skipped change happened.
     const lost = writes.map((one): Op => ({ ...one, result: { changes: [] } }))
     const verdict = judge({}, ...lost, open(0, 2, ...log), open(1, 2, log[0]!), resume(1, 3, log[2]!))
-    expect(found(verdict)).toMatchObject([{ type: 'missing', ops: [6, 10] }])
+    expect(listAnomalies(verdict)).toMatchObject([{ type: 'missing', ops: [6, 10] }])
   })
 
   test('a change arrives after a progress notice that covers its revision (etcd-io/etcd#15220)', () => {
@@ -181,7 +181,7 @@ describe('the checker detects the known bug in which', () => {
     const silent = Array.from({ length: 12 }, () => resume(0, 3))
     const [first, ...others] = writes
     const verdict = judge({}, open(0, 1), first!, resume(0, 1, log[0]!), ...others, ...silent)
-    expect(found(verdict)).toMatchObject([{ type: 'undelivered', ops: [0, 6, 32] }])
+    expect(listAnomalies(verdict)).toMatchObject([{ type: 'undelivered', ops: [0, 6, 32] }])
     const soon = judge({}, open(0, 1), first!, resume(0, 1, log[0]!), ...others, ...silent.slice(4))
     expect(soon.valid).toBe('unknown')
   })
@@ -285,7 +285,7 @@ describe('on random histories', () => {
   test('the checker agrees with the oracle, and every proof is minimal', () => {
     fc.assert(
       fc.property(scenarios.map(buildHistory), (history) => {
-        const anomalies = found(check(history, unlimited))
+        const anomalies = listAnomalies(check(history, unlimited))
         const types = anomalies.map(({ type }) => type)
         expect(types.toSorted()).toEqual([...findWatchViolations(history)].toSorted())
         expectMinimalProofs(history, check)

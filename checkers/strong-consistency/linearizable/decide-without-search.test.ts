@@ -14,17 +14,14 @@ import {
 import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { casRegisterDataType, registerDataType } from '../../testing/subjects.ts'
 import { uniqueWriteHistories } from '../../testing/unique.ts'
+import { requireAnomalies } from '../../testing/verdicts.ts'
 import { findStaleReads } from './find-stale-reads.ts'
 import { linearizable } from './index.ts'
 
 const numRuns = propertyRuns(600)
 const check = linearizable(casRegister)
 
-const anomalies = (history: History) => {
-  const verdict = check(history, unlimited)
-  if (verdict.valid !== false) throw new Error(`judged ${verdict.valid}`)
-  return verdict.anomalies
-}
+const anomalies = (history: History) => requireAnomalies(check(history, unlimited))
 
 describe('the stale read finder', () => {
   for (const subject of [registerDataType, casRegisterDataType])

@@ -15,6 +15,7 @@ import {
 import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { generateLinearizableHistory } from '../../testing/stores.ts'
 import { casRegisterDataType, kvDataType, registerDataType } from '../../testing/subjects.ts'
+import { requireAnomalies } from '../../testing/verdicts.ts'
 import plugin, { linearizable } from './index.ts'
 
 const check = linearizable(casRegister)
@@ -175,9 +176,7 @@ describe('a register is not linearizable when', () => {
   for (const [claim, { text, message, type }] of Object.entries(invalid))
     test(claim, () => {
       const history = parseHistoryLines(...text)
-      const verdict = check(history, unlimited)
-      if (verdict.valid !== false) throw new Error(`judged ${verdict.valid}`)
-      const [anomaly] = verdict.anomalies
+      const [anomaly] = requireAnomalies(check(history, unlimited))
       expect(anomaly.summary).toMatch(message)
       expect(anomaly.type).toBe(type)
       expect(check(restrictToOperations(history, anomaly.ops), unlimited).valid).toBe(false)
@@ -232,9 +231,7 @@ describe('a proof', () => {
       const seen = i === 1700 ? i - 100 : i
       events.push(`9 invoke read@${key}`, `9 ok read@${key} ${seen}`)
     }
-    const verdict = check(parseHistoryLines(...events), unlimited)
-    if (verdict.valid !== false) throw new Error('not found')
-    const [anomaly] = verdict.anomalies
+    const [anomaly] = requireAnomalies(check(parseHistoryLines(...events), unlimited))
     expect(anomaly.ops.length).toBe(3)
     expect(anomaly.type).toBe('stale-read')
     expect(anomaly.summary).toContain('key 0: process 9 read 1600')
@@ -291,8 +288,7 @@ describe('a proof', () => {
         const old = writes.find(({ completion }) => completion!.index < newest.invoke.index)!
         events[at] = { ...events[at]!, value: old.invoke.value }
         const verdict = check(History.from(events), unlimited)
-        if (verdict.valid !== false) throw new Error('not found')
-        expect(verdict.anomalies[0].ops.length).toBeLessThanOrEqual(5)
+        expect(requireAnomalies(verdict)[0].ops.length).toBeLessThanOrEqual(5)
       }),
       { numRuns: 200 },
     )

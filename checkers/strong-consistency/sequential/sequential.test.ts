@@ -4,15 +4,12 @@ import { type EventInput, History } from '../../core/history/history.ts'
 import casRegister, { configure } from '../../models/cas-register.ts'
 import { parseHistoryLines, restrictToOperations } from '../../testing/histories.ts'
 import { parsePrograms } from '../../testing/sequential-histories.ts'
+import { requireAnomalies } from '../../testing/verdicts.ts'
 import plugin, { sequential } from './index.ts'
 
 const check = sequential(casRegister)
 
-const anomalyOf = (history: History): Anomaly => {
-  const verdict = check(history, unlimited)
-  if (verdict.valid !== false) throw new Error(`judged ${verdict.valid}`)
-  return verdict.anomalies[0]
-}
+const anomalyOf = (history: History): Anomaly => requireAnomalies(check(history, unlimited))[0]
 
 /**
  * Standard litmus tests, named as in Sarkar et al., "Understanding POWER multiprocessors" (PLDI 2011) and Alglave,

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited, type Verdict } from '../../core/checker.ts'
 import { parseHistoryLines } from '../../testing/histories.ts'
+import { listAnomalyTypes } from '../../testing/verdicts.ts'
 import { causalReverseChecker } from '../causal-reverse.ts'
 import { dirtyReadChecker } from '../dirty-read.ts'
 import { longForkChecker } from '../long-fork.ts'
@@ -22,8 +23,6 @@ const judge = (check: Checker, ...operations: readonly string[]): Verdict =>
     ),
     unlimited,
   )
-const types = (verdict: Verdict): readonly string[] =>
-  verdict.valid === false ? verdict.anomalies.map(({ type }) => type) : []
 
 describe('causal-reverse on plain writes of rows', () => {
   const writes = ['0 write 61 -> 61', '1 write 62 -> 62']
@@ -48,8 +47,8 @@ describe('dirty-read on plain writes of all rows', () => {
   test('a read must not see a failed write or part of a write', () => {
     const read = (rows: string) => judge(dirtyReadChecker, ...writes, '0 write 3 -> 3', `2 read null -> ${rows}`)
     expect(read('[1,1,1]').valid).toBe(true)
-    expect(types(read('[2,2,2]'))).toEqual(['dirty-read'])
-    expect(types(read('[3,1,1]'))).toEqual(['inconsistent-read'])
+    expect(listAnomalyTypes(read('[2,2,2]'))).toEqual(['dirty-read'])
+    expect(listAnomalyTypes(read('[3,1,1]'))).toEqual(['inconsistent-read'])
   })
 })
 
@@ -58,7 +57,7 @@ test('long-fork accepts transactions that are named read and write', () => {
   const read = (process: number, x: number | null, y: number | null) =>
     `${process} read [["r",0,null],["r",1,null]] -> [["r",0,${x}],["r",1,${y}]]`
   expect(judge(longForkChecker, ...writes, read(2, 1, null), read(3, 1, 1)).valid).toBe(true)
-  expect(types(judge(longForkChecker, ...writes, read(2, 1, null), read(3, null, 1)))).toEqual(['long-fork'])
+  expect(listAnomalyTypes(judge(longForkChecker, ...writes, read(2, 1, null), read(3, null, 1)))).toEqual(['long-fork'])
 })
 
 describe('monotonic', () => {
@@ -67,8 +66,8 @@ describe('monotonic', () => {
       `${process} read {"0":null,"1":null} -> {"0":${x},"1":${y}}`
     const inc = '0 inc 0 -> {"0":1}'
     expect(judge(monotonicChecker, inc, read(1, 1, null), read(1, 2, 0)).valid).toBe(true)
-    expect(types(judge(monotonicChecker, inc, read(0, 0, 1)))).toEqual(['non-monotonic-read'])
-    expect(types(judge(monotonicChecker, inc, read(1, 1, 2), read(2, 2, 1)))).toEqual(['cyclic-reads'])
+    expect(listAnomalyTypes(judge(monotonicChecker, inc, read(0, 0, 1)))).toEqual(['non-monotonic-read'])
+    expect(listAnomalyTypes(judge(monotonicChecker, inc, read(1, 1, 2), read(2, 2, 1)))).toEqual(['cyclic-reads'])
   })
 
   test('a timestamped counter must not decrease', () => {
@@ -79,7 +78,7 @@ describe('monotonic', () => {
 
   test('row numbers and timestamps are compared with arbitrary precision', () => {
     const judged = (...rows: readonly (readonly [val: unknown, sts: string])[]) =>
-      types(
+      listAnomalyTypes(
         judge(
           monotonicChecker,
           '0 add null -> null',
@@ -108,8 +107,10 @@ describe('monotonic', () => {
       `1 read null -> ${JSON.stringify(rows.map(([val, sts]) => ({ val, sts })))}`
     const both = [add(1), add(2)]
     expect(judge(monotonicChecker, ...both, read([1, '101'], [2, '102'])).valid).toBe(true)
-    expect(types(judge(monotonicChecker, ...both, read([2, '99'], [1, '101'])))).toEqual(['reordered'])
-    expect(types(judge(monotonicChecker, ...both, read([1, '101'])))).toEqual(['lost'])
-    expect(types(judge(monotonicChecker, ...both, read([1, '1'], [2, '2'], [2, '3'])))).toEqual(['duplicated'])
+    expect(listAnomalyTypes(judge(monotonicChecker, ...both, read([2, '99'], [1, '101'])))).toEqual(['reordered'])
+    expect(listAnomalyTypes(judge(monotonicChecker, ...both, read([1, '101'])))).toEqual(['lost'])
+    expect(listAnomalyTypes(judge(monotonicChecker, ...both, read([1, '1'], [2, '2'], [2, '3'])))).toEqual([
+      'duplicated',
+    ])
   })
 })

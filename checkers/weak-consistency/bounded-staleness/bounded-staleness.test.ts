@@ -3,6 +3,7 @@ import { type Limits, unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import counter from '../../models/kv.ts'
 import { parseHistoryLines, restrictToOperations } from '../../testing/histories.ts'
+import { requireAnomalies } from '../../testing/verdicts.ts'
 import plugin, { boundedStaleness } from './index.ts'
 
 /** A history that writes 1, 2 and 3 in sequence and then reads `value`. The operations start one second apart. */
@@ -42,12 +43,11 @@ test('a stale read is a violation only if it exceeds the configured bound', () =
   const versions = boundedStaleness({ versions: 2 })(readAfterThreeWrites(1), unlimited)
   expect(versions).toMatchObject({ valid: false, anomalies: [{ type: 'stale-read' }] })
   const late = boundedStaleness({ milliseconds: 1000 })(readAfterThreeWrites(1), unlimited)
-  if (late.valid !== false) throw new Error(`judged ${late.valid}`)
-  expect(late.anomalies[0].summary).toBe(
+  expect(requireAnomalies(late)[0].summary).toBe(
     'key x: process 1 read 1 (3.000 s to 3.500 s), when a newer value had been there for at least 1500.000 ms ' +
       '(allowed: 1000 ms): process 0 wrote 1 (0.000 s to 0.500 s); process 0 wrote 2 (1.000 s to 1.500 s)',
   )
-  const proof = restrictToOperations(readAfterThreeWrites(1), late.anomalies[0].ops)
+  const proof = restrictToOperations(readAfterThreeWrites(1), requireAnomalies(late)[0].ops)
   expect(boundedStaleness({ milliseconds: 1000 })(proof, unlimited).valid).toBe(false)
 })
 

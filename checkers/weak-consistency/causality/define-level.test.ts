@@ -5,6 +5,7 @@ import kv from '../../models/kv.ts'
 import register from '../../models/register.ts'
 import { parseHistoryLines } from '../../testing/histories.ts'
 import { type CheckerWithOracle, weakLevels } from '../../testing/levels.ts'
+import { requireAnomalies } from '../../testing/verdicts.ts'
 import causal from '../causal.ts'
 import convergence from '../causal-convergence.ts'
 import monotonicReads from '../monotonic-reads.ts'
@@ -165,8 +166,7 @@ describe('a proof', () => {
     for (let key = 0; key < 1000; key++)
       text.push(`0 invoke write@${key} 1`, `0 ok write@${key} 1`, `0 invoke read@${key}`, `0 ok read@${key}`)
     const verdict = causal.check(parseHistoryLines(...text), unlimited)
-    if (verdict.valid !== false) throw new Error('not found')
-    expect(verdict.anomalies.length).toBe(10)
+    expect(requireAnomalies(verdict).length).toBe(10)
     expect(verdict.stats).toMatchObject({ violations: 1000 })
   })
 
@@ -181,8 +181,7 @@ describe('a proof', () => {
     for (const process of [2, 3]) add(process, 'read', 'x', process === 2 ? 10_001 : 10_002)
     for (const process of [2, 3]) add(process, 'read', 'x', process === 2 ? 10_002 : 10_001)
     const verdict = convergence.check(parseHistoryLines(...text), unlimited)
-    if (verdict.valid !== false) throw new Error('not found')
-    expect(verdict.anomalies.map(({ type, ops }) => [type, ops.length])).toEqual([['cyclic-cf', 6]])
+    expect(requireAnomalies(verdict).map(({ type, ops }) => [type, ops.length])).toEqual([['cyclic-cf', 6]])
   })
 })
 

@@ -3,6 +3,7 @@ import { unlimited } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import { parseHistoryLines, restrictToOperations } from '../../testing/histories.ts'
 import { type CheckerWithOracle, type LevelName, weakLevels } from '../../testing/levels.ts'
+import { requireAnomalies } from '../../testing/verdicts.ts'
 
 /**
  * Builds a history from one string per session. `x=1` writes, `x:1` reads, and `x:-` reads the initial value. The
@@ -134,9 +135,7 @@ for (const [source, { history, holds, violates }] of Object.entries(examples))
     for (const [name, [type, operations]] of Object.entries(violates))
       test(`violates ${name}`, () => {
         const { plugin, holds: truth }: CheckerWithOracle = weakLevels[name as LevelName]
-        const verdict = plugin.check(history, unlimited)
-        if (verdict.valid !== false) throw new Error(`judged ${verdict.valid}`)
-        const [anomaly] = verdict.anomalies
+        const [anomaly] = requireAnomalies(plugin.check(history, unlimited))
         expect([anomaly.type, anomaly.ops.length]).toEqual([type, operations])
         expect(truth(restrictToOperations(history, anomaly.ops))).toBe(false)
       })

@@ -1,10 +1,11 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
+import { unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { findEventualAnomalies, replicaHistories } from '../../testing/eventual.ts'
 import { restrictToOperations } from '../../testing/histories.ts'
 import { propertyRuns } from '../../testing/runs.ts'
+import { listAnomalies } from '../../testing/verdicts.ts'
 import { createEventualChecker, eventualChecker } from './index.ts'
 
 const numRuns = propertyRuns(500)
@@ -36,7 +37,6 @@ const read = (node: string, process: number, value: unknown, key = ''): string[]
   `${node} ${process} invoke read${key}`,
   `${node} ${process} ok read${key} ${JSON.stringify(value)}`,
 ]
-const anomaliesIn = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
 const judge = (...text: readonly string[]): Verdict => eventualChecker(parseHistory(...text), unlimited)
 
 test('statistics count each type of anomaly under its name', () => {
@@ -75,7 +75,7 @@ describe('replicas are eventually consistent when', () => {
     const text = [...completed('n1', 0, 'write', 1), ...completed('n2', 1, 'write', 2)]
     const history = parseHistory(...text, ...read('n1', 0, 1), ...read('n2', 1, 1))
     expect(createEventualChecker({ order: 'any' })(history, unlimited).valid).toBe(true)
-    expect(anomaliesIn(eventualChecker(history, unlimited))[0]?.type).toBe('lost')
+    expect(listAnomalies(eventualChecker(history, unlimited))[0]?.type).toBe('lost')
   })
 })
 
@@ -83,7 +83,7 @@ describe('replicas are not eventually consistent when', () => {
   // As in Dynamo (DeCandia et al., SOSP 2007, §4.4), where an item that was deleted from a shopping cart comes back.
   test('a removed element reappears (resurrected)', () => {
     const text = [...completed('n1', 0, 'add', 1), ...completed('n2', 1, 'remove', 1)]
-    const [anomaly] = anomaliesIn(judge(...text, ...read('n1', 0, [1]), ...read('n2', 1, [1])))
+    const [anomaly] = listAnomalies(judge(...text, ...read('n1', 0, [1]), ...read('n2', 1, [1])))
     expect(anomaly).toMatchObject({ type: 'resurrected', ops: [0, 2, 4], elements: [1] })
     expect(anomaly?.summary).toBe(
       "element 1 is resurrected: all 2 replicas agree and n1 holds element 1 (process 0's read of " +
@@ -95,13 +95,13 @@ describe('replicas are not eventually consistent when', () => {
   // As in Kingsbury's "Call me maybe: Cassandra" (2013), where acknowledged writes were missing from every replica.
   test('every replica lacks an acknowledged element (lost)', () => {
     const text = [...completed('n1', 0, 'add', 1), ...completed('n1', 0, 'add', 2)]
-    const [anomaly] = anomaliesIn(judge(...text, ...read('n1', 0, [1]), ...read('n2', 1, [1])))
+    const [anomaly] = listAnomalies(judge(...text, ...read('n1', 0, [1]), ...read('n2', 1, [1])))
     expect(anomaly).toMatchObject({ type: 'lost', ops: [2, 4], elements: [2] })
   })
 
   test('all replicas revert to an overwritten value (lost)', () => {
     const text = [...completed('n1', 0, 'write', 1), ...completed('n2', 1, 'write', 2)]
-    const [anomaly] = anomaliesIn(judge(...text, ...read('n1', 0, 1), ...read('n2', 1, 1)))
+    const [anomaly] = listAnomalies(judge(...text, ...read('n1', 0, 1), ...read('n2', 1, 1)))
     expect(anomaly).toMatchObject({ type: 'lost', ops: [0, 2, 4], elements: ['the register'] })
     expect(anomaly?.summary).toContain(
       "the register = 1 (process 0's read of 0.400 s), but process 1's write of 2 was acknowledged " +
@@ -112,7 +112,7 @@ describe('replicas are not eventually consistent when', () => {
   // Terry et al., "Managing Update Conflicts in Bayou", SOSP 1995, §1: replicas must converge.
   test('the final reads of two replicas differ (divergence)', () => {
     const text = [...completed('n1', 0, 'add', 1), ...read('n1', 0, [1]), ...read('n2', 1, [])]
-    const [anomaly, ...others] = anomaliesIn(judge(...text))
+    const [anomaly, ...others] = listAnomalies(judge(...text))
     expect(others).toEqual([])
     expect(anomaly).toMatchObject({ type: 'divergence', ops: [2, 4], elements: [1] })
     expect(anomaly?.summary).toBe(
@@ -125,7 +125,7 @@ describe('replicas are not eventually consistent when', () => {
     const text = [...completed('n0', 0, 'write', 2), 'n0 0 invoke write 3', 'n0 0 info write 3']
     const late = [...read('n0', 1, 3), ...read('n2', 3, 2)]
     expect(judge(...text, ...late).valid).toBe('unknown')
-    const [anomaly] = anomaliesIn(judge(...text, ...late, ...read('n1', 2, null)))
+    const [anomaly] = listAnomalies(judge(...text, ...late, ...read('n1', 2, null)))
     expect(anomaly).toMatchObject({ type: 'divergence', ops: [4, 8] })
   })
 
@@ -133,12 +133,12 @@ describe('replicas are not eventually consistent when', () => {
     const unsettled = ['n3 3 invoke read', 'n3 4 invoke read', 'n3 3 ok read []', 'n3 4 ok read [1]']
     const text = [...completed('n1', 0, 'add', 1), ...unsettled, ...read('n1', 0, [1])]
     expect(judge(...text).valid).toBe('unknown')
-    expect(anomaliesIn(judge(...text, ...read('n2', 1, [])))[0]?.type).toBe('divergence')
+    expect(listAnomalies(judge(...text, ...read('n2', 1, [])))[0]?.type).toBe('divergence')
   })
 
   test('a read returns an element that was never added (phantom), or one element twice (duplicated)', () => {
     const text = [...completed('n1', 0, 'add', 1), ...read('n1', 0, [1, 1, 7])]
-    expect(anomaliesIn(judge(...text))).toMatchObject([
+    expect(listAnomalies(judge(...text))).toMatchObject([
       { type: 'phantom', ops: [2], elements: [7] },
       { type: 'duplicated', ops: [2], elements: [1] },
     ])
@@ -147,7 +147,7 @@ describe('replicas are not eventually consistent when', () => {
   test('a write to one of several keys is lost; only that key is reported', () => {
     const write = (key: string) => [`n1 0 invoke write@${key} 1`, `n1 0 ok write@${key} 1`]
     const text = [...write('x'), ...write('y'), ...read('n1', 0, 1, '@x')]
-    const [anomaly] = anomaliesIn(judge(...text, ...read('n1', 0, null, '@y')))
+    const [anomaly] = listAnomalies(judge(...text, ...read('n1', 0, null, '@y')))
     expect(anomaly).toMatchObject({ type: 'lost', ops: [2, 6], elements: ['y'] })
   })
 })
@@ -163,7 +163,7 @@ describe('with the order "session", a register', () => {
 
   test('has lost a write if it ends with a value that the writing process had seen before that write', () => {
     for (const before of [[...first, ...read('n1', 1, 1)], completed('n1', 1, 'write', 1)])
-      expect(anomaliesIn(inSessions(...before, ...second, ...read('n1', 2, 1)))).toMatchObject([{ type: 'lost' }])
+      expect(listAnomalies(inSessions(...before, ...second, ...read('n1', 2, 1)))).toMatchObject([{ type: 'lost' }])
   })
 
   test('may end with an overwritten value if that value was written a second time', () => {
@@ -228,7 +228,7 @@ describe('the verdict is unknown when', () => {
 })
 
 const listAnomalyElements = (verdict: Verdict): readonly string[] =>
-  anomaliesIn(verdict).flatMap(({ type, elements }) => elements!.map((element) => `${type} ${element}`))
+  listAnomalies(verdict).flatMap(({ type, elements }) => elements!.map((element) => `${type} ${element}`))
 
 const orders = fc.constantFrom('any' as const, 'realtime' as const)
 
@@ -252,7 +252,7 @@ describe.each(['set', 'register'] as const)('on random histories of a %s', (kind
   test('every proof is a violation by itself, and is minimal', () => {
     fc.assert(
       fc.property(replicaHistories(kind), (history) => {
-        for (const { type, ops } of anomaliesIn(eventualChecker(history, unlimited))) {
+        for (const { type, ops } of listAnomalies(eventualChecker(history, unlimited))) {
           const showsAnomaly = (some: readonly number[]): boolean =>
             findEventualAnomalies(restrictToOperations(history, some)).some((one) => one.startsWith(type))
           expect(showsAnomaly(ops)).toBe(true)

@@ -5,6 +5,7 @@ import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { crdtHistories } from '../../testing/replicas.ts'
 import { propertyRuns } from '../../testing/runs.ts'
+import { listAnomalies } from '../../testing/verdicts.ts'
 import { crdtDefinitions } from './crdts.ts'
 import { createStrongEventualChecker } from './index.ts'
 import type { TimestampOrder } from './timestamps.ts'
@@ -13,8 +14,7 @@ const findProof = (name: string, events: Iterable<EventInput>, timestampOrder?: 
   const crdt = crdtDefinitions.find((one) => one.name === name)!
   const history = History.from([...events].map((event, time) => ({ ...event, time })))
   const verdict = createStrongEventualChecker({ crdt, timestampOrder })(history, unlimited)
-  const anomalies = verdict.valid === false ? verdict.anomalies : []
-  return anomalies.find(({ type }) => type === 'wrong-observation')?.ops
+  return listAnomalies(verdict).find(({ type }) => type === 'wrong-observation')?.ops
 }
 
 const call = (process: number, f: string, value: unknown, result: unknown, node = 'n1') =>

@@ -1,11 +1,12 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
+import { unlimited, type Verdict } from '../../core/checker.ts'
 import type { History, Operation } from '../../core/history/history.ts'
 import { parseHistoryLines } from '../../testing/histories.ts'
 import { expectMinimalProofs } from '../../testing/minimal-proofs.ts'
 import { crdtHistories, toCanonicalState } from '../../testing/replicas.ts'
 import { propertyRuns } from '../../testing/runs.ts'
+import { listAnomalies } from '../../testing/verdicts.ts'
 import { type CrdtDefinition, crdtDefinitions } from './crdts.ts'
 import { createStrongEventualChecker, strongEventualChecker } from './index.ts'
 
@@ -15,7 +16,6 @@ const gCounter = typeNamed('g-counter')
 const orSet = typeNamed('or-set')
 const lwwRegister = typeNamed('lww-register')
 
-const anomaliesIn = (verdict: Verdict): readonly Anomaly[] => (verdict.valid === false ? verdict.anomalies : [])
 const update = (process: number, f: string, value: object, chosen: object = {}): string[] => [
   `${process} invoke ${f} ${JSON.stringify(value)}`,
   `${process} ok ${f} ${JSON.stringify(chosen)}`,
@@ -35,7 +35,7 @@ describe('without a data type', () => {
   // This is "strong convergence" in Shapiro et al., SSS 2011, definition 2.3.
   test('reads of the same updates that show different states have diverged', () => {
     const text = ['0 invoke add 1', '0 ok add 1', ...read(0, [1], 'a'), ...read(1, [1], 'b')]
-    expect(anomaliesIn(strongEventualChecker(parseHistoryLines(...text), unlimited))).toMatchObject([
+    expect(listAnomalies(strongEventualChecker(parseHistoryLines(...text), unlimited))).toMatchObject([
       {
         type: 'divergence',
         ops: [2, 4],
@@ -48,20 +48,20 @@ describe('without a data type', () => {
 
   test('divergence is also found when reads list their updates as version vectors', () => {
     const text = [...read(0, { n1: 2, n2: 1 }, 'a'), ...read(1, { n2: 1, n1: 2 }, 'b')]
-    expect(anomaliesIn(strongEventualChecker(parseHistoryLines(...text), unlimited))[0]?.type).toBe('divergence')
+    expect(listAnomalies(strongEventualChecker(parseHistoryLines(...text), unlimited))[0]?.type).toBe('divergence')
   })
 
   test('a listed update that was never invoked, or that failed, is a phantom', () => {
     const failed = ['0 invoke add 1', '0 fail add 1']
     for (const text of [[], failed])
       expect(
-        anomaliesIn(strongEventualChecker(parseHistoryLines(...text, ...read(1, [1], 0)), unlimited)),
+        listAnomalies(strongEventualChecker(parseHistoryLines(...text, ...read(1, [1], 0)), unlimited)),
       ).toMatchObject([{ type: 'phantom', ops: [text.length] }])
   })
 
   test('an acknowledged update that is missing from the final read of a replica is undelivered', () => {
     const text = ['0 invoke add 1', '0 ok add 1', ...read(0, [1], 'a'), ...read(1, [], 'b')]
-    expect(anomaliesIn(strongEventualChecker(parseHistoryLines(...text), unlimited))).toMatchObject([
+    expect(listAnomalies(strongEventualChecker(parseHistoryLines(...text), unlimited))).toMatchObject([
       { type: 'undelivered', ops: [0, 4] },
     ])
   })
@@ -90,7 +90,7 @@ describe('with a data type', () => {
     ]
     const ids = ['a', 'b', 'r']
     expect(judge(orSet, ...text, ...read(0, ids, [1]), ...read(1, ids, [1])).valid).toBe(true)
-    expect(anomaliesIn(judge(orSet, ...text, ...read(0, ids, []), ...read(1, ids, [])))).toMatchObject([
+    expect(listAnomalies(judge(orSet, ...text, ...read(0, ids, []), ...read(1, ids, [])))).toMatchObject([
       {
         type: 'wrong-state',
         ops: [0, 2, 4, 6],
@@ -107,8 +107,8 @@ describe('with a data type', () => {
     const ids = ['w1', 'w2']
     for (const value of [1, 2]) expect(judge(lwwRegister, ...text, ...read(0, ids, value)).valid).toBe(true)
     const verdict = judge(typeNamed('lww-register'), ...text, ...read(0, ids, 1), ...read(1, ids, 2))
-    expect(anomaliesIn(verdict).map(({ type }) => type)).toEqual(['divergence'])
-    expect(anomaliesIn(judge(lwwRegister, ...text, ...read(0, ids, 3)))[0]?.summary).toContain(
+    expect(listAnomalies(verdict).map(({ type }) => type)).toEqual(['divergence'])
+    expect(listAnomalies(judge(lwwRegister, ...text, ...read(0, ids, 3)))[0]?.summary).toContain(
       'the lww-register is 1 or 2',
     )
   })
@@ -119,7 +119,7 @@ describe('with a data type', () => {
     const write = (process: number, id: string, timestamp: number) =>
       update(process, 'write', { id, value: id }, { timestamp })
     const own = [...write(0, 'a', 7), ...write(0, 'b', 3)]
-    expect(anomaliesIn(judge(lwwRegister, ...own, ...read(0, ['a', 'b'], 'a')))).toMatchObject([
+    expect(listAnomalies(judge(lwwRegister, ...own, ...read(0, ['a', 'b'], 'a')))).toMatchObject([
       {
         type: 'reversed-timestamps',
         ops: [0, 2],
@@ -130,7 +130,7 @@ describe('with a data type', () => {
       },
     ])
     const other = [...write(0, 'a', 7), ...read(1, ['a'], 'a'), ...write(1, 'b', 3)]
-    expect(anomaliesIn(judge(lwwRegister, ...other))).toMatchObject([{ ops: [0, 2, 4] }])
+    expect(listAnomalies(judge(lwwRegister, ...other))).toMatchObject([{ ops: [0, 2, 4] }])
     expect(
       judge(typeNamed('lww-register'), ...write(0, 'a', 7), ...write(1, 'b', 3), ...read(0, [], null)),
     ).toMatchObject({
@@ -228,7 +228,7 @@ describe.each(crdtDefinitions)('on random histories of a $name', (crdt) => {
       fc.property(crdtHistories(crdt.name), ({ history, wrong }) => {
         const check = createStrongEventualChecker({ crdt })
         const verdict = check(history, unlimited)
-        const types = anomaliesIn(verdict).map(({ type }) => type)
+        const types = listAnomalies(verdict).map(({ type }) => type)
         const judged = [...history.operations()].filter(
           ({ invoke, completion }) => invoke.f === 'read' && isJudged(history, completion!.value),
         )

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { expectMinimalProofs } from '../../testing/minimal-proofs.ts'
+import { listAnomalyTypes } from '../../testing/verdicts.ts'
 import { crdtDefinitions } from './crdts.ts'
 import { createStrongEventualChecker } from './index.ts'
 
@@ -27,10 +28,8 @@ const fault = (f: string, harm: string, targets: readonly string[]) =>
 const historyOf = (events: readonly EventInput[]): History =>
   History.from(events.map((event, time) => ({ ...event, time })))
 
-const findTypes = (events: readonly EventInput[], check = durable): readonly string[] => {
-  const verdict = check(historyOf(events), unlimited)
-  return verdict.valid === false ? verdict.anomalies.map(({ type }) => type) : []
-}
+const findTypes = (events: readonly EventInput[], check = durable): readonly string[] =>
+  listAnomalyTypes(check(historyOf(events), unlimited))
 
 const [first, second] = [put(0, 7), put(1, 3)]
 

@@ -1,13 +1,12 @@
 import { execFileSync } from 'node:child_process'
-import { chmodSync, mkdtempSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { chmodSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import { createTestFolder } from '../../../results/testing/folders.ts'
 import { UsageError } from '../../base/errors.ts'
 import { listLocalFiles } from './local-files.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'schism-local-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 const key = join(folder, 'key')
 writeFileSync(key, 'key')
 chmodSync(key, 0o600)

@@ -1,9 +1,9 @@
 /** Configurations. Every mistake gives a one-line error that names the file, the field and what was expected. */
 
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import { createTestFolder, writerIn } from '../../../results/testing/folders.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import { random } from '../../base/random.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
@@ -11,14 +11,9 @@ import { makeCases } from './cases.ts'
 import { readConfig } from './config.ts'
 import { loadConfig } from './file.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'schism-config-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 
-const file = (name: string, text: string): string => {
-  const path = join(folder, name)
-  writeFileSync(path, text)
-  return path
-}
+const file = writerIn(folder)
 
 const catalog = await loadCatalog()
 const remarks: string[] = []

@@ -1,18 +1,15 @@
 /** The outcome of a matrix in which no case ran. */
 
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { formatMarkdownSummary } from '../../../results/ci/summary.ts'
 import { isSchismOutput } from '../../../results/store.ts'
+import { createTestFolder } from '../../../results/testing/folders.ts'
 import { Progress } from '../../run/progress.ts'
 import { type CiOptions, readConfig } from './config.ts'
 import { runMatrix } from './matrix.ts'
 import { makeCase, makeResult } from './testing/cases.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'schism-matrix-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 
 const play = (names: readonly string[], matrix: number, given: Partial<CiOptions> = {}) =>
   runMatrix({

@@ -1,14 +1,13 @@
 /** Merging shards keeps every case, returns the worst exit code, and reports missing shards. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import type { CaseRecord, CiRecord } from '../../../results/ci/record.ts'
 import { makeCase, makeRecord, sampleOutcomes } from '../../../results/ci/testing/sample.ts'
+import { createTestFolder } from '../../../results/testing/folders.ts'
 import { mergeRecords, readRecords } from './merge.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'schism-merge-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 
 const shard = (index: number, of: number, given: Partial<CiRecord> = {}): CiRecord =>
   makeRecord([makeCase({ name: `case ${index}`, run: `runs/${index}` })], {

@@ -1,15 +1,14 @@
 /** If a report cannot be written, the error is printed, the other reports are written, and a violation still counts. */
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeEach, expect, test, vi } from 'vitest'
+import { beforeEach, expect, test, vi } from 'vitest'
 import { MAX_SUMMARY_BYTES } from '../../../results/ci/summary.ts'
 import { makeCase, makeRecord, sampleOutcomes } from '../../../results/ci/testing/sample.ts'
 import { exitCodeOf } from '../../../results/outcome.ts'
+import { createTestFolder } from '../../../results/testing/folders.ts'
 import { publishReports } from './reports.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'schism-reports-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 
 const said: string[] = []
 beforeEach(() => {

@@ -3,7 +3,6 @@ import {
   appendFileSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -12,11 +11,11 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { type IncomingMessage, type RequestOptions, request } from 'node:http'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { sampleRun } from '../../../results/report/sample.test-helper.ts'
 import { createRunFolder, files, HistoryLog, writeAtomically, writeRun, writeVerdict } from '../../../results/store.ts'
+import { createTestFolder } from '../../../results/testing/folders.ts'
 import type { RunningServer, ServeOptions } from './server.ts'
 
 // Load the compiled code, because worker threads need it.
@@ -24,7 +23,7 @@ const load = async (file: string): Promise<unknown> => import(join(import.meta.d
 const { serve } = (await load('harness/commands/serve/server.js')) as typeof import('./server.ts')
 const { RunIndex } = (await load('results/archive/index.js')) as typeof import('../../../results/archive/index.ts')
 
-const root = mkdtempSync(join(tmpdir(), 'schism-serve-'))
+const root = createTestFolder()
 const store = join(root, 'runs')
 const secret = join(root, 'secret.txt')
 const samples = {
@@ -70,10 +69,7 @@ beforeAll(async () => {
   keep('c-unfinished', 'register', 'no verdict')
   reader = await start()
 })
-afterAll(async () => {
-  await Promise.all(served.map((one) => one.close()))
-  rmSync(root, { recursive: true, force: true })
-})
+afterAll(() => Promise.all(served.map((one) => one.close())))
 
 interface Got {
   readonly status: number
@@ -245,7 +241,7 @@ describe('stored runs', () => {
     expect(headers['content-disposition']).toBe('attachment; filename="a-set.zip"')
     const path = join(root, 'a-set.zip')
     writeFileSync(path, body)
-    const out = mkdtempSync(join(root, 'unzipped-'))
+    const out = createTestFolder()
     execFileSync('python3', ['-m', 'zipfile', '-e', path, out])
     const all = readdirSync(join(out, 'a-set'), { recursive: true, encoding: 'utf8' })
     for (const name of all.filter((name) => statSync(join(out, 'a-set', name)).isFile()))

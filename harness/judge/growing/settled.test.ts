@@ -7,6 +7,7 @@ import { expect, test } from 'vitest'
 import { type Checker, unlimited } from '../../../checkers/core/checker.ts'
 import { type EventInput, History } from '../../../checkers/core/history/history.ts'
 import { logChecker } from '../../../checkers/data-types/log/index.ts'
+import { okEvents } from '../../../checkers/testing/histories.ts'
 import { correctLogHistories, logHistories } from '../../../checkers/testing/log.ts'
 import { propertyRuns } from '../../../checkers/testing/runs.ts'
 import { loadCatalog } from '../../base/catalog.ts'
@@ -76,12 +77,8 @@ test('a log run is stopped early only if its full history is a violation', () =>
   )
 })
 
-const operation = (process: number, f: string, value: unknown, result = value): EventInput[] => [
-  { process, f, type: 'invoke', value },
-  { process, f, type: 'ok', value: result },
-]
-const read = (process: number, value: unknown) => operation(process, 'read', null, value)
-const write = (process: number, value: unknown) => operation(process, 'write', value)
+const read = (process: number, value: unknown) => okEvents(process, 'read', null, value)
+const write = (process: number, value: unknown) => okEvents(process, 'write', value)
 const sequential = { model: 'register', consistency: ['sequential'] }
 const finalCounter = { model: 'counter', options: { reads: 'final' } }
 const goesBack = [write(0, 1), write(0, 2), read(1, 2), read(1, 1)]
@@ -90,18 +87,18 @@ const isViolation = (checkers: Record<string, Checker>, history: History): boole
   Object.values(checkers).some((check) => check(history, unlimited).valid === false)
 
 test.each<[string, CheckerChoice, EventInput[][], EventInput[]]>([
-  ['a set element that becomes visible late', { model: 'set' }, [operation(0, 'add', 1), read(1, [])], read(1, [1])],
+  ['a set element that becomes visible late', { model: 'set' }, [okEvents(0, 'add', 1), read(1, [])], read(1, [1])],
   [
     'a counter increment that becomes visible late',
     finalCounter,
-    [operation(0, 'add', 1), read(1, 0)],
-    [...operation(0, 'add', 1), ...read(1, 2)],
+    [okEvents(0, 'add', 1), read(1, 0)],
+    [...okEvents(0, 'add', 1), ...read(1, 2)],
   ],
   [
     'a late message',
     { model: 'total-queue' },
-    [operation(0, 'enqueue', 1), operation(1, 'dequeue', null)],
-    operation(1, 'dequeue', null, 1),
+    [okEvents(0, 'enqueue', 1), okEvents(1, 'dequeue', null)],
+    okEvents(1, 'dequeue', null, 1),
   ],
   ['a read before its write', sequential, [write(0, 1), read(1, 2)], write(0, 2)],
   ['a value that is written again', sequential, [write(2, 7), write(2, 7), ...goesBack], write(3, 1)],
@@ -115,12 +112,12 @@ test.each<[string, CheckerChoice, EventInput[][], EventInput[]]>([
 test.each<[string, CheckerChoice, EventInput[][]]>([
   ['a stale read', { model: 'register' }, [write(0, 1), write(0, 2), read(1, 1)]],
   ['a session that reads an older value after a newer one', sequential, goesBack],
-  ['an element that nobody added', { model: 'set' }, [operation(0, 'add', 1), read(1, [1, 2])]],
+  ['an element that nobody added', { model: 'set' }, [okEvents(0, 'add', 1), read(1, [1, 2])]],
   [
     'a write skew',
     { model: 'list-append' },
     [
-      operation(
+      okEvents(
         0,
         'txn',
         [
@@ -132,7 +129,7 @@ test.each<[string, CheckerChoice, EventInput[][]]>([
           ['append', 'y', 1],
         ],
       ),
-      operation(
+      okEvents(
         1,
         'txn',
         [

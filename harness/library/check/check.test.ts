@@ -1,12 +1,12 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import fc from 'fast-check'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { DefiniteError } from '../../base/errors.ts'
 import { builtInCheckers, builtInModels } from '../../judge/built-in.ts'
 import { commandIn } from '../../testing/command.ts'
 import '../matchers/vitest.ts'
+import { createTestFolder } from '../../../results/testing/folders.ts'
 import {
   assertLinearizable,
   assertValid,
@@ -18,8 +18,7 @@ import {
   recorder,
 } from './index.ts'
 
-const store = mkdtempSync(join(tmpdir(), 'schism-library-'))
-afterAll(() => rmSync(store, { recursive: true }))
+const store = createTestFolder()
 
 /** Builds a history of calls that do not overlap. Each call is given as [name, argument, result]. */
 const inSequence = (...calls: (readonly [string, unknown?, unknown?])[]): HistoryEvent[] =>

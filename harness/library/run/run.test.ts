@@ -1,9 +1,9 @@
 /** Tests the built `runTest` and its siblings, because it starts child processes. */
-import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
+import { createTestFolder } from '../../../results/testing/folders.ts'
 import { withoutIsolation } from '../../testing/built.ts'
 import { readGuide, runGuideStep } from '../../testing/guide.ts'
 import type { RunEvent } from './events.ts'
@@ -12,8 +12,7 @@ const root = join(import.meta.dirname, '../../..')
 const built = pathToFileURL(join(root, 'dist/packed/harness/library/run/index.js')).href
 const { replay, RunError, runTest } = (await import(/* @vite-ignore */ built)) as typeof import('./index.ts')
 
-const folder = mkdtempSync(join(tmpdir(), 'schism-library-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 
 test('the examples of docs/guides/library-runs.md pass, and their processes end by themselves', async () => {
   mkdirSync(join(folder, 'node_modules'))

@@ -1,11 +1,11 @@
 /** Whatever a schedule file holds, schism accepts it or refuses it with a usage error that names the file. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { edgeCaseEdits, inheritedNames, withEdits } from '../../../checkers/testing/odd-values.ts'
 import { assertWithCoverage, propertyRuns } from '../../../checkers/testing/runs.ts'
+import { createTestFolder } from '../../../results/testing/folders.ts'
 import { loadPlugIns } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
@@ -14,9 +14,8 @@ import { readSchedule } from './read.ts'
 
 const faults = await loadPlugIns('faults')
 const topology = testTopology(5)
-const folder = mkdtempSync(join(tmpdir(), 'schism-odd-schedules-'))
+const folder = createTestFolder()
 const file = join(folder, 'plan.json')
-afterAll(() => rmSync(folder, { recursive: true }))
 
 /** The usage error without the file's name; undefined if the schedule is accepted. */
 const findRefusal = (text: string): string | undefined => {

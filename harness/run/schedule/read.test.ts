@@ -1,10 +1,10 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import partition from '../../../nemesis/network/partition.ts'
 import kill from '../../../nemesis/process/kill.ts'
 import pause from '../../../nemesis/process/pause.ts'
+import { createTestFolder } from '../../../results/testing/folders.ts'
 import { random } from '../../base/random.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import { testTopology } from '../../testing/faults.ts'
@@ -25,8 +25,7 @@ const faults = new Map<string, Fault>([
 const topology = testTopology(5)
 const context = { faults, topology, timeLimitS: 60 }
 
-const folder = mkdtempSync(join(tmpdir(), 'schism-schedules-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 
 const read = (content: unknown, changes: object = {}) => {
   const file = join(folder, 'plan.json')

@@ -1,10 +1,10 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { beforeEach, expect, test } from 'vitest'
 import { CAMPAIGN_FILE, type CampaignRecord, readCampaign } from '../../../results/campaign.ts'
 import { findingSpec } from '../../../results/finding.ts'
 import type { RunRecord } from '../../../results/run.ts'
+import { createTestFolder } from '../../../results/testing/folders.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import { abilities } from '../../plugin/capabilities/abilities.ts'
@@ -25,9 +25,8 @@ const etcd: Hunt = {
 
 let folder: string
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'schism-campaign-'))
+  folder = createTestFolder()
 })
-afterEach(() => rmSync(folder, { recursive: true }))
 
 const FAILOVER_S = 5
 

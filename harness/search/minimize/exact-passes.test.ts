@@ -131,15 +131,17 @@ test.each([
   },
 )
 
+/** Five writes a second for 20 s. */
+const steadyWrites = Array.from({ length: 100 }, (_, value) => ({
+  at: value / 5,
+  thread: 0,
+  f: 'write',
+  key: 0,
+  value,
+}))
+
 /** A run of 20 s with ten partitions. It shows the anomaly if `shows` says so; `ops` are the calls of its proof. */
 const minimizeRounds = (ops: readonly number[], maxRuns: number, shows: (run: RunRecord) => boolean) => {
-  const calls = Array.from({ length: 100 }, (_, value) => ({
-    at: value / 5,
-    thread: 0,
-    f: 'write',
-    key: 0,
-    value,
-  }))
   const plan = { shape: 'isolate', targets: 'leader' }
   const cuts = Array.from({ length: 10 }, (_, nth) => ({
     at: 0.5 + 2 * nth,
@@ -156,7 +158,7 @@ const minimizeRounds = (ops: readonly number[], maxRuns: number, shows: (run: Ru
       anomaly: { ops },
     } as unknown as Violation
   }
-  const found = toViolation(withEpisodes(withCalls(planned, calls), cuts))
+  const found = toViolation(withEpisodes(withCalls(planned, steadyWrites), cuts))
   return minimizeWith(exactStrategy, found, {
     catalog,
     maxRuns,
@@ -190,13 +192,6 @@ test('claims that a run needs all its faults only if it has tried it without eac
 })
 
 test('ends a run at its crash before it tries anything else', async () => {
-  const calls = Array.from({ length: 100 }, (_, value) => ({
-    at: value / 5,
-    thread: 0,
-    f: 'write',
-    key: 0,
-    value,
-  }))
   const toViolation = (run: RunRecord) =>
     ({
       run,
@@ -205,7 +200,7 @@ test('ends a run at its crash before it tries anything else', async () => {
       anomaly: { ops: [], time: 3e9 },
       result: {},
     }) as unknown as Violation
-  const found = toViolation(withEpisodes(withCalls(planned, calls), []))
+  const found = toViolation(withEpisodes(withCalls(planned, steadyWrites), []))
   const { smallest } = await minimizeWith(exactStrategy, found, {
     catalog,
     maxRuns: 1,

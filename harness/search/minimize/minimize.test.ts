@@ -1,15 +1,14 @@
-import { mkdirSync, mkdtempSync, readdirSync, readlinkSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readdirSync, readlinkSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { INTERRUPTION } from '../../../results/outcome.ts'
 import { sampleRun } from '../../../results/report/sample.test-helper.ts'
+import { createTestFolder } from '../../../results/testing/folders.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import { type Executor, failedResult, type Job } from '../../executor/executor.ts'
 import { ExecutorCandidateRunner } from './minimize.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'schism-minimize-'))
-afterAll(() => rmSync(root, { recursive: true }))
+const root = createTestFolder()
 const catalog = await loadCatalog()
 
 /** Executes one candidate in the store, and then cleans up with `kept` as the smallest run. */

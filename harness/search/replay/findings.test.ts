@@ -6,6 +6,7 @@
 import { basename, dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../../checkers/core/checker.ts'
+import { listAnomalies } from '../../../checkers/testing/verdicts.ts'
 import { findingFiles, listFindings } from '../../../results/finding.ts'
 import { readHistory } from '../../../results/formats/read.ts'
 import { files } from '../../../results/store.ts'
@@ -51,7 +52,7 @@ describe.each(folders.map((folder) => folder.slice(root.length + 1)))('%s', (nam
     const { checkers } = planWorkload(run, requirePlugIn('workload', catalog.workloads, plan.workload))
     const { history } = readHistory(join(folder, files.history))
     const verdict = checkers[plan.violates.checker]!(history, unlimited)
-    expect(verdict.valid === false ? verdict.anomalies : []).toContainEqual(
+    expect(listAnomalies(verdict)).toContainEqual(
       expect.objectContaining({ type: plan.violates.anomaly, summary: plan.violates.summary }),
     )
   })

@@ -11,15 +11,14 @@ import {
   truncateSync,
   writeFileSync,
 } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { split } from 'shlex'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { writeAtomically } from '../../../results/store.ts'
+import { createTestFolder } from '../../../results/testing/folders.ts'
 import { commandIn } from '../../testing/command.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'schism-received-'))
-afterAll(() => rmSync(root, { recursive: true }))
+const root = createTestFolder()
 const finding = join(import.meta.dirname, '../../../corpus/findings/raft/RA3')
 const STORE = JSON.stringify(join(import.meta.dirname, '../../testing/simulated-store.mjs'))
 const stored = join(root, 'results/runs/latest')

@@ -1,16 +1,14 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { jsonOutputSchemas } from '../../../results/archive/documents.ts'
 import { describeBranches, findDecisiveInterval } from '../../../results/branches.ts'
+import { createTestFolder } from '../../../results/testing/folders.ts'
 import { random } from '../../base/random.ts'
 import { commandIn } from '../../testing/command.ts'
 import { exploreBranches } from './branches.ts'
 import { findStop, parseStopAt } from './stop-at.ts'
 
-const cwd = mkdtempSync(join(tmpdir(), 'schism-replay-'))
-afterAll(() => rmSync(cwd, { recursive: true }))
+const cwd = createTestFolder()
 const schism = commandIn({ cwd })
 const finding = join(import.meta.dirname, '../../../corpus/findings/raft/RA3')
 

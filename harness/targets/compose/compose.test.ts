@@ -1,21 +1,19 @@
 /** Tests how realistic compose files are translated, and that errors give their position. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import { createTestFolder, writerIn } from '../../../results/testing/folders.ts'
 import { listOmittedParts } from './omitted.ts'
 import { ComposeProject } from './read.ts'
 import { listContainers, selectServices } from './select.ts'
 import { buildNodeSpec, findHealthCommand, listTcpPorts, resolveImage } from './spec.ts'
 import { reportVolumeDifferences } from './volumes.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'schism-compose-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 
 let files = 0
 const compose = (text: string, environment: Readonly<Record<string, string>> = {}): ComposeProject => {
-  const path = join(folder, `compose-${++files}.yml`)
-  writeFileSync(path, text)
+  const path = writerIn(folder)(`compose-${++files}.yml`, text)
   return new ComposeProject([path], { shell: environment })
 }
 

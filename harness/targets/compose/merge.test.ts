@@ -1,26 +1,18 @@
 /** Tests projects of several files: overrides, `include`, `extends` and variables. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
-import { afterAll, beforeEach, describe, expect, test } from 'vitest'
+import { join } from 'node:path'
+import { beforeEach, describe, expect, test } from 'vitest'
+import { createTestFolder, writerIn } from '../../../results/testing/folders.ts'
 import { ComposeProject } from './read.ts'
 import { listTcpPorts, resolveImage } from './spec.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'schism-merge-'))
-afterAll(() => rmSync(root, { recursive: true }))
-
-let folder = root
-let cases = 0
+let folder: string
 beforeEach(() => {
-  folder = join(root, String(++cases))
+  folder = createTestFolder()
 })
 
 /** Writes files, given as a map from path to content. */
 const write = (files: Readonly<Record<string, string>>): void => {
-  for (const [path, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, path)), { recursive: true })
-    writeFileSync(join(folder, path), text)
-  }
+  for (const [path, text] of Object.entries(files)) writerIn(folder)(path, text)
 }
 
 const read = (

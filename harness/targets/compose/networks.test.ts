@@ -1,18 +1,14 @@
 /** Tests which of the compose file's networks a run uses, and which addresses its containers get. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
+import { createTestFolder, writerIn } from '../../../results/testing/folders.ts'
 import { describePlannedSubnet } from '../../backends/docker/planned-subnet.ts'
 import { planNetwork, reportNetworkDifferences } from './networks.ts'
 import { ComposeProject } from './read.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'schism-networks-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 
 const compose = (text: string): ComposeProject => {
-  const path = join(folder, 'compose.yml')
-  writeFileSync(path, text)
+  const path = writerIn(folder)('compose.yml', text)
   return new ComposeProject([path], { shell: {} })
 }
 const members = ['a', 'b-1', 'b-2'].map((name) => ({ name, service: name[0]! }))

@@ -1,14 +1,14 @@
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { split } from 'shlex'
 import { afterAll, expect, test } from 'vitest'
+import { createTestFolder } from '../../../results/testing/folders.ts'
 import { commandIn } from '../../testing/command.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'rights-'))
+const root = createTestFolder()
 const cwd = join(root, 'p')
 for (const folder of ['p/sockets/deep', 'p/conf', 'p-outside/inner']) mkdirSync(join(root, folder), { recursive: true })
 const server = createServer().listen(join(cwd, 'sockets/deep/s'))
@@ -18,10 +18,7 @@ symlinkSync('../p-outside', join(cwd, 'link'))
 symlinkSync('../p-outside/inner', join(cwd, 'inner'))
 symlinkSync('inner/..', join(cwd, 'above'))
 execFileSync('mkfifo', [join(cwd, 'pipe')])
-afterAll(() => {
-  server.close()
-  rmSync(root, { recursive: true })
-})
+afterAll(() => server.close())
 
 /** Exit code 253 means that the file was accepted, and the run then failed because Docker is unreachable. */
 const testService = ({ ipam, ...service }: Record<string, unknown>, ...options: readonly string[]) => {

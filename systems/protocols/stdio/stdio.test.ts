@@ -12,29 +12,18 @@ import {
   type Target,
   UsageError,
 } from '../../../harness/index.ts'
-import { makeStubCluster } from '../../../harness/testing/loopback.ts'
+import { createLoopbackContext } from '../../../harness/testing/loopback.ts'
 import stdio from './index.ts'
 
 const never = new AbortController().signal
 
-const targetOf = (argument: string, timeoutMs = 200): Target => {
-  const node = {
-    name: 'n1',
-    role: 'server',
-    serves: true,
-    address: '198.18.0.10',
-    endpoint: () => ({ host: '127.0.0.1', port: 7 }),
-  }
-  return {
-    cluster: makeStubCluster([node]),
-    node,
-    options: {},
-    environment: {},
-    command: [],
-    argument,
-    timeoutMs,
-  }
-}
+const targetOf = (argument: string, timeoutMs = 200): Target => ({
+  ...createLoopbackContext(7),
+  environment: {},
+  command: [],
+  argument,
+  timeoutMs,
+})
 
 /** A shell client program that runs `init` at startup and `answer` for each request. */
 const answering = (answer: string, init = printJson({ type: 'init_ok' })): string =>

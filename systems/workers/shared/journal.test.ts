@@ -1,13 +1,12 @@
 /** Tests the journal that workers share. */
-import { appendFileSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
+import { createTestFolder } from '../../../results/testing/folders.ts'
 import { Journal } from './journal.ts'
 
 const createPath = (): string => {
-  const folder = mkdtempSync(join(tmpdir(), 'journal-'))
-  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const folder = createTestFolder()
   return join(folder, 'effects.jsonl')
 }
 

@@ -5,13 +5,11 @@ import type { Model } from '../../../core/model.ts'
 import priorityQueue from '../../../models/priority-queue.ts'
 import queue from '../../../models/queue.ts'
 import { parseHistoryLines } from '../../../testing/histories.ts'
+import { requireAnomalies } from '../../../testing/verdicts.ts'
 import { linearizable } from '../index.ts'
 
-const anomaly = (model: Model, ...text: readonly string[]) => {
-  const verdict = linearizable(model)(parseHistoryLines(...text), unlimited)
-  if (verdict.valid !== false) throw new Error('not found')
-  return verdict.anomalies[0]
-}
+const anomaly = (model: Model, ...text: readonly string[]) =>
+  requireAnomalies(linearizable(model)(parseHistoryLines(...text), unlimited))[0]
 
 const put = (value: number): string[] => [`0 invoke enqueue ${value}`, `0 ok enqueue ${value}`]
 

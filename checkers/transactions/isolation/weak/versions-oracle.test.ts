@@ -6,6 +6,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { unlimited } from '../../../core/checker.ts'
 import type { History } from '../../../core/history/history.ts'
+import { listPermutations } from '../../../testing/causal-oracle.ts'
 import { transactionalHistories } from '../../../testing/isolation-histories.ts'
 import { assertWithCoverage, propertyRuns } from '../../../testing/runs.ts'
 import { createRwRegisterChecker } from '../../rw-register.ts'
@@ -41,11 +42,6 @@ const possibleCommittedSets = (history: History): readonly (readonly Txn[])[] =>
   }
   return all
 }
-
-const permutations = <T>(all: readonly T[]): readonly (readonly T[])[] =>
-  all.length === 0
-    ? [[]]
-    : all.flatMap((one) => permutations(all.filter((other) => other !== one)).map((rest) => [one, ...rest]))
 
 /**
  * Lists the external reads with their writers. Returns undefined if a read saw a value that is not another
@@ -120,7 +116,7 @@ const satisfiedAdyaLevels = (history: History): ReadonlySet<string> => {
       txns.flatMap((txn, one) => (txn.some(([f, other]) => f === 'w' && other === key) ? [one] : []))
     let all: ReadonlyMap<string, readonly number[]>[] = [new Map()]
     for (const key of keys)
-      all = all.flatMap((some) => permutations(writers(key)).map((one) => new Map([...some, [key, one]])))
+      all = all.flatMap((some) => listPermutations(writers(key)).map((one) => new Map([...some, [key, one]])))
     for (const versions of all)
       for (const level of levelsUnderVersionOrder(txns.length, reads, versions)) found.add(level)
   }

@@ -1,15 +1,14 @@
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import type { Observation } from '../../../../checkers/shared/fault-events.ts'
+import { createTestFolder } from '../../../../results/testing/folders.ts'
 import type { RunningCluster } from '../../cluster.ts'
 import { createSdkAssertions } from '../node/sdk-writer.ts'
 import { AssertionLog } from './log.ts'
 import { addSdkFile, loadSdkFile } from './sdk-records.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'schism-sdk-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 
 const read = async (name: string, text?: string) => {
   if (text !== undefined) writeFileSync(join(folder, name), text)

@@ -1,9 +1,7 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import type { Observation } from '../../../../checkers/shared/fault-events.ts'
 import { readExpectedAssertions } from '../../../../results/assertions.ts'
+import { createTestFolder } from '../../../../results/testing/folders.ts'
 import type { RunningCluster } from '../../cluster.ts'
 import { AssertionLog } from './log.ts'
 import { SimulatedAssertions } from './simulated.ts'
@@ -36,10 +34,9 @@ test('only a false always and a reached unreachable fail, once per node, even be
   expect(failures()).toEqual(['n1: early', 'n1: always', 'n1: optional', 'n2: early'])
 })
 
-test('a run saves which of its assertions it reached, and when', async ({ onTestFinished }) => {
+test('a run saves which of its assertions it reached, and when', async () => {
   const { time, nodes, cluster, watch } = setUp()
-  const folder = mkdtempSync(join(tmpdir(), 'schism-assertions-'))
-  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const folder = createTestFolder()
   const assert = nodes.start('n1', 0)
   time.ms = 100
   watch()

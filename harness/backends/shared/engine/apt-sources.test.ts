@@ -1,8 +1,7 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { existsSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
+import { createTestFolder } from '../../../../results/testing/folders.ts'
 import {
   extractDownloadSettings,
   findMirror,
@@ -46,15 +45,10 @@ deb https://vendor.test/sdk cloud-sdk-bookworm main
 
 /** Returns the sources that this machine's apt finds in the given files. @param files name → text */
 const sourcesIn = (files: Readonly<Record<string, string>>): readonly string[] => {
-  const folder = mkdtempSync(join(tmpdir(), 'schism-apt-'))
-  try {
-    for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), content)
-    const places = ['-o', 'Dir::Etc::SourceList=/dev/null', '-o', `Dir::Etc::SourceParts=${folder}`]
-    const argv = [...places, ...printListUrisArguments]
-    return parseDebianSources(execFileSync('apt-get', argv, { encoding: 'utf8', stdio: 'pipe' }))
-  } finally {
-    rmSync(folder, { recursive: true })
-  }
+  const folder = createTestFolder(files)
+  const places = ['-o', 'Dir::Etc::SourceList=/dev/null', '-o', `Dir::Etc::SourceParts=${folder}`]
+  const argv = [...places, ...printListUrisArguments]
+  return parseDebianSources(execFileSync('apt-get', argv, { encoding: 'utf8', stdio: 'pipe' }))
 }
 
 describe.runIf(existsSync('/usr/bin/apt-get'))('the Debian sources', () => {

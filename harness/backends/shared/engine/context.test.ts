@@ -1,19 +1,15 @@
 /** Tests which files of a folder go into the build context. */
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { extract } from 'tar-stream'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { createRunFolder } from '../../../../results/store.ts'
+import { createTestFolder, writerIn } from '../../../../results/testing/folders.ts'
 import { packContext } from './context.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'schism-context-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = createTestFolder()
 
-const write = (path: string, text = path): void => {
-  mkdirSync(dirname(join(folder, path)), { recursive: true })
-  writeFileSync(join(folder, path), text)
-}
+const write = (path: string, text = path) => writerIn(folder)(path, text)
 
 const sent = async (files: Readonly<Record<string, string>> = {}) => {
   const unpack = extract()

@@ -1,19 +1,18 @@
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { copyFileSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
 import type { Json } from '../../../../checkers/shared/fault-events.ts'
+import { createTestFolder } from '../../../../results/testing/folders.ts'
 import type { Storage } from '../../../plugin/program.ts'
 import { Journal } from './journal.ts'
 
 let folder: string
 let path: string
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'schism-journal-'))
+  folder = createTestFolder()
   path = join(folder, 'journal')
 })
-afterEach(() => rmSync(folder, { recursive: true }))
 
 const names = ['a', 'b'] as const
 const synced = (journal: Journal): Promise<void> => new Promise((done) => journal.sync(done))

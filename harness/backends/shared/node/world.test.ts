@@ -1,11 +1,12 @@
 import { execFile } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { createTestFolder } from '../../../../results/testing/folders.ts'
 import { wallTime } from '../../../base/clock.ts'
 import { DefiniteError } from '../../../base/errors.ts'
+import { findFreePort } from '../../../executor/queue/redis.ts'
 import type { Program, StartProgram, World } from '../../../plugin/program.ts'
 import { createLoopbackContext } from '../../../testing/loopback.ts'
 import { createTcpMessages } from './messages.ts'
@@ -19,27 +20,18 @@ let folder: string
 let running: NodeProcess[]
 const lines: string[] = []
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'schism-node-'))
+  folder = createTestFolder()
   running = []
 })
 afterEach(() => {
   for (const node of running) node.stop()
-  rmSync(folder, { recursive: true })
 })
-
-const freePort = (): Promise<number> =>
-  new Promise((resolve) => {
-    const server = createServer().listen(0, '127.0.0.1', () => {
-      const { port } = server.address() as { port: number }
-      server.close(() => resolve(port))
-    })
-  })
 
 type Handle = (world: World) => Program['receive']
 const start = (ports: readonly number[], self: number, handle: Handle): NodeProcess => {
   const nodes = ports.map((port, n) => ({ name: `n${n + 1}`, host: '127.0.0.1', port }))
   const start: StartProgram = (world) => ({ receive: handle(world) })
-  const own = mkdtempSync(join(folder, 'data-'))
+  const own = createTestFolder()
   const print = (line: string): void => void lines.push(line)
   const node = new NodeProcess({ self: nodes[self]!.name, nodes, folder: own, start, print })
   running.push(node)
@@ -64,7 +56,7 @@ const relay: Handle =
 
 describe('a node in a process of its own', () => {
   it('answers many concurrent requests', async () => {
-    const port = await freePort()
+    const port = await findFreePort()
     start([port], 0, echo)
     const client = await open(port)
     const answers = await Promise.all(
@@ -77,7 +69,7 @@ describe('a node in a process of its own', () => {
   })
 
   it('reaches a peer that starts late or restarts', async () => {
-    const ports = [await freePort(), await freePort()]
+    const ports = [await findFreePort(), await findFreePort()]
     start(ports, 0, relay)
     const client = await open(ports[0]!)
     const asked = () => client.request({ type: 'ask' }, never, 100)
@@ -92,7 +84,7 @@ describe('a node in a process of its own', () => {
 
   it('reconnects when a peer does not acknowledge its messages', async () => {
     let connections = 0
-    const ports = [await freePort(), await freePort()]
+    const ports = [await findFreePort(), await findFreePort()]
     const deaf = createServer(() => connections++).listen(ports[1], '127.0.0.1')
     start(ports, 0, (world) => {
       const again = (): void => {
@@ -109,7 +101,7 @@ describe('a node in a process of its own', () => {
 
   it('provides messages to itself, cancellable timers, the wall clock and random numbers', async () => {
     const heard: unknown[] = []
-    start([await freePort()], 0, (world) => {
+    start([await findFreePort()], 0, (world) => {
       world.send('n1', { type: 'self' })
       world.after(5, () => heard.push('after'))
       world.after(1, () => heard.push('cancelled'))()
@@ -128,7 +120,7 @@ describe('a node in a process of its own', () => {
   })
 
   it('keeps serving after it receives malformed input', async () => {
-    const port = await freePort()
+    const port = await findFreePort()
     start([port], 0, echo)
     await new Promise((closed) => connect({ port }).on('close', closed).end('hello\n{"\n').resume())
     const client = await open(port)
@@ -141,7 +133,7 @@ describe('a node in a process of its own', () => {
 
 describe('a client', () => {
   it('reports a refused connection as a definite failure, and connects once the node listens', async () => {
-    const port = await freePort()
+    const port = await findFreePort()
     const client = await open(port)
     const refused = client.request({ type: 'echo' }, never, PATIENCE_MS)
     await expect(refused).rejects.toThrow(DefiniteError)
@@ -154,7 +146,7 @@ describe('a client', () => {
   })
 
   it('reports an indefinite failure if a sent request times out, is aborted or loses its connection', async () => {
-    const port = await freePort()
+    const port = await findFreePort()
     let [asked, heard] = [0, 0]
     const node = start([port], 0, (world) => (message) => {
       if (message.body.type === 'echo') echo(world)(message)
@@ -185,7 +177,7 @@ describe('a client', () => {
   })
 
   it('drops an answer that comes too late', async () => {
-    const port = await freePort()
+    const port = await findFreePort()
     start([port], 0, (world) => ({ src, body }) => {
       world.after(body.ms as number, () =>
         world.send(src, { type: 'late', was: body.ms as number, in_reply_to: body.msg_id! }),
@@ -213,7 +205,7 @@ describe('a bundle', () => {
     const file = join(folder, 'node.mjs')
     const text = files[argv[1]!] as () => Promise<string>
     writeFileSync(file, await text())
-    const given = { ...JSON.parse(argv[2]!), folder, port: await freePort() }
+    const given = { ...JSON.parse(argv[2]!), folder, port: await findFreePort() }
     return new Promise<{ code: unknown; output: string; errors: string }>((resolve) => {
       execFile(process.execPath, [file, JSON.stringify(given)], (error, output, errors) =>
         resolve({ code: error?.code ?? 0, output, errors }),

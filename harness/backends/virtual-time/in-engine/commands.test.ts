@@ -1,16 +1,13 @@
-import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { createTestFolder, writerIn } from '../../../../results/testing/folders.ts'
 import { listRuntimePackages, usesHostPackages, whyCommandCannotRun } from './commands.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'commands-'))
+const folder = createTestFolder()
 mkdirSync(join(folder, 'bin'))
 
-const write = (name: string, content: string | Buffer): string => {
-  writeFileSync(join(folder, name), content)
-  return join(folder, name)
-}
+const write = writerIn(folder)
 
 const writeBinary = (name: string, hex: string): string => write(name, Buffer.from(hex.padEnd(128, '0'), 'hex'))
 

@@ -1,23 +1,13 @@
-import { mkdirSync, mkdtempSync, realpathSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterEach, expect, test, vi } from 'vitest'
 import { linkFolder, relativePath } from '../../../../results/platform.ts'
+import { createTestFolder } from '../../../../results/testing/folders.ts'
 import { loadSystem } from '../../../targets/resolve.ts'
 import type { Target } from '../../backend.ts'
 import { collectProject, pickVariables } from './project.ts'
 
 afterEach(() => void vi.unstubAllEnvs())
-
-const createFiles = (files: Readonly<Record<string, string>>): string => {
-  const root = realpathSync(mkdtempSync(join(tmpdir(), 'project-')))
-  for (const [name, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(root, name)), { recursive: true })
-    writeFileSync(join(root, name), text)
-  }
-  return root
-}
 
 const program = { spec: { system: 'own', userSystem: 'own' } } as Target
 
@@ -27,7 +17,7 @@ const listSent = async (root: string, words: readonly string[], target = program
 }
 
 test('a project is sent with the packages that it imports, and without caches and results', async () => {
-  const root = createFiles({
+  const root = createTestFolder({
     'src/node.mjs': "import 'used'\nimport 'schism/test'",
     'data.txt': '',
     '.git/config': '',
@@ -52,12 +42,12 @@ test('a project is sent with the packages that it imports, and without caches an
 })
 
 test('a named file is sent even from a folder of build results', async () => {
-  const root = createFiles({ 'target/CACHEDIR.TAG': '', 'target/node': '', 'target/other': '' })
+  const root = createTestFolder({ 'target/CACHEDIR.TAG': '', 'target/node': '', 'target/other': '' })
   expect(await listSent(root, ['target/node'])).toEqual(['target/node'])
 })
 
 test('of the home folder, only the named file and its imports are sent', async () => {
-  const root = createFiles({
+  const root = createTestFolder({
     'a.mjs': "import './b.mjs'",
     'b.mjs': '',
     '.ssh/key': '',
@@ -68,7 +58,7 @@ test('of the home folder, only the named file and its imports are sent', async (
 })
 
 test('files that Git ignores stay here, unless the run names them', async () => {
-  const root = createFiles({
+  const root = createTestFolder({
     '.gitignore': '*.pem\nbuild',
     'id.pem': '',
     'build/a': '',
@@ -81,13 +71,13 @@ test('files that Git ignores stay here, unless the run names them', async () => 
 })
 
 test('a script outside the working folder brings only the scripts beside it', async () => {
-  const root = createFiles({ 'work/x': '', 'other/a.py': '', 'other/b.py': '', 'other/key': '' })
+  const root = createTestFolder({ 'work/x': '', 'other/a.py': '', 'other/b.py': '', 'other/key': '' })
   expect(await listSent(join(root, 'work'), ['../other/a.py'])).toEqual(['../other/a.py', '../other/b.py'])
 })
 
 test('a compose project sends its compose, env and mounted files, wherever they are', async () => {
   const compose = 'services:\n  a: { image: a, ports: [6379], env_file: ../a.env, volumes: [./conf:/conf] }'
-  const root = createFiles({
+  const root = createTestFolder({
     'deploy/compose.yaml': compose,
     'deploy/conf/a': '',
     'deploy/key': '',
@@ -107,12 +97,12 @@ test('a compose project sends its compose, env and mounted files, wherever they 
 })
 
 test('a run of a built-in system sends no file', async () => {
-  const root = createFiles({ 'notes.txt': '' })
+  const root = createTestFolder({ 'notes.txt': '' })
   expect(await listSent(root, [], { spec: { system: 'etcd' } } as Target)).toEqual([])
 })
 
 test('only the variables that the project or the run mentions are sent', async () => {
-  const root = createFiles({
+  const root = createTestFolder({
     'node.py': 'BUG PATH',
     'compose.yaml': 'image: $TAG',
     '.github/a.yml': 'AWS_SECRET',

@@ -1,7 +1,6 @@
 import fs, {
   lutimesSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   rmSync,
   type StatsFs,
@@ -10,10 +9,10 @@ import fs, {
   writeFileSync,
 } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { createTestFolder } from '../../../../results/testing/folders.ts'
 import { identifyOwnController } from '../../../base/controller.ts'
 import { cleanCache, ensureCacheEntry, locateCache, pinCacheEntry } from './cache.ts'
 
@@ -21,13 +20,10 @@ const waiting = { progress: () => {}, signal: new AbortController().signal }
 
 let folder = ''
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'schism-cache-'))
+  folder = createTestFolder()
   vi.stubEnv('XDG_CACHE_HOME', folder)
 })
-afterEach(() => {
-  vi.unstubAllEnvs()
-  rmSync(folder, { recursive: true })
-})
+afterEach(() => vi.unstubAllEnvs())
 
 describe('the cache', () => {
   const fill = async (into: string) => writeFileSync(join(into, 'file'), 'x'.repeat(40_000))

@@ -1,13 +1,13 @@
 /** A jail gets only those files of the host to which the user has agreed. */
-import { mkdirSync, mkdtempSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { createTestFolder } from '../../../../results/testing/folders.ts'
 import { loadSystem } from '../../../targets/resolve.ts'
 import { createJail } from './jail.ts'
 
 test.each([':ro', ''])('a link through ".." mounts what the kernel finds%s', async (mode) => {
-  const home = mkdtempSync(join(tmpdir(), 'schism-jail-'))
+  const home = createTestFolder()
   for (const path of ['image', 'box', 'data', 'project/x/y/z', 'project/x/data'])
     mkdirSync(join(home, path), { recursive: true })
   writeFileSync(join(home, 'data/outside'), '')

@@ -1,15 +1,15 @@
 /** Builds Kubernetes objects for tests, and plans the system that they make. */
-import { mkdtempSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { stringify } from 'yaml'
+import { createTestFolder } from '../../../../results/testing/folders.ts'
 import { listPlaceholderSpecs } from '../../../backends/shared/placeholder-specs.ts'
 import { loadCatalog } from '../../../base/catalog.ts'
 import { UsageError } from '../../../base/errors.ts'
 import { type ComposeSystem, createComposeSystem } from '../../compose-system.ts'
 
 /** The suite removes the temporary folder of all tests. */
-const folder = mkdtempSync(join(tmpdir(), 'schism-manifests-'))
+const folder = createTestFolder()
 const catalog = await loadCatalog()
 
 export const plan = (texts: readonly string[], asked: Partial<ComposeSystem> = {}) => {

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
-import { linkSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { linkSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer, get, type OutgoingHttpHeaders, type Server } from 'node:http'
-import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { createTestFolder } from '../../../../../results/testing/folders.ts'
 import { callEngine, engineAddress, openEngine, whyNoEngine } from '../engine.ts'
 import { explainConnectionError } from './advice.ts'
 import { type ControllerHost, describeControllerHost, listCandidates } from './choose.ts'
@@ -16,7 +16,7 @@ let home: string
 const servers: Server[] = []
 
 beforeEach(() => {
-  home = mkdtempSync(join(tmpdir(), 'home-'))
+  home = createTestFolder()
   for (const name of Object.keys(describeControllerHost().env)) vi.stubEnv(name, '')
   vi.stubEnv('HOME', home)
 })
@@ -25,7 +25,6 @@ afterEach(() => {
   vi.useRealTimers()
   vi.unstubAllEnvs()
   for (const server of servers.splice(0)) server.close().closeAllConnections()
-  rmSync(home, { recursive: true, force: true })
 })
 
 const write = (path: string, text: string): void => {
