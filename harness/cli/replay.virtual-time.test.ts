@@ -59,6 +59,12 @@ test('a hunt calls its finding exact only if the replays agree', async () => {
   )
 })
 
+test('a violation does not hide that another run has failed', async () => {
+  const words = writeScript('[ -e started ] && exit 3; touch started')
+  const { exitCode, stderr } = await schism('test', ...words, '--runs', '2', '--jobs', '1')
+  expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/a run with seed 2 failed: .*n0/)])
+})
+
 test('on another machine, a replay searches near a finding instead of calling it fixed', async () => {
   // With about half of the seeds, each answer has its own ID.
   const distinct = `id='"\\1-\\3"'`

@@ -70,8 +70,11 @@ export const executeBatch = async (batch: Batch, context: CommandContext): Promi
       ...(more.length > 0 ? ['', ...more] : []),
       ...(summary.expected === undefined ? [] : [summary.expected]),
     ].join('\n')
+  // The report of a violation does not mention that another run has failed.
+  const failed = worst?.verdict.outcome === 'violation' && results.find(({ verdict }) => verdict.outcome === 'error')
   const problems = [
     ...(worst && !worst.report ? [describeResult(worst)] : []),
+    ...(failed ? [`a run with seed ${failed.seed} failed: ${describeResult(failed)}`] : []),
     ...[...reasons, ...missing].map((reason) => reason.message),
   ]
   return { summary, results, worst, repeated, text, problems, json }

@@ -42,9 +42,9 @@ test("a power failure loses the unsynced writes in a server's data folder", asyn
 
 test("etcd's stale read replays from its stored plan, twice with the same bytes", async () => {
   const argv = [SCHISM, 'replay', 'etcd-stale-read', '--runs', '2', '--store', join(folder, 'etcd')]
-  const { stdout, exitCode } = await execa('node', argv, { reject: false, env: { NO_COLOR: '1' } })
+  const { stdout, stderr, exitCode } = await execa('node', argv, { reject: false, env: { NO_COLOR: '1' } })
   expect(stdout).toMatch(/^found +stale-read/m)
-  expect(stdout).toContain('2 of 2 replays gave the same history')
+  expect(stdout, stderr).toContain('2 of 2 replays gave the same history')
   expect(exitCode).toBe(1)
 })
 
