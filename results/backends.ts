@@ -9,18 +9,22 @@ export type BackendName = (typeof backendNames)[number]
 export interface BackendTraits {
   /** Describes the backend in messages, where it follows the words "can run". */
   readonly label: string
+  /** Says where the nodes ran, in a report's line "3 nodes …". Absent if readers would assume it. */
+  readonly place?: string
   /** What it is for: servers from their source or image, Maelstrom programs, or hosts that already run. */
   readonly kinds: readonly ('source' | 'program' | 'hosts')[]
   /** Whether the same specification always gives the same history. Such runs do not disturb each other. */
   readonly isDeterministic: boolean
-  /** Whether the nodes write logs or data, so that even a run that nobody reads needs a folder. */
-  readonly needsFolder: boolean
+  /** Whether the nodes are real processes. These write files, take seconds to elect, and depend on the host. */
+  readonly runsProcesses: boolean
   /** Where delays have a known bound: how soon a system must make progress after a fault, unless it says; ms. */
   readonly progressMs?: number
   /** Whether a replay can stop at an instant, branch from it, and trace system calls. */
   readonly isInspectable?: true
   /** Whether a history repeats exactly only on the same kind of machine, and real time may give another verdict. */
   readonly dependsOnMachine?: true
+  /** Whether the clocks of real processes start at a date that the run chooses. */
+  readonly hasStartDate?: true
   /** Whether a run can record each request and each sync, so that a search can put faults there. */
   readonly recordsEvents?: true
   /** Whether schism carries the traffic between real processes, and so can infer their leader. */
@@ -36,24 +40,32 @@ export const backendTraits: Readonly<Record<BackendName, BackendTraits>> = {
     label: 'containers',
     kinds: ['source'],
     isDeterministic: false,
-    needsFolder: true,
+    runsProcesses: true,
     runsImages: 'in-containers',
     hasSlowFaults: true,
   },
-  sim: { label: 'simulations', kinds: ['source'], isDeterministic: true, needsFolder: false, progressMs: 4000 },
+  sim: { label: 'simulations', kinds: ['source'], isDeterministic: true, runsProcesses: false, progressMs: 4000 },
   'virtual-time': {
     label: 'processes on virtual time',
+    place: 'on virtual time',
     kinds: ['source', 'program'],
     isDeterministic: true,
-    needsFolder: true,
+    runsProcesses: true,
     isInspectable: true,
     dependsOnMachine: true,
+    hasStartDate: true,
     recordsEvents: true,
     carriesTraffic: true,
     runsImages: 'on-host',
   },
-  programs: { label: 'programs', kinds: ['program'], isDeterministic: false, needsFolder: true, carriesTraffic: true },
-  hosts: { label: 'tests of hosts', kinds: ['hosts'], isDeterministic: false, needsFolder: true },
+  programs: {
+    label: 'programs',
+    kinds: ['program'],
+    isDeterministic: false,
+    runsProcesses: true,
+    carriesTraffic: true,
+  },
+  hosts: { label: 'tests of hosts', kinds: ['hosts'], isDeterministic: false, runsProcesses: true },
 }
 
 /** Whether a run tests servers that somebody else has started. All runs share them, and must take turns. */

@@ -23,7 +23,7 @@ import { makeCases } from '../commands/ci/cases.ts'
 import { loadConfig } from '../commands/ci/file.ts'
 import { planWorkload } from '../judge/plan-workload.ts'
 import { planRun } from '../run/plan.ts'
-import { makeRequest } from '../run/request.ts'
+import { makeRequest, parseParameters } from '../run/request.ts'
 import { createComposeSystem } from '../targets/compose-system.ts'
 import { resolveSystem } from '../targets/resolve.ts'
 import { mutatedArgv, mutatedData, mutatedText } from '../testing/mutations.ts'
@@ -81,7 +81,7 @@ const commandLines = [
 
 const planTest: Command['run'] = async (args) => {
   const system = await resolveSystem(parseSystem(args as never), { catalog, folder })
-  const { parameters } = args
+  const parameters = parseParameters(args.parameters, system.catalog)
   const backend = listCompatibleBackends({ target: system })[0]!.name
   const options = parsePairs(args.option as never)
   planRun(makeRequest({ system, backend, parameters, options, warn }), system.catalog)
@@ -120,7 +120,7 @@ test('mutated option values are accepted or refused, without a crash or a hang',
   await fuzz(1500, inputs, ([name, text]) => {
     const parsed = parseParameter(name, text)
     if ('problem' in parsed) throw new UsageError(parsed.problem)
-    const parameters = { [name]: parsed.value }
+    const parameters = parseParameters({ [name]: parsed.value }, catalog)
     planRun(makeRequest({ system, backend: 'docker', parameters, options: {}, warn }), catalog)
   })
 })

@@ -10,10 +10,17 @@ import type { Catalog } from '../base/catalog.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { EnvironmentError, UsageError } from '../base/errors.ts'
 import { supportedWorkloads } from '../run/choose-workload.ts'
-import { resolveFileNames } from '../run/own-files.ts'
 import { resolveWorkloadName } from '../run/plan.ts'
-import { deriveRunRequirements, findScheduleSource, makeRequest, readFinding } from '../run/request.ts'
-import { formatFault, parseFaults } from '../run/schedule/short-form.ts'
+import {
+  deriveRunRequirements,
+  findScheduleSource,
+  listFaultChoices,
+  makeRequest,
+  parseParameters,
+  readFinding,
+  toFaultParameters,
+} from '../run/request.ts'
+import { formatFault } from '../run/schedule/short-form.ts'
 import { hideOptions } from '../run/secret-options.ts'
 import { findAbilities } from '../search/hunt/abilities.ts'
 import { type ChooserState, createGuidedChooser, withSweep } from '../search/hunt/choosers.ts'
@@ -130,7 +137,7 @@ const specifyWorkingHunt = async (
   const isOnHost = backends[hunt.backend].runsImages === 'on-host'
   const needsTrial = (hasOwnServers && isOnHost) || (await isScriptInEngine(found, hunt.backend))
   if (!needsTrial) return hunt
-  const demand = deriveRunRequirements(found, parameters)
+  const demand = deriveRunRequirements(found, hunt)
   const backend = await findFallback(drawRun(hunt, 1, found.catalog), demand, context)
   if (backend === undefined) return hunt
   return specifyHunt({ ...request, parameters: { ...parameters, backend } }, found, context)
@@ -166,42 +173,39 @@ export const specifyHunt = async (
   found: ResolvedSystem,
   { printLine: remark, signal }: Pick<CommandContext, 'printLine' | 'signal'>,
 ): Promise<Hunt> => {
-  const request = withFinding(written, found, remark)
+  const { catalog } = found
+  const request = withFinding({ ...written, parameters: parseParameters(written.parameters, catalog) }, found, remark)
   requireOptionsOfAllWorkloads(request, found)
   const { seed: _, backend: asked, workload, ...given } = request.parameters
   const { planFile, options } = request
-  const parse = (texts: readonly string[]) => parseFaults(texts, found.catalog.faults)
-  const withoutFaults = parse(request.withoutFaults ?? []).map((choice) => {
-    if (choice.parts.length === 0) return choice.name
-    throw new UsageError(`--without-faults ${formatFault(choice)}: expected only the name of a fault`)
-  })
-  if (withoutFaults.length > 0 && findScheduleSource(planFile, given) !== undefined)
-    throw new UsageError('--without-faults: found it together with faults or a plan, expected only one of them')
-  const { faults, ...own } = found.parameters?.(given) ?? {}
-  const hasSchedule = findScheduleSource(planFile, given) !== undefined
-  const { faults: texts, ...parameters } = resolveFileNames(
-    { ...own, ...(!hasSchedule && faults && { faults }), ...given },
-    found.catalog,
+  const { faults: withoutFaults = [], shortForms = [] } = parseParameters(
+    { faults: request.withoutFaults ?? [] },
+    catalog,
   )
-  const choices = texts && parse(texts).filter(({ name }) => !withoutFaults.includes(name))
-  const names = choices && { faults: [...new Set(choices.map(({ name }) => name))] }
-  const name = workload && resolveWorkloadName(workload, found.catalog)
+  const placed = shortForms.find(({ parts }) => parts.length > 0)
+  if (placed) throw new UsageError(`--without-faults ${formatFault(placed)}: expected only the name of a fault`)
+  const hasSchedule = findScheduleSource(planFile, given) !== undefined
+  if (withoutFaults.length > 0 && hasSchedule)
+    throw new UsageError('--without-faults: found it together with faults or a plan, expected only one of them')
+  const usual = found.parameters?.(given) ?? {}
+  const { faults, shortForms: __, ...own } = usual
+  const kept = listFaultChoices(usual).filter(({ name }) => !withoutFaults.includes(name))
+  const parameters = { ...own, ...(faults && !hasSchedule && toFaultParameters(kept)), ...given }
+  const name = workload && resolveWorkloadName(workload, catalog)
   const specify = (backend: BackendName): Hunt => ({
     ...found.spec,
     timeLimitS: backends[backend].hunt.timeLimitS,
     ...parameters,
-    ...names,
-    ...(choices?.some(({ parts }) => parts.length > 0) && { shortForms: choices.map(formatFault) }),
     ...omitUndefined({
       planFile,
       withoutFaults: withoutFaults.length > 0 ? withoutFaults : undefined,
       workload: name,
-      workloadFile: found.catalog.workloads.get(name ?? '')?.file,
+      workloadFile: catalog.workloads.get(name ?? '')?.file,
     }),
     backend,
-    options: hideOptions({ ...found.spec, workload: name, options }, found.catalog).options,
+    options: hideOptions({ ...found.spec, workload: name, options }, catalog).options,
   })
-  const demand = deriveRunRequirements(found, { ...parameters, ...names })
+  const demand = deriveRunRequirements(found, parameters)
   const preferences = {
     asked,
     prefersSimulation: () => true,
@@ -211,7 +215,7 @@ export const specifyHunt = async (
   }
   // A hunt that draws its own schedules keeps to the abilities of its backend.
   if ((planFile ?? parameters.template) === undefined) return specify(await chooseBackend(demand, preferences))
-  const plan = (backend: BackendName) => ({ run: drawRun(specify(backend), 1, found.catalog) })
+  const plan = (backend: BackendName) => ({ run: drawRun(specify(backend), 1, catalog) })
   return specify((await planOnBackend(demand, preferences, plan)).run.backend)
 }
 
@@ -226,7 +230,7 @@ const findHuntAbilities = async (
   { printLine, signal }: CommandContext,
 ): Promise<readonly string[] | undefined> => {
   const backend = backends[hunt.backend]
-  if (!backend.needsFolder) return undefined
+  if (!backend.runsProcesses) return undefined
   const ofWorkers = backend.probeAbilities ? await queue?.awaitAbilities(backend.name, signal) : undefined
   signal.throwIfAborted()
   if (ofWorkers?.length === 0)

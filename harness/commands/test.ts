@@ -8,9 +8,8 @@ import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
 import type { Job, RunResult } from '../executor/executor.ts'
 import { planRun } from '../run/plan.ts'
-import { deriveRunRequirements, makeRequest } from '../run/request.ts'
+import { deriveRunRequirements, makeRequest, parseParameters } from '../run/request.ts'
 import type { ViolationPolicy } from '../run/run.ts'
-import { parseFaults } from '../run/schedule/short-form.ts'
 import type { Batch, BatchReview } from './batch.ts'
 import { type CommandContext, hasContainerEngine } from './execution.ts'
 import { loadGivenSystem, type SystemRequest } from './system.ts'
@@ -26,9 +25,10 @@ export interface TestRequest extends SystemRequest {
 
 /** Loads the system and plans the batch of runs for `schism test`. @throws UsageError */
 export const planTest = async (asked: TestRequest, context: CommandContext): Promise<Batch> => {
-  const { parameters, options, planFile, runs: count = 1, budgetMs } = asked
+  const { options, planFile, runs: count = 1, budgetMs } = asked
   const { queueAddress, printLine, warn, signal } = context
   const system = await loadGivenSystem(asked)
+  const parameters = parseParameters(asked.parameters, system.catalog)
   const preferences = {
     asked: parameters.backend,
     prefersSimulation: async () => !(await hasContainerEngine(queueAddress)),
@@ -47,9 +47,8 @@ export const planTest = async (asked: TestRequest, context: CommandContext): Pro
   const { request, run } = fallback === undefined ? first : plan(fallback, () => {})
   const onViolation = chooseOnViolation(asked, run.backend, context)
   const planNth = (nth: number) => planRun({ ...request, seed: (request.seed + nth) % (MAX_SEED + 1) }, system.catalog)
-  const named = testsProgram(run) && parameters.faults ? (request.faults ?? []) : []
-  for (const { name } of parseFaults(named, system.catalog.faults))
-    if (run.nodes === 1 && !run.faults.includes(name))
+  for (const name of parameters.faults ?? [])
+    if (testsProgram(run) && run.nodes === 1 && !run.faults.includes(name))
       warn(`${name} is left out: a single node has no links to other nodes`)
   const jobs = function* (): Generator<Job> {
     for (let nth = 0; nth < count; nth++) {

@@ -25,11 +25,11 @@ import type { Topology } from '../plugin/topology.ts'
 import { checkCalls } from './call-shapes.ts'
 import { findClaim, findDefaultWorkload, requireWorkload } from './choose-workload.ts'
 import { formatTestCommand } from './repeat-command.ts'
-import type { RunRequest } from './request.ts'
+import { listFaultChoices, type RunRequest } from './request.ts'
 import { checkSchedule, formatFirstIssue } from './schedule/check.ts'
 import { generateSchedule } from './schedule/generate.ts'
 import { readSchedule } from './schedule/read.ts'
-import { applyShortForm, formatFault, parseFaults } from './schedule/short-form.ts'
+import { applyShortForm, formatFault } from './schedule/short-form.ts'
 import { expandTemplate } from './schedule/template.ts'
 import { buildRunTopology } from './schedule/topology.ts'
 import { hideOptions } from './secret-options.ts'
@@ -58,7 +58,7 @@ const DAY_MS = 86_400_000
  */
 const chooseStartDate = (request: RunRequest): Pick<RunRequest, 'startDate'> => {
   const { backend = 'docker', userSystem } = request
-  if (!backendTraits[backend].dependsOnMachine || userSystem === undefined || testsProgram(request)) return {}
+  if (!backendTraits[backend].hasStartDate || userSystem === undefined || testsProgram(request)) return {}
   const tomorrow = new Date(wallTime().getTime() + DAY_MS).toISOString().slice(0, 10)
   return { startDate: process.env.SCHISM_START_DATE || tomorrow }
 }
@@ -192,7 +192,7 @@ const makeSchedule = (request: RunRequest & RunParameters, catalog: Catalog, top
       random: chance,
     })
   // A fault may be given twice, with other settings.
-  const choices = new Map(parseFaults(request.faults, catalog.faults).map((choice) => [formatFault(choice), choice]))
+  const choices = new Map(listFaultChoices(request).map((choice) => [formatFault(choice), choice]))
   const faults = new Map([...choices].map(([text, choice]) => [text, applyShortForm(choice, catalog.faults, topology)]))
   const intervalS = request.faultIntervalS
   const { episodes } = generateSchedule({ faults, topology, timeLimitS, intervalS, random: chance })

@@ -6,11 +6,12 @@ import { formatVariables, quote } from '../../results/command-line.ts'
 import { formatParameters } from '../../results/run-parameters.ts'
 import { formatSystem } from '../../results/user-system.ts'
 import { formatPlugIns } from './own-files.ts'
-import type { RunRequest } from './request.ts'
+import { formatFaults, type RunRequest } from './request.ts'
 
 /** @example formatTestCommand(request) // 'npx schism test etcd --workload register --time-limit 60 … --seed 7' */
 export const formatTestCommand = (request: RunRequest): string => {
-  const { system, userSystem = system, variables = {}, planFile, faults = [], options } = request
+  const { system, userSystem = system, variables = {}, planFile, options } = request
+  const faults = formatFaults(request)
   // By default, tests of hosts inject every fault that has a command, so "none" must be explicit.
   const hasFaultCommands = typeof userSystem === 'object' && 'faultCommand' in userSystem
   const isQuiet = hasFaultCommands && faults.length === 0 && planFile === undefined
@@ -18,7 +19,7 @@ export const formatTestCommand = (request: RunRequest): string => {
     ...formatSystem(userSystem),
     ...formatPlugIns(request.plugIns),
     ...(planFile === undefined ? [] : ['--plan', planFile]),
-    ...formatParameters(request),
+    ...formatParameters({ ...request, faults }),
     ...(isQuiet ? ['--faults', 'none'] : []),
     ...Object.entries(options).flatMap(([name, value]) => ['--option', `${name}=${value}`]),
   ]

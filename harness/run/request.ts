@@ -19,11 +19,41 @@ import { version } from '../base/version.ts'
 import { resolveFileNames } from './own-files.ts'
 import { formatFirstIssue } from './schedule/check.ts'
 import { readJson } from './schedule/read.ts'
-import { parseFaults } from './schedule/short-form.ts'
+import { type FaultChoice, formatFault, parseFaults } from './schedule/short-form.ts'
 import { listExternalCode, listTextOptions, requireTrust } from './trust.ts'
 
+/** Parameters that went through `parseParameters`, so that `faults` has only names of the catalog. */
+export interface ParsedParameters extends Partial<RunParameters> {
+  /** All faults that the user has asked for, if one of them has a place or a setting. */
+  readonly shortForms?: readonly FaultChoice[] | undefined
+}
+
+/**
+ * Parses the faults that a user has written, and replaces files by the names that they export. Each source of
+ * parameters calls it once: the command line, an entry of a configuration, and a test file.
+ * @throws UsageError
+ */
+export const parseParameters = (written: Partial<RunParameters>, catalog: Catalog): ParsedParameters => {
+  const parameters = resolveFileNames(written, catalog)
+  if (parameters.faults === undefined) return parameters
+  return { ...parameters, ...toFaultParameters(parseFaults(parameters.faults, catalog.faults)) }
+}
+
+/** Sets both fields, so that these faults replace all of those with a lower priority. */
+export const toFaultParameters = (choices: readonly FaultChoice[]): ParsedParameters => ({
+  faults: [...new Set(choices.map(({ name }) => name))],
+  shortForms: choices.some(({ parts }) => parts.length > 0) ? choices : undefined,
+})
+
+export const listFaultChoices = ({ faults = [], shortForms }: ParsedParameters): readonly FaultChoice[] =>
+  shortForms ?? faults.map((name) => ({ name, parts: [] }))
+
+/** The faults as the user would write them. */
+export const formatFaults = (parameters: ParsedParameters): readonly string[] =>
+  listFaultChoices(parameters).map(formatFault)
+
 /** A run specification in which fields are optional if they have a default or can be derived from the seed. */
-export interface RunRequest extends Partial<RunSpec> {
+export interface RunRequest extends Partial<RunSpec>, Pick<ParsedParameters, 'shortForms'> {
   readonly system: string
   readonly seed: number
   readonly options: RunSpec['options']
@@ -32,10 +62,10 @@ export interface RunRequest extends Partial<RunSpec> {
 }
 
 export interface RequestInput {
-  readonly system: Target & { defaults?(given: Partial<RunParameters>): Partial<RunParameters> }
+  readonly system: Target & { defaults?(given: ParsedParameters): ParsedParameters }
   readonly backend: BackendName
   /** Parameters from the user. */
-  readonly parameters: Partial<RunParameters>
+  readonly parameters: ParsedParameters
   /** Seed if neither the user nor a finding sets one; absent: a random one. */
   readonly seed?: number
   readonly options: RunSpec['options']
@@ -68,9 +98,9 @@ export const makeRequest = (input: RequestInput): RunRequest => {
     seed: seed ?? randomInt(MAX_SEED),
     ...backends[backend].defaults?.(system),
     ...system.defaults?.(parameters),
-    ...(schedule !== undefined && { faults: [] }),
+    ...(schedule !== undefined && toFaultParameters([])),
     ...replayed,
-    ...resolveFileNames(parameters, catalog),
+    ...parameters,
     ...spec,
     backend,
     options: { ...(finding && selectKnownOptions(finding, catalog)), ...options },
@@ -79,11 +109,10 @@ export const makeRequest = (input: RequestInput): RunRequest => {
 }
 
 /** What the user's parameters demand of a backend, before the run is planned. */
-export const deriveRunRequirements = (target: Target, parameters: Partial<RunParameters>): RunRequirements => {
-  const { faults, nodes } = resolveFileNames(parameters, target.catalog)
-  const names = faults && parseFaults(faults, target.catalog.faults).map(({ name }) => name)
-  return { target, ...omitUndefined({ faults: names, nodes }) }
-}
+export const deriveRunRequirements = (target: Target, { faults, nodes }: ParsedParameters): RunRequirements => ({
+  target,
+  ...omitUndefined({ faults, nodes }),
+})
 
 /**
  * Names the source of the schedule that the user chose: a plan, a template or a list of faults.

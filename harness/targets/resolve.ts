@@ -7,7 +7,6 @@ import { existsSync, statSync } from 'node:fs'
 import { basename, extname, isAbsolute, join, resolve } from 'node:path'
 import { omitUndefined } from '../../results/defined.ts'
 import type { SystemSpec } from '../../results/run.ts'
-import type { RunParameters } from '../../results/run-parameters.ts'
 import { type ComposeSystem, mapPaths, type UserSystem } from '../../results/user-system.ts'
 import type { Target } from '../backends/backend.ts'
 import { programContainerSpec } from '../backends/shared/node/spec.ts'
@@ -20,6 +19,7 @@ import { addDefinitions, isTest, withUserPlugIns } from '../judge/own-plug-ins.t
 import { checkDefinition, findPackage, importFile, looksLikeFile } from '../judge/user-file.ts'
 import type { System } from '../plugin/system.ts'
 import type { Test } from '../plugin/test.ts'
+import { type ParsedParameters, parseParameters } from '../run/request.ts'
 import { withContainerRules } from './container-rules.ts'
 import { createHostsSystem } from './hosts-system.ts'
 import { withNamedPlugIn } from './named-plug-in.ts'
@@ -29,9 +29,9 @@ import { DEFAULT_TEST_PARAMETERS, describeTestServices, TEST_CLIENT, withTimeFor
 
 export interface ResolvedSystem extends Target {
   /** Defaults for the parameters of a run, given those that the user has set. */
-  readonly defaults?: (given: Partial<RunParameters>) => Partial<RunParameters>
+  readonly defaults?: (given: ParsedParameters) => ParsedParameters
   /** Those of the defaults that a hunt must keep, too. */
-  readonly parameters?: (given: Partial<RunParameters>) => Partial<RunParameters>
+  readonly parameters?: (given: ParsedParameters) => ParsedParameters
   /** The longest period of the scheduled jobs that a run can wait for, ms. */
   readonly jobPeriodMs?: number
   /** Suggests more replicas, if a service that clients call has only one with this number of nodes. */
@@ -159,12 +159,13 @@ const findTestSystem = async (
   const protocols = new Map([...catalog.protocols, [TEST_CLIENT, test.protocol]])
   const services = describeTestServices(test, file)
   const found = await findComposeSystem(services, given, { ...catalog, protocols }, variables)
+  const own = parseParameters(test.parameters, catalog)
   return {
     ...found,
     catalog: withTimeForJobs(found.catalog, test, found.jobPeriodMs),
     source: { ...found.source, test: resolve(file) },
-    defaults: () => ({ ...DEFAULT_TEST_PARAMETERS, ...test.parameters }),
-    parameters: (asked) => ({ ...found.parameters!(asked), ...test.parameters }),
+    defaults: () => ({ ...DEFAULT_TEST_PARAMETERS, ...own }),
+    parameters: (asked) => ({ ...found.parameters!(asked), ...own }),
   }
 }
 

@@ -11,7 +11,7 @@ import type { BackendPreferences } from '../../backends/choose.ts'
 import { backends, estimateMs } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
-import type { RunRequest } from '../../run/request.ts'
+import { formatFaults, type RunRequest } from '../../run/request.ts'
 import type { HuntRequest } from '../open-hunt.ts'
 import type { CiConfig } from './config.ts'
 
@@ -45,8 +45,8 @@ export interface CaseContext {
   readonly signal?: AbortSignal
 }
 
-export const describeFaults = ({ faults = [], template, planFile }: RunRequest): string =>
-  planFile ?? template ?? (faults.join(',') || 'none')
+export const describeFaults = (request: RunRequest): string =>
+  request.planFile ?? request.template ?? (formatFaults(request).join(',') || 'none')
 
 /**
  * The preferences for the backend of a case: its own setting, otherwise that of the configuration. `auto` simulates a

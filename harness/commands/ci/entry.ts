@@ -9,7 +9,13 @@ import { planOnBackend, requireCompatibleBackend, toRunRequirements } from '../.
 import { random } from '../../base/random.ts'
 import { hasReference } from '../../base/secret-references.ts'
 import { planRun } from '../../run/plan.ts'
-import { deriveRunRequirements, makeRequest, type RunRequest } from '../../run/request.ts'
+import {
+  deriveRunRequirements,
+  formatFaults,
+  makeRequest,
+  parseParameters,
+  type RunRequest,
+} from '../../run/request.ts'
 import { drawRun } from '../../search/hunt/draw.ts'
 import type { ResolvedSystem } from '../../targets/resolve.ts'
 import { specifyHunt } from '../open-hunt.ts'
@@ -46,7 +52,8 @@ export const makeEntryCases = async (
 
 type MakeCases = (combination: Combination, context: CaseContext) => Promise<readonly Omit<Case, 'place'>[]>
 
-const makeTests: MakeCases = async ({ entry, system, parameters, planFile }, context) => {
+const makeTests: MakeCases = async ({ entry, system, parameters: written, planFile }, context) => {
+  const parameters = parseParameters(written, system.catalog)
   const { config, warn } = context
   const { options = {} } = entry
   const first = await planOnBackend(
@@ -104,7 +111,7 @@ const listSeeds = ({ seeds = 1 }: MatrixEntry, first: number): readonly number[]
 
 /** Names a case by the parameters in which the cases of its entry differ. */
 const nameCase = (request: RunRequest, entry: MatrixEntry, run: RunRecord): string => {
-  const { system, workload, nodes, template, planFile, faults = [], seed } = request
+  const { system, workload, nodes, template, planFile, seed } = request
   const named = ['workload', 'template', 'faults', 'backend', 'nodes', 'expect', 'seed']
   const listed = parameterNames.flatMap((name) => {
     const values = name === 'seed' ? [] : (entry[toConfigName(name)] ?? [])
@@ -113,7 +120,7 @@ const nameCase = (request: RunRequest, entry: MatrixEntry, run: RunRecord): stri
   const parts = [
     system,
     entry.workload === undefined ? '' : workload,
-    planFile ?? template ?? (faults.join(',') || 'no faults'),
+    planFile ?? template ?? (formatFaults(request).join(',') || 'no faults'),
     entry.nodes === undefined ? '' : pluralize(Number(nodes), 'node'),
     ...listed,
     // For a secret, show the run's `{env:NAME}` reference and not the value.

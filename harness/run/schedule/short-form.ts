@@ -91,7 +91,7 @@ const describePlace = (fault: Fault, where: FaultPlace, topology: Topology, plac
 export const applyShortForm = (choice: FaultChoice, faults: Catalog['faults'], topology: Topology): Fault => {
   const { name } = choice
   const parts = [...choice.parts]
-  const fault = faults.get(name)!
+  const fault = requirePlugIn('fault', faults, name)
   if (parts.length === 0) return fault
   const place = `fault ${formatFault(choice)}`
   const example: Fields = Object(fault.plan(topology, random(0), 0))

@@ -7,6 +7,7 @@ import { wallTime } from '../../base/clock.ts'
 import { UsageError } from '../../base/errors.ts'
 import type { RunInputs } from '../../executor/queue/inputs.ts'
 import { parseActiveFaults, parseMessageKind } from '../../judge/situations.ts'
+import { formatFaults } from '../../run/request.ts'
 import type { Hunt } from '../hunt/draw.ts'
 import { describeOutcomes } from '../hunt/search.ts'
 
@@ -22,7 +23,7 @@ export const describeConfiguration = (
   { schism, files, commit }: RunInputs,
 ): CampaignRecord['configuration'] => {
   const parameters = parameterNames.flatMap((name) => {
-    const value = name === 'seed' ? undefined : (name === 'faults' && hunt.shortForms) || hunt[name]
+    const value = name === 'seed' ? undefined : (name === 'faults' && hunt.faults && formatFaults(hunt)) || hunt[name]
     return value === undefined ? [] : [[toOptionName(name), String(value)]]
   })
   const short = Object.entries({ ...files, ...omitUndefined({ commit }) }).map(([name, digest]) => [

@@ -22,6 +22,7 @@ import type { System } from '../../plugin/system.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import { findClaim, findDefaultWorkload, supportedWorkloads } from '../../run/choose-workload.ts'
 import { planRun } from '../../run/plan.ts'
+import type { ParsedParameters } from '../../run/request.ts'
 import { hasPossiblePlan } from '../../run/schedule/generate.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import { generateEventSchedule } from './event-schedules.ts'
@@ -33,7 +34,7 @@ import { isVersionAtLeast } from './version.ts'
  */
 export interface Hunt
   extends SystemSpec,
-    Partial<Omit<RunParameters, 'seed' | 'backend'>>,
+    Omit<ParsedParameters, 'seed' | 'backend'>,
     Pick<RunSpec, 'backend' | 'options'> {
   /**
    * The length of the fault phase, s. A fault-free period is added at the end. If `quietTimeS` is set, this limit
@@ -44,8 +45,6 @@ export interface Hunt
   readonly planFile?: string
   /** The abilities that the backend offers to faults; absent: those of the simulation. */
   readonly abilities?: readonly string[]
-  /** All of `faults` as the user wrote them, if one of them has a place or a setting. */
-  readonly shortForms?: readonly string[]
   /** The faults that the hunt must not draw. */
   readonly withoutFaults?: readonly string[]
   /** Set if faults are to aim at a leader that the system does not report (`knowledge.ts`). */
@@ -112,7 +111,7 @@ export const hasUserSchedule = (hunt: Hunt): boolean =>
 
 /** Plans the run of a seed. @throws UsageError if the hunt is impossible */
 export const drawRun = (hunt: Hunt, seed: number, catalog: Catalog): RunRecord => {
-  const { abilities, faults: names, shortForms, infersLeader, withoutFaults, ...given } = hunt
+  const { abilities, faults: names, infersLeader, withoutFaults, ...given } = hunt
   const { faults, ...configuration } = drawConfiguration(hunt, seed, catalog)
   const { nodes, workload } = configuration
   const chance = random(seed).fork('hunt')
@@ -120,7 +119,7 @@ export const drawRun = (hunt: Hunt, seed: number, catalog: Catalog): RunRecord =
   const quietS = hunt.quietTimeS ?? quietTime(hunt, options, workload, catalog)
   const timeLimitS = hunt.quietTimeS === undefined ? hunt.timeLimitS + quietS : hunt.timeLimitS
   const schedule = hasUserSchedule(hunt)
-    ? { quietTimeS: quietS, faults: shortForms ?? names ?? (hunt.faultIntervalS ? faults : []) }
+    ? { quietTimeS: quietS, faults: names ?? (hunt.faultIntervalS ? faults : []) }
     : drawFaults({ ...hunt, timeLimitS: timeLimitS - quietS }, { nodes, faults, seed }, catalog)
   return planRun(
     {
@@ -158,7 +157,7 @@ const drawFaults = (
   const possible = (all ? possibleFaults(hunt, system, catalog) : faults)
     .map((name) => [name, requirePlugIn('fault', catalog.faults, name)] as const)
     .filter(([, fault]) => hasPossiblePlan(fault, topology))
-  const { isDeterministic, needsFolder: isReal } = backends[hunt.backend]
+  const { isDeterministic, runsProcesses } = backends[hunt.backend]
   const isProgram = testsProgram(hunt)
   const request = {
     kind,
@@ -166,17 +165,17 @@ const drawFaults = (
     templates: catalog.templates,
     topology,
     timeLimitS: hunt.timeLimitS,
-    ...(isReal && { stormS: REAL_STORM_S }),
+    ...(runsProcesses && { stormS: REAL_STORM_S }),
     areFaultsEven: chance.fork('weights').int(0, 1) === 1,
     random: random(seed).fork('nemesis'),
   }
-  const canAim = !isReal || (isProgram && isDeterministic)
+  const canAim = !runsProcesses || (isProgram && isDeterministic)
   const isAimed = canAim && overlaps && chance.fork('aim').float() < AIMED_SHARE
-  const drawn = (isAimed && generateEventSchedule(request, !isReal)) || generateHuntSchedule(request)
+  const drawn = (isAimed && generateEventSchedule(request, !runsProcesses)) || generateHuntSchedule(request)
   return {
-    schedule: isReal ? fitContainers(drawn, hunt, catalog) : drawn,
+    schedule: runsProcesses ? fitContainers(drawn, hunt, catalog) : drawn,
     // Tolerate faults that have no effect, because overlapping faults may cancel each other.
-    lenientFaults: kind !== 'turns' || isReal,
+    lenientFaults: kind !== 'turns' || runsProcesses,
   }
 }
 

@@ -160,9 +160,9 @@ const describeRun = (run: RunRecord): string => {
   const { workload, faults, nodes, seed, startedAt } = run
   const what = `${describeSystem(run)} with the ${printableLine(workload, 60)} workload`
   const broken = faults.length === 0 ? 'no faults' : `faults: ${printableLine(faults.join(', '), 200)}`
-  const place = backendTraits[run.backend].dependsOnMachine ? ' on virtual time' : ''
+  const { place } = backendTraits[run.backend]
   const begun = printableLine(startedAt.replace('T', ' ').replace(/(\.\d+)?Z$/, ' UTC'), 40)
-  return `${what}, ${pluralize(nodes, 'node')}${place}, seed ${seed}, begun ${begun}; ${broken}`
+  return `${what}, ${pluralize(nodes, 'node')}${place ? ` ${place}` : ''}, seed ${seed}, begun ${begun}; ${broken}`
 }
 
 const proofLines = (found: Proof): readonly string[] => {
