@@ -108,9 +108,9 @@ test('workers with a different build, a different file or a full disk are report
   const hasDisk = !(await execa('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'none', full], { reject: false })).failed
   try {
     await Promise.all([
-      queue.startWorker('other', { ...here, bin: join(other, 'bin/schism.mjs') }, ...SIM),
-      queue.startWorker('stale', { ...here, cwd: stale }, ...SIM),
-      hasDisk && queue.startWorker('full', { cwd, env: { TMPDIR: full } }, ...SIM),
+      queue.startWorker('other', { ...cheap, bin: join(other, 'bin/schism.mjs') }, ...SIM),
+      queue.startWorker('stale', { ...cheap, cwd: stale }, ...SIM),
+      hasDisk && queue.startWorker('full', { cwd, env: { ...cheap.env, TMPDIR: full } }, ...SIM),
     ])
     let printed = ''
     const onStderr = (text: string) => (printed += text)
