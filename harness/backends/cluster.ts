@@ -9,7 +9,7 @@ import { EnvironmentError } from '../base/errors.ts'
 import type { Ability } from '../plugin/capabilities/abilities.ts'
 import type { Link } from '../plugin/capabilities/traffic.ts'
 import type { Cluster } from '../plugin/cluster.ts'
-import type { ClusterNode } from '../plugin/members.ts'
+import type { ClusterNode, Peer } from '../plugin/members.ts'
 import type { OptionValues } from '../plugin/options.ts'
 import type { PrintProgress } from '../plugin/packages.ts'
 import type { System } from '../plugin/system.ts'
@@ -219,3 +219,9 @@ export const findNode = <N extends { readonly name: string }>(nodes: readonly N[
   if (node === undefined) throw new EnvironmentError(`no node is called ${name}`)
   return node
 }
+
+/** A node that this process reaches at its address inside the cluster. */
+export const toClusterNode = (peer: Peer): ClusterNode => ({
+  ...peer,
+  endpoint: (port) => ({ host: peer.address, port }),
+})

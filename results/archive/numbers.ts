@@ -6,6 +6,7 @@ import { z } from 'zod'
 import type { History } from '../../checkers/core/history/history.ts'
 import { readEpisodes } from '../../checkers/shared/fault-events.ts'
 import { readSkippedEpisodes } from '../../checkers/shared/idle-episodes.ts'
+import { roundToThousandths } from '../../checkers/shared/quantiles.ts'
 import { omitUndefined } from '../defined.ts'
 import { measureHistory } from '../report/measure.ts'
 import { readRunEvents } from '../report/run-events.ts'
@@ -50,11 +51,11 @@ export const computeRunStats = (history: History): RunStats => {
   return {
     operations,
     ok,
-    okPerSecond: rounded(okPerSecond),
-    seconds: rounded(endNs / 1e9),
+    okPerSecond: roundToThousandths(okPerSecond),
+    seconds: roundToThousandths(endNs / 1e9),
     kinds: kinds.map(({ latency, ...kind }) => {
       if (latency === undefined) return kind
-      const [p50, p99, max] = [latency.p50, latency.p99, latency.max].map(rounded)
+      const [p50, p99, max] = [latency.p50, latency.p99, latency.max].map(roundToThousandths)
       return { ...kind, latencyMs: { p50: p50!, p99: p99!, max: max! } }
     }),
     faults: faultsOf(history),
@@ -62,8 +63,6 @@ export const computeRunStats = (history: History): RunStats => {
     ...omitUndefined({ recoveryMs }),
   }
 }
-
-const rounded = (value: number): number => Math.round(value * 1000) / 1000
 
 const faultsOf = (history: History): RunStats['faults'] => {
   const begun = readEpisodes(history)

@@ -1,5 +1,6 @@
 /** Text helpers that all CI report formats share. */
 
+import { appendTo } from '../../checkers/core/maps.ts'
 import { backendTraits } from '../backends.ts'
 import { listRuleTexts } from '../report/rules.ts'
 import { pluralize } from '../report/text.ts'
@@ -50,12 +51,7 @@ export const truncateBytes = (text: string, bytes: number): string => {
 /** Lists skipped cases grouped by reason, since there may be thousands, with the budget that all cases would need. */
 export const describeSkippedCases = ({ cases, shard, neededMs }: CiRecord): readonly string[] => {
   const names = new Map<string, string[]>()
-  for (const { result, says, name } of cases) {
-    if (result !== 'not-run') continue
-    const some = names.get(says) ?? []
-    some.push(name)
-    names.set(says, some)
-  }
+  for (const { result, says, name } of cases) if (result === 'not-run') appendTo(names, says, name)
   const all = shard === undefined ? 'all cases need' : 'all cases of this shard need'
   const needed = neededMs === undefined ? '' : ` (${all} a budget of about ${formatBudget(neededMs)})`
   return [...names].map(([says, some]) => {

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { propertyRuns } from '../../checkers/testing/runs.ts'
-import { detectFormat, FormatError, readHistoryFrom } from './read.ts'
+import { FormatError, readHistoryFrom } from './read.ts'
 
 const runs = propertyRuns(1000)
 const patience = 60_000 + runs
@@ -42,7 +42,7 @@ describe("Jepsen's EDN", () => {
     ['lines with Windows line endings', register.join('\r\n')],
     ['text with a byte order mark', `\ufeff${register.join('\n')}`],
   ])('is parsed when written as %s', (_, text) => {
-    expect(detectFormat(text.replace('\ufeff', ''))).toBe('edn')
+    expect(readHistoryFrom(text, 'history').format).toBe('edn')
     expect(events(text)).toEqual(expected)
   })
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { propertyRuns } from '../../checkers/testing/runs.ts'
-import { detectFormat, FormatError, readHistoryFrom } from './read.ts'
+import { FormatError, readHistoryFrom } from './read.ts'
 
 const runs = propertyRuns(1000)
 const patience = 60_000 + runs
@@ -21,8 +21,8 @@ describe("elle-cli's JSON", () => {
     ['pretty-printed', JSON.stringify(objects, null, 2)],
     ['with line ends of Windows', `\r\n${JSON.stringify(objects, null, 1).replaceAll('\n', '\r\n')}`],
   ])('is parsed when written %s', (_, text) => {
-    expect(detectFormat(text)).toBe('json')
-    const { history, notes } = read(text)
+    const { history, notes, format } = read(text)
+    expect(format).toBe('json')
     expect([...history]).toMatchObject([
       objects[0],
       objects[1],

@@ -2,6 +2,7 @@
  * The text format of PolySI (Huang et al., VLDB 2023): one access a line, `w(key,value,session,transaction)` or the
  * same with `r`. Plume and AWDIT use it too, and give the writes of aborted transactions the transaction -1.
  */
+import { appendTo } from '../../checkers/core/maps.ts'
 import { toExactValue } from './edn-numbers.ts'
 import { excerpt, type HistoryFormat } from './format.ts'
 import { FormatError } from './format-error.ts'
@@ -31,11 +32,10 @@ const readSessions = (text: string, name: string): Sessions => {
       )
     const process = Number(session)
     const id = `${process} ${transaction}`
-    if (!sessions.has(process)) sessions.set(process, [])
     if (!begun.has(id) || transaction === ABORTED) {
       const accesses: RegisterAccess[] = []
       begun.set(id, accesses)
-      sessions.get(process)!.push({ accesses, outcome: transaction === ABORTED ? 'fail' : 'ok' })
+      appendTo(sessions, process, { accesses, outcome: transaction === ABORTED ? 'fail' : 'ok' })
     }
     begun.get(id)!.push([kind as 'r' | 'w', parseInteger(key!), zeroAsNull(parseInteger(value!))])
   }

@@ -43,10 +43,6 @@ const folderFormats: readonly FolderFormat[] = [cobra, etcdReport]
 /** The name of dbcop's history file. dbcop writes each history to a separate folder. */
 const DBCOP_FILE = 'history.bincode'
 
-/** Detects the format from the beginning of a file; undefined if no format matches. */
-export const detectFormat = (head: string): FormatName | undefined =>
-  formats.find((format) => format.recognises(head))?.name
-
 /** Reads a history. @throws FormatError; file system errors are passed through */
 export const readHistory = (path: string, options: ReadOptions = {}) => readAndClose(openSync(path, 'r'), path, options)
 

@@ -1,17 +1,11 @@
 /** Arithmetic that reports and their pages share. */
+import { binarySearch } from '../../checkers/shared/sorting.ts'
 
 /**
  * Binary search: returns the first index in [low, high) whose value is at least `wanted`, or `high` if there is none.
  */
-export const lowerBound = (column: ArrayLike<number>, wanted: number, low = 0, high = column.length): number => {
-  let [first, end] = [low, high]
-  while (first < end) {
-    const middle = (first + end) >> 1
-    if (column[middle]! < wanted) first = middle + 1
-    else end = middle
-  }
-  return first
-}
+export const lowerBound = (column: ArrayLike<number>, wanted: number, low = 0, high = column.length): number =>
+  binarySearch(low, high, (at) => column[at]! >= wanted)
 
 /** Rounds up to 1, 2 or 5 × 10ⁿ, which makes a readable step for an axis. */
 export const roundStep = (least: number): number => {

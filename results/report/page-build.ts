@@ -32,10 +32,10 @@ interface Build {
   readonly inputs: Readonly<Record<string, string>>
 }
 
-/** Bundles the page whose sources are in a folder. Takes about a second. */
-export const buildPage = async (sources: string): Promise<PageFiles> => (await build(sources)).files
-
-/** Like `buildPage`, but caches the bundle in `cache` until a source file changes. */
+/**
+ * Bundles the page whose sources are in a folder. That takes about a second, so the bundle is kept in `cache` until a
+ * source file changes.
+ */
 export const cachedPage = async (sources: string, cache: string): Promise<PageFiles> => {
   const name = createHash('sha256').update(resolve(sources)).digest('hex').slice(0, 16)
   const path = join(cache, `${name}.json`)

@@ -3,6 +3,7 @@
  * follow reads). Each view lists one process's operations in order and marks those in the proof.
  */
 import { type History, INVOKE } from '../../checkers/core/history/history.ts'
+import { appendTo } from '../../checkers/core/maps.ts'
 import { operationView, type Proof } from './proof.ts'
 
 const SESSIONS_MAX = 4
@@ -13,7 +14,7 @@ const WIDTH = 80
 export const buildSessionViews = (history: History, { anomaly, operations }: Proof) => {
   if (!anomaly.edges?.some(({ relation }) => relation === 'process')) return []
   const sessions = new Map<number, number[]>()
-  for (const { process, index } of operations) sessions.set(process, [...(sessions.get(process) ?? []), index])
+  for (const { process, index } of operations) appendTo(sessions, process, index)
   return [...sessions]
     .filter(([, inProof]) => inProof.length > 1)
     .slice(0, SESSIONS_MAX)

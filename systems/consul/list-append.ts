@@ -2,8 +2,8 @@
  * List-append with optimistic concurrency control, one key per list. The client reads the lists one by one. It then
  * writes the modified lists in one Consul transaction, which fails if any list has changed since it was read.
  */
-import type { Client, ClientContext, ListAppendCall, ListAppendOperation } from '../../harness/index.ts'
-import { createClient, readBeforeWrite } from '../shared/clients.ts'
+import type { Client, ClientContext, ListAppendCall } from '../../harness/index.ts'
+import { applyToLists, createClient, readBeforeWrite } from '../shared/clients.ts'
 import { ConsulApi, fromBase64, type KvEntry, type TxnOperation, toBase64 } from './api.ts'
 import { classifyError } from './errors.ts'
 
@@ -17,26 +17,16 @@ const listAppend = async (
   { value }: ListAppendCall,
   signal: AbortSignal,
 ): Promise<ListAppendCall['value']> => {
-  const now = new Map<number, readonly number[]>()
+  const before = new Map<number, readonly number[]>()
   const checks: TxnOperation[] = []
   for (const list of new Set(value.map(([, list]) => list))) {
     const { found } = await readBeforeWrite(api.read(`${keyOf(list)}?`, signal))
     checks.push(buildUnchangedCheck(list, found[0]))
-    now.set(list, parseList(found[0]))
+    before.set(list, parseList(found[0]))
   }
-  const seen = value.map((operation): ListAppendOperation => {
-    const [kind, list, element] = operation
-    if (kind === 'r') return ['r', list, now.get(list)!]
-    now.set(list, [...now.get(list)!, element])
-    return operation
-  })
-  const written = new Set(value.flatMap(([kind, list]) => (kind === 'append' ? [list] : [])))
+  const { seen, written } = applyToLists(value, (list) => before.get(list)!)
   const writes = [...written].map(
-    (list): TxnOperation => ({
-      Verb: 'set',
-      Key: keyOf(list),
-      Value: toBase64(now.get(list)!.join()),
-    }),
+    ([list, elements]): TxnOperation => ({ Verb: 'set', Key: keyOf(list), Value: toBase64(elements.join()) }),
   )
   await api.transact([...checks, ...writes], signal)
   return seen

@@ -3,14 +3,8 @@
  * transaction reads all lists at one revision. A second one writes the modified lists, and fails if any list has
  * changed since it was read.
  */
-import {
-  type Client,
-  type ClientContext,
-  DefiniteError,
-  type ListAppendCall,
-  type ListAppendOperation,
-} from '../../harness/index.ts'
-import { createClient, readBeforeWrite } from '../shared/clients.ts'
+import { type Client, type ClientContext, DefiniteError, type ListAppendCall } from '../../harness/index.ts'
+import { applyToLists, createClient, readBeforeWrite } from '../shared/clients.ts'
 import { EtcdSession } from './clients.ts'
 import { classifyError } from './errors.ts'
 import { fromBase64, type RangeReply, toBase64 } from './gateway.ts'
@@ -27,14 +21,7 @@ const listAppend = async (
 ): Promise<ListAppendCall['value']> => {
   const lists = new Set(value.map(([, list]) => list))
   const before = await readAll(session, [...lists], signal)
-  const now = new Map([...before].map(([list, { elements }]) => [list, elements]))
-  const seen = value.map((operation): ListAppendOperation => {
-    const [kind, list, element] = operation
-    if (kind === 'r') return ['r', list, now.get(list)!]
-    now.set(list, [...now.get(list)!, element])
-    return operation
-  })
-  const written = new Set(value.flatMap(([kind, list]) => (kind === 'append' ? [list] : [])))
+  const { seen, written } = applyToLists(value, (list) => before.get(list)!.elements)
   if (written.size === 0) return seen
   const request = {
     compare: [...before].map(([list, { revision }]) => ({
@@ -43,8 +30,8 @@ const listAppend = async (
       result: 'EQUAL',
       mod_revision: revision,
     })),
-    success: [...written].map((list) => ({
-      requestPut: { key: keyOf(session, list), value: toBase64(now.get(list)!.join()) },
+    success: [...written].map(([list, elements]) => ({
+      requestPut: { key: keyOf(session, list), value: toBase64(elements.join()) },
     })),
   }
   const { succeeded } = await session.txn(request, signal)

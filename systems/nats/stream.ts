@@ -110,21 +110,11 @@ export const readLastFromAnyReplica = async (
 
 /** The texts of all messages on a subject, in order. Creates a consumer to read them. */
 export const consumeAll = async (connection: NatsServerConnection, subject: string): Promise<readonly string[]> => {
-  const { name, num_pending: count } = await callApi<{ name: string; num_pending: number }>(
-    connection,
-    `$JS.API.CONSUMER.CREATE.${STREAM_NAME}`,
-    {
-      stream_name: STREAM_NAME,
-      config: {
-        deliver_policy: 'all',
-        ack_policy: 'none',
-        filter_subject: subject,
-        mem_storage: true,
-        num_replicas: 1,
-        inactive_threshold: CONSUMER_IDLE_NS,
-      },
-    },
-  )
+  const { name, num_pending: count } = await createEphemeralConsumer(connection, {
+    deliver_policy: 'all',
+    filter_subject: subject,
+    inactive_threshold: CONSUMER_IDLE_NS,
+  })
   const texts: string[] = []
   if (count === 0) return texts
   const next = `$JS.API.CONSUMER.MSG.NEXT.${STREAM_NAME}.${name}`
@@ -144,17 +134,11 @@ export const createConsumer = async (
   subject: string,
   from: number,
 ): Promise<string> => {
-  const { name } = await callApi<{ readonly name: string }>(connection, `$JS.API.CONSUMER.CREATE.${STREAM_NAME}`, {
-    stream_name: STREAM_NAME,
-    config: {
-      deliver_policy: 'by_start_sequence',
-      opt_start_seq: Math.max(1, from),
-      ack_policy: 'none',
-      filter_subject: subject,
-      mem_storage: true,
-      num_replicas: 1,
-      inactive_threshold: LOG_CONSUMER_IDLE_NS,
-    },
+  const { name } = await createEphemeralConsumer(connection, {
+    deliver_policy: 'by_start_sequence',
+    opt_start_seq: Math.max(1, from),
+    filter_subject: subject,
+    inactive_threshold: LOG_CONSUMER_IDLE_NS,
   })
   return name
 }
@@ -163,24 +147,14 @@ export const createConsumer = async (
  * Creates the durable consumer of a consumer group, unless it exists. Acknowledging a message also acknowledges all
  * earlier ones.
  */
-export const createGroupConsumer = async (
-  connection: NatsServerConnection,
-  name: string,
-  subject: string,
-): Promise<void> => {
-  await callApi(connection, `$JS.API.CONSUMER.DURABLE.CREATE.${STREAM_NAME}.${name}`, {
-    stream_name: STREAM_NAME,
-    config: {
-      durable_name: name,
-      deliver_policy: 'all',
-      ack_policy: 'all',
-      // Wait a day before redelivering, because a redelivery would put old messages between new ones.
-      ack_wait: 86_400e9,
-      max_ack_pending: -1,
-      filter_subject: subject,
-    },
+export const createGroupConsumer = (connection: NatsServerConnection, name: string, subject: string): Promise<void> =>
+  createDurableConsumer(connection, name, {
+    ack_policy: 'all',
+    // Wait a day before redelivering, because a redelivery would put old messages between new ones.
+    ack_wait: 86_400e9,
+    max_ack_pending: -1,
+    filter_subject: subject,
   })
-}
 
 interface Delivery {
   readonly number: number
@@ -191,16 +165,21 @@ interface Delivery {
 
 /** Fetches a consumer's next batch of messages, with their stream sequence numbers. The batch may be empty. */
 export const fetchBatch = async (connection: NatsServerConnection, consumer: string): Promise<readonly Delivery[]> => {
-  const messages: Delivery[] = []
+  const messages = await fetchReady(connection, consumer, BATCH)
+  return messages.map((message) => ({ number: parseSequence(message), text: message.string(), reply: message.reply! }))
+}
+
+/** Fetches up to `batch` messages that a consumer has ready, without waiting for more. */
+const fetchReady = async (connection: NatsServerConnection, consumer: string, batch: number): Promise<Msg[]> => {
+  const messages: Msg[] = []
   const subject = `$JS.API.CONSUMER.MSG.NEXT.${STREAM_NAME}.${consumer}`
-  const request = JSON.stringify({ batch: BATCH, no_wait: true })
-  for await (const message of connection.requestMany(subject, request)) {
+  for await (const message of connection.requestMany(subject, JSON.stringify({ batch, no_wait: true }))) {
     const { code = 0, description = '' } = message.headers ?? {}
     // Status 404 means that there are no messages, and 408 that the batch ended early.
     if (code === 404 || code === 408) break
     if (code !== 0) throw new Error(`${code} ${description}`)
-    messages.push({ number: parseSequence(message), text: message.string(), reply: message.reply! })
-    if (messages.length === BATCH) break
+    messages.push(message)
+    if (messages.length === batch) break
   }
   return messages
 }
@@ -209,30 +188,17 @@ export const fetchBatch = async (connection: NatsServerConnection, consumer: str
 const parseSequence = ({ reply = '' }: Msg): number => Number(reply.split('.').at(-4))
 
 /** Creates the consumer of the queue, with as many replicas as the stream. Does nothing if it exists. */
-export const createQueueConsumer = async (connection: NatsServerConnection): Promise<void> => {
-  await callApi(connection, `$JS.API.CONSUMER.DURABLE.CREATE.${STREAM_NAME}.${QUEUE_CONSUMER}`, {
-    stream_name: STREAM_NAME,
-    config: {
-      durable_name: QUEUE_CONSUMER,
-      deliver_policy: 'all',
-      ack_policy: 'explicit',
-      ack_wait: ACKNOWLEDGE_NS,
-      filter_subject: QUEUE_SUBJECT,
-    },
+export const createQueueConsumer = (connection: NatsServerConnection): Promise<void> =>
+  createDurableConsumer(connection, QUEUE_CONSUMER, {
+    ack_policy: 'explicit',
+    ack_wait: ACKNOWLEDGE_NS,
+    filter_subject: QUEUE_SUBJECT,
   })
-}
 
 /** The next message of the queue; undefined if none is ready. */
 export const fetchFromQueue = async (connection: NatsServerConnection): Promise<Msg | undefined> => {
-  const request = JSON.stringify({ batch: 1, no_wait: true })
-  const subject = `$JS.API.CONSUMER.MSG.NEXT.${STREAM_NAME}.${QUEUE_CONSUMER}`
-  for await (const message of connection.requestMany(subject, request)) {
-    const { code = 0, description = '' } = message.headers ?? {}
-    if (code === 404 || code === 408) return undefined
-    if (code !== 0) throw new Error(`${code} ${description}`)
-    return message
-  }
-  return undefined
+  const [message] = await fetchReady(connection, QUEUE_CONSUMER, 1)
+  return message
 }
 
 /** How many messages of the queue were not acknowledged, whether they were delivered or not. */
@@ -262,21 +228,29 @@ export const createPushConsumer = (
   connection: NatsServerConnection,
   { subject, from, inbox }: { readonly subject: string; readonly from: number; readonly inbox: string },
 ): Promise<unknown> =>
-  callApi(connection, `$JS.API.CONSUMER.CREATE.${STREAM_NAME}`, {
-    stream_name: STREAM_NAME,
-    config: {
-      deliver_policy: 'by_start_sequence',
-      opt_start_seq: from,
-      deliver_subject: inbox,
-      ack_policy: 'none',
-      max_deliver: 1,
-      filter_subject: subject,
-      mem_storage: true,
-      num_replicas: 1,
-      idle_heartbeat: HEARTBEAT_NS,
-      inactive_threshold: CONSUMER_IDLE_NS,
-    },
+  createEphemeralConsumer(connection, {
+    deliver_policy: 'by_start_sequence',
+    opt_start_seq: from,
+    deliver_subject: inbox,
+    max_deliver: 1,
+    filter_subject: subject,
+    idle_heartbeat: HEARTBEAT_NS,
+    inactive_threshold: CONSUMER_IDLE_NS,
   })
+
+/** Creates a consumer that lives in the memory of one server and expects no acknowledgements. */
+const createEphemeralConsumer = (connection: NatsServerConnection, config: object) =>
+  callApi<{ name: string; num_pending: number }>(connection, `$JS.API.CONSUMER.CREATE.${STREAM_NAME}`, {
+    stream_name: STREAM_NAME,
+    config: { ack_policy: 'none', mem_storage: true, num_replicas: 1, ...config },
+  })
+
+const createDurableConsumer = async (connection: NatsServerConnection, name: string, config: object): Promise<void> => {
+  await callApi(connection, `$JS.API.CONSUMER.DURABLE.CREATE.${STREAM_NAME}.${name}`, {
+    stream_name: STREAM_NAME,
+    config: { durable_name: name, deliver_policy: 'all', ...config },
+  })
+}
 
 const callApi = async <Reply>(connection: NatsServerConnection, subject: string, body: object): Promise<Reply> =>
   parseReply<Reply>(await connection.request(subject, JSON.stringify(body)))

@@ -6,6 +6,7 @@ import {
   type Call,
   type Client,
   DefiniteError,
+  type ListAppendOperation,
   MalformedAnswer,
   Refused,
   type RegisterCall,
@@ -114,3 +115,22 @@ export const parseJson = (text: string): unknown => {
 }
 
 export const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error))
+
+/**
+ * Runs a list-append transaction in the client, on lists that it has read.
+ * @returns the operations with the results of their reads, and the new elements of each list that changed
+ */
+export const applyToLists = (
+  operations: readonly ListAppendOperation[],
+  elementsOf: (list: number) => readonly number[],
+) => {
+  const written = new Map<number, readonly number[]>()
+  const seen = operations.map((operation): ListAppendOperation => {
+    const [kind, list, element] = operation
+    const elements = written.get(list) ?? elementsOf(list)
+    if (kind === 'r') return ['r', list, elements]
+    written.set(list, [...elements, element])
+    return operation
+  })
+  return { seen, written }
+}

@@ -1,6 +1,7 @@
 /** Reconstructs the partitions from all operations: the offsets of each message, and the messages at each offset. */
 import { FAIL, OK } from '../../core/history/history.ts'
 import { type Primitive, UnsupportedOperationError } from '../../core/model.ts'
+import { binarySearch } from '../../shared/sorting.ts'
 import type { LogOperation } from './records.ts'
 
 /** An observation of a message at an offset. */
@@ -70,14 +71,7 @@ export class Partition {
   firstBetween(from: number, to: number): OffsetObservation | undefined {
     this.sortedOffsets ??= Float64Array.from(this.first.keys()).sort()
     const offsets = this.sortedOffsets
-    let low = 0
-    let high = offsets.length
-    while (low < high) {
-      const middle = (low + high) >> 1
-      if (offsets[middle]! < from) low = middle + 1
-      else high = middle
-    }
-    const offset = offsets[low]
+    const offset = offsets[binarySearch(0, offsets.length, (at) => offsets[at]! >= from)]
     return offset !== undefined && offset < to ? this.first.get(offset) : undefined
   }
 }

@@ -3,6 +3,7 @@
  */
 import { type History, NONE } from '../../core/history/history.ts'
 import type { ResourceMeter } from '../../shared/limits.ts'
+import { binarySearch } from '../../shared/sorting.ts'
 import { formatChange, type KeyChange, type KnownTransaction, type WatchCall, type WatchHistory } from './events.ts'
 
 export interface MissingChange {
@@ -31,7 +32,8 @@ export const findMissingChanges = (
       reported.set(revision, names)
     }
     const missing: MissingChange[] = []
-    for (let at = findFirstAtRevision(sources, call.from); at < sources.length; at++) {
+    const first = binarySearch(0, sources.length, (at) => sources[at]!.revision >= call.from)
+    for (let at = first; at < sources.length; at++) {
       meter.step()
       const source = sources[at]!
       if (source.revision > call.to) break
@@ -44,17 +46,6 @@ export const findMissingChanges = (
 
 const listReportedTransactions = ({ notices, start }: WatchCall): readonly KnownTransaction[] =>
   notices.flatMap(({ revision, changes }) => (changes === undefined ? [] : [{ revision, changes, start, acked: NONE }]))
-
-/** Returns the index of the first transaction at or after `revision`, by binary search. */
-const findFirstAtRevision = (sources: readonly KnownTransaction[], revision: number): number => {
-  let [low, high] = [0, sources.length]
-  while (low < high) {
-    const middle = (low + high) >> 1
-    if (sources[middle]!.revision < revision) low = middle + 1
-    else high = middle
-  }
-  return low
-}
 
 /** An acknowledged write that an open watch did not report within the grace period. */
 export interface UndeliveredWrite {

@@ -15,6 +15,7 @@
  * x. That violates monotonic writes.
  */
 import { NONE } from '../../core/history/history.ts'
+import { appendTo } from '../../core/maps.ts'
 import { findShortCycles } from '../../shared/cycles.ts'
 import { buildDigraph, type EdgeList } from '../../shared/graph.ts'
 import { type ResourceMeter, searchKeepingViolations } from '../../shared/limits.ts'
@@ -140,10 +141,7 @@ class GuaranteeChecker {
       this.visibleTo[one] = observer
       open.push(previous[one]!)
       for (let at = first[one]!; at < first[one + 1]!; at++) open.push(seen[at]!)
-      if (one >= size) continue
-      const known = fresh.get(transactions.key[one]!)
-      if (known === undefined) fresh.set(transactions.key[one]!, [one])
-      else known.push(one)
+      if (one < size) appendTo(fresh, transactions.key[one]!, one)
     }
   }
 

@@ -56,8 +56,6 @@ export interface Agent {
 interface ProcessReading {
   /** The state letter from /proc/PID/stat; `Z` and `X` mean dead. */
   readonly state: string
-  /** The start time in clock ticks since boot. It distinguishes this process from a later one with the same pid. */
-  readonly startTime: string
   /** The CPU time of the whole container. */
   readonly cpuNs: number
   readonly isFrozen: boolean
@@ -203,8 +201,8 @@ class AgentChannel implements Agent {
   async observe(pid: number): Promise<ProcessReading | undefined> {
     const answer = await this.#request(`state ${pid}`)
     if (answer.code !== 0) return undefined
-    const [state = '', startTime = '', cpu = '', frozen] = answer.out.split(' ')
-    return { state, startTime, cpuNs: Number(cpu), isFrozen: frozen === '1' }
+    const [state = '', , cpu = '', frozen] = answer.out.split(' ')
+    return { state, cpuNs: Number(cpu), isFrozen: frozen === '1' }
   }
 
   async listProcesses(pid: number) {

@@ -6,9 +6,9 @@
 import { monotonicMs } from '../../base/clock.ts'
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
 import { settleAll } from '../../base/promises.ts'
-import type { ClusterNode, Member, Peer } from '../../plugin/members.ts'
+import type { Member } from '../../plugin/members.ts'
 import type { CleanOptions, ProbeRequest } from '../backend.ts'
-import type { ClusterRequest, RunningCluster } from '../cluster.ts'
+import { type ClusterRequest, type RunningCluster, toClusterNode } from '../cluster.ts'
 import { withSdkOutput } from '../shared/assertions/sdk-records.ts'
 import type { PreparedImage } from '../shared/engine/build.ts'
 import {
@@ -149,8 +149,8 @@ const startContainers = async (
     ...clients,
     nodes: all.slice(0, count),
     helpers: all.slice(count),
-    peers: peers.slice(0, count).map(clusterNode),
-    helperPeers: peers.slice(count).map(clusterNode),
+    peers: peers.slice(0, count).map(toClusterNode),
+    helperPeers: peers.slice(count).map(toClusterNode),
     facts: {
       ...collectFacts(info, [...new Set(members.map(images.of))], subnet),
       ...(clients.tunnel && { clients: 'through a tunnel' }),
@@ -257,9 +257,4 @@ const collectFacts = (
   'image digest': images.map(({ id }) => id).join(', '),
   subnet: subnet.ipv4,
   ...(subnet.ipv6 === undefined ? {} : { 'subnet ipv6': subnet.ipv6 }),
-})
-
-const clusterNode = (peer: Peer): ClusterNode => ({
-  ...peer,
-  endpoint: (port) => ({ host: peer.address, port }),
 })

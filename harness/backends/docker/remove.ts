@@ -107,11 +107,7 @@ const removeUntilNone = async (
   }
 }
 
-export interface RemovedResources {
-  readonly containers: readonly string[]
-  readonly networks: readonly string[]
-  readonly volumes: readonly string[]
-}
+export type RemovedResources = Pick<CleanReport, 'containers' | 'networks' | 'volumes'>
 
 interface RemovableResource extends Omit<RunResource, 'engine'> {
   readonly name: string

@@ -1,17 +1,12 @@
 /** `--backend sim`: the programs of a reference system inside this process, on virtual time. */
 import { backendTraits } from '../../../results/backends.ts'
-import type { Ability } from '../../plugin/capabilities/abilities.ts'
+import { type Ability, CARRIER_ABILITIES } from '../../plugin/capabilities/abilities.ts'
 import { type Backend, MINUTE_MS } from '../backend.ts'
 import { describeUnsupportedTarget, whyFaultsUnsupported } from '../needs.ts'
 
 /** Faults on files, resource limits and TCP connections need real processes. */
 const ABILITIES: readonly Ability[] = [
-  'partition',
-  'hold',
-  'loss',
-  'delay',
-  'duplicate',
-  'reorder',
+  ...CARRIER_ABILITIES,
   'corrupt',
   'rate',
   'processes',

@@ -1,7 +1,7 @@
 /**
  * The systems and the faults that `--backend virtual-time` supports. Everything else is refused before a run starts.
  */
-import type { Ability } from '../../plugin/capabilities/abilities.ts'
+import { type Ability, CARRIER_ABILITIES } from '../../plugin/capabilities/abilities.ts'
 import type { ClockScope } from '../../plugin/capabilities/clocks.ts'
 import type { ContainerSettings } from '../../plugin/container.ts'
 import type { RunRequirements, Target } from '../backend.ts'
@@ -52,12 +52,7 @@ export const DISK_ABILITIES: readonly Ability[] = ['volume', 'disk-rate', 'break
 
 /** The supervisor carries TCP as streams, so it can neither corrupt a packet nor limit the bandwidth. */
 const serverAbilities: readonly Ability[] = [
-  'partition',
-  'hold',
-  'loss',
-  'delay',
-  'duplicate',
-  'reorder',
+  ...CARRIER_ABILITIES,
   'reset',
   'requests',
   'processes',

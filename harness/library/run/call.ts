@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { deriveConclusion, exitCodeOf, exitCodes, INTERRUPTION } from '../../../results/outcome.ts'
 import { relativePath } from '../../../results/platform.ts'
 import { UsageError } from '../../base/errors.ts'
-import { forkHelper, killTree } from '../../base/platform.ts'
+import { awaitEnd, forkHelper, killTree } from '../../base/platform.ts'
 import type { RunEvent } from './events.ts'
 import type { ChildCallOutcome, MessageFromChild, MessageToChild } from './main.ts'
 import type { CommonOptions } from './options.ts'
@@ -104,10 +104,7 @@ const performInChild = async (request: RunCall, { signal, onEvent, env }: Common
   child.on('exit', kill)
   signal?.addEventListener('abort', abort)
   send(request)
-  const how = await new Promise<string>((resolve) => {
-    child.on('close', (code, name) => resolve(name ?? `exit code ${code}`))
-    child.on('error', (error) => resolve(error.message))
-  })
+  const how = await awaitEnd(child)
   signal?.removeEventListener('abort', abort)
   clearTimeout(killer)
   if (thrown.length > 0) throw thrown[0]

@@ -11,6 +11,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Call } from '../../../checkers/core/history/history.ts'
 import type { ActionCall } from '../../../checkers/data-types/invariants/calls.ts'
 import type { CallChoices, Json } from '../../../checkers/shared/fault-events.ts'
+import { binarySearch } from '../../../checkers/shared/sorting.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import { deriveFromInt, random } from '../../base/random.ts'
@@ -79,17 +80,6 @@ const trackChoices = (source: Random, fixed: readonly number[], choices: Draw['c
     },
     fork: (label) => trackChoices(source.fork(label), fixed, choices),
   }
-}
-
-/** Returns the smallest length up to `most` that passes the test, if all greater ones pass too. O(log most) tests. */
-const findShortest = (most: number, passes: (length: number) => boolean): number => {
-  let [low, high] = [0, most]
-  while (low < high) {
-    const middle = (low + high) >> 1
-    if (passes(middle)) high = middle
-    else low = middle + 1
-  }
-  return low
 }
 
 export class Inputs {
@@ -163,11 +153,11 @@ export class Inputs {
     const most = hasReadCalls ? this.calls.length : 0
     const random = values.map((value, nth): number | [number, number] => {
       if (nth >= MAX_TRACED_CHOICES) return value
-      const length = findShortest(most, (some) => redraw(some)?.choices[nth]?.value === value)
+      const length = binarySearch(0, most, (some) => redraw(some)?.choices[nth]?.value === value)
       const picked = this.ids[length - 1]
       return picked && redraw(length)?.choices[nth]?.max === value ? [value, picked] : value
     })
-    const length = findShortest(most, (some) => isDeepStrictEqual(redraw(some)?.value, draw.value))
+    const length = binarySearch(0, most, (some) => isDeepStrictEqual(redraw(some)?.value, draw.value))
     const after = this.ids[length - 1]
     const choices = { id, ...(random.length > 0 && { random }), ...omitUndefined({ after }) }
     this.made.set(id, { call, choices })

@@ -34,6 +34,9 @@ export const abilities = {
 } as const
 export type Ability = keyof typeof abilities
 
+/** What every network offers that schism carries itself. */
+export const CARRIER_ABILITIES: readonly Ability[] = ['partition', 'hold', 'loss', 'delay', 'duplicate', 'reorder']
+
 /** Only the supervisor of virtual time has these. */
 export const SUPERVISOR_ABILITIES: readonly Ability[] = ['breakpoint', 'requests', 'preemption']
 

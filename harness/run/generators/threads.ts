@@ -1,7 +1,7 @@
 /** Generators that coordinate threads: barriers, phases, reserved thread ranges and per-thread copies. */
 import type { Call, HistoryEvent } from '../../../checkers/core/history/history.ts'
 import type { Context, Generator, Step } from '../../plugin/generator.ts'
-import { done, pickEarlierStep, wrapStep } from './basic.ts'
+import { pickEarlierStep, sequence, wrapStep } from './basic.ts'
 
 /** A barrier: starts `generator` once all threads are free, so that no earlier call is still in flight. */
 export const synchronize = <C extends Call>(generator: Generator<C>): Generator<C> => ({
@@ -27,23 +27,8 @@ export const synchronize = <C extends Call>(generator: Generator<C>): Generator<
  * assert.deepEqual(calls.map(({ f, time }) => [f, time]), [['write', 0], ['read', milliseconds(10)]])
  * ```
  */
-export const phases = <C extends Call>(...generators: readonly Generator<C>[]): Generator<C> => {
-  const [first, ...rest] = generators
-  if (first === undefined) return done
-  const later = (): Generator<C> => (rest.length === 0 ? done : synchronize(phases(...rest)))
-  return {
-    step: (context) =>
-      wrapStep(
-        first.step(context),
-        (next) => phases(next, ...rest),
-        () => later().step(context),
-      ),
-    update(context, event) {
-      const updated = first.update(context, event)
-      return updated === first ? this : phases(updated, ...rest)
-    },
-  }
-}
+export const phases = <C extends Call>(...generators: readonly Generator<C>[]): Generator<C> =>
+  sequence(...generators.map((one, nth) => (nth === 0 ? one : synchronize(one))))
 
 /** A generator with the threads it may use. */
 interface Share<C extends Call> {

@@ -6,12 +6,13 @@
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { z } from 'zod'
+import { isRecord } from '../../../checkers/core/js-values.ts'
 import { getOwnValue } from '../../../checkers/core/maps.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'
 import { findBestIssue } from '../../run/schedule/check.ts'
 import { ComposeDocument, type YamlPath } from './document.ts'
 import { type ComposeEnvironment, readProjectFile } from './environment.ts'
-import { isRecord, mergeYamlMaps, normalizeService, type YamlMap } from './merge.ts'
+import { mergeYamlMaps, normalizeService, type YamlMap } from './merge.ts'
 import { withAbsoluteFile, withAbsolutePaths } from './paths.ts'
 
 const named = (what: string) =>

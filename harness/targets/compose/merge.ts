@@ -3,13 +3,11 @@
  * by key, lists are concatenated, and commands are replaced. Fields that may be a list or a map are converted to maps
  * first.
  */
+import { isRecord } from '../../../checkers/core/js-values.ts'
 import { getOwnValue } from '../../../checkers/core/maps.ts'
 import { splitAtColons } from '../../../results/platform.ts'
 
 export type YamlMap = Readonly<Record<string, unknown>>
-
-export const isRecord = (value: unknown): value is YamlMap =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 type Scalar = string | number | bigint | boolean
 

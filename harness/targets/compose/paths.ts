@@ -1,8 +1,9 @@
 /** Makes the relative paths of a compose file absolute by resolving them against the project's folder. */
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { isRecord } from '../../../checkers/core/js-values.ts'
 import { splitAtColons } from '../../../results/platform.ts'
-import { isRecord, type YamlMap } from './merge.ts'
+import type { YamlMap } from './merge.ts'
 
 /** Whether a build context is remote: a repository, an archive on the web, or another image. */
 export const isRemoteBuildContext = (context: string): boolean =>

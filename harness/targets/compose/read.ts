@@ -2,6 +2,7 @@
 
 import { basename, dirname, join, resolve } from 'node:path'
 import type { z } from 'zod'
+import { isRecord } from '../../../checkers/core/js-values.ts'
 import { getOwnValue } from '../../../checkers/core/maps.ts'
 import { splitAtColons } from '../../../results/platform.ts'
 import { UsageError } from '../../base/errors.ts'
@@ -15,7 +16,6 @@ import { type EnvValues, readRawVariables, readVariables } from './dotenv.ts'
 import { ComposeEnvironment } from './environment.ts'
 import { findIgnoredKeys } from './keys.ts'
 import { findProjectName, loadProject, type ProjectSections } from './load.ts'
-import { isRecord } from './merge.ts'
 import {
   type ComposeNetwork,
   type ComposeService,

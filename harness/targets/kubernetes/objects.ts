@@ -3,11 +3,11 @@ import { existsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { type Document, isMap, isNode, isScalar, LineCounter, parseAllDocuments } from 'yaml'
 import type { z } from 'zod'
+import { isRecord } from '../../../checkers/core/js-values.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import { findBestIssue, rewordIssue } from '../../run/schedule/check.ts'
 import { integerTag, type YamlPath } from '../compose/document.ts'
 import { readProjectFile } from '../compose/environment.ts'
-import { isRecord } from '../compose/merge.ts'
 import { headerSchema } from './schema.ts'
 
 interface Source {

@@ -1,4 +1,5 @@
 /** Finds the first place where a run with a violation parts from the nearest run without one. */
+import { tally } from '../../tally.ts'
 import { isClient } from '../message-lines.ts'
 import { isHitByFault, type Step } from './steps.ts'
 
@@ -20,8 +21,7 @@ const toKey = (step: Step): string => `${toLink(step)} ${isHitByFault(step)} ${d
 
 /** Returns the steps that are left if each step of `others` cancels the first equal one. */
 const subtract = (steps: readonly Step[], others: readonly Step[]): readonly Step[] => {
-  const left = new Map<string, number>()
-  for (const key of others.map(toKey)) left.set(key, (left.get(key) ?? 0) + 1)
+  const left = new Map(tally(others.map(toKey)))
   return steps.filter((step) => {
     const key = toKey(step)
     const count = left.get(key) ?? 0

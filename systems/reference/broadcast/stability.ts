@@ -4,7 +4,7 @@
  * and the sender asks again while it waits.
  */
 import type { Message, World } from '../../../harness/index.ts'
-import { peersOf } from '../shared/world.ts'
+import { groupBy, peersOf } from '../shared/world.ts'
 import { type BroadcastItem, getIncarnationNode, getItemId } from './item.ts'
 
 const RETRY_MS = 100
@@ -68,10 +68,8 @@ export class StabilityTracker {
     this.world.after(RETRY_MS, () => {
       this.isAsking = false
       if (this.waiting.size === 0) return
-      const byChannel = new Map<string, string[]>()
-      for (const { channel, name } of this.waiting.values())
-        byChannel.set(channel, [...(byChannel.get(channel) ?? []), name])
-      for (const [channel, names] of byChannel) {
+      for (const [channel, waiting] of groupBy(this.waiting.values(), ({ channel }) => channel)) {
+        const names = waiting.map(({ name }) => name)
         const own = names.filter((name) => this.isDelivered(channel, name))
         this.count(this.world.self, channel, own)
         for (const node of peersOf(this.world)) this.world.send(node, { type: 'is_delivered', channel, names })

@@ -7,14 +7,8 @@
 import { type Body, errorCodes, type Message, type World } from '../../../harness/index.ts'
 import { refuse, reply, replyUnknown } from '../shared/replies.ts'
 import type { LockOwner, LockRequest } from '../shared/transactions/lock-table.ts'
-import {
-  type Access,
-  groupKeys,
-  type ReadTarget,
-  type TransactionRequest,
-  type Write,
-} from '../shared/transactions/messages.ts'
-import { uniqueName } from '../shared/world.ts'
+import type { Access, ReadTarget, TransactionRequest, Write } from '../shared/transactions/messages.ts'
+import { groupBy, uniqueName } from '../shared/world.ts'
 import type { GroupClient } from './group-client.ts'
 import { readLocks } from './group-leader.ts'
 import type { GroupRequest, Outcome, ReadAnswer, ReadResult, TransactionPart } from './messages.ts'
@@ -98,7 +92,7 @@ export class ClientLibrary {
   }
 
   private read(message: Message, keys: readonly string[]): void {
-    const byGroup = groupKeys(keys, findGroup)
+    const byGroup = groupBy(keys, findGroup)
     const wanted = [...byGroup].map(([group, own]) => [group, { keys: own }] as const)
     this.readAll(message, wanted, (found) => {
       const values = keys.map((key) => {

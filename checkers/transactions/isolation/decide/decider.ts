@@ -23,10 +23,6 @@ export class IsolationDecider {
     private readonly meter: ResourceMeter,
   ) {}
 
-  isRefuted(name: string): boolean {
-    return this.refuted.has(name)
-  }
-
   /**
    * Searches for a commit order, unless the level is already decided or is not in `levels`.
    * @param steps see `searchCommitOrder`

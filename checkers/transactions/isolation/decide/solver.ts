@@ -12,6 +12,7 @@
  * A literal is `2 · variable`, or `2 · variable + 1` for its negation. The negation of "a < b" is "b < a".
  */
 import { IntList, NONE } from '../../../core/history/typed-arrays.ts'
+import { appendTo } from '../../../core/maps.ts'
 import type { SearchBudget } from './budget.ts'
 import type { RequiredOrder } from './levels.ts'
 import type { OrderedGraph } from './ordered-graph.ts'
@@ -203,14 +204,8 @@ export class ClauseLearningSolver {
       this.isTrue(literal ^ 1) ? this.depth.items[literal >> 1]! : this.guesses.length + 1
     literals.sort((a, b) => rank(b) - rank(a))
     this.budget.hold(BYTES_PER_CLAUSE + literals.length * 8)
-    this.watch(literals[0]!, clause)
-    this.watch(literals[1]!, clause)
-  }
-
-  private watch(literal: number, clause: Clause): void {
-    const watchers = this.watches.get(literal)
-    if (watchers === undefined) this.watches.set(literal, [clause])
-    else watchers.push(clause)
+    appendTo(this.watches, literals[0]!, clause)
+    appendTo(this.watches, literals[1]!, clause)
   }
 
   /**
@@ -232,7 +227,7 @@ export class ClauseLearningSolver {
       if (free < literals.length) {
         literals[watchIndex] = literals[free]!
         literals[free] = falsified
-        this.watch(literals[watchIndex]!, clause)
+        appendTo(this.watches, literals[watchIndex]!, clause)
         watchers[at] = watchers.at(-1)!
         watchers.pop()
       } else if (this.isTrue(other ^ 1)) return clause

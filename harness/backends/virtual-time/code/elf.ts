@@ -133,14 +133,3 @@ export class Cursor {
     return text
   }
 }
-
-/** Returns the index of the first of `count` sorted items for which `isAfter` holds, or `count`. */
-export const findPartitionPoint = (count: number, isAfter: (index: number) => boolean): number => {
-  let [low, high] = [0, count]
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (isAfter(middle)) high = middle
-    else low = middle + 1
-  }
-  return low
-}

@@ -5,10 +5,11 @@
 import { createHash } from 'node:crypto'
 import { closeSync, fstatSync, openSync, readlinkSync, writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
+import { binarySearch } from '../../../../checkers/shared/sorting.ts'
 import type { CodePlace } from '../../../plugin/capabilities/preemption.ts'
 import type { EventFields } from '../protocol.ts'
 import { Arm64InstructionFinder } from './arm64-instructions.ts'
-import { type CodeFunction, Elf, type FunctionList, findPartitionPoint, type Section } from './elf.ts'
+import { type CodeFunction, Elf, type FunctionList, type Section } from './elf.ts'
 import { isGoProgram, listGoFunctions } from './go.ts'
 import { listGoEntryPoints } from './go-entrances.ts'
 import { type InstructionFinder, X64InstructionFinder } from './instructions.ts'
@@ -96,7 +97,7 @@ export class PlaceTable {
 
   private listPlacesOf({ start, size }: CodeFunction): readonly number[] {
     const [from, to] = [start, start + size].map((address) =>
-      findPartitionPoint(this.owners.length, (index) => this.readAddress(index) >= address),
+      binarySearch(0, this.owners.length, (index) => this.readAddress(index) >= address),
     ) as [number, number]
     return Array.from({ length: to - from }, (_, nth) => from + nth)
   }

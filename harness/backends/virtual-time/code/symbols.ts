@@ -2,16 +2,9 @@
  * Lists the functions of a program in C, C++ or Rust. Their bounds come from the symbols. A stripped program still has
  * the table with which exceptions unwind the stack, `.eh_frame`, and that has the bounds too.
  */
+import { binarySearch } from '../../../../checkers/shared/sorting.ts'
 import { readLineRows } from './dwarf.ts'
-import {
-  type CodeFunction,
-  Cursor,
-  type Elf,
-  type FunctionList,
-  findPartitionPoint,
-  readString,
-  readWord,
-} from './elf.ts'
+import { type CodeFunction, Cursor, type Elf, type FunctionList, readString, readWord } from './elf.ts'
 
 const SYMBOL_SIZE = 24
 const FUNCTION_SYMBOL = 2
@@ -97,7 +90,7 @@ export const listNativeFunctions = (elf: Elf): FunctionList => {
     ? readSymbols(elf, '.symtab', '.strtab')
     : [...readFrames(elf), ...readSymbols(elf, '.dynsym', '.dynstr')]
   const rows = readLineRows(elf, (file) => !LIBRARY_FILE.test(file))
-  const findRow = (address: number) => findPartitionPoint(rows.length, (at) => rows[at]!.address >= address)
+  const findRow = (address: number) => binarySearch(0, rows.length, (at) => rows[at]!.address >= address)
   const listLines = ({ start, size }: CodeFunction) => rows.slice(findRow(start), findRow(start + size))
   // A template of the library may have the program's own code inlined, as `std::thread` has the body of its lambda.
   const functions = [...new Map(all.map((one) => [one.start, one])).values()]

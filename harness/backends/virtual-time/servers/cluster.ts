@@ -10,7 +10,13 @@ import type { ReportedClock } from '../../../plugin/capabilities/clocks.ts'
 import type { PrintedLine } from '../../../plugin/capabilities/logs.ts'
 import type { Processes } from '../../../plugin/capabilities/processes.ts'
 import { CLIENTS } from '../../../plugin/capabilities/traffic.ts'
-import { type ClusterRequest, type ExitSubscription, findNode, type RunningCluster } from '../../cluster.ts'
+import {
+  type ClusterRequest,
+  type ExitSubscription,
+  findNode,
+  type RunningCluster,
+  toClusterNode,
+} from '../../cluster.ts'
 import { AssertionLog } from '../../shared/assertions/log.ts'
 import { addSdkFile, findSdkFile, loadSdkFile } from '../../shared/assertions/sdk-records.ts'
 import { awaitReady } from '../../shared/ready.ts'
@@ -19,7 +25,6 @@ import type { World } from '../environment.ts'
 import { createSupervisedFaults, type SupervisedFaults } from '../faults.ts'
 import { findSignalNumber, NODE_MEMORY_GB } from '../supervisor.ts'
 import { type ClientProgram, GuestClients } from './clients.ts'
-import { toClusterNode } from './guest.ts'
 import { createJail, type Jail, type JailPlan } from './jail.ts'
 import { Links } from './links.ts'
 import { ServerNode } from './node.ts'

@@ -9,10 +9,10 @@ import { milliseconds, monotonicMs, realClock, sleep } from '../../../base/clock
 import type { Client, OpenClient, Session, SetupRequest } from '../../../plugin/client.ts'
 import type { Cluster } from '../../../plugin/cluster.ts'
 import type { DataType } from '../../../plugin/data-types.ts'
-import type { ClusterNode, Peer } from '../../../plugin/members.ts'
+import type { Peer } from '../../../plugin/members.ts'
 import type { OptionValues } from '../../../plugin/options.ts'
 import type { System } from '../../../plugin/system.ts'
-import { findNode } from '../../cluster.ts'
+import { findNode, toClusterNode } from '../../cluster.ts'
 import { createTcpMessages } from '../../shared/node/messages.ts'
 import { Rpc } from './rpc.ts'
 
@@ -54,11 +54,6 @@ export interface Layout {
 const PRIMARIES_TIMEOUT_MS = 2000
 /** This long before an operation times out, schism learns which node has got it. */
 const LAST_NEWS_MS = 5
-
-export const toClusterNode = (peer: Peer): ClusterNode => ({
-  ...peer,
-  endpoint: (port) => ({ host: peer.address, port }),
-})
 
 const describeCluster = (layout: Layout, system: System, host: () => Rpc<HostMethods>): Cluster => {
   const clock = realClock('without polling')

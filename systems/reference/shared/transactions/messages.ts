@@ -32,13 +32,3 @@ export const isRow = (key: string): boolean => key.includes(':')
 /** Whether any of the writes changes the keys or the partition being read. */
 export const hasWriteTo = (writes: readonly Write[], wanted: ReadTarget): boolean =>
   writes.some(([key]) => wanted.keys?.includes(key) ?? partitionOf(key) === wanted.partition)
-
-/** Groups keys by the shard or group that stores them. */
-export const groupKeys = (
-  keys: readonly string[],
-  locate: (key: string) => string,
-): ReadonlyMap<string, readonly string[]> => {
-  const groups = new Map<string, string[]>()
-  for (const key of keys) groups.set(locate(key), [...(groups.get(locate(key)) ?? []), key])
-  return groups
-}
