@@ -60,7 +60,9 @@ export const checkSidebar = (pages = listPages('docs')) => {
 
 export const checkSources = () => {
   const files = listFiles()
-  const code = files.filter((file) => /\.(m?[jt]sx?|ya?ml|sh|py)$/.test(file) && !file.startsWith('scripts/docs/site/'))
+  const code = files.filter(
+    (file) => /\.(m?[jt]sx?|ya?ml|sh|py)$/.test(file) && !/^(docs\/\.vitepress|scripts\/docs\/site)\//.test(file),
+  )
   return [
     ...files.filter((file) => file.endsWith('.md')).flatMap((page) => checkPage(page)),
     ...code.flatMap((file) => checkMentions(file)),
