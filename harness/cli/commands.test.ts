@@ -263,8 +263,10 @@ describe('the CLI', () => {
     writeRun(createRunFolder(join(folder, 'others'), 'killed'), { ...run, id: 'killed' })
     const { exitCode, stdout } = await schism('show', 'killed', '--store', 'others')
     expect(exitCode).toBe(2)
-    expect(stdout).toMatch(/has no verdict: the run is still going on or was\s+killed/)
-    expect(stdout).toMatch(/history\.jsonl cannot be\s+read: no such file/)
+    // Where the lines break depends on the length of the folder's path.
+    const text = stdout.replaceAll(/\s+/g, ' ')
+    expect(text).toContain('has no verdict: the run is still going on or was killed')
+    expect(text).toContain('history.jsonl cannot be read: no such file')
   })
 
   test.each([
