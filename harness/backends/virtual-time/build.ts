@@ -29,10 +29,11 @@ export const ensureSupervisor = (flags: readonly string[] = []): Promise<string>
   return found
 }
 
+/** The package has no README, and must find the same build in the cache. */
 const listSources = (): readonly string[] =>
   readdirSync(SOURCES, { recursive: true, encoding: 'utf8' })
     .map((name) => join(SOURCES, name))
-    .filter(isFile)
+    .filter((path) => isFile(path) && !path.endsWith('.md'))
     .toSorted()
 
 const digestSources = (flags: readonly string[]): string =>
