@@ -16,6 +16,8 @@ export interface Context {
   readonly time: number
   /** Idle threads, the longest waiting first. */
   readonly free: readonly number[]
+  /** The threads that have no call in flight, but must not make one yet. They are not among `free`. */
+  readonly resting?: readonly number[]
   /** All threads available to this generator. */
   readonly threads: readonly number[]
   readonly threadOf: (process: number) => number

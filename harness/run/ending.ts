@@ -13,6 +13,7 @@ import type { Recorder } from '../base/recorder.ts'
 import type { Generator } from '../plugin/generator.ts'
 import type { Plan } from '../plugin/workload.ts'
 import type { AnswerTracker } from './answers.ts'
+import { PollingGate, withIdleThreads } from './gate.ts'
 import { addDockerHostLoad, measureHostLoad } from './host-load.ts'
 import type { Interpreter, RunSettings } from './interpreter.ts'
 import { type ProbeRequest, probe } from './probe.ts'
@@ -165,7 +166,7 @@ export class FinalPhase {
     const signal = AbortSignal.any([this.context.signal, this.stalled])
     const before = { calls: answers.calls, answers: answers.answers }
     while (!signal.aborted) {
-      await interpreter.run(final, signal)
+      await interpreter.run(withIdleThreads(final, new PollingGate()), signal)
       if (answers.calls === before.calls || answers.answers > before.answers) return
       if (!this.shouldWaitForRecovery || clock.now() >= this.readyAt + milliseconds(timeoutMs)) return
       await sleep(clock, milliseconds(REPEAT_MS), signal)

@@ -3,10 +3,12 @@ import type { Call, HistoryEvent } from '../../../checkers/core/history/history.
 import type { Context, Generator, Step } from '../../plugin/generator.ts'
 import { pickEarlierStep, sequence, wrapStep } from './basic.ts'
 
-/** A barrier: starts `generator` once all threads are free, so that no earlier call is still in flight. */
+/** A barrier: starts `generator` once no earlier call is still in flight. */
 export const synchronize = <C extends Call>(generator: Generator<C>): Generator<C> => ({
   step(context): Step<C> {
-    if (context.free.length < context.threads.length) return { kind: 'pending', next: this }
+    const { free, threads, resting = [] } = context
+    const idle = free.length + resting.filter((thread) => threads.includes(thread)).length
+    if (idle < threads.length) return { kind: 'pending', next: this }
     return generator.step(context)
   },
   update(context, event) {
