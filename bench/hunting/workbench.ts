@@ -20,6 +20,8 @@ export interface Sighting extends Finding {
 }
 
 export interface Execution {
+  /** The folder of its runs. */
+  readonly store: string
   readonly outcome: string
   readonly runs: number
   readonly validRuns: number
@@ -107,7 +109,7 @@ export class Workbench {
     const { results, trials = results ?? [], outcome = results?.[0]?.outcome } = JSON.parse(stdout || '{}')
     if (outcome === undefined) throw new Error(stderr.trim().split('\n').at(-1))
     const validRuns = trials.filter((trial: { outcome: string }) => trial.outcome === 'valid').length
-    return { outcome, runs: trials.length, validRuns, sightings: listSightings(usedS), usedS }
+    return { store, outcome, runs: trials.length, validRuns, sightings: listSightings(usedS), usedS }
   }
 
   remove(): void {

@@ -16,6 +16,13 @@ export class AnswerTracker {
   /** Whether a call with side effects was made, and whether one succeeded. */
   hasTriedWrite = false
   hasWritten = false
+  /**
+   * When the latest acknowledged write began, ns. Until a client has tried a write, any call counts, because some
+   * workloads have none.
+   */
+  lastWriteAt = Number.NEGATIVE_INFINITY
+  /** When each process made its last call, ns. */
+  private readonly calledAt = new Map<HistoryEvent['process'], number>()
 
   /** @param safe the operations without side effects */
   constructor(private readonly safe: ReadonlySet<string>) {}
@@ -24,11 +31,16 @@ export class AnswerTracker {
   handleEvent(event: HistoryEvent): void {
     if (event.type === 'invoke') {
       this.calls++
+      this.calledAt.set(event.process, event.time)
       this.hasTriedWrite ||= !this.safe.has(event.f)
     } else if (isAnswered(event)) {
       this.answers++
       this.lastAnswerAt = event.time
-      this.hasWritten ||= event.type === 'ok' && !this.safe.has(event.f)
+      if (event.type !== 'ok') return
+      const isWrite = !this.safe.has(event.f)
+      this.hasWritten ||= isWrite
+      if (isWrite || !this.hasTriedWrite)
+        this.lastWriteAt = Math.max(this.lastWriteAt, this.calledAt.get(event.process)!)
     }
   }
 }

@@ -4,7 +4,8 @@
  * leader appears.
  *
  * Calls that meet a fault hang until their timeout. So every second client of a node waits for the new leader. It is
- * then free to write there, or to read at the deposed one.
+ * then free to write there, or to read at the deposed one. An inferred leader needs a write to confirm it, so the
+ * clients of a candidate do not wait.
  */
 import type { PlannedEpisode } from '../../results/schedule.ts'
 import { milliseconds, seconds } from '../base/clock.ts'
@@ -14,10 +15,13 @@ const AFTER_NS = milliseconds(120)
 const NEW_LEADER_NS = milliseconds(500)
 /** The time between two calls outside of bursts. */
 const IDLE_NS = milliseconds(400)
+/** The time between two calls to a candidate. */
+const CANDIDATE_NS = milliseconds(60)
 
 export class Bursts {
   /** In the order of their starts; ns on the clock. */
   private readonly spans: readonly { readonly from: number; readonly to: number }[]
+  candidate: string | undefined
   private allUntil = 0
   private lastCall = 0
 
@@ -48,8 +52,9 @@ export class Bursts {
   }
 
   /** The earliest time from now on at which a thread may call, unless the leader changes before; ns. */
-  findOpening(thread: number, now: number): number {
+  findOpening(thread: number, node: string, now: number): number {
     if (now < this.allUntil) return now
+    if (node === this.candidate) return Math.max(now, this.lastCall + CANDIDATE_NS)
     if (Math.floor(thread / this.servingNodes) % 2 === 1) return Number.POSITIVE_INFINITY
     const next = this.spans.find(({ to }) => now < to)?.from ?? Number.POSITIVE_INFINITY
     return Math.max(now, Math.ceil(Math.min(next, this.lastCall + IDLE_NS)))

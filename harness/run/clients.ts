@@ -11,6 +11,7 @@ import type { Recorder } from '../base/recorder.ts'
 import type { Generator } from '../plugin/generator.ts'
 import type { Plan } from '../plugin/workload.ts'
 import { Bursts } from './bursts.ts'
+import { type Gate, withIdleThreads } from './gate.ts'
 import { script, stream } from './generators/index.ts'
 import { staggerInBursts } from './generators/limits.ts'
 import type { Interpreter, InterpreterOptions } from './interpreter.ts'
@@ -70,12 +71,6 @@ const runWorkload = async (context: ClientsContext): Promise<Generator> => {
   return late === undefined ? rest : interpreter.run(rest, late)
 }
 
-interface Gate {
-  /** The time from which a thread may call, ns. */
-  idleUntil(thread: number, now: number): number
-  noteCall(time: number): void
-}
-
 /** Combines the idle clients of episodes with the bursts of the schedule. Undefined if the run has neither. */
 const createGate = (context: ClientsContext): Gate | undefined => {
   const { run, clock, interpreter, injector, triggers, signal } = context
@@ -84,38 +79,28 @@ const createGate = (context: ClientsContext): Gate | undefined => {
   const bursts = load === 'bursts' ? new Bursts(episodes, clock.now(), serving.length) : undefined
   if (!bursts && episodes.every(({ idleClients }) => idleClients === undefined)) return undefined
   if (bursts)
-    triggers.followLeaderChanges(() => {
-      bursts.noteLeaderChange(clock.now())
-      interpreter.wake()
+    triggers.followElections({
+      leaderChange: () => {
+        bursts.noteLeaderChange(clock.now())
+        interpreter.wake()
+      },
+      candidate: (node) => {
+        if (node !== bursts.candidate) interpreter.wake()
+        bursts.candidate = node
+      },
     })
   return {
     idleUntil: (thread, now) => {
       // The final phase goes on with this generator, and needs all clients.
       if (signal.aborted) return 0
       const node = serving[chooseClientNode(thread, run.placement, serving.length)]!
-      return Math.max(injector.idleUntil.get(node.name) ?? 0, bursts?.findOpening(thread, now) ?? 0)
+      return Math.max(injector.idleUntil.get(node.name) ?? 0, bursts?.findOpening(thread, node.name, now) ?? 0)
     },
-    noteCall: (time) => bursts?.noteCall(time),
+    handleEvent: ({ type }, { time }) => {
+      if (type === 'invoke') bursts?.noteCall(time)
+    },
   }
 }
-
-/** Hides each thread from the generator while the gate keeps it idle. */
-const withIdleThreads = (inner: Generator, gate: Gate): Generator => ({
-  step(context) {
-    const times = context.free.map((thread) => gate.idleUntil(thread, context.time))
-    const free = context.free.filter((_, nth) => times[nth]! <= context.time)
-    const step = inner.step({ ...context, free })
-    if (step.kind === 'done') return step
-    const until = Math.min(...times.filter((time) => time > context.time))
-    const next = withIdleThreads(step.next, gate)
-    if (step.kind === 'pending') return { ...step, until: Math.min(until, step.until ?? until), next }
-    return step.at <= until ? { ...step, next } : { kind: 'pending', until, next: this }
-  },
-  update(context, event) {
-    if (event.type === 'invoke') gate.noteCall(context.time)
-    return withIdleThreads(inner.update(context, event), gate)
-  },
-})
 
 /** Computes the input of each planned call when it is due, from the results that this run has had so far. */
 const withReplayedChoices = (inner: Generator, plan: Plan): Generator => ({

@@ -5,20 +5,23 @@ import { LeaderInference } from './leader-inference.ts'
 type Sent = readonly [from: string, to: string, isUnprompted?: boolean]
 
 const NODES = ['a', 'b', 'c']
-const TICK_MS = 50
+const TICK_NS = 50e6
 
 /** Returns a function that plays some ticks of traffic, and returns the leader after each. */
 const watch = (nodes = NODES) => {
   const inference = new LeaderInference(nodes)
   const totals = inference.links.map(() => ({ messages: 0, unprompted: 0 }))
-  return (ticks: number, send: (tick: number) => readonly Sent[]) =>
+  let [now, lastWriteAt] = [0, -1]
+  return (ticks: number, send: (tick: number) => readonly Sent[], { hasWrites = true } = {}) =>
     Array.from({ length: ticks }, (_, tick) => {
       for (const [from, to, isUnprompted = false] of send(tick)) {
         const total = totals[inference.links.findIndex((link) => link.from === from && link.to === to)]!
         total.messages++
         total.unprompted += Number(isUnprompted)
       }
-      inference.update(structuredClone(totals), TICK_MS)
+      if (hasWrites) lastWriteAt = now
+      now += TICK_NS
+      inference.update(structuredClone(totals), now, lastWriteAt)
       return inference.leader
     })
 }
@@ -38,12 +41,28 @@ test('the node that followers poll leads', () => {
   expect(watch()(40, () => [...ask('a', ['c']), ...ask('b', ['c'])]).at(-1)).toBe('c')
 })
 
-test.each(['b', 'c'])('of two nodes that are left, %s leads from its first heartbeat on', (next) => {
+test.each(['b', 'c'])('of two nodes that are left, %s leads from its first write on', (next) => {
   const play = watch()
   play(40, () => ask('a', ['b', 'c']))
   expect(new Set(play(20, () => []))).toEqual(new Set(['a']))
   const other = next === 'b' ? 'c' : 'b'
+  expect(new Set(play(20, () => ask(next, [other]), { hasWrites: false }))).toEqual(new Set(['a']))
   expect(new Set(play(20, () => ask(next, [other])))).toEqual(new Set([next]))
+})
+
+test('without any write, a candidate leads once the old leader has followed it for a second', () => {
+  const play = watch()
+  play(40, () => ask('a', ['b', 'c']))
+  const mute = play(60, () => [...ask('b', ['c']), ['b', 'a', true]], { hasWrites: false })
+  const following = play(25, () => ask('b', ['a', 'c']), { hasWrites: false })
+  expect([mute.at(-1), following[15], following.at(-1)]).toEqual(['a', 'a', 'b'])
+})
+
+test('a write of the returning leader does not confirm the candidate that has lost meanwhile', () => {
+  const play = watch()
+  play(40, () => ask('a', ['b', 'c']))
+  play(40, () => ask('b', ['c']), { hasWrites: false })
+  expect(new Set(play(20, () => ask('a', ['b', 'c'])))).toEqual(new Set(['a']))
 })
 
 test('a lost election of a returning node changes nothing', () => {

@@ -3,10 +3,14 @@
  * any protocol and under TLS.
  *
  * Replicas talk to their leader and hardly to each other, so the leader takes part in nearly all traffic. If only two
- * nodes can talk, both do. Then the one that sends on a timer leads, because those are its heartbeats. A candidate
- * counts from its first votes on.
+ * nodes can talk, both do. Then the one that sends on a timer leads, because those are its heartbeats.
+ *
+ * A node that asks for votes stands out in the same way, even if it loses. So the traffic only names a candidate. It
+ * leads once a write that began after its rise is acknowledged. If all clients hang, it leads once the old leader has
+ * followed it for a second.
  */
 import type { LinkUse } from '../backends/cluster.ts'
+import { milliseconds } from '../base/clock.ts'
 import type { Link } from '../plugin/capabilities/traffic.ts'
 
 /** Old traffic fades this fast. Only shares count, so a system with rare heartbeats keeps its leader between them. */
@@ -16,49 +20,97 @@ const UNPROMPTED_BONUS = 0.5
 /** A node stands out if its score is this many times that of any other. */
 const MARGIN = 1.25
 /**
- * How long a node must stand out, ms. The first leader needs longest, and some messages, because in a system without
- * one the node with the last call stands out too. A leader that others bypass is replaced at once.
+ * How long a node must stand out, ms. The first one needs longest, and some messages, because in a system without a
+ * leader the node with the last call stands out too. A node that others bypass is replaced at once.
  */
 const STEADY_MS = { first: 1000, later: 150 }
 const MIN_MESSAGES = 10
 const BYPASSED_SCORE = 0.3
+/** A node still sends if this much is left of its messages. One message fades to that in 350 ms. */
+const MIN_SENT = 0.2
+
+interface Score {
+  readonly node: string
+  readonly score: number
+}
+
+interface Rise {
+  readonly node: string
+  /** When the node began to stand out, ns. */
+  readonly since: number
+  messages: number
+  /** From when on it has stood out after an acknowledged write, and while the old leader answers; ns. */
+  servesSince?: number | undefined
+  followedSince?: number | undefined
+}
+
+const isBypassed = (node: string | undefined, scores: readonly Score[]): boolean =>
+  (scores.find((one) => one.node === node)?.score ?? 0) < BYPASSED_SCORE
 
 export class LeaderInference {
-  /** Undefined until a node has stood out for long enough. */
+  /** The last candidate that a write or the old leader has confirmed. */
   leader: string | undefined
+  /** The last node that has stood out for long enough. */
+  candidate: Rise | undefined
   /** The node that stands out most now, even if it does not count as a leader. */
   busiest: string
   private readonly totals = new Map<Link, LinkUse>()
-  private readonly recent: ReadonlyMap<string, { messages: number; unprompted: number }>
-  private challenger: { readonly node: string; ms: number; messages: number } | undefined
+  private readonly recent: ReadonlyMap<string, { messages: number; unprompted: number; sent: number }>
+  private challenger: Rise | undefined
+  private now = 0
   readonly links: readonly Link[]
 
   constructor(replicas: readonly string[]) {
     this.busiest = replicas[0]!
-    this.recent = new Map(replicas.map((node) => [node, { messages: 0, unprompted: 0 }]))
+    this.recent = new Map(replicas.map((node) => [node, { messages: 0, unprompted: 0, sent: 0 }]))
     this.links = replicas.flatMap((from) => replicas.flatMap((to) => (from === to ? [] : { from, to })))
   }
 
-  /** @param uses the totals of `links`, in their order */
-  update(uses: readonly LinkUse[], elapsedMs: number): void {
-    const messages = this.addTraffic(uses, elapsedMs)
+  /**
+   * @param uses the totals of `links`, in their order
+   * @param lastWriteAt when the latest acknowledged write began; like `now`, in ns
+   */
+  update(uses: readonly LinkUse[], now: number, lastWriteAt: number): void {
+    const messages = this.addTraffic(uses, (now - this.now) / 1e6)
+    this.now = now
     const scores = this.score()
-    const [best, second] = scores
-    this.busiest = best!.node
-    const standsOut = best!.score > MARGIN * (second?.score ?? 0)
-    if (!standsOut || best!.node === this.leader) {
+    this.busiest = scores[0]!.node
+    const outstanding = scores[0]!.score > MARGIN * (scores[1]?.score ?? 0) ? this.busiest : undefined
+    this.chooseCandidate(outstanding, scores, messages)
+    this.confirmCandidate(outstanding, scores, lastWriteAt)
+  }
+
+  private chooseCandidate(outstanding: string | undefined, scores: readonly Score[], messages: number): void {
+    const { candidate, now } = this
+    if (outstanding === undefined || outstanding === candidate?.node) {
       this.challenger = undefined
       return
     }
-    if (this.challenger?.node !== best!.node) this.challenger = { node: best!.node, ms: 0, messages: 0 }
-    this.challenger.ms += elapsedMs
+    if (this.challenger?.node !== outstanding) this.challenger = { node: outstanding, since: now, messages: 0 }
     this.challenger.messages += messages
-    const old = scores.find(({ node }) => node === this.leader)
+    const { since } = this.challenger
     const hasWon =
-      old === undefined
-        ? this.challenger.ms >= STEADY_MS.first && this.challenger.messages >= MIN_MESSAGES
-        : this.challenger.ms >= STEADY_MS.later || old.score < BYPASSED_SCORE
-    if (hasWon) this.leader = best!.node
+      candidate === undefined
+        ? this.hasLasted(since, STEADY_MS.first) && this.challenger.messages >= MIN_MESSAGES
+        : this.hasLasted(since, STEADY_MS.later) || isBypassed(candidate.node, scores)
+    if (hasWon) this.candidate = this.challenger
+  }
+
+  private confirmCandidate(outstanding: string | undefined, scores: readonly Score[], lastWriteAt: number): void {
+    const { candidate, leader, now } = this
+    if (candidate === undefined) return
+    const serves = candidate.node === outstanding && lastWriteAt >= candidate.since
+    const isFollowed =
+      candidate.node === outstanding && leader !== undefined && this.recent.get(leader)!.sent > MIN_SENT
+    candidate.servesSince = serves ? (candidate.servesSince ?? now) : undefined
+    candidate.followedSince = isFollowed ? (candidate.followedSince ?? now) : undefined
+    // An old leader that has returned may have served the write. It then stands out again within a moment.
+    const hasServed = this.hasLasted(candidate.servesSince, isBypassed(leader, scores) ? 0 : STEADY_MS.later)
+    if (hasServed || this.hasLasted(candidate.followedSince, STEADY_MS.first)) this.leader = candidate.node
+  }
+
+  private hasLasted(since: number | undefined, ms: number): boolean {
+    return since !== undefined && this.now - since >= milliseconds(ms)
   }
 
   /** Returns the number of new messages. */
@@ -67,6 +119,7 @@ export class LeaderInference {
     for (const one of this.recent.values()) {
       one.messages *= kept
       one.unprompted *= kept
+      one.sent *= kept
     }
     let sum = 0
     for (const [nth, link] of this.links.entries()) {
@@ -76,6 +129,7 @@ export class LeaderInference {
       sum += messages
       const [sender, receiver] = [this.recent.get(link.from)!, this.recent.get(link.to)!]
       sender.messages += messages
+      sender.sent += messages
       sender.unprompted += now.unprompted - before.unprompted
       receiver.messages += messages
     }
@@ -83,7 +137,7 @@ export class LeaderInference {
   }
 
   /** Each node's share of the recent traffic, with its bonus. The best comes first. */
-  private score(): readonly { readonly node: string; readonly score: number }[] {
+  private score(): readonly Score[] {
     const sum = (field: keyof LinkUse): number =>
       [...this.recent.values()].reduce((total, one) => total + one[field], 0) || 1
     // Each message counts at both of its ends.

@@ -10,6 +10,7 @@ import type { ClockReading } from '../plugin/capabilities/clocks.ts'
 import type { Cluster } from '../plugin/cluster.ts'
 import type { Fault } from '../plugin/fault.ts'
 import type { System } from '../plugin/system.ts'
+import type { AnswerTracker } from './answers.ts'
 import { LeaderInference } from './leader-inference.ts'
 import { aimsAtLeader } from './schedule/targets.ts'
 import { listReplicas } from './schedule/topology.ts'
@@ -24,6 +25,8 @@ const TRAFFIC_MS = 50
  * A fault waits for a first leader until this long after the start of the run, and for at most this share of the run.
  */
 const FIRST_LEADER = { seconds: 6, share: 1 / 3 }
+/** A fault on the leader waits this long for a write to confirm a candidate, s. */
+const CONFIRMATION_S = 2
 
 /** Interval for reading the nodes' clocks in a run that skews them; ms. */
 const CLOCKS_MS = 1000
@@ -32,6 +35,8 @@ export interface WatchContext {
   readonly cluster: RunningCluster
   readonly clock: Clock
   readonly recorder: Recorder
+  readonly answers: AnswerTracker
+  readonly triggers: Triggers
   /** Ends the watching. */
   readonly signal: AbortSignal
 }
@@ -98,13 +103,15 @@ const watchLeaders = async (context: WatchContext): Promise<void> => {
  * `Cluster.primaries`.
  */
 const inferLeaders = (context: WatchContext, timeLimitS: number) => {
-  const { cluster, clock, recorder, signal } = context
+  const { cluster, clock, recorder, answers, triggers, signal } = context
   const inference = new LeaderInference(listReplicas(cluster.nodes))
   const watch = async (): Promise<void> => {
     while (!signal.aborted) {
       const known = inference.leader
-      inference.update(await Promise.all(inference.links.map((link) => cluster.readLink!(link))), TRAFFIC_MS)
-      const { leader = known } = inference
+      const uses = await Promise.all(inference.links.map((link) => cluster.readLink!(link)))
+      inference.update(uses, clock.now(), answers.lastWriteAt)
+      const { leader, candidate } = inference
+      triggers.handleCandidate(candidate?.node === leader ? undefined : candidate?.node)
       if (leader !== known && !signal.aborted)
         recorder.recordObservation({ kind: 'primaries', primaries: [leader!], isInferred: true })
       await sleep(clock, milliseconds(TRAFFIC_MS), signal)
@@ -112,7 +119,8 @@ const inferLeaders = (context: WatchContext, timeLimitS: number) => {
   }
   const patientUntil = clock.now() + seconds(Math.min(FIRST_LEADER.seconds, FIRST_LEADER.share * timeLimitS))
   const primaries = async (): Promise<readonly string[]> => {
-    const { leader, busiest } = inference
+    const { leader, candidate, busiest } = inference
+    if (candidate && candidate.node !== leader && clock.now() < candidate.since + seconds(CONFIRMATION_S)) return []
     if (leader !== undefined) return [leader]
     if (clock.now() < patientUntil) return []
     const message = `the traffic shows no leader, so the busiest node, ${busiest}, stands in for it`

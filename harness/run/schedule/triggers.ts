@@ -23,6 +23,7 @@ import { findAwaitedEpisode } from './times.ts'
 /** Callbacks of a waiting episode. */
 interface Wait {
   readonly leaderChange?: (leader: string) => void
+  readonly candidate?: (node: string | undefined) => void
   /** @returns whether the trigger has fired */
   readonly message?: (event: MessageEvent) => boolean
   readonly printed?: (line: PrintedLine) => void
@@ -65,9 +66,14 @@ export class Triggers {
     return hasFired
   }
 
-  /** Calls the listener at each change of leader from now on. */
-  followLeaderChanges(listener: () => void): void {
-    this.add({ leaderChange: listener })
+  /** Handles the node that seems to lead, but has not served a write yet; undefined if there is none. */
+  handleCandidate(node: string | undefined): void {
+    for (const { candidate } of this.waits) candidate?.(node)
+  }
+
+  /** Calls the listeners at each change of leader, and with each candidate, from now on. */
+  followElections(listeners: Pick<Wait, 'leaderChange' | 'candidate'>): void {
+    this.add(listeners)
   }
 
   /** If a trigger names a message type that has not occurred, as with a typo, lists the types that have. */
