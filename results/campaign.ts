@@ -60,10 +60,10 @@ export const GUIDE_MEMORY_LENGTH = 100
 const MAX_FAILOVER_S = 1e9
 
 const guideMemory = z.object({
-  counts: z
-    .object({ runs: count, turns: count, scenarios: count, rounds: count.default(0) })
-    .describe('these decide which kind of run and which scenario come next'),
-  surveyed: z.array(z.string()).describe('the faults that the first runs have tried'),
+  counts: z.object({ scenarios: count, rounds: count.default(0) }).describe('these decide which of them come next'),
+  samples: count.default(0).describe('the number of short runs without faults'),
+  passes: z.record(z.string(), z.number()).default({}).describe('strategy → its work, divided by its share'),
+  surveyed: z.array(z.string()).describe('the faults that the survey has tried'),
   workloads: z.array(z.string()).max(GUIDE_MEMORY_LENGTH).describe('workloads of the last runs'),
   failoversS: z.array(z.number().max(MAX_FAILOVER_S)).max(GUIDE_MEMORY_LENGTH).describe('the last failover times'),
 })

@@ -12,6 +12,8 @@ export interface RunControls {
   readonly record?: (event: RecordedEvent, time: number) => void
   /** Gets what code the nodes have run, when the cluster is removed. Such a run takes the same steps as any other. */
   readonly onCode?: (code: ExecutedCodeInfo) => void
+  /** Gets what the run has cost, when the cluster is removed. */
+  readonly onCost?: (cost: RunCost) => void
   /**
    * `onCode` also gets the functions of Node programs. Unlike the other controls, this changes the run from its start.
    */
@@ -21,6 +23,14 @@ export interface RunControls {
    * may return the time of the next stop.
    */
   readonly stop?: { readonly atNs: number; visit(run: StoppedRun): Promise<number | undefined> }
+}
+
+export interface RunCost {
+  /** Is the same on every host. It leaves out the start of the cluster if an earlier run has had the same one. */
+  readonly systemCalls: number
+  /** How often the cluster was started, and how often a snapshot was restored. */
+  readonly boots: number
+  readonly restores: number
 }
 
 export interface ExecutedCodeInfo {

@@ -48,7 +48,7 @@ const options = {
   ...plugInOptions,
   ...planOption,
   ...minimizeOptions,
-  runs: { ...runsOption, min: 0 },
+  runs: { ...runsOption, min: 0, summary: 'number of runs; on virtual time, most of them are small' },
   'without-faults': {
     type: 'text',
     repeats: 'option',
@@ -86,7 +86,7 @@ export const huntCommand = defineCommand({
     ['hunt raft --seeds 1..1000', 'a thousand runs of the correct build'],
     ['hunt raft --option bug=RA3 --keep findings', 'save it as a finding, as a regression test'],
     ['hunt etcd --all --queue redis://queue.internal --budget 8h', 'a night on all workers'],
-    ['hunt dbos', 'a fault at each distinct request, then random runs, all on virtual time'],
+    ['hunt dbos', 'a fault at each distinct request, and random runs, all on virtual time'],
   ],
   async run(args, signal) {
     let junit: JUnitFile | undefined

@@ -5,10 +5,10 @@ import { deriveConclusion } from '../../results/outcome.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
-import { createSeedOrderChooser } from '../search/hunt/choosers.ts'
 import { describeCounts, describeCoverage, describeHuntSaturation } from '../search/hunt/coverage.ts'
 import type { Hunt } from '../search/hunt/draw.ts'
 import { type HuntResult, runHunt } from '../search/hunt/hunt.ts'
+import { createChooser } from '../search/hunt/strategies.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
 import { type OpenedCampaign, openCampaign } from './campaign.ts'
 import type { CommandContext } from './execution.ts'
@@ -58,7 +58,10 @@ export const executeHunt = async (request: SingleHuntRequest, context: CommandCo
     let printedAt = monotonicMs()
     const hunted = await runHunt({
       ...opened,
-      chooser: seeds ? createSeedOrderChooser(hunt, { nextSeed: seeds.first }, catalog) : opened.createChooser(state),
+      chooser: createChooser(hunt, seeds ? { nextSeed: seeds.first } : state, catalog, {
+        isTimeLimitOpen: request.parameters.timeLimitS === undefined,
+        hasFixedSeeds: seeds !== undefined,
+      }),
       campaign: campaign?.session,
       expect,
       onProgress: (coverage) => {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { createTestFolder } from '../../results/testing/folders.ts'
 import { virtualTimeBackend } from '../backends/virtual-time/backend.ts'
-import { createGuidedChooser, withSweep } from '../search/hunt/choosers.ts'
+import { createChooser } from '../search/hunt/strategies.ts'
 import { fewerNodes } from '../search/minimize/reductions.ts'
 import { loadSystem } from '../targets/resolve.ts'
 import { specifyHunt } from './open-hunt.ts'
@@ -25,10 +25,8 @@ const planHunt = async (replicas: number, given: { readonly nodes?: number } = {
   const context = { printLine: () => {}, signal: new AbortController().signal }
   const abilities = virtualTimeBackend.listAbilities({})
   const hunt = { ...(await specifyHunt(request, found, context)), abilities }
-  const [state, { catalog }] = [{ nextSeed: 1 }, found]
-  const guided = createGuidedChooser(hunt, state, catalog)
-  const chooser = withSweep(guided, { hunt, catalog, budgetMs: 60_000 }, state)
-  const runs = Array.from({ length: 30 }, () => chooser.next())
+  const chooser = createChooser(hunt, { nextSeed: 1 }, found.catalog)
+  const runs = Array.from({ length: 30 }, () => chooser.next().run)
   const smaller = runs.flatMap((run) => fewerNodes(run, found.system))
   const sizes = new Set([...runs, ...smaller].map(({ nodes }) => nodes))
   return { sizes: [...sizes], advice: found.suggestReplicas!(hunt.nodes!) }

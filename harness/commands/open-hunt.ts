@@ -1,4 +1,4 @@
-/** Plans the search of a hunt, opens its executor and sets up the chooser and the minimizer. */
+/** Plans the search of a hunt, opens its executor and sets up the minimizer. */
 
 import { resolve } from 'node:path'
 import type { BackendName } from '../../results/backends.ts'
@@ -23,10 +23,8 @@ import {
 import { formatFault } from '../run/schedule/short-form.ts'
 import { hideOptions } from '../run/secret-options.ts'
 import { findAbilities } from '../search/hunt/abilities.ts'
-import { type ChooserState, createGuidedChooser, withSweep } from '../search/hunt/choosers.ts'
-import { withContinuations } from '../search/hunt/continuations.ts'
 import { drawRun, generateSmallerRuns, type Hunt } from '../search/hunt/draw.ts'
-import type { RunChooser, SearchOptions } from '../search/hunt/search.ts'
+import type { SearchOptions } from '../search/hunt/search.ts'
 import type { SearchEffort } from '../search/minimize/finding.ts'
 import { type MinimizedFinding, minimize } from '../search/minimize/minimize.ts'
 import type { Violation } from '../search/minimize/violation.ts'
@@ -44,7 +42,6 @@ export interface OpenedHunt extends SearchOptions, Executors {
   readonly replicaAdvice: string | undefined
   /** The time limit for minimizing, ms. */
   readonly shrinkMs: number
-  createChooser(state: ChooserState): RunChooser
   minimize(violation: Violation, effort: SearchEffort, limitMs: number): Promise<MinimizedFinding>
 }
 
@@ -96,14 +93,6 @@ export const withHunt = async <T>(
       maxRuns: maxRuns ?? Infinity,
       budgetMs: allMs - (monotonicMs() - begun),
       shrinkMs: request.shrinkMs ?? backend.hunt.shrinkMs,
-      createChooser: (state) => {
-        const isOpen = request.parameters.timeLimitS === undefined
-        const chooser = createGuidedChooser(hunt, state, catalog, isOpen)
-        // A number of runs means runs of the full length.
-        if (maxRuns) return chooser
-        const swept = withSweep(chooser, { hunt, catalog, budgetMs: allMs }, state)
-        return withContinuations(swept, hunt, catalog)
-      },
       minimize: (violation, effort, limitMs) =>
         minimize(violation, {
           executor: isQuick(backend.name) ? execution.local : execution.executor,

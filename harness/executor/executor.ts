@@ -11,7 +11,7 @@ import type { RunRecord, RunSpec, VerdictRecord } from '../../results/run.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
 import { makeUnjudgedVerdict } from '../../results/unjudged.ts'
 import type { KeptNode } from '../backends/cluster.ts'
-import type { ExecutedCodeInfo, RunControls } from '../backends/controls.ts'
+import type { ExecutedCodeInfo, RunControls, RunCost } from '../backends/controls.ts'
 import { isQuick } from '../backends/index.ts'
 import type { Activity } from '../judge/activity.ts'
 import type { CheckLimits } from '../judge/limits.ts'
@@ -106,8 +106,9 @@ export interface RunResult {
   readonly report?: ReportText
   readonly activity?: Activity
   readonly recording?: Recording
-  /** Present for a run of a search under the supervisor. */
+  /** Both are present for a run of a search under the supervisor. */
   readonly code?: ExecutedCodeInfo
+  readonly cost?: RunCost
   /** The schedule as it was executed. Present with `activity`, if there is a violation. */
   readonly executed?: ExecutedSchedule
   /** The nodes of a cluster that was left running. */

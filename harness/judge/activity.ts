@@ -17,7 +17,6 @@ import { readRunEvents } from '../../results/report/run-events.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import type { PlannedCall } from '../../results/schedule.ts'
 import { tally } from '../../results/tally.ts'
-import type { Reactions } from './reactions.ts'
 
 /** A client call from the main phase, with the `index` of its invocation in the history. */
 export type RecordedCall = PlannedCall & { readonly index: number }
@@ -44,8 +43,8 @@ export interface Activity {
   readonly assertions?: readonly ExpectedAssertion[]
   /** The calls of the main phase, so that the minimizer can repeat them; empty if there is no violation. */
   readonly calls: readonly RecordedCall[]
-  /** Absent for a simulation. */
-  readonly reactions?: Reactions
+  /** How long each failover took, s. Absent for a simulation. */
+  readonly failoversS?: readonly number[]
   /**
    * The executed schedule rounds its times to 10 ms, which is too coarse to repeat a race. Absent if there is no
    * violation.

@@ -6,7 +6,7 @@ import type { Evidence } from '../../results/report/story/story.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import { files } from '../../results/store.ts'
 import { type Activity, measureActivity } from './activity.ts'
-import { measureReactions } from './reactions.ts'
+import { measureFailovers } from './failovers.ts'
 import { listSituations } from './situations.ts'
 
 interface StoredRun {
@@ -24,5 +24,5 @@ export const measureStoredRun = (
   const assertions = readExpectedAssertions(join(folder, files.logs))
   const situations = listSituations(history, lines, assertions)
   const activity = measureActivity({ run, verdict, assertions }, history, situations)
-  return { ...activity, reactions: measureReactions(history, lines) }
+  return { ...activity, failoversS: measureFailovers(history) }
 }

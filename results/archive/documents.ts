@@ -105,6 +105,18 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
       ),
       lastNew: count.describe('number of runs after which the last new situation occurred'),
       rules: z.array(judgedRule).describe('each rule, with its best result in any run'),
+      strategies: z.array(
+        z.object({
+          name: z.string(),
+          runs: count,
+          violations: count.describe('runs with a violation'),
+          work: count.describe('what the scheduler has charged: on virtual time about the system calls'),
+          tookMs: z.number().describe('the time of its runs together'),
+          refusal: z.string().exactOptional().describe('why it had no run at its last turn'),
+        }),
+      ),
+      boots: count.describe('how often runs on virtual time have started their cluster'),
+      restores: count.describe('how often they have continued from a snapshot'),
       systematic: z
         .array(
           z.object({

@@ -15,7 +15,7 @@ import { measureActivity } from '../../harness/judge/activity.ts'
 import { planRun } from '../../harness/run/plan.ts'
 import { findingToRequest, readFinding } from '../../harness/run/request.ts'
 import { runInMemory } from '../../harness/run/simulate.ts'
-import { createGuidedChooser } from '../../harness/search/hunt/choosers.ts'
+import { createChooser } from '../../harness/search/hunt/strategies.ts'
 import { formatPlan, makeFinding } from '../../harness/search/minimize/finding.ts'
 import type { Outcome, Part } from './part.ts'
 import { describeRun } from './schism.ts'
@@ -83,9 +83,10 @@ export const plantedBugs = (name: string): Part => {
 const storeFinding = async (patch: string, folder: string): Promise<string> => {
   const catalog = await plant(patch, folder)
   const hunt = { system: findSystem(patch), backend: 'sim', options: {}, timeLimitS: 10 } as const
-  const chooser = createGuidedChooser(hunt, { nextSeed: 1 }, catalog)
+  const chooser = createChooser(hunt, { nextSeed: 1 }, catalog)
   for (let nth = 1; nth <= MAX_RUNS; nth++) {
-    const simulated = await runInMemory(chooser.next()!, catalog)
+    const chosen = chooser.next()
+    const simulated = await runInMemory(chosen.run, catalog)
     const { run, verdict, history, situations } = simulated
     const [anomaly] = verdict.anomalies
     if (anomaly !== undefined) {
@@ -93,7 +94,7 @@ const storeFinding = async (patch: string, folder: string): Promise<string> => {
       return `${anomaly.type} in run ${nth}`
     }
     const activity = measureActivity(simulated, history, situations)
-    await chooser.learn(run, { verdict, activity, tookMs: 0 })
+    await chosen.learn?.({ verdict, activity, tookMs: 0 })
   }
   return `not found in ${MAX_RUNS} runs`
 }

@@ -85,7 +85,7 @@ const renderChart = async (shop: string, bug: string): Promise<void> => {
 /** A hunt with default faults must find the mistake, and `ci` must then fail on the finding that it has kept. */
 const huntAndKeep = async (shop: string, bug: string): Promise<Outcome> => {
   const schism = (words: string) => runInShop(shop, bug, `${SCHISM} ${words}`.split(' '))
-  const hunt = await schism('hunt --backend virtual-time --seed 1 --runs 5 --shrink 90s --keep findings')
+  const hunt = await schism('hunt --backend virtual-time --seed 1 --runs 200 --shrink 90s --keep findings')
   const entry = {
     system: './shop.schism.js',
     backend: 'virtual-time',

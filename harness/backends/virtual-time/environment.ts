@@ -106,16 +106,20 @@ export const supervisedEnvironment = async (
       const watchers = { record, capture, code }
       const world = { clock, supervisor, diskRules, contact, ...watchers, giveUp, onBranch }
       const watched = code.attach(differences.attach(createCluster(world, request)))
-      const cluster = markWhenReady(watched, supervisor)
+      const cluster = followPhases(watched, supervisor, controls)
       if (stop) stopAt(stop.atNs, { stop, world, cluster, signal, onError: (why) => loss.abort(why) })
       return cluster
     },
   }
 }
 
-/** A run begins to watch its nodes when the cluster is set up. */
-const markWhenReady = (cluster: RunningCluster, supervisor: Supervisor): RunningCluster => ({
+const followPhases = (cluster: RunningCluster, supervisor: Supervisor, { onCost }: RunControls): RunningCluster => ({
   ...cluster,
+  down: () => {
+    onCost?.(supervisor.cost)
+    return cluster.down()
+  },
+  // A run begins to watch its nodes when the cluster is set up.
   watchNodes: (observe) => {
     supervisor.markReady()
     return cluster.watchNodes!(observe)

@@ -108,13 +108,13 @@ test.each([
 
 test('a hunt lists the functions of Go that no run has reached, but not one that ran inlined', async (context) => {
   await prepare('./ids-go', context)
-  const { exitCode, coverage } = await hunt('./ids-go correct', 2)
+  const { exitCode, coverage } = await hunt('./ids-go correct', 3)
   expect([exitCode, coverage.faults.preempt]).toEqual([0, 1])
   expect(coverage.functions.unreached.map((name: string) => name.split('.').at(-1))).toEqual(['read', 'write', 'Reset'])
 })
 
 test('a hunt lists the functions of Node that it has not reached, and never pauses Node', async () => {
-  const { exitCode, coverage } = await hunt(`node ${join(SOURCES, 'ids.mjs')}`, 2)
+  const { exitCode, coverage } = await hunt(`node ${join(SOURCES, 'ids.mjs')}`, 3)
   expect([exitCode, coverage.faults.preempt]).toEqual([0, undefined])
   expect(coverage.functions).toEqual({
     total: 3,

@@ -5,7 +5,7 @@
  */
 import { constants, totalmem } from 'node:os'
 import { EnvironmentError } from '../../base/errors.ts'
-import type { StoppedNode } from '../controls.ts'
+import type { RunCost, StoppedNode } from '../controls.ts'
 import type { ClockedProcess, Scheduler } from '../shared/simulated/scheduler.ts'
 import { mapHostPids } from './host-pids.ts'
 import type { Journal } from './journal.ts'
@@ -137,8 +137,6 @@ const nameSignal = (number: number): NodeJS.Signals | null =>
 export class Supervisor implements ClockedProcess {
   /** Two runs with the same digest took the same steps at the same times, and printed the same bytes. */
   digest = ''
-  /** How many system calls the scheduler has counted. */
-  steps = 0
   readonly startDate: Date
   private readonly timeline: Timeline
   private readonly trees = new Map<number, { listener: TreeListener; backlogBytes: number }>()
@@ -178,6 +176,10 @@ export class Supervisor implements ClockedProcess {
     })
     scheduler.companion = supervisor
     return supervisor
+  }
+
+  get cost(): RunCost {
+    return this.timeline.cost
   }
 
   /**
@@ -363,10 +365,9 @@ export class Supervisor implements ClockedProcess {
   }
 
   private readonly handlers: Handlers = {
-    done: ({ nextWake, steps, digest }, time) => {
+    done: ({ nextWake, digest }, time) => {
       this.time = time
       this.nextWake = nextWake
-      this.steps = steps
       this.digest = digest
     },
     difference: ({ tree, kind, cause, text }, time) => {

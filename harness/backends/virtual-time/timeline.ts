@@ -4,6 +4,7 @@
  * (`supervisor/probes/spin.c`). Each repeated batch must end with the digest that it had before.
  */
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
+import type { RunCost } from '../controls.ts'
 import { Journal } from './journal.ts'
 import { type EventFields, encodeMessage } from './protocol.ts'
 import { SnapshottingSupervisor } from './saving-supervisor.ts'
@@ -53,6 +54,9 @@ export class Timeline {
   private deadEnds = ''
   /** The steps at which the supervisor could not sample a busy thread, once for each attempt. */
   private readonly failedSamples: number[] = []
+  private readonly starts = { boots: 0, restores: 0 }
+  /** The system calls of a start that an earlier run has had too. */
+  private sharedCalls = 0
   private hasRemembered = false
   private avoidsSnapshots = false
   private closing: Promise<void> | undefined
@@ -78,7 +82,12 @@ export class Timeline {
 
   /** Tells that the cluster is set up. */
   markReady(): void {
+    if (this.last.isReady) this.sharedCalls = this.calls
     this.last.isReady = true
+  }
+
+  get cost(): RunCost {
+    return { systemCalls: this.calls - this.sharedCalls, ...this.starts }
   }
 
   /** Sends the commands and a `run`. @throws EnvironmentError if the supervisor fails, or cannot get here again */
@@ -152,6 +161,10 @@ export class Timeline {
     this.closing ??= this.isShared ? this.journal.endRun(supervisor) : Promise.resolve(supervisor?.close())
     await this.closing
     return supervisor?.errors ?? ''
+  }
+
+  private get calls(): number {
+    return this.path.findLast(({ batch }) => batch !== undefined)?.batch?.done.steps ?? 0
   }
 
   private get last(): Step {
@@ -249,13 +262,17 @@ export class Timeline {
     const base = this.supervisor === undefined ? -1 : findBase(this.supervisor)
     if (base > 0) {
       const problem = await this.supervisor!.restore(this.path[base]!)
-      if (problem === undefined) this.journal.counts.restores++
-      if (problem === undefined) return base
+      if (problem === undefined) {
+        this.journal.counts.restores++
+        this.starts.restores++
+        return base
+      }
       this.journal.noteProblem(problem)
     }
     if (this.supervisor !== undefined) await this.dropSupervisor()
     this.requireOpen()
     this.supervisor = new SnapshottingSupervisor(this.executable, this.argv, this.deadEnds)
+    this.starts.boots++
     return 0
   }
 

@@ -8,8 +8,8 @@ import { createTestFolder } from '../../../results/testing/folders.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import { abilities } from '../../plugin/capabilities/abilities.ts'
-import { type ChooserState, createGuidedChooser } from '../hunt/choosers.ts'
 import { drawRun, type Hunt } from '../hunt/draw.ts'
+import { type ChooserState, createChooser } from '../hunt/strategies.ts'
 import { type Finding, makeFinding } from '../minimize/finding.ts'
 import { Campaign } from './campaign.ts'
 import { openCampaignRecord } from './record.ts'
@@ -46,7 +46,7 @@ const makeResult = (run: RunRecord, isViolation: boolean) =>
     activity: {
       faults: {},
       situations: ['kill+pause: fail', 'kill: fail'],
-      reactions: { failoversS: [FAILOVER_S], phrases: {} },
+      failoversS: [FAILOVER_S],
     },
     executed: {},
     tookMs: 1,
@@ -81,7 +81,7 @@ const runSession = async (
     printLine: () => {},
     warn,
     signal: new AbortController().signal,
-  }).run(createGuidedChooser(hunt, record, catalog, true))
+  }).run(createChooser(hunt, record, catalog, { isTimeLimitOpen: true }))
   return runs
 }
 
@@ -96,11 +96,11 @@ const toSpec = (run: RunRecord) => findingSpec.parse(run)
 
 test('a campaign of etcd plays the runs of a hunt, the stale-leader scenario among them', async () => {
   const runs = await runSession(12)
-  const chooser = createGuidedChooser(etcd, { nextSeed: 1 }, catalog, true)
+  const chooser = createChooser(etcd, { nextSeed: 1 }, catalog, { isTimeLimitOpen: true })
   for (const run of runs) {
     const hunted = chooser.next()
-    expect(toSpec(run)).toEqual(toSpec(hunted))
-    await chooser.learn(hunted, makeResult(hunted, false))
+    expect(toSpec(run)).toEqual(toSpec(hunted.run))
+    await hunted.learn!(makeResult(hunted.run, false))
   }
   const { episodes } = runs.find(isStaleLeader)!.schedule
   const pause = episodes.find(({ fault }) => fault === 'pause')!
@@ -120,10 +120,10 @@ test('sessions of one run each get the workloads and faults of one long session'
 test('a later session surveys only the faults that it adds', () => {
   const state: ChooserState = { nextSeed: 1 }
   const planFaults = (faults: string[], runs: number) => {
-    const chooser = createGuidedChooser({ ...etcd, faults }, state, catalog)
-    return Array.from({ length: runs }, () => chooser.next().faults)
+    const chooser = createChooser({ ...etcd, faults }, state, catalog)
+    return Array.from({ length: runs }, () => chooser.next().run.faults)
   }
-  planFaults(['kill', 'pause'], 9)
+  planFaults(['kill', 'pause'], 12)
   expect(planFaults(['kill', 'pause', 'partition'], 1)).toEqual([['partition']])
 })
 

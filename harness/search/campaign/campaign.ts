@@ -1,6 +1,6 @@
 /**
  * A campaign (`hunt --all`) continues after a violation and saves its state between sessions. It first retries the runs
- * that failed in earlier sessions. Then it gets new runs from the chooser of hunts (`../hunt/choosers.ts`), and between
+ * that failed in earlier sessions. Then it gets new runs from the hunt's chooser (`../hunt/strategies.ts`), and between
  * them it repeats its findings, to measure how often they occur and to notice when they are fixed (`findings.ts`).
  */
 
@@ -111,16 +111,17 @@ export class Campaign {
     return {
       ...chooser,
       next: () => {
-        const run = chooser.next()
+        const chosen = chooser.next()
+        const { run } = chosen
         this.trying.set(run, `seed ${run.seed}: ${describeRun(run)}`)
-        return run
-      },
-      learn: async (run, result) => {
-        record.outcomes[result.verdict.outcome as keyof CampaignRecord['outcomes']]++
-        addSituations(record, result.activity?.situations ?? [])
-        await chooser.learn(run, result)
-        const finding = await this.classify(result).finally(() => this.trying.delete(run))
-        if (finding) this.count(finding, result)
+        const learn = async (result: RunResult): Promise<void> => {
+          record.outcomes[result.verdict.outcome as keyof CampaignRecord['outcomes']]++
+          addSituations(record, result.activity?.situations ?? [])
+          await chosen.learn?.(result)
+          const finding = await this.classify(result).finally(() => this.trying.delete(run))
+          if (finding) this.count(finding, result)
+        }
+        return { ...chosen, learn }
       },
     }
   }
@@ -188,7 +189,7 @@ export class Campaign {
   }
 
   private async runAgain(run: RunRecord): Promise<RunResult | undefined> {
-    const result = await this.search.execute(run)
+    const result = await this.search.execute({ run })
     if (result !== undefined) this.options.record.repeats++
     return result
   }

@@ -8,9 +8,8 @@ import type { RunRecord } from '../../../results/run.ts'
 import { describeResult, type RunResult } from '../../executor/executor.ts'
 import type { Activity } from '../../judge/activity.ts'
 import { parseActiveFaults, parseMessageKind } from '../../judge/situations.ts'
-import type { UnitCoverage } from '../sweep/agenda.ts'
 import { describeSweep } from '../sweep/sweep.ts'
-import { describeOutcomes } from './search.ts'
+import { describeOutcomes, type SearchSummary } from './search.ts'
 import { FunctionCoverage } from './unreached.ts'
 
 /** A summary of one run, small enough for a hunt to keep thousands. */
@@ -18,7 +17,7 @@ export interface RunSummary
   extends Pick<RunRecord, 'seed' | 'workload' | 'nodes'>,
     Omit<
       Activity,
-      'situations' | 'assertions' | 'calls' | 'reactions' | 'episodeTimes' | 'mainStartNs' | 'isLeaderInferred'
+      'situations' | 'assertions' | 'calls' | 'failoversS' | 'episodeTimes' | 'mainStartNs' | 'isLeaderInferred'
     > {
   readonly outcome: Outcome
   /** The simulated duration in seconds. Present only for a simulated run. */
@@ -36,10 +35,9 @@ export class Coverage {
   readonly functions = new FunctionCoverage()
   /** The rules of all runs, merged. */
   rules: readonly JudgedRule[] = []
-  /** What the systematic search has covered. Empty if there was none. */
-  sweep: readonly UnitCoverage[] = []
-  /** What the runs have shown about the system, as phrases. */
-  learned: readonly string[] = []
+  search: SearchSummary = { strategies: [], sweep: [], learned: [] }
+  /** How often runs on virtual time have started their cluster, and how often they have continued from a snapshot. */
+  readonly starts = { boots: 0, restores: 0 }
   /** The runs without a verdict, by the code of their first reason. */
   readonly unknown = new Map<string, { count: number; readonly example: string }>()
   /** The number of the last run that reached a new situation. */
@@ -54,7 +52,7 @@ export class Coverage {
       situations,
       assertions = [],
       calls: _,
-      reactions: __,
+      failoversS: __,
       episodeTimes: ___,
       mainStartNs: _mainStartNs,
       isLeaderInferred: ____,
@@ -77,6 +75,8 @@ export class Coverage {
     for (const situation of situations) this.situations.add(situation)
     if (this.situations.size > before) this.lastNew = this.runs.length
     this.functions.add(run, result.code, this.situations.size - before)
+    this.starts.boots += result.cost?.boots ?? 0
+    this.starts.restores += result.cost?.restores ?? 0
     this.tookMs = tookMs
   }
 
@@ -107,6 +107,7 @@ export const describeCounts = ({ runs, tookMs }: Coverage): string => {
 /** Describes the coverage of the runs. */
 export const describeCoverage = (coverage: Coverage): readonly string[] => {
   const { runs, situations, lastNew } = coverage
+  const { sweep, learned } = coverage.search
   const faults = sumCounts(runs.map((run) => run.faults))
   const pairs = sumCounts(runs.map((run) => run.together))
   const kinds = new Set([...situations].map(parseMessageKind))
@@ -125,11 +126,30 @@ export const describeCoverage = (coverage: Coverage): readonly string[] => {
     ...(pairs.length === 0 ? [] : [`overlapping faults: ${formatCounts(pairs.slice(0, PAIRS))}${more}`]),
     `situations: ${situations.size} (combinations of ${pluralize(kinds.size, isSimulated ? 'message type' : 'outcome')} ` +
       `and the active faults); last new one in run ${lastNew} of ${runs.length}`,
-    ...(coverage.sweep.length === 0 ? [] : ['searched systematically:', ...describeSweep(coverage.sweep)]),
+    ...describeStrategies(coverage),
+    ...(sweep.length === 0 ? [] : ['searched systematically:', ...describeSweep(sweep)]),
     ...describeRuleCoverage(coverage.rules),
     ...describeAssertions(coverage),
     ...coverage.functions.describe(),
-    ...(coverage.learned.length === 0 ? [] : [`learned: ${coverage.learned.join('; ')}`]),
+    ...(learned.length === 0 ? [] : [`learned: ${learned.join('; ')}`]),
+  ]
+}
+
+/** Gives each strategy that has run a line, and says why the others have not. */
+const describeStrategies = ({ search: { strategies }, starts }: Coverage): readonly string[] => {
+  if (strategies.length < 2) return []
+  const used = strategies.filter(({ runs }) => runs > 0)
+  const unused = new Map<string, readonly string[]>()
+  for (const { name, runs, refusal = 'the hunt ended first' } of strategies)
+    if (runs === 0) unused.set(refusal, [...(unused.get(refusal) ?? []), name])
+  const { boots, restores } = starts
+  return [
+    `strategies${boots === 0 ? '' : ` (${pluralize(boots, 'boot')}, ${pluralize(restores, 'restore')} of a snapshot)`}:`,
+    ...used.map(({ name, runs, tookMs, violations }) => {
+      const found = violations === 0 ? '' : `, ${pluralize(violations, 'violation')}`
+      return `  ${name}: ${pluralize(runs, 'run')} in ${(tookMs / 1000).toFixed(1)} s${found}`
+    }),
+    ...[...unused].map(([why, names]) => `  ${names.join(', ')}: no run; ${why}`),
   ]
 }
 
@@ -139,8 +159,8 @@ const FEW_RUNS = 30
 const RECENT_SHARE = 1 / 3
 
 /** Says whether a hunt without a violation is likely to gain from more time. */
-export const describeHuntSaturation = ({ runs, lastNew, sweep }: Coverage): string => {
-  const left = sweep.reduce((sum, unit) => sum + unit.left, 0)
+export const describeHuntSaturation = ({ runs, lastNew, search }: Coverage): string => {
+  const left = search.sweep.reduce((sum, unit) => sum + unit.left, 0)
   const stale = runs.length - lastNew
   const reasons = [
     ...(runs.length < FEW_RUNS
@@ -187,7 +207,8 @@ export const coverageToJson = ({
   assertions,
   functions,
   rules,
-  sweep,
+  search: { sweep, strategies },
+  starts,
   lastNew,
 }: Coverage): object => {
   const messages: Record<string, Set<string>> = {}
@@ -199,6 +220,8 @@ export const coverageToJson = ({
     situations: situations.size,
     lastNew,
     rules,
+    strategies,
+    ...starts,
     ...(sweep.length > 0 && { systematic: sweep }),
     assertions: Object.fromEntries(assertions),
     functions: functions.toJson(),

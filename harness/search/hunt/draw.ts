@@ -109,6 +109,10 @@ const hasAll = (system: System, needs: readonly string[]): boolean =>
 export const hasUserSchedule = (hunt: Hunt): boolean =>
   (hunt.planFile ?? hunt.template ?? hunt.faultIntervalS ?? hunt.shortForms) !== undefined
 
+/** Such goals assume a run of full length, an even load, and the user's own latency. */
+export const hasPerformanceGoals = (hunt: Partial<Hunt>): boolean =>
+  (hunt.expectLatency ?? hunt.expectMessagesPerOp ?? hunt.expectAvailability) !== undefined
+
 /** Plans the run of a seed. @throws UsageError if the hunt is impossible */
 export const drawRun = (hunt: Hunt, seed: number, catalog: Catalog): RunRecord => {
   const { abilities, faults: names, infersLeader, withoutFaults, ...given } = hunt

@@ -5,6 +5,7 @@
  */
 
 import { random } from '../../base/random.ts'
+import type { Activity } from '../../judge/activity.ts'
 import { parseActiveFaults, parseMessageKind } from '../../judge/situations.ts'
 import type { Hunt } from './draw.ts'
 
@@ -33,10 +34,14 @@ export class FocusChooser {
     return random(seed).fork('focus').pick(this.promising)
   }
 
-  learn(focus: InheritedParameters, situations: readonly string[]): void {
+  learn(
+    { workload, nodes }: Omit<InheritedParameters, 'faults'>,
+    { faults, situations }: Pick<Activity, 'faults' | 'situations'>,
+  ): void {
     const before = this.seen.size
     for (const situation of situations)
       for (const fault of parseActiveFaults(situation)) this.seen.add(`${fault} ${parseMessageKind(situation)}`)
-    if (++this.runs > FIRST_RUNS && this.seen.size > before) this.promising.push(focus)
+    if (++this.runs > FIRST_RUNS && this.seen.size > before)
+      this.promising.push({ workload, nodes, faults: Object.keys(faults) })
   }
 }

@@ -1,5 +1,7 @@
 /** A hunt is a search that remembers every run, and stops at the first violation unless it is part of a campaign. */
 import type { Reason } from '../../../results/outcome.ts'
+import type { RunRecord } from '../../../results/run.ts'
+import type { RunResult } from '../../executor/executor.ts'
 import type { CombinedConclusion } from '../../judge/conclusions.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
 import { Coverage } from './coverage.ts'
@@ -27,21 +29,27 @@ export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
   const search = campaign?.search ?? new Search(options)
   const coverage = new Coverage()
   let violation: Violation | undefined
+  const count = (run: RunRecord, result: RunResult): void => {
+    coverage.add(run, result, search.tookMs)
+    coverage.rules = search.tally.rules
+    const found = findViolation(result)
+    if (found && found.run.seed < (violation?.run.seed ?? Infinity)) violation = found
+    if (result.verdict.outcome === 'violation' && campaign === undefined) search.stop()
+    onProgress?.(coverage)
+  }
   const watched: RunChooser = {
     ...chooser,
-    learn: (run, result) => {
-      coverage.add(run, result, search.tookMs)
-      coverage.rules = search.tally.rules
-      const found = findViolation(result)
-      if (found && found.run.seed < (violation?.run.seed ?? Infinity)) violation = found
-      if (result.verdict.outcome === 'violation' && campaign === undefined) search.stop()
-      onProgress?.(coverage)
-      return chooser.learn(run, result)
+    next: () => {
+      const chosen = chooser.next()
+      const learn = (result: RunResult) => {
+        count(chosen.run, result)
+        return chosen.learn?.(result)
+      }
+      return { ...chosen, learn }
     },
   }
   const more = campaign ? await campaign.run(watched) : await search.run(watched).then(() => [])
-  coverage.sweep = chooser.measureSweep?.() ?? []
-  coverage.learned = chooser.describeSystem?.() ?? []
+  coverage.search = chooser.summarize()
   const runs = coverage.runs.length
   const message = `ran ${runs} of ${maxRuns} runs before the time limit (--budget)`
   const isCutShort = runs < maxRuns && Number.isFinite(maxRuns) && search.leftMs <= 0

@@ -62,7 +62,7 @@ export class LearnedSystemFacts {
   }
 
   learn(run: RunRecord, activity: Partial<Activity>, recording?: Recording): void {
-    this.failover.add(activity.reactions?.failoversS ?? [])
+    this.failover.add(activity.failoversS ?? [])
     if ((activity.operations ?? 0) === 0) return
     if (aimsAtLeader(run.schedule)) this.leaders[activity.leaderChanges === undefined ? 'unseen' : 'seen']++
     if (recording === undefined || !this.needsRecording) return

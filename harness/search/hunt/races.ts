@@ -7,29 +7,25 @@ import type { RunRecord } from '../../../results/run.ts'
 import type { ExecutedCodeInfo } from '../../backends/controls.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { random } from '../../base/random.ts'
+import type { RunResult } from '../../executor/executor.ts'
 import { planRun } from '../../run/plan.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import { drawRun, type Hunt } from './draw.ts'
 import { isReplicated } from './knowledge.ts'
-import type { RunChooser } from './search.ts'
 
 const FAULT = 'preempt'
-/**
- * How many other runs come between two turns. A database or a broker has seen far more tests than the user's own code.
- */
-const OTHER_RUNS = { own: 1, installed: 9 }
 /** A race needs a second call to arrive during a pause. */
 const LOAD = { rate: 100, concurrency: 10 }
 
 /**
- * The lengths of the runs of one turn, as shares of the usual length. Code that runs only once, such as a lazy
- * initialization, gets one chance in each run. So every other turn has several short runs.
+ * The lengths of the runs in turn, as shares of the usual length. Code that runs only once, such as a lazy
+ * initialization, gets one chance in each run. So most runs are short.
  */
-const TURNS = [[1], [0.1, 0.1, 0.1, 0.1]]
+const LENGTHS = [1, 0.1, 0.1, 0.1, 0.1]
 
-/** Each call to a replicated system costs several messages, so its one run is short. */
-const SHARE_OF_REPLICAS = 0.15
+/** The length for replicas, where each call costs several messages, and for well-tested servers such as a database. */
+const SHORT_LENGTH = 0.15
 
 interface RaceRun {
   readonly seed: number
@@ -52,49 +48,40 @@ const planRaceRun = (hunt: Hunt, { seed, nodes, share }: RaceRun, catalog: Catal
   return planRun({ ...run, schedule: { episodes: [episode] } }, catalog)
 }
 
-/** Returns a chooser that puts such runs between those of `others`. */
-export const withRaceRuns = (others: RunChooser, hunt: Hunt, takeSeed: () => number, catalog: Catalog): RunChooser => {
-  if (
-    !hunt.abilities?.includes('preemption') ||
-    hunt.faults?.includes(FAULT) === false ||
-    hunt.withoutFaults?.includes(FAULT)
-  )
-    return others
-  const threaded = new Map<string, ExecutedCodeInfo['threaded'][number]>()
-  const planned = new WeakSet<RunRecord>()
-  const shares: number[] = []
-  let [turns, otherRuns] = [0, 0]
-  let isFutile = false
-  // Replicas fail over far more often than they race.
-  const isBusyOtherwise = isReplicated(hunt, requirePlugIn('system', catalog.systems, hunt.system))
-  return {
-    ...others,
-    next: () => {
-      if (isFutile) return others.next()
-      const own = [...threaded.values()].filter(({ isOwn }) => isOwn)
-      if (
-        threaded.size > 0 &&
-        otherRuns >= (own.length > 0 && !isBusyOtherwise ? OTHER_RUNS.own : OTHER_RUNS.installed)
-      ) {
-        const turn = TURNS[own.length > 0 ? turns++ % TURNS.length : 0]!
-        shares.push(...(isBusyOtherwise ? [SHARE_OF_REPLICAS] : turn))
-        otherRuns = 0
-      }
-      const share = shares.shift()
-      if (share === undefined) {
-        otherRuns++
-        return others.next()
-      }
-      const nodes = (own.length > 0 ? own.map(({ node }) => node) : [...threaded.keys()]).sort()
-      const run = planRaceRun(hunt, { seed: takeSeed(), nodes, share }, catalog)
-      planned.add(run)
-      return run
-    },
-    learn: (run, result) => {
-      for (const one of result.code?.threaded ?? []) if (!threaded.get(one.node)?.isOwn) threaded.set(one.node, one)
-      if (!planned.has(run)) return others.learn(run, result)
-      // The supervisor finds no places in some programs, such as those of an old Go.
-      if (result.activity && result.activity.faults[FAULT] === undefined) isFutile = true
-    },
+export class RacePlanner {
+  private readonly threaded = new Map<string, ExecutedCodeInfo['threaded'][number]>()
+  private lastRun: RunRecord | undefined
+  private runs = 0
+  private isFutile = false
+
+  constructor(
+    private readonly hunt: Hunt,
+    private readonly catalog: Catalog,
+  ) {}
+
+  /** Returns a run, or says why there is none. */
+  plan(seed: number): RunRecord | string {
+    const { hunt, catalog, threaded } = this
+    if (!hunt.abilities?.includes('preemption')) return 'it needs virtual time'
+    if (hunt.faults?.includes(FAULT) === false || hunt.withoutFaults?.includes(FAULT))
+      return `it needs the fault ${FAULT}`
+    if (threaded.size === 0) return 'no full run has shown threads of native code'
+    if (this.isFutile) return 'the threads have no place to pause at'
+    const own = [...threaded.values()].flatMap(({ node, isOwn }) => (isOwn ? node : []))
+    const isShort = own.length === 0 || isReplicated(hunt, requirePlugIn('system', catalog.systems, hunt.system))
+    const share = isShort ? SHORT_LENGTH : LENGTHS[this.runs++ % LENGTHS.length]!
+    this.lastRun = planRaceRun(
+      hunt,
+      { seed, nodes: (own.length > 0 ? own : [...threaded.keys()]).sort(), share },
+      catalog,
+    )
+    return this.lastRun
+  }
+
+  /** Gets the results of all full runs. */
+  learn(run: RunRecord, { code, activity }: RunResult): void {
+    for (const one of code?.threaded ?? []) if (!this.threaded.get(one.node)?.isOwn) this.threaded.set(one.node, one)
+    // The supervisor finds no places in some programs, such as those of an old Go.
+    if (run === this.lastRun && activity && activity.faults[FAULT] === undefined) this.isFutile = true
   }
 }

@@ -8,11 +8,13 @@ import type { Recording } from '../../plugin/recording.ts'
 import { checkSchedule } from '../../run/schedule/check.ts'
 import { aimsAtLeader } from '../../run/schedule/targets.ts'
 import { loadSystem } from '../../targets/resolve.ts'
+import { chooseRuns } from '../../testing/chosen-runs.ts'
 import { findAbilities } from './abilities.ts'
 import type { Hunt } from './draw.ts'
-import { CoverageGuide } from './guide.ts'
+import { FullRunPlanner } from './full-runs.ts'
 import { isReplicated } from './knowledge.ts'
 import { generateRounds } from './rounds.ts'
+import { createChooser } from './strategies.ts'
 
 const target = await loadSystem({
   system: 'node',
@@ -30,37 +32,28 @@ const hunt: Hunt = {
 const SYNC = { type: 'sync', node: 'n0', call: 'fsync', file: 'log', changes: [], at: 1 }
 const WRITE = { type: 'unsynced', node: 'n0', changes: [{}], at: 1 }
 
-/** Plans runs of a program whose first run has shown these things. */
-const plan = (seen: { leaderChanges?: number; events?: readonly object[]; failoverS?: number }, count = 200) => {
-  const guide = new CoverageGuide(hunt, target.catalog, true)
+/** Plans runs of a program whose full runs show these things. It leaves out the first, which cannot know them. */
+const plan = (seen: { leaderChanges?: number; events?: readonly object[]; failoverS?: number }, count = 100) => {
+  const chooser = createChooser(hunt, { nextSeed: 1 }, target.catalog, { isTimeLimitOpen: true })
   const { events = [], failoverS = 1.5, ...leaders } = seen
-  const activity = {
-    situations: [],
-    operations: 9,
-    reactions: { failoversS: [failoverS], phrases: {} },
-    ...leaders,
-  }
-  guide.learn(guide.planNext(1), activity, { calls: [], events } as Recording)
-  const runs = Array.from({ length: count }, (_, nth) => guide.planNext(nth + 2))
-  return {
-    guide,
-    runs,
-    rounds: runs.filter((_, nth) => nth % 2 === 0),
-    learned: guide.knowledge.describe().join('; '),
-  }
+  const activity = { operations: 9, failoversS: [failoverS], faults: {}, ...leaders }
+  const all = chooseRuns(chooser, count, () => ({ activity, recording: { calls: [], events } as Recording }))
+  const runs = all.filter(({ strategy }) => strategy !== 'configurations').slice(1)
+  const rounds = runs.filter(({ strategy }) => strategy === 'rounds')
+  return { runs, rounds, learned: chooser.summarize().learned.join('; ') }
 }
 
 const listFaults = (runs: readonly RunRecord[]) => [...new Set(runs.flatMap(({ faults }) => faults))]
 
-test('the second run isolates one leader after another, on three nodes and with some latency', () => {
-  const { nodes, schedule } = plan({ leaderChanges: 1 }, 1).runs[0]!
+test('the second full run isolates one leader after another, on three nodes and with some latency', () => {
+  const { nodes, schedule } = plan({ leaderChanges: 1 }, 4).runs[0]!
   const [latency, ...cuts] = schedule.episodes
   expect([nodes, schedule.load, latency!.fault]).toEqual([3, 'bursts', 'slow'])
   expect(cuts.length).toBeGreaterThanOrEqual(7)
   for (const cut of cuts) expect([cut.plan, cut.for > 1.5]).toEqual([{ shape: 'isolate', targets: 'leader' }, true])
 })
 
-const withLeaderAndFiles = plan({ leaderChanges: 1, events: [SYNC] })
+const withLeaderAndFiles = plan({ leaderChanges: 1, events: [SYNC] }, 300)
 
 test('follow-ups hit the same node, the new leader, and the node that handles a rare message', () => {
   const { rounds } = withLeaderAndFiles
@@ -74,10 +67,14 @@ test('follow-ups hit the same node, the new leader, and the node that handles a 
 
 test.each([0.5, 4, 30])('each seed gives a valid schedule if a failover takes %f s', (failoverS) => {
   for (const leaders of [{}, { leaderChanges: 1 }]) {
-    // Whole runs are slow to plan, and `guide.test.ts` plans their other kinds of schedule.
-    const { guide } = plan({ ...leaders, events: [SYNC], failoverS }, 40)
+    // Whole runs are slow to plan, and `strategies.test.ts` plans their other kinds of schedule.
+    const { runs } = plan({ ...leaders, events: [SYNC], failoverS }, 40)
+    expect(runs.length).toBeGreaterThan(30)
+    const planner = new FullRunPlanner(hunt, target.catalog, true)
+    const activity = { operations: 9, failoversS: [failoverS], ...leaders }
+    planner.knowledge.learn(planner.planSurvey(1) as RunRecord, activity, { calls: [], events: [SYNC] } as Recording)
     for (let nth = 0; nth < 200; nth++) {
-      const request = guide.describeRun(nth, nth % 6 === 5 ? 5 : 3)
+      const request = planner.describeRun(nth, nth % 6 === 5 ? 5 : 3)
       expect(() => checkSchedule('rounds', generateRounds(request, nth), request)).not.toThrow()
     }
   }
@@ -110,8 +107,8 @@ test.each([
 })
 
 test('a hunt with a performance goal keeps its load even, and adds no latency to its rounds', () => {
-  const guide = new CoverageGuide({ ...hunt, expectAvailability: 0.5 }, target.catalog)
-  const [survey, rounds] = [1, 2].map((seed) => guide.planNext(seed))
+  const planner = new FullRunPlanner({ ...hunt, expectAvailability: 0.5 }, target.catalog)
+  const [survey, rounds] = [planner.planSurvey(1), planner.planRounds(2)] as RunRecord[]
   expect([survey!.schedule.load, rounds!.schedule.load, rounds!.faults]).toEqual([undefined, undefined, ['partition']])
 })
 

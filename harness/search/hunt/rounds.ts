@@ -90,7 +90,7 @@ const LATENCIES = [0, 0.005, 0.015, 0.015, 0.04]
 const MIN_LATENCY_MS = 5
 
 /** @param others the run's other kinds. Each gets another opening, so that the rare ones also have their turn */
-const drawKind = (request: RoundRequest, others: readonly Kind[] = []): Kind | undefined => {
+const drawKind = (request: RoundRequest, others: readonly Kind[]): Kind | undefined => {
   const { random, topology, seesMessages } = request
   const canStrike = (strike: Strike): boolean => planStrike(strike, request).length > 0
   const preludes = PRELUDES.filter(canStrike)
@@ -237,13 +237,6 @@ const generateRound = ({ prelude, opening, followUp, isHurried }: Kind, start: n
     episodes,
     next: end + electionS + (isHurried ? 0 : failoverS * randomBetween(random, 0.2, 0.7)),
   }
-}
-
-/** Generates one round that begins at `startS`, and in which this node takes the part of the leader. */
-export const generateRoundAt = (given: RoundsRequest, focus: string, startS: number): readonly PlannedEpisode[] => {
-  const request = { ...given, focus }
-  const kind = drawKind(request)
-  return kind === undefined ? [] : generateRound(kind, startS, request).episodes
 }
 
 /**

@@ -7,7 +7,6 @@ import type { BackendName } from '../../../results/backends.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { hasReason, INTERRUPTION, type Reason } from '../../../results/outcome.ts'
 import { pluralize } from '../../../results/report/text.ts'
-import type { RunRecord } from '../../../results/run.ts'
 import { isQuick } from '../../backends/index.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { runConcurrently } from '../../base/promises.ts'
@@ -21,29 +20,28 @@ import {
 } from '../../executor/executor.ts'
 import { type CombinedConclusion, OutcomeTally } from '../../judge/conclusions.ts'
 import type { UnitCoverage } from '../sweep/agenda.ts'
-import type { RoundsRequest } from './rounds.ts'
+import { type Hunt, hasPerformanceGoals } from './draw.ts'
+import type { ChosenRun, StrategyAccount } from './scheduler.ts'
 
-/** Plans the runs of a search: see `choosers.ts`. */
+/** Plans the runs of a search: see `strategies.ts`. */
 export interface RunChooser {
-  next(): RunRecord
-  /** Called with the result of each run that `next` has planned. */
-  learn(run: RunRecord, result: RunResult): void | Promise<void>
-  /** Whether a run that has not ended belongs to the systematic search (`../sweep/`). */
-  isSystematic?(run: RunRecord): boolean
-  /** Whether the result of the next run should have a recording. */
-  needsRecording?(): boolean
-  /** What the schedule of a run on this many nodes may use, by all that the runs have shown. */
-  describeRun?(seed: number, nodes: number): RoundsRequest
+  next(): ChosenRun
+  summarize(): SearchSummary
+}
+
+export interface SearchSummary {
+  readonly strategies: readonly StrategyAccount[]
+  /** What the systematic search has covered. Empty if there was none. */
+  readonly sweep: readonly UnitCoverage[]
   /** What the runs have shown about the system, as phrases. */
-  describeSystem?(): readonly string[]
-  measureSweep?(): readonly UnitCoverage[]
+  readonly learned: readonly string[]
 }
 
 export interface SearchOptions {
   readonly executor: Pick<Executor, 'run' | 'backlog'>
   readonly backend: BackendName
-  /** The faults that the user has named. If one of them never takes effect, the search is inconclusive. */
-  readonly hunt?: { readonly faults?: readonly string[] }
+  /** If a fault that it names never takes effect, the search is inconclusive. */
+  readonly hunt?: Partial<Hunt>
   /** No run starts after this time, ms. */
   readonly budgetMs: number
   /** The maximum number of runs that the chooser plans. */
@@ -69,12 +67,14 @@ const RUNS_FOR_ALL_FAULTS = 50
 export class Search {
   /** Counts the outcomes of all runs, including repetitions of findings. */
   readonly tally = new OutcomeTally()
-  /** Counts all but the systematic runs. Those are many and small, and must not outvote the others. */
+  /** Counts all but the small runs. Those are many, and must not outvote the others. */
   private readonly fullRuns = new OutcomeTally()
   private readonly begunMs = monotonicMs()
   private readonly effectiveFaults = new Set<string>()
   /** A violation that no replay has confirmed or refuted. */
   private doubt: Reason | undefined
+  /** The runs in which a fault could have taken effect. */
+  private attempts = 0
   private started = 0
   private errors = 0
   private isStopped = false
@@ -111,9 +111,9 @@ export class Search {
    * Executes one run and counts its outcome. Undefined if it did not take place, or was interrupted without a
    * violation.
    */
-  async execute(run: RunRecord, isSystematic = false, isRecorded = false): Promise<RunResult | undefined> {
+  async execute({ run, isSmall, isRecorded }: ChosenRun): Promise<RunResult | undefined> {
     const { executor, printLine, signal } = this.options
-    const isSlow = !isQuick(run.backend) && !isSystematic
+    const isSlow = !isQuick(run.backend) && !isSmall
     const name = `seed ${run.seed}`
     if (isSlow) printLine(`${name}: ${describeRun(run)}`)
     const job = {
@@ -122,13 +122,14 @@ export class Search {
       startsAnew: true,
       ...(isRecorded && { isRecorded }),
     }
-    const result = await (isSystematic ? this.executeBranch(job) : executor.run(job, signal))
+    const result = await (isSmall ? this.executeBranch(job) : executor.run(job, signal))
     const { verdict } = result
     if (verdict.outcome === 'interrupted' || hasReason(verdict, 'not-run')) return undefined
     // The run without calls only records the background traffic, and has nothing to judge.
-    const isIdle = isSystematic && run.schedule.calls?.length === 0 && run.schedule.episodes.length === 0
+    const isIdle = isSmall && run.schedule.calls?.length === 0 && run.schedule.episodes.length === 0
     if (!isIdle || verdict.outcome !== 'unknown') this.tally.add(verdict, name)
-    if (!isSystematic) this.fullRuns.add(verdict, name)
+    if (!isSmall || run.schedule.episodes.length > 0) this.attempts++
+    if (!isSmall) this.fullRuns.add(verdict, name)
     for (const fault of Object.keys(result.activity?.faults ?? {})) this.effectiveFaults.add(fault)
     if (isSlow) printLine(`${name}: ${describeOutcome(result)}`)
     this.errors = verdict.outcome === 'error' ? this.errors + 1 : 0
@@ -165,14 +166,13 @@ export class Search {
   }
 
   private findIdleFaults(): readonly Reason[] {
-    const { runs, counts } = this.tally
-    if (this.fullRuns.runs === 0 && this.effectiveFaults.size === 0 && counts.valid > 0 && counts.violation === 0)
-      return [
-        {
-          code: 'fault-without-effect',
-          message: 'the search ended before its first fault; try a longer --budget',
-        },
-      ]
+    const { counts } = this.tally
+    const runs = this.attempts
+    const needsFullRun = this.effectiveFaults.size === 0 || hasPerformanceGoals(this.options.hunt ?? {})
+    if (this.fullRuns.runs === 0 && needsFullRun && counts.valid > 0 && counts.violation === 0) {
+      const message = 'the search ended before its first full run; try a longer --budget, or more --runs'
+      return [{ code: 'fault-without-effect', message }]
+    }
     const asked = new Set(this.options.hunt?.faults)
     const idle = [...asked].filter((name) => !this.effectiveFaults.has(name))
     if (idle.length === 0 || counts.valid === 0 || counts.violation > 0) return []
@@ -183,9 +183,9 @@ export class Search {
 
   private async runNext(chooser: RunChooser): Promise<void> {
     this.started++
-    const run = chooser.next()
-    const result = await this.execute(run, chooser.isSystematic?.(run), chooser.needsRecording?.())
-    if (result !== undefined) await chooser.learn(run, result)
+    const chosen = chooser.next()
+    const result = await this.execute(chosen)
+    if (result !== undefined) await chosen.learn?.(result)
   }
 }
 

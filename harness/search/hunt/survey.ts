@@ -1,5 +1,5 @@
 /**
- * The first runs of a hunt, which try each fault once. Many bugs need only one fault on the right nodes, and random
+ * The runs of a hunt that try each fault once. Many bugs need only one fault on the right nodes, and random
  * runs can miss a fault for a long time. The first plan of a fault is its most severe one: it hits the leader, or all
  * nodes.
  */
@@ -12,8 +12,6 @@ const GAP_S = 1.5
 
 export class FaultSurvey {
   readonly tried = new Set<string>()
-  /** Whether every fault has been planned. */
-  isOver = false
 
   /** Plans as many untried faults as fit into one run, one after the other, and the most productive ones first. */
   planNext(request: ScenarioRequest): readonly PlannedEpisode[] {
@@ -28,7 +26,6 @@ export class FaultSurvey {
     const fitting = Math.max(1, Math.floor(timeLimitS / (GAP_S + 1.5 * failoverS)))
     const chosen = this.takeFaults(untried, isFirst ? 1 : fitting, request)
     for (const { fault } of chosen) this.tried.add(fault)
-    this.isOver = chosen.length === untried.length
     const slotS = timeLimitS / (isFirst ? 1 : fitting)
     const gapS = Math.min(GAP_S, slotS / 3)
     return chosen.map((episode, place) => ({

@@ -6,6 +6,7 @@
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { random } from '../../base/random.ts'
 import type { OptionTexts } from '../../plugin/options.ts'
+import type { System } from '../../plugin/system.ts'
 import { findDefaultWorkload, supportedWorkloads } from '../../run/choose-workload.ts'
 import { chooseRandomOptions, type Hunt } from './draw.ts'
 
@@ -48,6 +49,15 @@ export class PairwiseSampler {
     return findLeast(candidates, (options) => -scoreNovelty(options))
   }
 
+  /** Draws a workload and options with a pair of values that no run has had. Undefined if it finds none. */
+  findUntried(seed: number): Choice | undefined {
+    for (const workload of this.workloads.toSorted((a, b) => this.countRuns(a) - this.countRuns(b))) {
+      const choice = { workload, options: this.chooseOptions(workload, seed) }
+      if (listPairs(choice).some((pair) => this.countRuns(pair) === 0)) return choice
+    }
+    return undefined
+  }
+
   /** Counts a planned run. */
   add(run: Choice): void {
     for (const key of [run.workload, ...listPairs(run)]) this.runs.set(key, this.countRuns(key) + 1)
@@ -56,6 +66,15 @@ export class PairwiseSampler {
   private countRuns(key: string): number {
     return this.runs.get(key) ?? 0
   }
+}
+
+/** Returns those of the wanted numbers of nodes that the hunt may use, or else its only one. */
+export const listPossibleSizes = (hunt: Hunt, { sizes }: System, wanted: readonly number[]): readonly number[] => {
+  const { nodes, systemVersion = '', image = '' } = hunt
+  // Versions and images can be given by node, and then those nodes must exist.
+  const isFixed = nodes !== undefined || ![3, 5].includes(sizes.default) || `${systemVersion}${image}`.includes('=')
+  const possible = isFixed ? [] : wanted.filter((size) => sizes.allowed.includes(size))
+  return possible.length > 0 ? possible : [nodes ?? sizes.default]
 }
 
 const listPairs = ({ workload, options }: Choice): readonly string[] => {

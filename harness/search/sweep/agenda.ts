@@ -22,7 +22,7 @@ const RANK_PER_SECOND = 0.004
 const rankOf = (task: Task | undefined): number =>
   (task?.lanes ?? []).reduce((rank, { spentS }) => rank + RANK_PER_SECOND * spentS, task?.rank ?? Infinity)
 
-export interface Task {
+interface Task {
   /** Tasks with a lower rank come first, and of equal ones the oldest. */
   readonly rank: number
   readonly lanes?: readonly TaskGroup[]
@@ -57,11 +57,6 @@ export class SweepQueue {
       this.goals.set(toGoalKey(task.goal), { ...task.goal, isCovered: false })
   }
 
-  /** The rank of the next task; infinite if there is none. */
-  get rank(): number {
-    return rankOf(this.findFirst()?.[1])
-  }
-
   take(): Task | undefined {
     const [key, task] = this.findFirst() ?? []
     if (key === undefined) return undefined
@@ -72,10 +67,6 @@ export class SweepQueue {
 
   cover(goal: CoverageGoal): void {
     this.goals.get(toGoalKey(goal))!.isCovered = true
-  }
-
-  get hasGoals(): boolean {
-    return this.goals.size > 0
   }
 
   /** Whether any task has had this goal. */

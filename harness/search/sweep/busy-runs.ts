@@ -53,7 +53,7 @@ export const listSlowedRuns = (
   faults: readonly string[],
 ): readonly BusyRun[] => {
   // The promises of a program, such as a latency, assume the network of Maelstrom.
-  if (testsProgram(sample) || sample.expectLatency !== undefined) return []
+  if (testsProgram(sample)) return []
   const syncs = events.filter((event) => event.type === 'sync').filter(({ at }) => at > 0)
   const targets = [...new Set(syncs.map(({ node }) => node))]
   return SLOWDOWNS.flatMap(({ delayMs, bytesPerSecond, length, rank }, nth) => {

@@ -108,18 +108,8 @@ export class Explorer {
 
   constructor(private readonly options: ExplorerOptions) {}
 
-  begin(): void {
-    const { sample, agenda, rank } = this.options
-    const idle: Script = { calls: [], after: [], episodes: [], fromS: 0 }
-    agenda.add({
-      rank: rank - 1,
-      plan: () => sample,
-      learn: ({ recording }) => recording && this.learnSample(recording),
-    })
-    this.addProbe({ script: idle, rank: IDLE_RANK, untilS: WATCH_S.longest })
-  }
-
-  private learnSample(recording: Recording): void {
+  /** @param recording that of the sample */
+  begin(recording: Recording): void {
     const { sample: run, catalog } = this.options
     // Faults prove nothing about a system that does not work without them.
     if (!recording.calls.some(({ outcome }) => outcome === 'ok')) return
@@ -127,6 +117,8 @@ export class Explorer {
     // restart.
     if (testsProgram(run) && !recording.events.some(({ type }) => type === 'sync')) return
     this.sample = new SampledRun(recording.calls, catalog.workloads.get(run.workload)!.safe)
+    const idle: Script = { calls: [], after: [], episodes: [], fromS: 0 }
+    this.addProbe({ script: idle, rank: IDLE_RANK, untilS: WATCH_S.longest })
     for (const set of this.sample.chooseSets()) this.addSet(set)
     const calls = recording.calls.map((call) => toPlannedCall(call, call.at))
     const script = {

@@ -5,8 +5,9 @@ import { virtualTimeBackend } from '../../backends/virtual-time/backend.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { Recording } from '../../plugin/recording.ts'
+import { ConfigurationSampler } from '../hunt/configurations.ts'
 import type { Hunt } from '../hunt/draw.ts'
-import { describeSweep, listSweptFaults, Sweep } from './sweep.ts'
+import { describeSweep, Sweep } from './sweep.ts'
 
 const catalog = await loadCatalog()
 const hunt: Hunt = {
@@ -51,13 +52,15 @@ const record = (run: RunRecord): Recording => {
 }
 
 const search = (faults: readonly string[], takesEffect = (_: RunRecord) => true, see = record) => {
-  const sweep = new Sweep({ ...hunt, faults }, catalog, 1)
+  const sweep = new Sweep({ ...hunt, faults }, catalog)
+  const samples = new ConfigurationSampler(hunt, catalog, 1, sweep.explore.bind(sweep))
   const runs: RunRecord[] = []
-  for (let run = sweep.next(); run !== undefined; run = sweep.next()) {
+  for (let chosen = samples.next(); typeof chosen !== 'string'; chosen = sweep.next()) {
+    const { run, learn } = chosen
     runs.push(run)
     const activity = { faults: { any: takesEffect(run) ? run.schedule.episodes.length : 0 } }
     const verdict = { valid: true, outcome: 'valid' }
-    sweep.learn(run, { verdict, activity, recording: see(run) } as unknown as RunResult)
+    void learn!({ verdict, activity, recording: see(run) } as unknown as RunResult)
   }
   return {
     runs: runs.filter(({ schedule }) => schedule.episodes.length > 0),
@@ -174,14 +177,4 @@ test('an unlikely way to fail begins before the likeliest one is used up', () =>
   const first = faults.findIndex((one) => one.startsWith('request:hang-up'))
   expect(first).toBeGreaterThan(3)
   expect(faults.slice(first).join()).toContain('request:lose-answer READ')
-})
-
-test('the sample of a high rate lasts long enough to be planned', () => {
-  expect(new Sweep({ ...hunt, rate: 500 }, catalog, 1).next()).toMatchObject({ timeLimitS: 1 })
-})
-
-test('there is no systematic search in containers, with a schedule, or with other faults', () => {
-  expect([...listSweptFaults(hunt, catalog).keys()]).toContain('request:lose-answer')
-  for (const other of [{ backend: 'docker' }, { faultIntervalS: 2 }, { faults: ['partition'] }] as const)
-    expect(listSweptFaults({ ...hunt, ...other }, catalog).size).toBe(0)
 })

@@ -1,38 +1,29 @@
 /**
- * The systematic search of a hunt on virtual time. It chooses configurations, and lets an `Explorer` search each. All
+ * The systematic search of a hunt on virtual time. It lets an `Explorer` search each sampled configuration. All
  * their runs wait in one agenda, so that the likeliest come first whatever the budget.
  */
 
 import { pluralize } from '../../../results/report/text.ts'
 import type { RunRecord } from '../../../results/run.ts'
-import { MAX_SEED } from '../../../results/run-parameters.ts'
 import { backends } from '../../backends/index.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
-import type { RunResult } from '../../executor/executor.ts'
 import type { Fault } from '../../plugin/fault.ts'
-import type { System } from '../../plugin/system.ts'
-import { planRun } from '../../run/plan.ts'
+import type { Recording } from '../../plugin/recording.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
-import { drawRun, type Hunt, hasUserSchedule, possibleFaults } from '../hunt/draw.ts'
+import { type Hunt, possibleFaults } from '../hunt/draw.ts'
 import { RESTART_ABILITIES } from '../hunt/knowledge.ts'
-import { PairwiseSampler } from '../hunt/variety.ts'
-import { SweepQueue, type Task, type UnitCoverage } from './agenda.ts'
+import type { ChosenRun } from '../hunt/scheduler.ts'
+import { SweepQueue, type UnitCoverage } from './agenda.ts'
 import { SLOWING_FAULTS } from './busy-runs.ts'
 import { Explorer } from './explorer.ts'
 import { RESTART } from './orders.ts'
 
-/** About 120 calls, from which the small runs take theirs. */
-const SAMPLE = { timeLimitS: 3, rate: 40 }
-const MIN_CLIENTS = 5
 const MAX_CONFIGURATIONS = 12
 /** Is added to the ranks of each further configuration. */
 const CONFIGURATION_RANK = 0.3
 
-/**
- * Returns the faults that a hunt can search systematically; none if it has a schedule of its own, or another backend.
- */
-export const listSweptFaults = (hunt: Hunt, catalog: Catalog): ReadonlyMap<string, Fault> => {
-  if (!backends[hunt.backend].recordsEvents || hasUserSchedule(hunt)) return new Map()
+/** Returns the faults that a hunt can search systematically. */
+const listSweptFaults = (hunt: Hunt, catalog: Catalog): ReadonlyMap<string, Fault> => {
   const names = [...catalog.faults].flatMap(([name, { listPoints }]) => (listPoints ? [name] : []))
   return new Map(keepPossible(names, hunt, catalog).map((name) => [name, catalog.faults.get(name)!]))
 }
@@ -49,106 +40,42 @@ const keepPossible = (names: readonly string[], hunt: Hunt, catalog: Catalog): r
 
 export class Sweep {
   private readonly agenda = new SweepQueue()
-  private readonly running = new Map<RunRecord, Task>()
-  private readonly variety: PairwiseSampler
-  private readonly system: System
-  private readonly configurations = new Set<string>()
-  private hasNewConfigurations = true
+  private readonly faults: ReadonlyMap<string, Fault>
+  private configurations = 0
 
-  /** @param seed that of the first configuration. The others have the next ones */
   constructor(
     private readonly hunt: Hunt,
     private readonly catalog: Catalog,
-    private readonly seed: number,
   ) {
-    this.system = requirePlugIn('system', catalog.systems, hunt.system)
-    this.variety = new PairwiseSampler(hunt, catalog)
+    this.faults = listSweptFaults(hunt, catalog)
   }
 
-  /**
-   * The rank of the next run: 0 for the likeliest faults, 2 for those that seldom find a bug, and infinite if there is
-   * none.
-   */
-  get rank(): number {
-    const { configurations, agenda, running } = this
-    const isDue =
-      configurations.size * CONFIGURATION_RANK < agenda.rank &&
-      // A run that is under way may add better ones.
-      (running.size === 0 || Number.isFinite(agenda.rank))
-    // If the first configuration offers no place for a fault, the others will not either.
-    if (this.hasNewConfigurations && isDue && (configurations.size === 0 || agenda.hasGoals)) this.addConfiguration()
-    return this.agenda.rank
+  /** Adds the runs that follow from a run without faults. */
+  explore(sample: RunRecord, recording: Recording): void {
+    const { hunt, catalog, agenda, faults } = this
+    if (faults.size === 0 || this.configurations === MAX_CONFIGURATIONS) return
+    new Explorer({
+      sample,
+      faults,
+      otherFaults: keepPossible([...SLOWING_FAULTS, RESTART], hunt, catalog),
+      topology: buildTopology(requirePlugIn('system', catalog.systems, hunt.system), sample.nodes, hunt.systemVersion),
+      catalog,
+      agenda,
+      rank: CONFIGURATION_RANK * this.configurations++,
+    }).begin(recording)
   }
 
-  /** Plans the next run. Undefined if there is none now; the runs under way may still add some. */
-  next(): RunRecord | undefined {
-    const task = Number.isFinite(this.rank) ? this.agenda.take()! : undefined
-    if (task === undefined) return undefined
-    const run = task.plan()
-    this.running.set(run, task)
-    return run
-  }
-
-  /** Whether `next` has planned this run, and `learn` has not had its result yet. */
-  owns(run: RunRecord): boolean {
-    return this.running.has(run)
-  }
-
-  learn(run: RunRecord, result: RunResult): void {
-    const task = this.running.get(run)!
-    this.running.delete(run)
-    task.learn(result)
+  /** Returns the likeliest run, or says why there is none now. The runs under way may still add some. */
+  next(): ChosenRun | string {
+    if (!backends[this.hunt.backend].recordsEvents) return 'it needs virtual time'
+    if (this.faults.size === 0) return 'it needs the fault request, syscall or lose-unsynced'
+    const task = this.agenda.take()
+    if (task === undefined) return 'no sample has shown an untried request or sync so far'
+    return { run: task.plan(), isSmall: true, learn: (result) => void task.learn(result) }
   }
 
   measure(): readonly UnitCoverage[] {
     return this.agenda.measure()
-  }
-
-  /** Returns a workload with options that no configuration has had. */
-  private chooseConfiguration(seed: number) {
-    const { variety, configurations } = this
-    if (configurations.size === MAX_CONFIGURATIONS) return undefined
-    for (const _ of variety.workloads) {
-      const workload = variety.chooseWorkload()
-      const options = variety.chooseOptions(workload, seed)
-      variety.add({ workload, options })
-      const name = JSON.stringify([workload, options])
-      if (configurations.has(name)) continue
-      configurations.add(name)
-      return { workload, options }
-    }
-    return undefined
-  }
-
-  private addConfiguration(): void {
-    const { hunt, catalog, agenda, configurations, system } = this
-    const seed = (this.seed + configurations.size) % (MAX_SEED + 1)
-    const rank = configurations.size * CONFIGURATION_RANK
-    const chosen = this.chooseConfiguration(seed)
-    this.hasNewConfigurations = chosen !== undefined
-    if (chosen === undefined) return
-    const { workload, options } = chosen
-    // Two workers of an application show all that three do, and cost less.
-    const isApplication = system.dependencies !== undefined && system.sizes.allowed.includes(2)
-    const nodes = hunt.nodes ?? Math.min(isApplication ? 2 : Infinity, system.sizes.default)
-    const usual = {
-      rate: SAMPLE.rate,
-      placement: 'spread',
-      concurrency: Math.max(MIN_CLIENTS, nodes),
-    } as const
-    const { quietTimeS: _, ...drawn } = drawRun({ ...usual, ...hunt, nodes, workload, options }, seed, catalog)
-    const timeLimitS = Math.max(1, (SAMPLE.timeLimitS * SAMPLE.rate) / Math.max(drawn.rate, SAMPLE.rate / 10))
-    const sample = planRun({ ...drawn, timeLimitS, schedule: { episodes: [] } }, catalog)
-    const topology = buildTopology(system, nodes, hunt.systemVersion)
-    new Explorer({
-      sample,
-      faults: listSweptFaults(hunt, catalog),
-      otherFaults: keepPossible([...SLOWING_FAULTS, RESTART], hunt, catalog),
-      topology,
-      catalog,
-      agenda,
-      rank,
-    }).begin()
   }
 }
 

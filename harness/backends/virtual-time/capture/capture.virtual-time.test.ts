@@ -9,7 +9,7 @@ import { withTempFolder } from '../../../base/temp-folder.ts'
 import { commandIn } from '../../../testing/command.ts'
 import { locatePython } from '../../../testing/toolchains.ts'
 
-const STORE = join(import.meta.dirname, '../../../search/hunt/testing/compacting-kv.py')
+const STORE = join(import.meta.dirname, '../testing/compacting-kv.py')
 
 test('the message log has each write, sync and rename of a program, between its messages', () =>
   withTempFolder(async (cwd) => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { History } from '../../checkers/core/history/history.ts'
-import { measureReactions } from './reactions.ts'
+import { measureFailovers } from './failovers.ts'
 
 type Event = { readonly s: number; readonly [field: string]: unknown }
 
@@ -41,12 +41,5 @@ test.each([
   ['an outage that the heal ends', [1, 2.5, 10.5].flatMap(write), []],
 ])('%s gives the failover times %j', (_, events, expected) => {
   const history = toHistory([...pause('n1', 2, 10), ...events])
-  expect(measureReactions(history, []).failoversS).toEqual(expected)
-})
-
-test('log lines of the main phase are counted by their longest series of plain words', () => {
-  const history = toHistory([observe(1, { kind: 'phase', phase: 'main' })])
-  const texts = ['starting the server', '12:01 id 8e9 became leader at term 3', 'a1f became leader at term 4']
-  const lines = texts.map((text, number) => ({ node: 'n1', number, at: number * 2e9, text }))
-  expect(measureReactions(history, lines).phrases).toEqual({ 'became leader at term': 2 })
+  expect(measureFailovers(history)).toEqual(expected)
 })

@@ -1,31 +1,22 @@
-/**
- * Measures how a real system reacted to the faults of a run, so that a hunt can time and aim the faults of later runs.
- */
+/** Measures the failovers of a run, so that a hunt can time the faults of later runs. */
 import type { History } from '../../checkers/core/history/history.ts'
 import { type Episode, findObservations, readEpisodes } from '../../checkers/shared/fault-events.ts'
-import type { LogLine } from '../../results/report/log-excerpt.ts'
-import { tally } from '../../results/tally.ts'
 
-export interface Reactions {
-  /** The duration of each failover that ended while its fault was still active, and the only one; s. */
-  readonly failoversS: readonly number[]
-  /** Phrase → how often the nodes logged it during the main phase. A phrase has only letters and spaces. */
-  readonly phrases: Readonly<Record<string, number>>
-}
-
-/** Costs O(events × episodes + log lines). */
-export const measureReactions = (history: History, lines: readonly LogLine[]): Reactions => {
+/**
+ * Returns the duration of each failover that ended while its fault was still active, and the only one; s. Costs
+ * O(events × episodes).
+ */
+export const measureFailovers = (history: History): readonly number[] => {
   const leaders = findObservations(history, 'primaries')
   const successes = [...history].flatMap(({ process, type, time }) =>
     process !== 'nemesis' && type === 'ok' ? [time] : [],
   )
   const episodes = readEpisodes(history).filter(({ installedAt }) => installedAt !== undefined)
-  const failoversS = episodes.flatMap((episode) => {
+  return episodes.flatMap((episode) => {
     if (episode.healedAt === undefined || !actsAlone(episode, episodes)) return []
     const ns = leaders.length > 0 ? measureElection(episode, leaders) : measureOutage(episode, successes)
     return ns === undefined ? [] : [ns / 1e9]
   })
-  return { failoversS, phrases: countPhrases(history, lines) }
 }
 
 /**
@@ -74,18 +65,3 @@ const measureOutage = (episode: Episode, successes: readonly number[]): number |
   const longest = during.reduce((most, time, place) => Math.max(most, time - (during[place - 1] ?? start)), 0)
   return longest >= MIN_OUTAGE_NS ? longest : undefined
 }
-
-/** Limits the size of the result if a system logs ever new words. */
-const MAX_PHRASES = 200
-
-const countPhrases = (history: History, lines: readonly LogLine[]): Reactions['phrases'] => {
-  const phases = findObservations(history, 'phase')
-  const from = phases.find(({ phase }) => phase === 'main')?.time ?? 0
-  const to = phases.find(({ phase }) => phase === 'recovery')?.time ?? Number.POSITIVE_INFINITY
-  const phrases = lines.flatMap(({ at = -1, text }) => (at > from && at < to ? findPhrase(text) : []))
-  return Object.fromEntries([...tally(phrases)].slice(0, MAX_PHRASES))
-}
-
-/** The longest series of two to six plain words in a line. Unlike times, names and numbers, it recurs in other runs. */
-const findPhrase = (text: string): readonly string[] =>
-  (text.match(/\b[a-z]{2,20}(?: [a-z]{2,20}){1,5}\b/gi) ?? []).toSorted((a, b) => b.length - a.length).slice(0, 1)

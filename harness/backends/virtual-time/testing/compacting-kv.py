@@ -1,7 +1,4 @@
-"""Nodes for the workload lin-kv. All forward to n0, which keeps a log, and replaces it by a snapshot after every 60 records.
-
-With the argument `broken`, n0 empties the log before the snapshot is safe.
-"""
+"""Nodes for the workload lin-kv. All forward to n0, which keeps a log, and replaces it by a snapshot after every 60 records."""
 import json
 import os
 import sys
@@ -25,8 +22,6 @@ def empty_log():
 
 
 def compact():
-    if "broken" in sys.argv:
-        empty_log()
     with open("snapshot.tmp", "w") as file:
         json.dump(list(values.items()), file)
         file.flush()

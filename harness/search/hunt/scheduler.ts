@@ -1,0 +1,118 @@
+/**
+ * Divides a hunt among its strategies (`strategies.ts`). The one that has done the least work for its share goes next.
+ * That is stride scheduling (Waldspurger and Weihl, 1995).
+ *
+ * Work is counted, and never timed. So with one job, a seed gives the same runs on an idle and on a busy host, and a
+ * budget only ends that sequence.
+ */
+import type { RunRecord } from '../../../results/run.ts'
+import type { RunResult } from '../../executor/executor.ts'
+
+/** A run that a strategy has planned. */
+export interface ChosenRun {
+  readonly run: RunRecord
+  /** A small run is recorded, may continue from a snapshot, and keeps no files. */
+  readonly isSmall?: boolean
+  /** Whether the result of a full run should have a recording. */
+  readonly isRecorded?: boolean
+  learn?(result: RunResult): void | Promise<void>
+}
+
+/** One way to choose runs. */
+export interface Strategy {
+  readonly name: string
+  /** Its part of the work, in relation to that of the others. */
+  readonly share: number
+  /** Work that counts as done from the start. It delays the first run. */
+  readonly handicap?: number
+  /** Whether its next run goes before all others. */
+  isUrgent?(): boolean
+  /** Returns a run, or says why it has none now. */
+  next(): ChosenRun | string
+}
+
+/** What a strategy has done in this session. */
+export interface StrategyAccount {
+  readonly name: string
+  runs: number
+  violations: number
+  work: number
+  tookMs: number
+  /** Why it had no run at its last turn. */
+  refusal?: string | undefined
+}
+
+/**
+ * The unit of work is a system call on virtual time. A run counts as this much until it has ended, and for good on a
+ * backend that counts nothing.
+ */
+export const USUAL_WORK = { small: 5000, full: 40_000 }
+/** Planning and checking a run cost about as much as this many system calls. */
+const OVERHEAD = 2000
+
+/** Takes over the passes of an earlier session. They are untrusted, so none may be far ahead of the others. */
+export const restorePasses = (saved: Readonly<Record<string, number>>): Record<string, number> => {
+  const least = Object.values(saved).reduce((a, b) => Math.min(a, b), Infinity)
+  return Object.fromEntries(
+    Object.entries(saved).map(([name, pass]) => [name, Math.min(pass - least, USUAL_WORK.full)]),
+  )
+}
+
+export class StrategyScheduler {
+  private runningSmall = 0
+  private readonly entries: readonly { readonly strategy: Strategy; readonly account: StrategyAccount }[]
+
+  /**
+   * @param strategies at least one of them must always have a run. Of equals, the earlier one goes first
+   * @param passes the work of each strategy, divided by its share. It is updated in place, so a campaign can save it
+   */
+  constructor(
+    strategies: readonly Strategy[],
+    private readonly passes: Record<string, number> = {},
+  ) {
+    for (const { name, share, handicap = 0 } of strategies) passes[name] ??= handicap / share
+    this.entries = strategies.map((strategy) => ({
+      strategy,
+      account: { name: strategy.name, runs: 0, violations: 0, work: 0, tookMs: 0 },
+    }))
+  }
+
+  get accounts(): readonly StrategyAccount[] {
+    return this.entries.map(({ account }) => account)
+  }
+
+  next(): ChosenRun {
+    const { entries, passes } = this
+    const rank = ({ name, isUrgent }: Strategy): number => (isUrgent?.() ? -1 : passes[name]!)
+    const queue = entries.toSorted((a, b) => rank(a.strategy) - rank(b.strategy))
+    for (const [place, { strategy, account }] of queue.entries()) {
+      const chosen = strategy.next()
+      account.refusal = typeof chosen === 'string' ? chosen : undefined
+      if (typeof chosen === 'string') continue
+      // A strategy must not save up its unused turns, or it would later keep the others waiting. But it may only be
+      // waiting for the recording of a small run.
+      if (this.runningSmall === 0)
+        for (const idle of queue.slice(0, place)) passes[idle.strategy.name] = passes[strategy.name]!
+      return this.charge(chosen, strategy, account)
+    }
+    throw new Error('no strategy has a run')
+  }
+
+  private charge(chosen: ChosenRun, { name, share }: Strategy, account: StrategyAccount): ChosenRun {
+    // Without this advance, one strategy would get all the jobs that start at the same time.
+    const advance = USUAL_WORK[chosen.isSmall ? 'small' : 'full']
+    this.passes[name]! += advance / share
+    if (chosen.isSmall) this.runningSmall++
+    const learn = (result: RunResult) => {
+      if (chosen.isSmall) this.runningSmall--
+      const work = result.cost === undefined ? advance : OVERHEAD + result.cost.systemCalls
+      this.passes[name]! += (work - advance) / share
+      account.runs++
+      account.violations += Number(result.verdict.outcome === 'violation')
+      account.work += work
+      account.tookMs += Math.round(result.tookMs)
+      return chosen.learn?.(result)
+    }
+    return { ...chosen, learn }
+  }
+}

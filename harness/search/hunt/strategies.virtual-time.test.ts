@@ -1,0 +1,32 @@
+/** The strategies of a hunt, on a small store that syncs its log. */
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { createTestFolder } from '../../../results/testing/folders.ts'
+import { commandIn } from '../../testing/command.ts'
+import { locatePython } from '../../testing/toolchains.ts'
+
+const STORE = join(import.meta.dirname, '../../backends/virtual-time/testing/durable-kv.py')
+const schism = commandIn({ cwd: createTestFolder() })
+
+const hunt = (more: string) => {
+  const words = `-w lin-kv --nodes 1 -o threads-per-key=5 -o values=unique --time-limit 1 --jobs 1 ${more}`
+  return schism('hunt', '--program', `${locatePython()} -S '${STORE}'`, ...words.split(' '))
+}
+
+test('with --runs, a hunt searches systematically from a snapshot', async () => {
+  const { coverage } = JSON.parse((await hunt('--runs 6 --json')).stdout)
+  const [configurations, systematic] = coverage.strategies
+  expect([configurations.runs, systematic.name, systematic.runs]).toEqual([1, 'systematic', 5])
+  expect([coverage.boots, coverage.restores]).toEqual([2, 4])
+  expect(systematic.work / systematic.runs).toBeLessThan(configurations.work)
+})
+
+test('the summary says why a strategy had no run', async () => {
+  const { stdout } = await hunt('--runs 1 --faults pause:n0')
+  expect(stdout).toMatch(/^ {2}random: 1 run in .*\n.*systematic.*: no run; you have said when or where/m)
+})
+
+test('a hunt that has only had a sample is not valid, even without faults', async () => {
+  const { exitCode, stdout } = await hunt('--runs 1 --faults none')
+  expect([exitCode, stdout]).toEqual([2, expect.stringContaining('ended before its first full run')])
+})

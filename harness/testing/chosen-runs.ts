@@ -1,0 +1,16 @@
+/** Plays the choices of a hunt without executing its runs. */
+import type { RunRecord } from '../../results/run.ts'
+import type { RunResult } from '../executor/executor.ts'
+import type { Activity } from '../judge/activity.ts'
+import type { RunChooser } from '../search/hunt/search.ts'
+
+type Seen = Omit<Partial<RunResult>, 'activity'> & { readonly activity?: Partial<Activity> }
+
+/** Returns the next runs, each with the name of its strategy. All are valid, and show what `see` returns. */
+export const chooseRuns = (chooser: RunChooser, count: number, see: (run: RunRecord) => Seen = () => ({})) =>
+  Array.from({ length: count }, () => {
+    const before = chooser.summarize().strategies.map(({ runs }) => runs)
+    const { run, learn } = chooser.next()
+    void learn!({ verdict: { valid: true, outcome: 'valid' }, tookMs: 1, ...see(run) } as RunResult)
+    return { ...run, strategy: chooser.summarize().strategies.find(({ runs }, nth) => runs > before[nth]!)!.name }
+  })
