@@ -34,7 +34,8 @@ test('npm start falls back to a simulation, with a one-line reason, if Docker re
   onTestFinished,
 }) => {
   const clone = makeCloneWith(`console.log(process.argv.slice(2).join(' '))`)
-  const engine = createServer(({ url }, response) =>
+  // Like Docker, it keeps idle connections. On a busy host, the next request may come after Node's five seconds.
+  const engine = createServer({ keepAliveTimeout: 0 }, ({ url }, response) =>
     response
       .writeHead(url === '/_ping' ? 200 : 500, { 'Content-Type': 'application/json' })
       .end('{ "message": "the disk is full" }'),
