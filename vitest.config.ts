@@ -133,6 +133,8 @@ class Sequencer extends BaseSequencer {
 export default defineConfig({
   test: {
     sequence: { sequencer: Sequencer },
+    // On a busy host, a worker needs longer to end than the default allows, and vitest would print a warning.
+    teardownTimeout: 60_000,
     globalSetup: './scripts/suite/test-folder.ts',
     reporters: [new ShortReporter({ seed, unusedTools, unportable })],
     projects: [unit, docker, browser],
