@@ -159,8 +159,9 @@ export class Search {
     if (result.verdict.valid === false && replay.verdict.valid !== false) {
       const message = `a branch has a violation (${describeResult(result)}), but its replay is ${replay.verdict.outcome}`
       printLine(message)
-      // A valid replay shows that the snapshot was to blame. Any other leaves the question open.
-      if (replay.verdict.outcome !== 'valid') this.doubt ??= { code: 'too-few-verdicts', message }
+      // A valid replay shows that the snapshot was to blame, if there was one. Otherwise the question stays open.
+      const isExcused = replay.verdict.outcome === 'valid' && result.cost?.restores !== 0
+      if (!isExcused) this.doubt ??= { code: 'too-few-verdicts', message }
     }
     return { ...replay, ...omitUndefined({ recording: result.recording }) }
   }

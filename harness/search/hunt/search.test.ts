@@ -1,0 +1,27 @@
+import { expect, test } from 'vitest'
+import type { RunRecord } from '../../../results/run.ts'
+import type { RunResult } from '../../executor/executor.ts'
+import { Search } from './search.ts'
+
+const run = { seed: 1, backend: 'virtual-time', schedule: { episodes: [] } } as unknown as RunRecord
+const valid = { valid: true, outcome: 'valid', reasons: [], anomalies: [] }
+const crashed = { valid: false, outcome: 'violation', reasons: [], anomalies: [{ type: 'crash', summary: 'n0' }] }
+
+test.each([
+  [0, 'unknown'],
+  [1, 'valid'],
+])('after %i restores, a violation that does not replay leaves the hunt %s', async (restores, outcome) => {
+  const verdicts = [crashed, valid, valid]
+  const execute = async () => ({ verdict: verdicts.shift(), cost: { restores }, tookMs: 1 }) as unknown as RunResult
+  const search = new Search({
+    executor: { backlog: () => 1, run: execute },
+    backend: run.backend,
+    budgetMs: Infinity,
+    maxRuns: 2,
+    printLine() {},
+    signal: new AbortController().signal,
+  })
+  await search.execute({ run, isSmall: true })
+  await search.execute({ run })
+  expect(search.conclude([], undefined).outcome).toBe(outcome)
+})
