@@ -50,7 +50,10 @@ const schism = commandIn({ cwd, env: queueEnv })
 const HUNT = ['hunt', 'outbox', '--time-limit', '1', '--rate', '20', '--json']
 
 test('each run counts once, although a worker is killed and Redis loses everything', async () => {
-  const [doomed] = await Promise.all([queue.startWorker('a', here, ...SIM), queue.startWorker('b', cheap, ...SIM)])
+  const [doomed, survivor] = await Promise.all([
+    queue.startWorker('a', here, ...SIM),
+    queue.startWorker('b', cheap, ...SIM),
+  ])
   const hunt = schism(...HUNT, '--seeds', '1..30', '--queue', queue.address)
   const countDone = async () => (await queue.ask('keys', 'schism:*-sim:run-*')).split('\n').length
   await expect.poll(countDone, { timeout: 120_000 }).toBeGreaterThan(5)
@@ -64,6 +67,8 @@ test('each run counts once, although a worker is killed and Redis loses everythi
   expect(trials.slice(-3)).toEqual(
     JSON.parse((await schism(...HUNT, '--seeds', '28..30', '--jobs', '1')).stdout).trials,
   )
+  // Until a worker has seen the end of the session, it may write keys again. It removes them when it leaves.
+  await survivor!.awaitText(/left schism hunt/)
   await queue.stopWorkers()
   await expect.poll(() => queue.ask('keys', 'schism:*-sim:*')).toBe('')
   expect(readdirSync(here.env.TMPDIR)).toEqual([])
