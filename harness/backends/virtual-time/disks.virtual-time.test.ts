@@ -265,3 +265,8 @@ test.each(['write', 'fsync'] as const)('a breakpoint at a %s names its file', (c
     expect((await breakpoints.read('a')).file).toBe('second')
   }),
 )
+
+test('/dev/shm is another device, so that no program takes its data folder for memory', () =>
+  withTwoNodes(async ({ run }) => {
+    expect(await run('a', 'stat -c %d /tmp /dev/shm')).toBe('1\n2')
+  }))

@@ -148,11 +148,24 @@ static struct timespec find_shown_time(File *file, struct timespec real) {
   return file->modified;
 }
 
+/*
+ * All files seem to lie on one device, but /dev/shm has its own. MariaDB takes a log on that device
+ * for persistent memory, and never syncs it.
+ */
+static int find_shown_device(const Thread *thread, mode_t mode, dev_t device, ino_t inode) {
+  if (!S_ISDIR(mode)) return 1;
+  char path[48];
+  struct stat memory;
+  snprintf(path, sizeof path, "/proc/%d/root/dev/shm", thread->process->pid);
+  return !lstat(path, &memory) && memory.st_dev == device && memory.st_ino == inode ? 2 : 1;
+}
+
 static void edit_stat(const Thread *thread, long address) {
   struct stat result;
   if (!peek(thread, address, &result, sizeof result)) return;
   File *file = find_file(result.st_dev, result.st_ino);
-  result.st_dev = makedev(0, 1);
+  int device = find_shown_device(thread, result.st_mode, result.st_dev, result.st_ino);
+  result.st_dev = makedev(0, device);
   show_owner(thread, file, &result.st_uid, &result.st_gid);
   result.st_ino = file->shown_inode;
   result.st_ctim = result.st_mtim = find_shown_time(file, result.st_mtim);
@@ -163,11 +176,12 @@ static void edit_stat(const Thread *thread, long address) {
 static void edit_statx(const Thread *thread, long address) {
   struct statx result;
   if (!peek(thread, address, &result, sizeof result)) return;
-  File *file = find_file(makedev(result.stx_dev_major, result.stx_dev_minor), result.stx_ino);
+  dev_t device = makedev(result.stx_dev_major, result.stx_dev_minor);
+  File *file = find_file(device, result.stx_ino);
   struct timespec real = {result.stx_mtime.tv_sec, result.stx_mtime.tv_nsec};
   struct timespec shown = find_shown_time(file, real);
   result.stx_dev_major = 0;
-  result.stx_dev_minor = 1;
+  result.stx_dev_minor = find_shown_device(thread, result.stx_mode, device, result.stx_ino);
   show_owner(thread, file, &result.stx_uid, &result.stx_gid);
   result.stx_ino = file->shown_inode;
   result.stx_mtime = (struct statx_timestamp){.tv_sec = shown.tv_sec, .tv_nsec = shown.tv_nsec};
