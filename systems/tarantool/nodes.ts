@@ -29,6 +29,8 @@ export const spec = (
 local has_data = #require('fio').glob('${DATA_FOLDER}/*.snap') > 0
 local settings = {
   work_dir = '${DATA_FOLDER}',
+  -- By default it never syncs its log, and promises nothing after a power failure.
+  wal_mode = 'fsync',
   listen = ${PORT},
   replication = {${peers.map(({ address }) => `'${address}:${PORT}'`).join(', ')}},
   -- The first start needs all instances, to agree on a new cluster.
@@ -53,7 +55,7 @@ ${FUNCTIONS}`,
  */
 const RECOVER = `
 if #require('fio').glob('${DATA_FOLDER}/*.snap') > 0 then
-  box.cfg{work_dir = '${DATA_FOLDER}', replication_synchro_quorum = 1}
+  box.cfg{work_dir = '${DATA_FOLDER}', wal_mode = 'fsync', replication_synchro_quorum = 1}
   box.space.confirmed:replace{1}
 end
 os.exit()`
