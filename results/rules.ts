@@ -10,6 +10,7 @@ export const judgedRule = z.object({
   says: z.string().describe('what the rule promises'),
   source: z.string(),
   situation: z.string().describe('what must happen in a run to test the rule'),
+  options: z.record(z.string(), z.string()).exactOptional().describe('the options that make it happen'),
   tested: z
     .number()
     .nonnegative()

@@ -120,6 +120,8 @@ export type Verdict = {
 export interface Situation {
   /** A noun phrase: "a compare-and-set whose condition was false". */
   readonly text: string
+  /** The options of the workload that bring it about. A hunt tries them if a run has lacked it. */
+  readonly options?: Readonly<Record<string, string>>
   /**
    * Set if it takes two clients. A run with one client does not require it, unless that is the workload's whole
    * purpose.

@@ -58,3 +58,10 @@ export const onlyIfBroken = (rule: Rule): Rule => ({
   ...rule,
   situation: { ...rule.situation, count: () => undefined },
 })
+
+/** Returns a copy of a situation that occurs only with this option of the workload. */
+export const withOption = (name: string, value: string, situation: Situation): Situation => ({
+  ...situation,
+  text: `${situation.text} (--option ${name}=${value})`,
+  options: { [name]: value },
+})

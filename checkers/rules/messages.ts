@@ -2,7 +2,7 @@
 
 import type { Anomaly } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
-import { defineRules, type Situation, situationFromStat } from '../core/rule.ts'
+import { defineRules, type Situation, situationFromStat, withOption } from '../core/rule.ts'
 import { countAccesses, ifInvoked, operations } from './situations.ts'
 
 const polled = situationFromStat('polled', 'a message that a poll returned')
@@ -172,7 +172,7 @@ export const watchRules = defineRules(
     'after-progress': {
       says: 'a progress notice comes after all changes up to its revision, and does not go back',
       broken: 'sent a wrong progress notice',
-      situation: situationFromStat('progressNotices', 'a progress notice (--option progress=yes)'),
+      situation: withOption('progress', 'yes', situationFromStat('progressNotices', 'a progress notice')),
       anomalies: ['after-progress', 'nonmonotonic-progress'],
     },
     phantom: {
@@ -188,7 +188,11 @@ export const watchRules = defineRules(
     'after-compaction': {
       says: 'a compaction keeps the changes of the revision at which it stops',
       broken: 'lost a change in a compaction that had to keep it',
-      situation: operations('a compaction (--option compact=20)', ({ f, isOk }) => f === 'compact' && isOk),
+      situation: withOption(
+        'compact',
+        '20',
+        operations('a compaction', ({ f, isOk }) => f === 'compact' && isOk),
+      ),
       anomalies: missesCompactedRevision,
     },
     missing: {

@@ -35,7 +35,13 @@ export const judgeRules = (rules: readonly Rule[], verdict: Verdict, history: Hi
   const judged = rules.flatMap((rule): Omit<JudgedRule, 'checker'>[] => {
     const { name, says, source, situation, isOfModel } = rule
     const tested = situation.count(history, stats)
-    const common = { name, says, source, situation: situation.text, ...omitUndefined({ tested }) }
+    const common = {
+      name,
+      says,
+      source,
+      situation: situation.text,
+      ...omitUndefined({ options: situation.options, tested }),
+    }
     const anomaly = anomalies[broken.indexOf(rule)]
     if (anomaly === undefined) return tested === undefined ? [] : [{ ...common, status: findStatus(verdict, tested) }]
     const headline = typeof rule.broken === 'string' ? rule.broken : rule.broken(anomaly, stats)
