@@ -200,7 +200,7 @@ const isPartOf = ({ seed, schedule }: RunRecord, other: RunRecord): boolean => {
 
 /** The same run with the recorded calls instead of the workload, and with times instead of triggers. */
 const toScript = (found: Violation): Violation => {
-  const [timed = found.run] = replaceTriggers(found.run, found.executed)
+  const [timed = found.run] = replaceTriggers(found.run, found.executed, found.episodeTimes)
   // Use each call's planned time. Calls start slightly late, so recorded times would drift further with every
   // candidate.
   const planned = [...(timed.schedule.calls ?? [])]

@@ -15,6 +15,7 @@ import {
   toPlannedCall,
 } from '../../../results/schedule.ts'
 import { readDeclaredOptions } from '../../base/options.ts'
+import type { EpisodeTimes } from '../../judge/activity.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { System } from '../../plugin/system.ts'
 import { relinkEpisodes } from './links.ts'
@@ -233,21 +234,31 @@ export const smallerOptions = (run: RunRecord, system: System): readonly RunReco
 /**
  * Returns variants in which each trigger is replaced by the time at which it fired, with the planned or the actual
  * targets. Otherwise a trigger that counts operations would stop the minimizer from removing them.
+ * @param exact the times without the rounding of the executed schedule
  */
-export const replaceTriggers = (run: RunRecord, { executed }: ExecutedSchedule): readonly RunRecord[] => {
-  const { episodes } = run.schedule
+export const replaceTriggers = (
+  run: RunRecord,
+  { executed }: ExecutedSchedule,
+  exact: readonly EpisodeTimes[] = [],
+): readonly RunRecord[] => {
+  // Quiet windows only hold triggers back.
+  const { quiet: _, ...schedule } = run.schedule
+  const { episodes } = schedule
   if (!episodes.some(({ when, until }) => when !== undefined || until !== undefined)) return []
   const done = executed.flatMap((episode) => ('skipped' in episode || episode.for <= 0 ? [] : [episode]))
   const variant = (planOf: (episode: (typeof done)[number]) => Json) =>
     withEpisodes(
-      run,
+      { ...run, schedule },
       fitAimedEpisodes(
         done.map((episode) => {
           // A rounded time would miss the event of an aimed episode.
           if (episode.planned.aim !== undefined && episode.planned.until === undefined) return episode.planned
+          const times = exact.find((one) => one.episode === episode.episode)
           return {
-            at: roundToTenthMs(episode.at),
-            for: roundToTenthMs(Math.min(episode.for, run.timeLimitS - episode.at)),
+            at: times?.from ?? roundToTenthMs(episode.at),
+            for: times
+              ? Math.min(times.to, run.timeLimitS) - times.from
+              : roundToTenthMs(Math.min(episode.for, run.timeLimitS - episode.at)),
             fault: episode.fault,
             plan: planOf(episode),
           }

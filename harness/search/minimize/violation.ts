@@ -10,6 +10,8 @@ export interface Violation {
   /** All calls of the main phase, so that they can be repeated. The workload generates the final reads itself. */
   readonly calls: readonly RecordedCall[]
   readonly executed: ExecutedSchedule
+  /** The times of `executed` without its rounding. */
+  readonly episodeTimes?: NonNullable<RunResult['activity']>['episodeTimes']
   readonly result: RunResult
 }
 
@@ -21,7 +23,7 @@ export const findViolation = (result: RunResult, type?: string): Violation | und
   const { run, verdict, activity, executed } = result
   const anomaly = verdict.anomalies.find((one) => one.type === (type ?? one.type))
   if (!anomaly || !run || !activity || !executed) return undefined
-  return { run, anomaly, calls: activity.calls, executed, result }
+  return { run, anomaly, calls: activity.calls, executed, episodeTimes: activity.episodeTimes, result }
 }
 
 /** The time of an anomaly that no call proves, such as a crash; s from the start of the main phase. */
