@@ -39,7 +39,7 @@ describe('access to the outside world', () => {
     // The supervisor runs only on Linux.
     const homes = [
       'harness/base/platform.ts',
-      'harness/backends/virtual-time/supervisor.ts',
+      'harness/backends/virtual-time/signals.ts',
       'harness/backends/virtual-time/supervisor-process.ts',
     ]
     only(/\bdetached: |\bprocess\.kill\((?!.*, 0\))|\bconstants\.signals/, homes)

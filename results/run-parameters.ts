@@ -176,7 +176,7 @@ export const runParameters = {
   },
   startDate: {
     type: 'text',
-    summary: 'on virtual time, the day on which the clocks start, as YYYY-MM-DD',
+    summary: 'on virtual time, when the clocks start, as YYYY-MM-DD or YYYY-MM-DDThh:mm:ssZ',
     usually: 'tomorrow for your own containers, so that their certificates are valid; otherwise 2030-01-01',
   },
   assertions: {
@@ -234,9 +234,9 @@ type Parsed = { readonly value: unknown } | { readonly problem: string }
 
 /** Nanoseconds since 1970 must fit into 63 bits, also with a clock fault. */
 export const isStartDate = (text: string): boolean =>
-  /^20\d\d-\d\d-\d\d$/.test(text) && new Date(text).toJSON()?.startsWith(text) === true
+  /^20\d\d-\d\d-\d\d(T\d\d:\d\d:\d\dZ)?$/.test(text) && new Date(text).toJSON()?.startsWith(text.slice(0, 19)) === true
 
-export const START_DATE_PROBLEM = 'expected a day from 2000 to 2099, such as 2030-01-01'
+export const START_DATE_PROBLEM = 'expected a day from 2000 to 2099, such as 2030-01-01 or 2030-01-01T23:59:50Z'
 
 /** Parsers for the text parameters that have their own syntax. */
 const grammars: Partial<Record<ParameterName, (text: string) => Parsed>> = {

@@ -170,6 +170,10 @@ export const schedule = z.strictObject({
   randomness: z.literal('by-time').exactOptional(),
   /** Clients call at the full rate only around faults and after a change of leader, and are nearly idle in between. */
   load: z.literal('bursts').exactOptional(),
+  /** On virtual time, the main phase begins once all nodes are idle, so that runs can share a snapshot. */
+  start: z.literal('idle').exactOptional(),
+  /** On virtual time, the run ends after this many system calls, beyond those that ten starts of its cluster take. */
+  maxSystemCalls: count.exactOptional(),
   episodes: z.array(plannedEpisode),
   /** Explicit client calls, which replace those that the workload would generate. */
   calls: z.array(plannedCall).exactOptional(),

@@ -109,6 +109,8 @@ export interface LinkUse {
 }
 
 export interface RunningCluster extends Cluster {
+  /** On virtual time: waits briefly for a moment at which all nodes are idle. Later runs may continue from there. */
+  awaitIdle?(): Promise<void>
   /** Whether a program has written the `antithesis_setup` record, even one that has ended since. */
   isSetUp?(): Promise<boolean>
   readonly contact?: ConnectionMonitor

@@ -12,6 +12,8 @@ export interface RunControls {
   readonly record?: (event: RecordedEvent, time: number) => void
   /** Gets what code the nodes have run, when the cluster is removed. Such a run takes the same steps as any other. */
   readonly onCode?: (code: ExecutedCodeInfo) => void
+  /** The run is abandoned after this many system calls, apart from those that starting its nodes takes. */
+  readonly maxSystemCalls?: number
   /** Gets what the run has cost, when the cluster is removed. */
   readonly onCost?: (cost: RunCost) => void
   /**

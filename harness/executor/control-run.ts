@@ -29,7 +29,7 @@ export const planControl = async (run: RunRecord, folder: string): Promise<RunRe
   const lastNs = Math.max(lastQueryNs, findPhaseStart(history, 'final') ?? 0)
   const endS = Math.ceil((lastNs - findPhaseStart(history, 'main')!) / 1e9)
   const timeLimitS = Math.max(run.timeLimitS, endS)
-  const { load: _, ...rest } = run.schedule
+  const { load: _, maxSystemCalls: __, ...rest } = run.schedule
   const schedule = { ...rest, episodes: [], quiet: [{ at: 0, for: timeLimitS }] }
   return { ...run, ...assignRunId(run), timeLimitS, faults: [], schedule }
 }

@@ -42,7 +42,7 @@ export class RunRecorder {
   finish(): Recording {
     const events = this.events.map(({ event, time }) => ({ ...event, at: this.toSeconds(time) }))
     const byTime = (a: { at: number }, b: { at: number }): number => a.at - b.at
-    return { events: events.sort(byTime), calls: this.calls.sort(byTime) }
+    return { startS: this.start / 1e9, events: events.sort(byTime), calls: this.calls.sort(byTime) }
   }
 
   private noteObservation({ value, time }: HistoryEvent): void {

@@ -70,6 +70,8 @@ export interface RecordedOperation extends PlannedCall {
 }
 
 export interface Recording {
+  /** How long the cluster took to start, s. */
+  readonly startS?: number
   /** In the order of their starts. */
   readonly calls: readonly RecordedOperation[]
   /** In the order of their times. */
@@ -89,6 +91,8 @@ export interface RecordedRun extends Recording {
   readonly untilS: number
   /** The system's vendor says that it may lose acknowledged writes, so a power failure that loses one is no news. */
   readonly mayLoseWrites?: boolean
+  /** Whether the user has asked for the fault by its name. */
+  readonly isNamed?: boolean
 }
 
 /**

@@ -89,6 +89,8 @@ export interface System<O extends Options = Options> {
    * Which members call which others, if they do not all talk to each other. Generated partitions prefer these links.
    */
   readonly dependencies?: readonly Dependency[]
+  /** Set if the nodes know each other only by name, so that a restart may change an address. */
+  readonly hasDynamicAddresses?: true
   /** The image of a member or helper, if they differ. */
   imageOf?(member: Member): Image | undefined
   /** Network requirements; absent: any IPv4 addresses. The systems that come with schism also get IPv6 by default. */

@@ -12,6 +12,8 @@ export interface Topology {
   readonly dependencies?: readonly Dependency[]
   /** Whether the system reports its leader: enables the target `primary`. */
   readonly hasPrimaries: boolean
+  /** Whether a restart may change a node's address. */
+  readonly hasDynamicAddresses?: true
   /**
    * Set if the system does not, but schism can infer its leader from the traffic. A plan may then name `primary` too.
    */

@@ -20,7 +20,7 @@ const CANDIDATE_NS = milliseconds(60)
 
 export class Bursts {
   /** In the order of their starts; ns on the clock. */
-  private readonly spans: readonly { readonly from: number; readonly to: number }[]
+  private readonly spans: { readonly from: number; readonly to: number }[]
   candidate: string | undefined
   private allUntil = 0
   private lastCall = 0
@@ -41,6 +41,12 @@ export class Bursts {
         ]
       })
       .sort((a, b) => a.from - b.from)
+  }
+
+  /** Adds a burst around the start or the end of a fault whose time the schedule did not give. */
+  noteFault(time: number): void {
+    this.spans.push({ from: time - BEFORE_NS, to: time + AFTER_NS })
+    this.spans.sort((a, b) => a.from - b.from)
   }
 
   noteLeaderChange(time: number): void {

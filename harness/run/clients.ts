@@ -78,7 +78,11 @@ const createGate = (context: ClientsContext): Gate | undefined => {
   const serving = run.members.filter(({ serves }) => serves)
   const bursts = load === 'bursts' ? new Bursts(episodes, clock.now(), serving.length) : undefined
   if (!bursts && episodes.every(({ idleClients }) => idleClients === undefined)) return undefined
-  if (bursts)
+  if (bursts) {
+    injector.onTriggered = (time) => {
+      bursts.noteFault(time)
+      interpreter.wake()
+    }
     triggers.followElections({
       leaderChange: () => {
         bursts.noteLeaderChange(clock.now())
@@ -89,6 +93,7 @@ const createGate = (context: ClientsContext): Gate | undefined => {
         bursts.candidate = node
       },
     })
+  }
   return {
     idleUntil: (thread, now) => {
       // The final phase goes on with this generator, and needs all clients.

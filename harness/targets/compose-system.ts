@@ -193,6 +193,8 @@ class Composed {
         ),
       helpers,
       dependencies: listDependencies(file, selection),
+      // A Service of Kubernetes keeps its address when its pods change.
+      ...(!file.manifests && { hasDynamicAddresses: true }),
       network: (members) => this.network(members),
       imageOf: ({ name }) => resolveImage(file, this.serviceOf(name)),
       spec: (node, peers) => this.spec(node.name, peers),

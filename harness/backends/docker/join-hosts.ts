@@ -111,7 +111,7 @@ export const joinProcesses = (hosts: readonly HostCapability<Processes>[]): Proc
       },
     }),
   )
-  return joinHosts<Omit<Processes, 'hasFinished'>>({
+  return joinHosts<Omit<Processes, 'hasFinished' | 'changeAddress'>>({
     kill: 'nodes',
     terminate: 'nodes',
     start: 'nodes',

@@ -3,7 +3,7 @@
  * can do that.
  */
 import { dirname } from 'node:path'
-import { seconds } from '../../base/clock.ts'
+import { seconds, sleep } from '../../base/clock.ts'
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
 import { whyNotSupportedLinux } from '../../base/platform.ts'
 import type { ClusterRequest, ConnectionMonitor, Environment, RunningCluster } from '../cluster.ts'
@@ -106,22 +106,49 @@ export const supervisedEnvironment = async (
       const watchers = { record, capture, code }
       const world = { clock, supervisor, diskRules, contact, ...watchers, giveUp, onBranch }
       const watched = code.attach(differences.attach(createCluster(world, request)))
-      const cluster = followPhases(watched, supervisor, controls)
+      const cluster = followPhases(watched, world, controls)
       if (stop) stopAt(stop.atNs, { stop, world, cluster, signal, onError: (why) => loss.abort(why) })
       return cluster
     },
   }
 }
 
-const followPhases = (cluster: RunningCluster, supervisor: Supervisor, { onCost }: RunControls): RunningCluster => ({
+/** Faults restart nodes, so a run may also repeat the work of its start this often. */
+const MAX_STARTS = 10
+
+/** Call this once the cluster has started. The history up to the limit is still judged. */
+const limitWork = ({ supervisor, giveUp }: World, maxSystemCalls: number): void => {
+  let limit: number | undefined
+  supervisor.onProgress = (systemCalls) => {
+    limit ??= maxSystemCalls + MAX_STARTS * systemCalls
+    if (systemCalls > limit) giveUp(`the run has reached its limit of ${limit} system calls`)
+  }
+}
+
+/** How long `awaitIdle` waits at first and between two looks, and how often it looks. */
+const IDLE = { firstS: 0.1, laterS: 0.013, looks: 40 }
+
+const awaitIdle = async ({ supervisor, clock }: World): Promise<void> => {
+  await sleep(clock, seconds(IDLE.firstS))
+  for (let look = 0; look < IDLE.looks && !supervisor.isIdle; look++) await sleep(clock, seconds(IDLE.laterS))
+  await clock.standStill(supervisor.markBranchPoint())
+}
+
+const followPhases = (
+  cluster: RunningCluster,
+  world: World,
+  { onCost, maxSystemCalls }: RunControls,
+): RunningCluster => ({
   ...cluster,
   down: () => {
-    onCost?.(supervisor.cost)
+    onCost?.(world.supervisor.cost)
     return cluster.down()
   },
+  awaitIdle: () => awaitIdle(world),
   // A run begins to watch its nodes when the cluster is set up.
   watchNodes: (observe) => {
-    supervisor.markReady()
+    world.supervisor.markReady()
+    if (maxSystemCalls !== undefined) limitWork(world, maxSystemCalls)
     return cluster.watchNodes!(observe)
   },
 })

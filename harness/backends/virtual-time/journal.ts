@@ -31,7 +31,7 @@ export interface SharingCounts {
 const MAX_PROBLEMS = 1000
 const MAX_REMEMBERED_BYTES = 2 ** 26
 /** Runs that differ before their cluster is ready need a supervisor each. */
-const MAX_SUPERVISORS = 4
+const MAX_SUPERVISORS = 8
 
 export class Journal implements BackendCacheEntry {
   readonly counts: SharingCounts = {

@@ -22,7 +22,7 @@ type Values<F extends Fields> = { readonly [Name in keyof F]: FieldTypes[F[Name]
 const NODE = { node: 'node' } as const
 const LINK = { from: 'node', to: 'node' } as const
 const TREE = { tree: 'tree' } as const
-const REQUEST = { from: 'integer', to: 'integer', words: 'text' } as const
+const REQUEST = { from: 'integer', to: 'integer', words: 'text', start: 'bytes' } as const
 const DEAD_END = { step: 'integer', program: 'integer', address: 'integer' } as const
 
 export const COMMANDS = {
@@ -80,6 +80,7 @@ export const COMMANDS = {
     isForAnswer: 'flag',
     action: 'integer',
   },
+  change_packet: { id: 'integer', forward: 'bytes', reply: 'bytes', ending: 'integer' },
   clear_trap: { id: 'integer' },
   add_disk: { ...NODE, folder: 'text', rules: 'integer' },
   stall_disk: { ...NODE, isOn: 'flag' },
@@ -104,6 +105,8 @@ export const COMMANDS = {
 
 /** The arguments of each question, and its answer. */
 export const QUERIES = {
+  count_silenced: [NODE, { count: 'integer' }],
+  change_address: [{ ...NODE, host: 'integer', clients: 'node' }, { host: 'integer' }],
   list_processes: [TREE, { firstPid: 'integer', isPaused: 'flag', lines: 'text' }],
   list_place_tables: [NODE, { ids: 'bytes' }],
   read_pauses: [NODE, { probes: 'integer', count: 'integer', log: 'bytes' }],
@@ -143,7 +146,7 @@ export const EVENTS = {
   snapshots: { problem: 'text', bytes: 'integer' },
   request: { number: 'integer', ...REQUEST },
   answer: { number: 'integer', words: 'text' },
-  trapped: { id: 'integer', ...REQUEST },
+  trapped: { id: 'integer', ...REQUEST, packet: 'bytes' },
   crash: TREE,
   exit: { ...TREE, code: 'integer' },
   sync: { node: 'integer', call: 'text', file: 'text', changes: 'bytes' },

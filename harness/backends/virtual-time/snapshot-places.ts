@@ -33,7 +33,8 @@ export class SnapshotPolicy {
     base: number,
   ) {
     const calm = path.flatMap((step, index) => (index > base && isCalm(step) ? [index] : []))
-    const ready = base > 0 ? -1 : path.findIndex(({ isReady }) => isReady)
+    const hasBase = base > 0 || calm.some((index) => path[index]!.isBranchPoint)
+    const ready = hasBase ? -1 : path.findIndex(({ isReady }) => isReady)
     const from = Math.max(
       0,
       calm.findLastIndex((index) => index <= ready),
@@ -50,7 +51,7 @@ export class SnapshotPolicy {
     this.debt += ++step.repeats * (steps - this.calls)
     this.calls = steps
     const isWorthIt = this.debt >= BASE_PRICE + snapshotBytes / BYTES_PER_CALL
-    return this.first.includes(index) || (index === this.last && isWorthIt)
+    return (step.isBranchPoint && isCalm(step)) || this.first.includes(index) || (index === this.last && isWorthIt)
   }
 
   noteSaved(): void {

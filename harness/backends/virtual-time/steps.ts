@@ -21,6 +21,8 @@ export class Step {
   deadEnds = ''
   /** Whether the cluster is set up here. Runs part from here on. */
   isReady = false
+  /** Whether a run has waited for this state, so that others can continue from it. */
+  isBranchPoint = false
   /** Whether a snapshot has failed here. */
   isRefused = false
   /** How often a supervisor has had to repeat the batch. */

@@ -3,8 +3,7 @@
  * clock: schism runs its events for an instant, and then lets the process trees run until its next event or their next
  * output.
  */
-import { constants, totalmem } from 'node:os'
-import { EnvironmentError } from '../../base/errors.ts'
+import { totalmem } from 'node:os'
 import type { RunCost, StoppedNode } from '../controls.ts'
 import type { ClockedProcess, Scheduler } from '../shared/simulated/scheduler.ts'
 import { mapHostPids } from './host-pids.ts'
@@ -21,6 +20,7 @@ import {
   type QueryReply,
   type SupervisorQuery,
 } from './protocol.ts'
+import { findSignalNumber, nameSignal } from './signals.ts'
 import { Timeline } from './timeline.ts'
 
 export interface SupervisorOptions {
@@ -123,17 +123,6 @@ export const MOUNTS = '/schism/mounts'
 /** After an interrupt, a turn of the supervisor may take this long. */
 const PATIENCE_MS = 1000
 
-export const findSignalNumber = (name: string): number => {
-  // A compose file may also say `QUIT` or `3`.
-  const full = name.toUpperCase().replace(/^(SIG)?/, 'SIG') as NodeJS.Signals
-  const number = /^\d+$/.test(name) ? Number(name) : constants.signals[full]
-  if (number === undefined) throw new EnvironmentError(`there is no signal ${name}`)
-  return number
-}
-
-const nameSignal = (number: number): NodeJS.Signals | null =>
-  (Object.entries(constants.signals).find(([, value]) => value === number)?.[0] as NodeJS.Signals) ?? null
-
 export class Supervisor implements ClockedProcess {
   /** Two runs with the same digest took the same steps at the same times, and printed the same bytes. */
   digest = ''
@@ -151,6 +140,8 @@ export class Supervisor implements ClockedProcess {
   /** The batch that is under way. */
   private turn: Promise<unknown> | undefined
   private failure: Error | undefined
+  /** Gets the number of system calls so far, after each batch. */
+  onProgress: ((systemCalls: number) => void) | undefined
   private stopWatch = (): void => {}
 
   private constructor(
@@ -211,6 +202,15 @@ export class Supervisor implements ClockedProcess {
   /** Tells that the cluster is set up, so that later runs can start from here. */
   markReady(): void {
     this.timeline.markReady()
+  }
+
+  get isIdle(): boolean {
+    return this.nextWake > this.time
+  }
+
+  /** Tells that many runs will part here. If they share a journal, this takes a snapshot. */
+  markBranchPoint(): Promise<void> {
+    return this.timeline.markBranchPoint()
   }
 
   /** Takes a snapshot for later runs with the same journal. Returns why it cannot, or undefined. */
@@ -365,7 +365,8 @@ export class Supervisor implements ClockedProcess {
   }
 
   private readonly handlers: Handlers = {
-    done: ({ nextWake, digest }, time) => {
+    done: ({ nextWake, digest, steps }, time) => {
+      this.onProgress?.(steps)
       this.time = time
       this.nextWake = nextWake
       this.digest = digest

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { seconds } from '../../base/clock.ts'
-import { findSignalNumber } from './supervisor.ts'
+import { findSignalNumber } from './signals.ts'
 import { runSupervised } from './testing/supervised.ts'
 
 test('a process tree sleeps for an hour of virtual time, and its output and exit code come back', async () => {

@@ -56,6 +56,7 @@ const serverAbilities: readonly Ability[] = [
   'reset',
   'requests',
   'processes',
+  'addresses',
   'signals',
   'freezer',
 ]

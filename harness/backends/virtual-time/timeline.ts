@@ -86,6 +86,13 @@ export class Timeline {
     this.last.isReady = true
   }
 
+  /** Tells that many runs will part here, and saves the state if a supervisor has it. */
+  async markBranchPoint(): Promise<void> {
+    this.markReady()
+    this.last.isBranchPoint = true
+    if (this.isLive && this.maySave) await this.save()
+  }
+
   get cost(): RunCost {
     return { systemCalls: this.calls - this.sharedCalls, ...this.starts }
   }
@@ -161,6 +168,10 @@ export class Timeline {
     this.closing ??= this.isShared ? this.journal.endRun(supervisor) : Promise.resolve(supervisor?.close())
     await this.closing
     return supervisor?.errors ?? ''
+  }
+
+  private get maySave(): boolean {
+    return this.isShared && !this.avoidsSnapshots && this.start.failures < MAX_FAILURES
   }
 
   private get calls(): number {
@@ -279,13 +290,12 @@ export class Timeline {
   /** Ends early at a dead end. Uses of files may join the path meanwhile. */
   private async catchUp(): Promise<void> {
     const base = await this.prepareSupervisor()
-    const maySave = this.isShared && !this.avoidsSnapshots && this.start.failures < MAX_FAILURES
     const places = new SnapshotPolicy(this.path, base)
     for (let index = base + 1, first = index; index < this.path.length; index++) {
       const action = this.actions[index]
       if (typeof action === 'function') action()
       else {
-        const saves = maySave && places.passes(index, this.supervisor!.snapshotBytes)
+        const saves = this.maySave && places.passes(index, this.supervisor!.snapshotBytes)
         if (!saves && Buffer.isBuffer(this.actions[index + 1])) continue
         if (!(await this.repeat(first, index + 1))) return
         if (saves && (await this.takeSnapshot(this.path[index]!)) === undefined) places.noteSaved()

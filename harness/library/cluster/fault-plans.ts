@@ -157,6 +157,8 @@ export interface FaultPlans {
         readonly kind: 'oom'
         readonly targets: Targets
       }
+  /** Restarts nodes with other IP addresses; only on virtual time. */
+  readonly 'new-address': FaultPlans['disk-error']
   /** Partitions the network: isolates nodes, splits the cluster, cuts single or one-way links. */
   readonly partition:
     | {
@@ -217,6 +219,14 @@ export interface FaultPlans {
     readonly percent?: number
     readonly gapMs?: number
   }
+  /** Delivers half of the answer and closes its connection. */
+  readonly 'request:cut-answer': {
+    readonly from?: string
+    readonly to?: string
+    readonly request?: string
+    readonly nth?: number
+    readonly times?: number
+  }
   /** Holds the answer until the episode ends. */
   readonly 'request:delay-answer': {
     readonly from?: string
@@ -226,6 +236,15 @@ export interface FaultPlans {
   }
   /** Holds the request until the episode ends. */
   readonly 'request:delay': FaultPlans['request:delay-answer']
+  /** Answers with HTTP 429 or 503, or with a serialization failure of PostgreSQL. */
+  readonly 'request:error': {
+    readonly from?: string
+    readonly to?: string
+    readonly request?: string
+    readonly nth?: number
+    readonly times?: number
+    readonly status?: 429 | 503
+  }
   /** Resets the clients’ connections while a node waits for the answer. */
   readonly 'request:hang-up': FaultPlans['request:delay-answer']
   /** Kills the sender or the receiver of the request. */
@@ -238,9 +257,13 @@ export interface FaultPlans {
     readonly heldMs?: number
   }
   /** Drops the answer and resets its connection. */
-  readonly 'request:lose-answer': FaultPlans['request:delay-answer']
+  readonly 'request:lose-answer': FaultPlans['request:cut-answer']
   /** Drops the request and resets its connection. */
-  readonly 'request:lose': FaultPlans['request:delay-answer']
+  readonly 'request:lose': FaultPlans['request:cut-answer']
+  /** Drops the answer, and leaves the sender waiting for ever. */
+  readonly 'request:silence': FaultPlans['request:delay-answer']
+  /** Stops the sender gracefully (SIGTERM) while it waits for the answer. */
+  readonly 'request:stop': FaultPlans['request:delay-answer']
   /** Resets TCP connections. */
   readonly reset: {
     readonly links: Links

@@ -17,6 +17,7 @@ export const abilities = {
   reset: 'connections closed by a TCP reset',
   requests: 'one chosen request between two nodes lost or held',
   processes: 'nodes killed and restarted',
+  addresses: 'nodes that get another IP address',
   signals: 'signals sent to single processes of a node',
   freezer: 'nodes frozen by the cgroup freezer, or by SIGSTOP where containers have none',
   clock: 'the wall clock of single processes shifted in their vDSO',
@@ -38,14 +39,14 @@ export type Ability = keyof typeof abilities
 export const CARRIER_ABILITIES: readonly Ability[] = ['partition', 'hold', 'loss', 'delay', 'duplicate', 'reorder']
 
 /** Only the supervisor of virtual time has these. */
-export const SUPERVISOR_ABILITIES: readonly Ability[] = ['breakpoint', 'requests', 'preemption']
+export const SUPERVISOR_ABILITIES: readonly Ability[] = ['breakpoint', 'requests', 'preemption', 'addresses']
 
 /** For each capability of a cluster: the abilities that a fault uses through it. */
 interface AbilitiesByCapability {
   network: 'partition'
   traffic: 'hold' | 'loss' | 'delay' | 'duplicate' | 'reorder' | 'corrupt' | 'rate' | 'reset'
   requests: 'requests'
-  processes: 'processes' | 'signals' | 'freezer'
+  processes: 'processes' | 'addresses' | 'signals' | 'freezer'
   clocks: 'clock'
   disks: 'files' | 'volume' | 'disk-rate'
   breakpoints: 'breakpoint'

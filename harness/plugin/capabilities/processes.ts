@@ -40,6 +40,8 @@ export interface Processes {
    * alone.
    */
   hasFinished?(node: string): boolean
+  /** Gives a stopped node another IP address, and returns it. Present with the ability `addresses`. */
+  changeAddress?(node: string): Promise<string>
   /** Freezes every process of the nodes. Ignores frozen ones. */
   pause(nodes: readonly string[]): Promise<void>
   resume(nodes: readonly string[]): Promise<void>

@@ -13,6 +13,17 @@ export type SentRequest = {
    * `about 96 bytes`.
    */
   readonly words: string
+  /** Set for a request of HTTP/1 and for a statement to PostgreSQL, unless they are encrypted. */
+  readonly protocol?: 'http' | 'postgres'
+}
+
+/** What happens in place of a packet. */
+export interface PacketChange {
+  /** What its receiver gets, and what its sender gets back. Default: nothing. */
+  readonly forward?: Buffer
+  readonly reply?: Buffer
+  /** `close`: both ends then see the connection close. `silence`: it ends, and only the packet's sender notices. */
+  readonly ending?: 'close' | 'silence'
 }
 
 export interface RequestTrap {
@@ -27,9 +38,9 @@ export interface RequestTrap {
   readonly part: 'request' | 'answer'
   /**
    * `lose` also resets the connection. `hold` keeps that part back until `release`, and with it all that follows on its
-   * connection.
+   * connection. A function gets the first packet of that part; if it throws, so does `trap`.
    */
-  readonly action: 'pass' | 'lose' | 'hold'
+  readonly action: 'pass' | 'lose' | 'hold' | ((packet: Buffer, request: SentRequest) => PacketChange)
 }
 
 export interface Requests {
@@ -39,6 +50,8 @@ export interface Requests {
    * @returns undefined if nothing has come within `waitMs`
    */
   trap(owner: string, trap: RequestTrap, waitMs: number): Promise<SentRequest | undefined>
+  /** Whether a node still keeps a connection open that has ended in `silence`. */
+  waitsInSilence(node: string): Promise<boolean>
   /** Delivers what this owner holds. Idempotent. */
   release(owner: string): Promise<void>
 }

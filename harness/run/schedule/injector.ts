@@ -52,6 +52,8 @@ export class Injector {
   private readonly start: number
   /** Node → the time until which its clients make no new calls; ns on the clock. */
   readonly idleUntil = new Map<string, number>()
+  /** Gets the time at which a fault will begin or end, as soon as a trigger has decided it; ns on the clock. */
+  onTriggered: ((time: number) => void) | undefined
 
   /** All times in the schedule count from the moment when the injector is created. */
   constructor(private readonly options: InjectorOptions) {
@@ -231,7 +233,9 @@ export class Injector {
     if (aim !== undefined && !signal.aborted) return this.waitForAim(number, aim, signal)
     if (when === undefined) return !signal.aborted
     if (!(await this.waitForTrigger(number, when, signal))) return false
-    await this.sleepUntil(this.options.clock.now() + seconds(when.plus ?? 0), signal)
+    const due = this.options.clock.now() + seconds(when.plus ?? 0)
+    this.onTriggered?.(due)
+    await this.sleepUntil(due, signal)
     await this.sleepUntil(this.endOfQuiet(), signal)
     return !signal.aborted
   }
@@ -307,7 +311,7 @@ export class Injector {
   /** Waits until an active episode ends or a quiet window starts. */
   private async waitForEnd({ number, startedAt }: ActiveEpisode, signal: AbortSignal): Promise<void> {
     const { clock, triggers, cluster } = this.options
-    const { at = 0, for: length, until, aim, lasts = length } = this.episode(number)
+    const { at = 0, for: length, when, until, aim, lasts = length } = this.episode(number)
     const latest = aim === undefined ? Number.POSITIVE_INFINITY : this.start + seconds(at + length)
     const over = new AbortController()
     const either = AbortSignal.any([signal, over.signal])
@@ -321,6 +325,7 @@ export class Injector {
     await this.sleepUntil(due, either)
     over.abort()
     await ending
+    if (when ?? until) this.onTriggered?.(clock.now())
     const why = until && triggers.explainUnseenType(until)
     if (why === undefined) return
     const message = `${this.performer.formatName(number)} did not end early: ${why}`

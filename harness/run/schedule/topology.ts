@@ -13,13 +13,13 @@ import type { Topology } from '../../plugin/topology.ts'
  * @throws UsageError for an unknown version
  */
 export const buildTopology = (system: System, nodes: number, version?: string): Topology => {
-  const { spareDisks, upgrades, dependencies } = system
+  const { spareDisks, upgrades, dependencies, hasDynamicAddresses } = system
   const helpers = system.helpers?.filter(({ role }) => role !== JOB_ROLE)
   const members = system.members(nodes)
   const initial = members.map(({ name }) => name).map(readVersions(system, members, version))
   return {
     members,
-    ...omitUndefined({ helpers, dependencies }),
+    ...omitUndefined({ helpers, dependencies, hasDynamicAddresses }),
     hasPrimaries: system.primaries !== undefined,
     hasMembership: system.membership !== undefined,
     ...(system.hasMaelstromFaults && { hasMaelstromFaults: true }),

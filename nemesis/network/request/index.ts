@@ -1,4 +1,5 @@
 /** The faults that act at one chosen request between two nodes. */
+import { z } from 'zod'
 import {
   CLIENTS,
   defineFault,
@@ -7,17 +8,22 @@ import {
   listEndpoints,
   type RequestTrap,
 } from '../../../harness/index.ts'
+import error from './error.ts'
 import kill from './kill.ts'
 import {
   DELAYS_S,
   describeHit,
   type Hit,
   listDistinctRequests,
+  planRequestOfNode,
   type RequestPlan,
+  repeatableFields,
   requestSchema,
   sharedRequestFaultFields,
   trapRequest,
 } from './requests.ts'
+import silence from './silence.ts'
+import stop from './stop.ts'
 
 /** Defines a fault that only sets a trap. `say` describes its effect on a request. */
 const defineTrap = (
@@ -25,12 +31,12 @@ const defineTrap = (
   say: (request: string) => string,
   fields: Required<Pick<Fault<RequestPlan>, 'summary' | 'listPoints'>>,
 ) => {
-  const owner = `${how.action}-${how.part}`
+  const owner = fields.summary
   const afterwards = how.action === 'hold' ? `the ${how.part} goes on` : 'new connections were never blocked'
   return defineFault<RequestPlan, Hit, 'requests'>({
     ...sharedRequestFaultFields,
     ...fields,
-    schema: requestSchema,
+    schema: how.action === 'hold' ? requestSchema : z.strictObject(repeatableFields),
     needs: ['requests'],
     inject: (cluster, plan) => trapRequest(cluster, owner, plan, how),
     observe: async (_, { done }) => describeHit(done, say),
@@ -43,7 +49,9 @@ const defineTrap = (
 const lose = defineTrap({ part: 'request', action: 'lose' }, (request) => `lost ${request}`, {
   summary: 'drops the request and resets its connection',
   listPoints: (run) =>
-    listDistinctRequests(run, 'request').map(({ from, toPoint }) => toPoint('lost', from === CLIENTS ? 2 : 0.15, 0)),
+    listDistinctRequests(run, 'request').flatMap(({ from, toPoint, toRepeatedPoint }) =>
+      from === CLIENTS ? [toPoint('lost', 2, 0)] : [toPoint('lost', 0.15, 0), toRepeatedPoint('lost many times', 0.5)],
+    ),
 })
 
 /**
@@ -54,6 +62,28 @@ const loseAnswer = defineTrap({ part: 'answer', action: 'lose' }, (request) => `
   summary: 'drops the answer and resets its connection',
   listPoints: (run) => listDistinctRequests(run, 'answer').map(({ toPoint }) => toPoint('answered in vain', 0, 0)),
 })
+
+/** The connection ends in an orderly way, so only the protocol tells the sender that something is missing. */
+const cutAnswer = defineTrap(
+  { part: 'answer', action: (packet) => ({ forward: packet.subarray(0, findMiddle(packet)), ending: 'close' }) },
+  (request) => `cut the answer to ${request}`,
+  {
+    summary: 'delivers half of the answer and closes its connection',
+    listPoints: (run) =>
+      listDistinctRequests(run, 'answer')
+        .filter(({ from }) => from !== CLIENTS)
+        .map(({ toPoint, protocol }) => toPoint('answered in part', protocol === 'http' ? 0.4 : 1, 0)),
+  },
+)
+
+/** An answer of HTTP is cut in its body, if that has begun. @throws if no client could notice the cut */
+const findMiddle = (packet: Buffer): number => {
+  const [head] = /^HTTP\/1.*?\r\n\r\n/s.exec(packet.toString('latin1')) ?? []
+  if (head === undefined) return packet.length >> 1
+  if (!/^(content-length: *[1-9]|transfer-encoding:)/im.test(head))
+    throw new Error('the answer has no body of a known length')
+  return (head.length + packet.length) >> 1
+}
 
 /**
  * Other connections go on, so other work overtakes the request. It still arrives if its sender has given up meanwhile,
@@ -109,11 +139,15 @@ const hangUp = defineFault<RequestPlan, Hit, 'requests' | 'reset'>({
 export default {
   summary: 'acts at one chosen request; only on virtual time',
   kinds: {
+    'cut-answer': { ...cutAnswer, plan: planRequestOfNode },
     'delay-answer': delayAnswer,
     delay,
+    error,
     'hang-up': hangUp,
     kill,
     'lose-answer': loseAnswer,
     lose,
+    silence,
+    stop,
   },
 } satisfies FaultFamily

@@ -23,6 +23,10 @@ import {
 
 /** How long an injection waits for its request. */
 const WAIT_S = 5
+/** How long it waits for each further one. */
+const RETRY_S = 2
+/** More than the usual size of a pool of connections. */
+const MANY_TIMES = 12
 /** An episode begins at most this long before its request. Episodes that begin together share more of their runs. */
 const LEAD_S = 2
 /** A poll is another request when it finds work. But answers also vary for no reason, so only a few of them count. */
@@ -48,11 +52,16 @@ export const requestFields = {
   /** The fault acts at the n-th such request from the start of the episode. */
   nth: z.int().min(1).max(1_000_000).default(1),
 }
+export const repeatableFields = {
+  ...requestFields,
+  /** The fault also acts at the following such requests, until it has acted this often or none comes any more. */
+  times: z.int().min(1).max(1000).exactOptional(),
+}
 export const requestSchema = z.strictObject(requestFields)
-export type RequestPlan = z.infer<typeof requestSchema>
+export type RequestPlan = z.infer<typeof requestSchema> & { readonly times?: number }
 
-/** The request that the fault has hit, or null. */
-export type Hit = { readonly hit: SentRequest | null }
+/** The request that the fault has hit, or null; and how often it has acted, if it was to act several times. */
+export type Hit = { readonly hit: SentRequest | null; readonly times?: number }
 
 const listEnds = (name: string | undefined, members: readonly Member[]): readonly string[] =>
   name === undefined ? [...members.map((member) => member.name), CLIENTS] : expandNames([name], members)
@@ -61,24 +70,33 @@ const listEnds = (name: string | undefined, members: readonly Member[]): readonl
 export const trapRequest = async (
   cluster: ClusterWith<'requests'>,
   owner: string,
-  { from, to, request: prefix = '', nth }: RequestPlan,
+  { from, to, request: prefix = '', nth, times: wanted = 1 }: RequestPlan,
   how: Pick<RequestTrap, 'part' | 'action'>,
 ): Promise<Injection<Hit>> => {
   const members = listEndpoints(cluster)
   const trap = { from: listEnds(from, members), to: listEnds(to, members), prefix, nth, ...how }
   const hit = (await cluster.requests.trap(owner, trap, 1000 * WAIT_S)) ?? null
+  // One node gets all the failures, because it is one node's pool or retries that run out.
+  const trapNext = (sender: string) => cluster.requests.trap(owner, { ...trap, from: [sender], nth: 1 }, 1000 * RETRY_S)
+  let times = 1
+  while (hit !== null && times < wanted && (await trapNext(hit.from))) times++
   const ends = [hit?.from, hit?.to]
   return {
     targets: members.flatMap(({ name }) => (ends.includes(name) ? name : [])),
-    done: { hit },
+    done: { hit, ...(wanted > 1 && { times }) },
   }
 }
 
 /** @param say makes the sentence from a description of the request */
-export const describeHit = ({ hit }: Hit, say: (request: string) => string): Evidence =>
+export const describeHit = ({ hit, times = 1 }: Hit, say: (request: string) => string): Evidence =>
   hit === null
     ? { held: false, summary: `no such request came within ${WAIT_S} s` }
-    : { held: true, summary: say(`the request "${hit.words}" from ${hit.from} to ${hit.to}`) }
+    : {
+        held: true,
+        summary: say(
+          `the request "${hit.words}" from ${hit.from} to ${hit.to}${times > 1 ? `, ${times} times in a row` : ''}`,
+        ),
+      }
 
 export const sharedRequestFaultFields = {
   isOnlyIfNamed: true,
@@ -91,6 +109,12 @@ export const sharedRequestFaultFields = {
   plan: (_: Topology, random: Random): RequestPlan => ({ nth: random.int(1, 20) }),
 } as const
 
+/** Spares the requests of schism's own clients, whose handling of odd answers is not under test. */
+export const planRequestOfNode = ({ members }: Topology, random: Random): RequestPlan => ({
+  from: random.pick(members).name,
+  nth: random.int(1, 20),
+})
+
 /** A distinct request of a recorded run. */
 export interface DistinctRequest extends SentRequest {
   /** When it or its answer was sent, s. */
@@ -100,6 +124,8 @@ export interface DistinctRequest extends SentRequest {
    * and the point adds that of its place.
    */
   toPoint(way: string, rank: number, lengthS: number, pairRank?: number): FaultPoint<RequestPlan>
+  /** The same for a brief fault that also hits the next such requests. */
+  toRepeatedPoint(way: string, rank: number): FaultPoint<RequestPlan>
 }
 
 /** The mean time from a random moment to the next of these times. */
@@ -157,7 +183,13 @@ export const listDistinctRequests = (
       ...(lengthS === 0 && times.length >= MIN_REPEATS && { next }),
       actsAt,
     })
-    return [{ ...request, actsAt, toPoint }]
+    const toRepeatedPoint: DistinctRequest['toRepeatedPoint'] = (way, rank) => {
+      const point = toPoint(way, rank, 0)
+      const lengthS = (MANY_TIMES * (untilS - fromS)) / times.length
+      const repeated = point.next && { plan: { ...next.plan, times: MANY_TIMES }, waitS: 2 * lengthS + 1 }
+      return { ...point, plan: { ...plan, times: MANY_TIMES }, ...(repeated && { next: repeated }) }
+    }
+    return [{ ...request, actsAt, toPoint, toRepeatedPoint }]
   })
 }
 

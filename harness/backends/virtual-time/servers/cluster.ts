@@ -23,7 +23,9 @@ import { awaitReady } from '../../shared/ready.ts'
 import { Supervision } from '../../shared/supervision.ts'
 import type { World } from '../environment.ts'
 import { createSupervisedFaults, type SupervisedFaults } from '../faults.ts'
-import { findSignalNumber, NODE_MEMORY_GB } from '../supervisor.ts'
+import { findSignalNumber } from '../signals.ts'
+import { NODE_MEMORY_GB } from '../supervisor.ts'
+import { createAddressChanger } from './addresses.ts'
 import { type ClientProgram, GuestClients } from './clients.ts'
 import { createJail, type Jail, type JailPlan } from './jail.ts'
 import { Links } from './links.ts'
@@ -229,6 +231,10 @@ class ServerCluster {
       kill: onEach((node) => node.kill()),
       terminate: (names, graceMs) => Promise.all(names.map((name) => pick(name).terminate(graceMs))),
       start: onEach((node) => node.start()),
+      changeAddress: createAddressChanger(
+        this.world.supervisor,
+        this.all.map(({ plan }) => plan),
+      ),
       pause: onEach((node) => node.setPaused(true)),
       resume: onEach((node) => node.setPaused(false)),
       state: (name) => pick(name).readState(),

@@ -107,7 +107,7 @@ const findHostname = (plan: JailPlan, all: readonly JailPlan[]): string => {
   return spec.settings?.hostname ?? peer.name
 }
 
-const formatHosts = (own: JailPlan, all: readonly JailPlan[]): string => {
+export const formatHosts = (own: JailPlan, all: readonly JailPlan[]): string => {
   const extra = (own.spec.settings?.hosts ?? []).map((line) => line.replace(/^([^:]*):(.*)/, '$2 $1'))
   const nodes = [own, ...all.filter((other) => other !== own)].map((plan) =>
     [plan.peer.address, ...listNames(plan)].join(' '),

@@ -1,12 +1,25 @@
 /** Records the requests between jails, and sets traps for them (`supervisor/network/traps.c`). */
 
+import { omitUndefined } from '../../../../results/defined.ts'
 import { type Clock, milliseconds } from '../../../base/clock.ts'
 import { isPartOfSecret } from '../../../base/secrets.ts'
 import type { Requests, RequestTrap, SentRequest } from '../../../plugin/capabilities/requests.ts'
 import type { World } from '../environment.ts'
+import type { EventFields } from '../protocol.ts'
 
 /** In the order of `supervisor/network/network.h`. */
 const ACTIONS: readonly RequestTrap['action'][] = ['pass', 'lose', 'hold']
+/** In the order of `supervisor/network/network.c`. */
+const ENDINGS = [undefined, 'close', 'silence']
+const NOTHING = Buffer.alloc(0)
+
+/** @param start the first bytes of a request. Those for PostgreSQL are the type and the length of a message */
+const findProtocol = (start: Buffer): SentRequest['protocol'] => {
+  const text = start.toString('latin1')
+  if (/^(GET|HEAD|POST|PUT|PATCH|DELETE) \//.test(text)) return 'http'
+  // In a packet for MySQL, the length comes first, and the fifth byte is a small number.
+  return /^[QPB]\0\0/.test(text) && start.readUInt32BE(1) > 4 ? 'postgres' : undefined
+}
 
 /**
  * Words go into plans and reports. A plan needs only the first ones of its request, so this drops all from the first
@@ -21,7 +34,7 @@ const withoutSecrets = (words: string): string => {
 export class SupervisedRequests implements Requests {
   private lastId = 0
   private readonly owned = new Map<string, number>()
-  private readonly waiting = new Map<number, (request: SentRequest) => void>()
+  private readonly waiting = new Map<number, (hit: readonly [SentRequest, Buffer]) => void>()
 
   /** @param names the jails in the order of their indexes, including `clients` */
   constructor(
@@ -29,18 +42,19 @@ export class SupervisedRequests implements Requests {
     private readonly names: readonly string[],
   ) {
     const { supervisor, clock, record } = world
-    const describe = (from: number, to: number, words: string): SentRequest => ({
+    const describe = ({ from, to, words, start }: Omit<EventFields<'request'>, 'number'>): SentRequest => ({
       from: names[from]!,
       to: names[to]!,
       words: withoutSecrets(words),
+      ...omitUndefined({ protocol: findProtocol(start) }),
     })
-    supervisor.listen('trapped', ({ id, from, to, words }, time) =>
-      clock.after(time - clock.now(), () => this.waiting.get(id)?.(describe(from, to, words))),
+    supervisor.listen('trapped', ({ id, packet, ...request }, time) =>
+      clock.after(time - clock.now(), () => this.waiting.get(id)?.([describe(request), packet])),
     )
     if (record === undefined) return
     supervisor.send('record_requests', {})
-    supervisor.listen('request', ({ number, from, to, words }, time) =>
-      record({ type: 'request', number, ...describe(from, to, words) }, time),
+    supervisor.listen('request', ({ number, ...request }, time) =>
+      record({ type: 'request', number, ...describe(request) }, time),
     )
     supervisor.listen('answer', ({ number, words }, time) =>
       record({ type: 'answer', number, words: withoutSecrets(words) }, time),
@@ -60,10 +74,10 @@ export class SupervisedRequests implements Requests {
       prefix: trap.prefix,
       nth: trap.nth,
       isForAnswer: trap.part === 'answer',
-      action: ACTIONS.indexOf(trap.action),
+      action: ACTIONS.indexOf(typeof trap.action === 'string' ? trap.action : 'hold'),
     })
-    const request = await new Promise<SentRequest | undefined>((resolve) => {
-      const cancel = clock.after(milliseconds(waitMs), () => resolve(undefined))
+    const [request, packet] = await new Promise<readonly [SentRequest, Buffer] | []>((resolve) => {
+      const cancel = clock.after(milliseconds(waitMs), () => resolve([]))
       this.waiting.set(id, (sent) => {
         cancel()
         resolve(sent)
@@ -71,7 +85,15 @@ export class SupervisedRequests implements Requests {
     })
     this.waiting.delete(id)
     if (request === undefined) await this.release(owner)
+    else if (typeof trap.action === 'function') {
+      const { forward = NOTHING, reply = NOTHING, ending } = trap.action(packet!, request)
+      supervisor.send('change_packet', { id, forward, reply, ending: ENDINGS.indexOf(ending) })
+    }
     return request
+  }
+
+  async waitsInSilence(node: string): Promise<boolean> {
+    return (await this.world.supervisor.ask('count_silenced', { node: this.names.indexOf(node) })).count > 0
   }
 
   async release(owner: string): Promise<void> {

@@ -13,6 +13,8 @@ import { withTwoNodes } from '../testing/two-nodes.ts'
 import { Links } from './links.ts'
 import { SupervisedRequests } from './requests.ts'
 
+const { faults } = await loadCatalog()
+
 const CLIENT = `
 import socket, time
 time.sleep(0.5)
@@ -140,7 +142,7 @@ test.for([
   [{ victim: 'receiver' }, 'b at 0.5 s', "b'put one' 0.5"],
   [{ victim: 'sender', heldMs: 200 }, 'a at 0.7 s', ''],
 ] as const)('request:kill with %j kills %s', async ([plan, victim, arrived]) => {
-  const fault = (await loadCatalog()).faults.get('request:kill')!
+  const fault = faults.get('request:kill')!
   const killed: string[] = []
   const { receiver } = await talk('ask(connect(), b"put one")', async (cluster) => {
     const kill = async (names: readonly string[]) =>
@@ -154,6 +156,48 @@ test.for([
     await cluster.requests.release('request:kill')
   })
   expect([killed, receiver]).toEqual([[victim], arrived])
+})
+
+const inject =
+  (name: string, plan: object = {}, more: object = {}): Injector =>
+  async (cluster) => {
+    const fault = faults.get(`request:${name}`)!
+    await fault.inject({ ...cluster, ...more } as never, { from: 'a', to: 'b', nth: 1, ...plan })
+  }
+
+test('with times, a fault hits that many requests in a row', async () => {
+  const { receiver } = await talk(THREE_CALLS, inject('lose', { times: 2 }))
+  expect(receiver).toBe("b'put two' 0.5")
+})
+
+test('a cut answer ends after its first half', async () => {
+  const { sender } = await talk('s = connect(); print(ask(s, b"put four"), s.recv(9))', inject('cut-answer'))
+  expect(sender).toBe("('put ', 0.5) b''")
+})
+
+test('after silence, the sender waits until its timeout, and gets a reset only if it sends again', async () => {
+  const client = 's = connect(); s.settimeout(3); print(ask(s, b"put one"), ask(s, b"put two"))'
+  expect(await talk(client, inject('silence'))).toMatchObject({
+    sender: 'TimeoutError ConnectionResetError',
+    receiver: "b'put one' 0.5",
+  })
+})
+
+test('a real HTTP client gets the error, and the server gets neither the head nor the body', async () => {
+  const client = `import http.client
+c = http.client.HTTPConnection("10.0.0.2"); c.request("POST", "/charges", iter([b"1", b"2"])); r = c.getresponse()
+print(r.status, r.getheader("retry-after"), r.read())`
+  expect(await talk(client, inject('error', { status: 429 }))).toMatchObject({ sender: "429 1 b''", receiver: '' })
+})
+
+test.for([
+  [true, ''],
+  [false, "b'put one' 0.8"],
+] as const)('request:stop loses the request if its sender exits at once: %s', async ([exits, arrived]) => {
+  const { receiver } = await talk('ask(connect(), b"put one")', (cluster) =>
+    inject('stop', {}, { processes: { terminate: () => cluster.sleep(exits ? 10 : 1000) } })(cluster),
+  )
+  expect(receiver).toBe(arrived)
 })
 
 test('a link counts its messages, and tells those of a timer from answers', async () => {

@@ -101,6 +101,7 @@ typedef struct Jail {
   Process *first;           /* process 1, or NULL while the node is down */
   int network;              /* its namespace */
   const Node *network_node; /* whose network its processes use: its own, or that of its pod */
+  uint32_t new_address;     /* 0 unless a fault has changed its address */
   int relay_listener, raw_socket;
   int terminal; /* its master side, if the jail has one */
   PortRedirect *redirects;

@@ -122,13 +122,13 @@ static void add_ethernet(uint32_t host, const char *peer, int outside) {
   ask_kernel(&request, sizeof request, "create a network interface, which needs the module veth");
 }
 
-/* Runs an ioctl on an interface of the current network namespace, and returns its flags. */
-static int configure(const char *name, unsigned long command, struct ifreq request) {
+/* Runs an ioctl on an interface of the current network namespace, and returns its result. */
+static struct ifreq configure(const char *name, unsigned long command, struct ifreq request) {
   int any = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   strcpy(request.ifr_name, name);
   if (ioctl(any, command, &request)) fail("cannot set up the interface %s", name);
   close(any);
-  return request.ifr_flags;
+  return request;
 }
 
 static void start_interface(const char *name) {
@@ -182,14 +182,12 @@ static void start_ethernet(const Node *node) {
   char peer[8];
   snprintf(peer, sizeof peer, "jail%d", (uint8_t)(node - nodes));
   add_ethernet(address_of(node), peer, home);
-  set_address(SIOCSIFADDR, address_of(node));
-  set_address(SIOCSIFNETMASK, ~0U << (32 - SUBNET_BITS));
   switch_network(home);
   start_interface(peer);
   switch_network(node->jail->network);
   start_interface("eth0");
   /* The kernel notices the carrier in the background. */
-  while (!(configure("eth0", SIOCGIFFLAGS, (struct ifreq){0}) & IFF_RUNNING)) usleep(100);
+  while (!(configure("eth0", SIOCGIFFLAGS, (struct ifreq){0}).ifr_flags & IFF_RUNNING)) usleep(100);
 }
 
 /* Returns a socket that sends whole IP packets, and receives none. */
@@ -200,14 +198,59 @@ static int open_raw_socket(void) {
   return fd;
 }
 
+static void assign_address(const Node *node) {
+  set_address(SIOCSIFADDR, address_of(node));
+  set_address(SIOCSIFNETMASK, ~0U << (32 - SUBNET_BITS));
+  add_local_route(SUBNET, SUBNET_BITS, address_of(node));
+  add_local_route(address_of(node), 32, address_of(node));
+}
+
+static uint32_t read_address(void) {
+  struct ifreq reply = configure("eth0", SIOCGIFADDR, (struct ifreq){0});
+  struct sockaddr_in address;
+  memcpy(&address, &reply.ifr_addr, sizeof address);
+  return ntohl(address.sin_addr.s_addr);
+}
+
+/* The jail of the clients. It reaches each node at its first address, as at a published port. */
+static const Node *clients;
+
+ANSWER(change_address) {
+  clients = in.clients;
+  in.node->jail->new_address = SUBNET + in.host;
+  switch_network(in.node->jail->network);
+  assign_address(in.node);
+  out->host = read_address() - SUBNET;
+  switch_network(home);
+}
+
+/* A restore keeps the network namespaces, and with them the addresses of a later time. */
+void restore_addresses(void) {
+  for (const Node *node = nodes; node < nodes + MAX_NODES; node++) {
+    if (!node->jail) continue;
+    switch_network(node->jail->network);
+    if (read_address() != address_of(node)) assign_address(node);
+    switch_network(home);
+  }
+}
+
+/* Returns the other jail that has this address, or NULL. */
+const Node *find_other_node(const Node *own, uint32_t host) {
+  if (!own->jail || !is_in_subnet(host)) return NULL;
+  for (const Node *node = nodes; node < nodes + MAX_NODES; node++) {
+    bool has_it = host == address_of(node) || (own == clients && host == first_address_of(node));
+    if (node->jail && node != own && has_it) return node;
+  }
+  return NULL;
+}
+
 void create_network(Node *node) {
   if (home < 0) home = open_own_network();
   if (unshare(CLONE_NEWNET)) fail("cannot create a network namespace");
   node->jail->network = open_own_network();
   start_loopback();
   start_ethernet(node);
-  add_local_route(SUBNET, SUBNET_BITS, address_of(node));
-  add_local_route(address_of(node), 32, address_of(node));
+  assign_address(node);
   node->jail->relay_listener = listen_on(RELAY_PORT);
   node->jail->raw_socket = open_raw_socket();
   create_silent_port();

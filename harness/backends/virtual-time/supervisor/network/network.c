@@ -58,6 +58,7 @@ typedef struct Connection {
   Stream streams[2]; /* from the client, and from the server */
   Dialogue dialogue;
   bool is_broken;
+  bool is_silenced; /* by a fault */
 } Connection;
 
 static Connection *connections;
@@ -143,7 +144,8 @@ static void collect_packets(Connection *connection, Stream *stream) {
   while (stream->has_news && stream->size < WINDOW && !stream->was_reset) {
     ssize_t size = recv(stream->from.socket, data, sizeof data, 0);
     if (size > 0) {
-      add_data(connection, stream, data, size);
+      /* A fault may have closed the stream behind the sender's back. */
+      if (!stream->was_closed) add_data(connection, stream, data, size);
       continue;
     }
     stream->has_news = false;
@@ -287,6 +289,55 @@ long move_packets(void) {
     } else link = &connection->next;
   }
   return next;
+}
+
+typedef enum { NO_ENDING, CLOSE_BOTH, SILENCE } Ending;
+
+static void close_stream(Stream *stream) {
+  add_packet(stream, CLOSE, "", 0);
+  stream->was_closed = true;
+}
+
+/* Replaces the data of a packet that is under way. With `is_last`, it drops those behind it. */
+static void replace_packet(Stream *stream, Packet **link, Bytes data, bool is_last) {
+  stream->size += data.size - (*link)->size;
+  Packet *packet = *link = resize(*link, sizeof *packet + data.size);
+  memcpy(packet->data, data.data, data.size);
+  packet->kind = DATA;
+  packet->size = data.size;
+  packet->holder = 0;
+  for (Packet *next; is_last && (next = packet->next); free(next)) {
+    packet->next = next->next;
+    stream->size -= next->size;
+  }
+  if (!packet->next) stream->last = packet;
+}
+
+SERVE(change_packet) {
+  FOR_EACH(Connection, connection, connections)
+    for (int i = 0; i < 2; i++) {
+      Stream *stream = &connection->streams[i], *reverse = &connection->streams[1 - i];
+      Packet **link = &stream->first;
+      while (*link && (*link)->holder != in.id) link = &(*link)->next;
+      if (!*link) continue;
+      if (in.ending == SILENCE) {
+        time_out(stream->from);
+        drop_packets(connection, stream, "dropped by a fault");
+        stream->was_reset = stream->is_forgotten = connection->is_silenced = true;
+        return;
+      }
+      replace_packet(stream, link, in.forward, in.ending == CLOSE_BOTH);
+      if (in.reply.size > 0) add_packet(reverse, DATA, in.reply.data, in.reply.size);
+      if (in.ending == NO_ENDING) return;
+      close_stream(stream);
+      close_stream(reverse);
+    }
+}
+
+ANSWER(count_silenced) {
+  out->count = 0;
+  FOR_EACH(Connection, connection, connections)
+    out->count += connection->is_silenced && connection->streams[0].from.node == in.node;
 }
 
 /* Lets the backlog of a link that was held through in bursts, with stalls between them. */

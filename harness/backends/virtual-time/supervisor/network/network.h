@@ -16,7 +16,10 @@
 #define SILENT_PORT 65534 /* never answers */
 #define CLOSED_PORT 65533 /* refuses every connection */
 
-static inline uint32_t address_of(const Node *node) { return SUBNET + (node - nodes) + 1; }
+static inline uint32_t first_address_of(const Node *node) { return SUBNET + (node - nodes) + 1; }
+static inline uint32_t address_of(const Node *node) {
+  return node->jail && node->jail->new_address ? node->jail->new_address : first_address_of(node);
+}
 static inline bool is_in_subnet(uint32_t host) { return (host | 0xff) == SUBNET_BROADCAST; }
 
 /* The node whose address and ports a process has. All containers of a pod share them. */
@@ -34,6 +37,8 @@ typedef struct {
 #define ETHERNET_INDEX 1000
 void start_loopback(void);
 void create_network(Node *node);
+void restore_addresses(void);
+const Node *find_other_node(const Node *own, uint32_t host);
 int open_any_socket(const Node *node, int domain, int type, int protocol);
 int open_socket(const Node *node);
 
@@ -44,7 +49,6 @@ Endpoint endpoint_of(const struct sockaddr_in6 *address);
 Endpoint read_own_end(int socket);
 Endpoint read_other_end(int socket);
 int read_option(int socket, int level, int name);
-const Node *find_other_node(const Node *own, uint32_t host);
 bool bind_free_port(const Node *node, int socket, struct sockaddr_in6 address);
 void ensure_port(const Node *node, int socket);
 int borrow_connected_socket(const Node *node, int port, Endpoint peer);

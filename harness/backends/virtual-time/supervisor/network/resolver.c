@@ -14,7 +14,7 @@
 typedef struct Host {
   struct Host *next;
   char name[NS_MAXCDNAME];
-  uint32_t address;
+  const Node *node;
 } Host;
 
 static Host *hosts;
@@ -24,7 +24,7 @@ SERVE(add_host_name) {
   Host **last = &hosts;
   while (*last) last = &(*last)->next;
   *last = resize(NULL, sizeof **last);
-  **last = (Host){.address = address_of(in.node)};
+  **last = (Host){.node = in.node};
   snprintf((*last)->name, sizeof(*last)->name - 1, "%s", in.name);
 }
 
@@ -76,10 +76,11 @@ size_t resolve(const uint8_t *query, size_t query_size, uint8_t reply[MAX_DNS_ME
   bool exists = false;
   FOR_EACH(Host, host, hosts) {
     uint8_t encoded[NS_MAXCDNAME + 1];
-    snprintf(reverse, sizeof reverse, "%d.0.0.10.in-addr.arpa", host->address & 0xff);
+    uint32_t address = address_of(host->node);
+    snprintf(reverse, sizeof reverse, "%d.0.0.10.in-addr.arpa", address & 0xff);
     bool is_name = !strcasecmp(name, host->name), is_reverse = !strcasecmp(name, reverse);
     if (is_name && type == ns_t_a)
-      size = add_answer(reply, size, type, &(uint32_t){htonl(host->address)}, sizeof(uint32_t));
+      size = add_answer(reply, size, type, &(uint32_t){htonl(address)}, sizeof(uint32_t));
     if (is_reverse && type == ns_t_ptr && !exists)
       size = add_answer(reply, size, type, encoded, encode_name(host->name, encoded));
     exists |= is_name || is_reverse;

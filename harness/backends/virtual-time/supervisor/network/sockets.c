@@ -71,13 +71,6 @@ int read_option(int socket, int level, int name) {
   return value;
 }
 
-/* Returns the other jail that has this address, or NULL. */
-const Node *find_other_node(const Node *own, uint32_t host) {
-  uint32_t index = host - SUBNET - 1;
-  bool exists = own->jail && index < MAX_NODES && nodes[index].jail;
-  return exists && &nodes[index] != own ? &nodes[index] : NULL;
-}
-
 /* Binds a socket to the next free port of the node. */
 bool bind_free_port(const Node *node, int socket, struct sockaddr_in6 address) {
   for (int attempt = 0; attempt < FREE_PORTS; attempt++) {

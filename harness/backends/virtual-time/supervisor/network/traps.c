@@ -11,6 +11,8 @@
 /* A packet that follows an answer sooner than this is a further part of it. */
 #define MIN_PAUSE (2 * MILLISECOND)
 #define MAX_KIND (2 * sizeof(Words))
+/* So many bytes of a request tell its protocol. */
+#define START_SIZE 12
 
 typedef struct {
   long id; /* 0 if the slot is free */
@@ -22,6 +24,7 @@ typedef struct {
   /* The chosen request, once it has come. */
   const Node *sender, *receiver;
   char kind[MAX_KIND];
+  char start[START_SIZE];
   long connection;
 } Trap;
 
@@ -59,37 +62,43 @@ SERVE(clear_trap) {
 bool is_trap_set(long id) { return id && find_trap(id); }
 
 /* schism may add to the fault, as by a kill, before any thread runs again. */
-static void spring(Trap *trap, Fate *fate) {
+static void spring(Trap *trap, Fate *fate, Bytes packet) {
   SEND(trapped, .id = trap->id, .from = trap->sender - nodes, .to = trap->receiver - nodes,
-       .words = trap->kind);
+       .words = trap->kind, .start = {trap->start, START_SIZE}, .packet = packet);
   pause_after_turn();
   trap->connection = 0;
   fate->is_lost |= trap->action == LOSE_PACKET;
   if (trap->action == HOLD_PACKET) fate->holder = trap->id;
 }
 
-static Fate note_answer(Dialogue *dialogue, const char *data, size_t size) {
+static Fate note_answer(Dialogue *dialogue, Bytes packet) {
   Fate fate = {0};
-  if (is_recording) SEND(answer, .number = dialogue->open, .words = find_words(data, size).text);
+  if (is_recording)
+    SEND(answer, .number = dialogue->open, .words = find_words(packet.data, packet.size).text);
   dialogue->open = 0;
   for (Trap *trap = traps; trap < traps + MAX_TRAPS; trap++)
-    if (trap->id && trap->connection == dialogue->number) spring(trap, &fate);
+    if (trap->id && trap->connection == dialogue->number) spring(trap, &fate, packet);
   return fate;
 }
 
-static Fate note_request(Dialogue *dialogue, const Node *from, const Node *to, const char *kind) {
+static Fate note_request(Dialogue *dialogue, const Node *from, const Node *to, const char *kind,
+                         Bytes packet) {
   Fate fate = {0};
+  char start[START_SIZE] = {0};
+  memcpy(start, packet.data, earlier(packet.size, START_SIZE));
   requests++;
   if (is_recording)
-    SEND(request, .number = requests, .from = from - nodes, .to = to - nodes, .words = kind);
+    SEND(request, .number = requests, .from = from - nodes, .to = to - nodes, .words = kind,
+         .start = {start, START_SIZE});
   for (Trap *trap = traps; trap < traps + MAX_TRAPS; trap++) {
     if (!trap->id || !trap->from[from - nodes] || !trap->to[to - nodes]) continue;
     if (strncmp(kind, trap->prefix, strlen(trap->prefix)) || --trap->left != 0) continue;
     trap->sender = from;
     trap->receiver = to;
     strcpy(trap->kind, kind);
+    memcpy(trap->start, start, START_SIZE);
     if (trap->is_for_answer) trap->connection = dialogue->number;
-    else spring(trap, &fate);
+    else spring(trap, &fate, packet);
   }
   return fate;
 }
@@ -97,11 +106,12 @@ static Fate note_request(Dialogue *dialogue, const Node *from, const Node *to, c
 /* Decides what happens to data that a node has just sent. */
 Fate note_packet(Dialogue *dialogue, bool is_from_opener, const Node *from, const Node *to,
                  const char *data, size_t size) {
+  Bytes packet = {(char *)data, size};
   dialogue->number = dialogue->number ?: ++dialogue_count;
   if (!is_from_opener) {
     bool follows_closely = dialogue->last_reply && now() - dialogue->last_reply < MIN_PAUSE;
     dialogue->last_reply = now();
-    if (dialogue->open) return note_answer(dialogue, data, size);
+    if (dialogue->open) return note_answer(dialogue, packet);
     if (follows_closely) return (Fate){0};
   }
   /* A short request such as COMMIT means something only together with the one before it. */
@@ -110,7 +120,7 @@ Fate note_packet(Dialogue *dialogue, bool is_from_opener, const Node *from, cons
   if (words.count > 1 || !previous->text[0]) strcpy(kind, words.text);
   else snprintf(kind, sizeof kind, "%s after %s", words.text, previous->text);
   if (words.count > 0 || previous->count == 0) *previous = words;
-  Fate fate = note_request(dialogue, from, to, kind);
+  Fate fate = note_request(dialogue, from, to, kind, packet);
   if (is_from_opener) dialogue->open = requests;
   return fate;
 }

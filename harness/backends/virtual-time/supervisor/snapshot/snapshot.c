@@ -184,6 +184,7 @@ static void restore_run(void) {
   check_leftovers();
   clear_own_table(&snapshot->own_table);
   restore_own_state(snapshot->own_state);
+  restore_addresses();
   restore_files(&snapshot->files);
   apply_renewals();
   spawn_processes();

@@ -1,0 +1,14 @@
+/** Converts between the names and the numbers of signals. */
+import { constants } from 'node:os'
+import { EnvironmentError } from '../../base/errors.ts'
+
+export const findSignalNumber = (name: string): number => {
+  // A compose file may also say `QUIT` or `3`.
+  const full = name.toUpperCase().replace(/^(SIG)?/, 'SIG') as NodeJS.Signals
+  const number = /^\d+$/.test(name) ? Number(name) : constants.signals[full]
+  if (number === undefined) throw new EnvironmentError(`there is no signal ${name}`)
+  return number
+}
+
+export const nameSignal = (number: number): NodeJS.Signals | null =>
+  (Object.entries(constants.signals).find(([, value]) => value === number)?.[0] as NodeJS.Signals) ?? null
