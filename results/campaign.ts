@@ -54,20 +54,16 @@ const finding = z.object({
 })
 export type CampaignFinding = z.infer<typeof finding>
 
-/** How many workloads and failover times the guide remembers. Older ones may come from another configuration. */
+/** How many failover times the guide remembers. Older ones may come from another configuration. */
 export const GUIDE_MEMORY_LENGTH = 100
 /** No run lasts this long, s. Much larger numbers would overflow in the times of a schedule. */
 const MAX_FAILOVER_S = 1e9
 
 const guideMemory = z.object({
-  counts: z.object({ scenarios: count, rounds: count.default(0) }).describe('these decide which of them come next'),
-  samples: count.default(0).describe('the number of short runs without faults'),
+  tried: z.record(z.string(), count).default({}).describe('how often each workload, option and round has been tried'),
   passes: z.record(z.string(), z.number()).default({}).describe('strategy → its work, divided by its share'),
-  surveyed: z.array(z.string()).describe('the faults that the survey has tried'),
-  workloads: z.array(z.string()).max(GUIDE_MEMORY_LENGTH).describe('workloads of the last runs'),
   failoversS: z.array(z.number().max(MAX_FAILOVER_S)).max(GUIDE_MEMORY_LENGTH).describe('the last failover times'),
 })
-export type GuideMemory = z.infer<typeof guideMemory>
 
 export const campaignRecord = z.object({
   version: z.literal(1),

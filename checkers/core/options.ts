@@ -13,6 +13,8 @@ interface Described<Value> {
   readonly drawn?: readonly Value[]
   /** The oldest version of the system that accepts the `drawn` values. A hunt of an older one keeps the default. */
   readonly drawnSince?: string
+  /** For a workload's option whose default causes much work: the value in most runs of a hunt on virtual time. */
+  readonly light?: Value
 }
 
 /** A numeric option with an inclusive range. */

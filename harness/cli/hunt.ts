@@ -122,5 +122,9 @@ const printDocument = ({ coverage, summary, minimized, campaign }: HuntReport): 
     ...(minimized && minimizedRunToJson(minimized)),
     ...(campaign && { campaign: campaign.record }),
     coverage: coverageToJson(coverage),
-    trials: coverage.runs.toSorted((a, b) => a.seed - b.seed),
+    // Several strategies share seeds, so their runs stay in the order of their ends.
+    trials:
+      coverage.search.strategies.filter(({ runs }) => runs > 0).length > 1
+        ? coverage.runs
+        : coverage.runs.toSorted((a, b) => a.seed - b.seed),
   })

@@ -32,6 +32,8 @@ export interface Activity {
   readonly operations: number
   /** Fault → number of episodes that took effect. */
   readonly faults: Readonly<Record<string, number>>
+  /** The indexes of those episodes in the schedule. */
+  readonly effectiveEpisodes?: readonly number[]
   /** Pair of faults, such as `kill+slow` → how often one took effect while the other was active. */
   readonly together: Readonly<Record<string, number>>
   /** Absent if the leader is unknown. */
@@ -73,6 +75,7 @@ export const measureActivity = (
   return {
     operations: [...history.operations()].length,
     faults: Object.fromEntries(tally(noticed.map(({ fault }) => fault))),
+    effectiveEpisodes: noticed.map(({ episode }) => episode),
     together: Object.fromEntries(tally(listOverlaps(installed))),
     ...(leaders.length > 0 && { leaderChanges: leaderChanges.length }),
     ...(isLeaderInferred && { isLeaderInferred }),

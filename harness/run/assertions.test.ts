@@ -66,7 +66,7 @@ test('assertions that hold leave the history unchanged, and a hunt lists those t
   expect(on.outcome).toBe('valid')
   expect(on.activity.situations).toContain('no fault: assertion, a second request')
   const coverage = new Coverage()
-  coverage.add(on.simulated.run, { verdict: on.verdict, activity: on.activity, tookMs: 1 }, 1)
+  coverage.add(on.simulated, { verdict: on.verdict, activity: on.activity, tookMs: 1 }, 1)
   expect(describeCoverage(coverage).slice(-2)).toEqual([
     'assertions: 1 of 2 reached',
     '  never reached: a million requests',

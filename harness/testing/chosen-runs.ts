@@ -9,8 +9,7 @@ type Seen = Omit<Partial<RunResult>, 'activity'> & { readonly activity?: Partial
 /** Returns the next runs, each with the name of its strategy. All are valid, and show what `see` returns. */
 export const chooseRuns = (chooser: RunChooser, count: number, see: (run: RunRecord) => Seen = () => ({})) =>
   Array.from({ length: count }, () => {
-    const before = chooser.summarize().strategies.map(({ runs }) => runs)
-    const { run, learn } = chooser.next()
+    const { run, strategy, learn } = chooser.next()
     void learn!({ verdict: { valid: true, outcome: 'valid' }, tookMs: 1, ...see(run) } as RunResult)
-    return { ...run, strategy: chooser.summarize().strategies.find(({ runs }, nth) => runs > before[nth]!)!.name }
+    return { ...run, strategy }
   })

@@ -33,6 +33,8 @@ export const sharedSchemas = {
 } as const
 
 const trial = z.object({
+  strategy: z.string().exactOptional(),
+  cost: z.object({ systemCalls: count, boots: count, restores: count }).exactOptional().describe('on virtual time'),
   seed: z.number().int(),
   outcome: z.enum(outcomes),
   simulatedS: z.number().exactOptional().describe('only in simulations'),
@@ -57,6 +59,7 @@ const option = z.object({
   usually: z.string().exactOptional().describe('what applies if there is no default'),
   drawn: z.array(optionValue).exactOptional().describe('values that a hunt chooses from'),
   drawnSince: z.string().exactOptional().describe('oldest version for which a hunt chooses'),
+  light: optionValue.exactOptional().describe('value in most runs of a hunt on virtual time'),
 })
 const plugIn = { name: z.string(), summary: z.string() }
 const unavailable = z.string().exactOptional().describe('reason why this machine cannot run it')

@@ -44,6 +44,7 @@ export default defineWorkload({
       min: 0,
       max: 600_000,
       default: 200,
+      light: 0,
     },
     compact: {
       type: 'integer',

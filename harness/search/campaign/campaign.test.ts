@@ -9,7 +9,7 @@ import { loadCatalog } from '../../base/catalog.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import { abilities } from '../../plugin/capabilities/abilities.ts'
 import { drawRun, type Hunt } from '../hunt/draw.ts'
-import { type ChooserState, createChooser } from '../hunt/strategies.ts'
+import { createChooser } from '../hunt/strategies.ts'
 import { type Finding, makeFinding } from '../minimize/finding.ts'
 import { Campaign } from './campaign.ts'
 import { openCampaignRecord } from './record.ts'
@@ -30,9 +30,7 @@ beforeEach(() => {
 
 const FAILOVER_S = 5
 
-/** Only the stale-leader scenario makes clients idle. */
-const isStaleLeader = ({ schedule }: RunRecord): boolean =>
-  schedule.episodes.some(({ idleClients }) => idleClients !== undefined)
+const hasPause = ({ faults }: RunRecord): boolean => faults.includes('pause')
 
 /** A stub of a result, with only the fields that a campaign reads. */
 const makeResult = (run: RunRecord, isViolation: boolean) =>
@@ -44,7 +42,9 @@ const makeResult = (run: RunRecord, isViolation: boolean) =>
       anomalies: isViolation ? [{ checker: 'linearizable', type: 'stale-read', summary: '' }] : [],
     },
     activity: {
+      operations: 9,
       faults: {},
+      effectiveEpisodes: [...run.schedule.episodes.keys()],
       situations: ['kill+pause: fail', 'kill: fail'],
       failoversS: [FAILOVER_S],
     },
@@ -94,7 +94,7 @@ const editRecord = (edit: (record: CampaignRecord) => void): void => {
 
 const toSpec = (run: RunRecord) => findingSpec.parse(run)
 
-test('a campaign of etcd plays the runs of a hunt, the stale-leader scenario among them', async () => {
+test('a campaign of etcd plays the runs of a hunt', async () => {
   const runs = await runSession(12)
   const chooser = createChooser(etcd, { nextSeed: 1 }, catalog, { isTimeLimitOpen: true })
   for (const run of runs) {
@@ -102,34 +102,21 @@ test('a campaign of etcd plays the runs of a hunt, the stale-leader scenario amo
     expect(toSpec(run)).toEqual(toSpec(hunted.run))
     await hunted.learn!(makeResult(hunted.run, false))
   }
-  const { episodes } = runs.find(isStaleLeader)!.schedule
-  const pause = episodes.find(({ fault }) => fault === 'pause')!
-  expect(pause.plan).toEqual({ targets: 'primary' })
-  expect(pause.for).toBeGreaterThan(FAILOVER_S)
   expect(readCampaign(folder)!.situations).toEqual(['kill: fail', 'pause: fail'])
 })
 
-test('sessions of one run each get the workloads and faults of one long session', async () => {
+test('sessions of one run each get the workloads and sizes of one long session, and other faults each time', async () => {
   const short: RunRecord[] = []
-  for (let session = 0; session < 9; session++) short.push(...(await runSession(1)))
+  for (let session = 0; session < 6; session++) short.push(...(await runSession(1)))
+  expect(new Set(short.map(({ faults }) => `${faults}`)).size).toBe(short.length)
   rmSync(join(folder, CAMPAIGN_FILE))
-  const summarize = ({ seed, workload, schedule }: RunRecord) => ({ seed, workload, schedule })
-  expect(short.map(summarize)).toEqual((await runSession(9)).map(summarize))
-})
-
-test('a later session surveys only the faults that it adds', () => {
-  const state: ChooserState = { nextSeed: 1 }
-  const planFaults = (faults: string[], runs: number) => {
-    const chooser = createChooser({ ...etcd, faults }, state, catalog)
-    return Array.from({ length: runs }, () => chooser.next().run.faults)
-  }
-  planFaults(['kill', 'pause'], 12)
-  expect(planFaults(['kill', 'pause', 'partition'], 1)).toEqual([['partition']])
+  const summarize = ({ seed, workload, nodes }: RunRecord) => ({ seed, workload, nodes })
+  expect(short.map(summarize)).toEqual((await runSession(6)).map(summarize))
 })
 
 test('a session first retries a run that failed, with its own command-line options', async () => {
   const hunt = { ...etcd, options: { 'compaction-batch': '7' } }
-  const failed = (await runSession(4, { hunt, violates: isStaleLeader })).find(isStaleLeader)!
+  const failed = (await runSession(4, { hunt, violates: hasPause })).find(hasPause)!
   const [retried] = await runSession(0)
   const options = { ...failed.options, 'compaction-batch': '1000' }
   expect(toSpec(retried!)).toEqual({ ...toSpec(failed), options })
@@ -137,13 +124,13 @@ test('a session first retries a run that failed, with its own command-line optio
 
 test('the repetitions of a finding load the plug-ins of the campaign, whose checker may have found it', async () => {
   const hunt = { ...etcd, plugIns: ['own-checker.ts'] }
-  const runs = await runSession(4, { hunt, violates: isStaleLeader })
+  const runs = await runSession(4, { hunt, violates: hasPause })
   expect(runs.length).toBeGreaterThan(4)
   for (const { plugIns } of runs) expect(plugIns).toEqual(hunt.plugIns)
 })
 
 test('a record cannot make a retry run an image, a plug-in or statements', async () => {
-  await runSession(4, { violates: isStaleLeader })
+  await runSession(4, { violates: hasPause })
   editRecord(({ findings: [finding] }) => {
     const plan = finding!.failedRuns[0]!
     finding!.seeds = [101, 102]
@@ -160,7 +147,7 @@ test('a record cannot make a retry run an image, a plug-in or statements', async
 })
 
 test('a record with traits and without plans opens, and its seeds are retried', async () => {
-  await runSession(4, { violates: isStaleLeader })
+  await runSession(4, { violates: hasPause })
   editRecord((record) => {
     Object.assign(record, { guide: undefined, traits: { '3 nodes': { runs: 3, gain: 1 } } })
     Object.assign(record.findings[0]!, { seeds: [77], failedRuns: undefined })

@@ -9,6 +9,7 @@ import { omitUndefined } from '../../../results/defined.ts'
 import type { Reason } from '../../../results/outcome.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { writeAtomically } from '../../../results/store.ts'
+import { backends } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { classifyError } from '../../base/classify-error.ts'
 import { wallTime } from '../../base/clock.ts'
@@ -43,6 +44,8 @@ export interface CampaignOptions extends SearchOptions {
 
 /** How many violations may wait to be minimized. The limit saves memory: each violation holds all calls of its run. */
 const MAX_WAITING = 200
+/** On virtual time, one in this many runs measures how often a finding occurs. */
+const TURNS_PER_MEASUREMENT = 10
 const SAVE_MS = 1000
 const SAVES_PER_PROGRESS_LINE = 10
 
@@ -140,8 +143,10 @@ export class Campaign {
   private startRepetition(hasRunsLeft: boolean): Promise<void> | undefined {
     const old = this.oldSeeds.shift()
     if (old) return this.findings.awaitRuns(old.finding, () => this.runSeedAgain(old.finding, old.seed))
-    // Alternate between repeating a finding and running a new seed, as long as new seeds are left.
-    const isTurn = this.turns++ % 2 === 0 || !hasRunsLeft
+    // Whether a finding is fixed is urgent. How often it occurs is not, and each repetition starts a cluster.
+    const isUrgent = this.findings.open.some((finding) => !this.findings.isSeen(finding))
+    const turns = isUrgent || !backends[this.options.backend].recordsEvents ? 2 : TURNS_PER_MEASUREMENT
+    const isTurn = this.turns++ % turns === 0 || !hasRunsLeft
     const finding = isTurn ? this.findings.chooseRepeat(this.impossible) : undefined
     if (finding) return this.repeat(finding)
     // Wait for the runs in progress: they may produce a new finding that must be repeated too.

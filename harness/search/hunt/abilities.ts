@@ -4,23 +4,10 @@ import type { SupportCheck } from '../../backends/cluster.ts'
 import { listPlaceholderSpecs } from '../../backends/shared/placeholder-specs.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { EnvironmentError } from '../../base/errors.ts'
-import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { System } from '../../plugin/system.ts'
 
-/**
- * What a hunt does to a program by default. Most programs keep nothing on disk, and Maelstrom never duplicates
- * messages.
- */
-const USUAL_FOR_PROGRAMS: readonly Ability[] = [
-  'partition',
-  'hold',
-  'loss',
-  'delay',
-  'reorder',
-  'rate',
-  'freezer',
-  'preemption',
-]
+/** What a hunt does to a program by default. Most keep nothing on disk, and Maelstrom never duplicates messages. */
+const USUAL_FOR_PROGRAMS = ['partition', 'hold', 'loss', 'delay', 'reorder', 'rate', 'freezer', 'preemption']
 
 /**
  * The abilities that faults can use with this system on this backend.

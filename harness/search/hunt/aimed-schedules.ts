@@ -2,39 +2,27 @@
 
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { PlannedEpisode, Schedule } from '../../../results/schedule.ts'
-import type { Fault } from '../../plugin/fault.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { Topology } from '../../plugin/topology.ts'
+import type { ScheduleRequest } from '../../run/schedule/generate.ts'
 import { minorityOf, retarget } from '../../run/schedule/targets.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
 
-export interface SameTargetScheduleRequest {
-  /** The faults that the schedule may use, by name. A template ignores this and uses its own faults. */
-  readonly faults: ReadonlyMap<string, Fault>
-  readonly topology: Topology
-  /** All episodes end before this time, s. */
-  readonly timeLimitS: number
-  /**
-   * Whether faults are chosen uniformly. Otherwise they are weighted in favour of those that have found the most bugs.
-   */
+export interface SameTargetScheduleRequest extends ScheduleRequest {
+  /** Whether faults are chosen uniformly. Otherwise those that have found the most bugs are likelier. */
   readonly areFaultsEven: boolean
-  /**
-   * The range of fault and pause lengths in a storm (many short, overlapping faults), s. Default: `STORM_DURATIONS_S`.
-   */
-  readonly stormS?: { readonly from: number; readonly to: number }
-  readonly random: Random
+  /** The lengths of faults and of the pauses between them. Default: `STORM_DURATIONS_S`, for simulations. */
+  readonly stormS?: Span
 }
 
-/**
- * The range of fault and pause lengths in a simulated storm (many short, overlapping faults), s. Lengths are
- * log-uniform.
- */
 export const STORM_DURATIONS_S = { from: 0.03, to: 2.5 }
+type Span = typeof STORM_DURATIONS_S
 
-interface Span {
-  readonly from: number
-  readonly to: number
-}
+export const drawLogUniform = ({ from, to }: Span, chance: Random): number => from * (to / from) ** chance.float()
+
+/** @param weigh returns a whole number */
+export const pickWeighted = <T>(items: readonly T[], weigh: (item: T) => number, chance: Random): T =>
+  chance.pick(items.flatMap((item) => Array<T>(weigh(item)).fill(item)))
 
 const STALL = 'disk-stall'
 const POWER_FAILURE = 'lose-unsynced'
@@ -77,7 +65,7 @@ class ScheduleBuilder {
   drawS({ from, to }: Span): number {
     const { stormS = STORM_DURATIONS_S } = this.request
     const [least, most] = [Math.max(from, stormS.from), (to * stormS.to) / STORM_DURATIONS_S.to]
-    return least * (most / least) ** this.chance.float()
+    return drawLogUniform({ from: least, to: most }, this.chance)
   }
 
   /** Adds a fault with this plan, unless it would end too late or the same fault is active then. */
@@ -89,17 +77,11 @@ class ScheduleBuilder {
   }
 
   /** Adds one of these faults with a random plan. */
-  add(
-    some: readonly string[],
-    from: number,
-    lengthS: number,
-    victims: Json,
-    isEven = this.request.areFaultsEven,
-  ): void {
-    const { faults, topology } = this.request
+  add(some: readonly string[], from: number, lengthS: number, victims: Json, isEven = false): void {
+    const { faults, topology, areFaultsEven } = this.request
     if (some.length === 0) return
-    const weightOf = (name: string): number => (isEven ? 1 : (faults.get(name)!.weight ?? 1))
-    const fault = this.chance.pick(some.flatMap((name) => Array<string>(weightOf(name)).fill(name)))
+    const weightOf = (name: string): number => (isEven || areFaultsEven ? 1 : (faults.get(name)!.weight ?? 1))
+    const fault = pickWeighted(some, weightOf, this.chance)
     const { plan, refuses, needs } = faults.get(fault)!
     // Choose among the fault's first few plans, which are the most typical.
     const nth = this.chance.int(0, 5)
@@ -115,10 +97,7 @@ class ScheduleBuilder {
   }
 }
 
-/**
- * Durations for `generateDegradeAndStopSchedule` in the simulation, s: the link, disk or clock fault, each node stop,
- * and the gaps between them.
- */
+/** In the simulation: how long a node is degraded, how long it is stopped, and the gaps between faults; s. */
 const DEGRADED_S = { from: 0.2, to: 2 }
 const STOP_S = { from: 0.03, to: 0.6 }
 const GAP_S = { from: 0.03, to: 1 }
@@ -152,19 +131,9 @@ export const generateDegradeAndStopSchedule = (request: SameTargetScheduleReques
   return builder.schedule
 }
 
-/**
- * Durations for `generateQuorumShiftSchedule` in the simulation, s: how long a minority is unavailable, and how near
- * its return another node stops.
- */
+/** In the simulation: how long a minority is unavailable, and how near its return another node stops; s. */
 const UNAVAILABLE_S = { from: 0.1, to: 2 }
 const AROUND_S = 0.3
-
-/** Plans for faults that make nodes unavailable without destroying their data. */
-const UNAVAILABLE_PLANS: Readonly<Record<string, (targets: readonly string[]) => Json>> = {
-  partition: (targets) => ({ shape: 'isolate', targets }),
-  pause: (targets) => ({ targets }),
-  kill: (targets) => ({ targets }),
-}
 
 /**
  * Tests quorum intersection. A minority is unavailable while the others carry on. Then it returns and another minority
@@ -177,7 +146,7 @@ export const generateQuorumShiftSchedule = (request: SameTargetScheduleRequest):
   const { faults, topology, timeLimitS, random } = request
   const chance = random.fork('relays')
   const builder = new ScheduleBuilder(request, chance)
-  const ways = Object.keys(UNAVAILABLE_PLANS).filter((name) => faults.has(name))
+  const ways = ['partition', 'pause', 'kill'].filter((name) => faults.has(name))
   const names = drawReplicas(topology, chance)
   let away: readonly string[] = []
   for (let at = builder.drawS(GAP_S); at < timeLimitS; ) {
@@ -186,7 +155,7 @@ export const generateQuorumShiftSchedule = (request: SameTargetScheduleRequest):
     const awayS = builder.drawS(UNAVAILABLE_S)
     if (ways.length > 0 && away.length > 0) {
       const way = chance.pick(ways)
-      builder.addPlanned(way, at, awayS, UNAVAILABLE_PLANS[way]!(away))
+      builder.addPlanned(way, at, awayS, { ...(way === 'partition' && { shape: 'isolate' }), targets: away })
     }
     const isPrimary = topology.hasPrimaries && chance.int(0, 1) === 0
     const crossing = isPrimary ? 'primary' : [present[0] ?? away[0] ?? names[0]!]
@@ -218,10 +187,7 @@ export const generateLinkFlapSchedule = (request: SameTargetScheduleRequest): Sc
     if (faults.has('loss') && chance.int(0, 1) === 0)
       builder.addPlanned('loss', at, lengthS, { links: { of: targets }, percent: 60 })
     else if (faults.has('partition'))
-      builder.addPlanned('partition', at, lengthS, {
-        shape: chance.pick(['mute', 'isolate']),
-        targets,
-      })
+      builder.addPlanned('partition', at, lengthS, { shape: chance.pick(['mute', 'isolate']), targets })
   }
   for (let at = builder.drawS(GAP_S); at < timeLimitS; at += builder.drawS(GAP_S)) {
     const isPrimary = topology.hasPrimaries && chance.int(1, 3) > 1

@@ -1,90 +1,116 @@
 /**
- * Short runs without faults: first one of each workload and size, and then of the pairs of options that are left. Many
- * bugs need only the right configuration. These samples are also the starting points of the systematic search.
+ * Short runs of one configuration after another, because many bugs need only the right workload and options.
+ *
+ * 1. Each workload and size gets a *sample* without faults, and so do the options that an untested rule asks for.
+ * 2. Later runs get the least tried pairs of options, more clients, and a condition (`conditions.ts`).
  */
 import type { RunRecord } from '../../../results/run.ts'
-import { MAX_SEED } from '../../../results/run-parameters.ts'
 import { backends } from '../../backends/index.ts'
-import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
+import { random } from '../../base/random.ts'
+import type { RunResult } from '../../executor/executor.ts'
 import type { Recording } from '../../plugin/recording.ts'
 import { planRun } from '../../run/plan.ts'
-import { drawRun, type Hunt } from './draw.ts'
-import type { ChosenRun } from './scheduler.ts'
-import { listPossibleSizes, PairwiseSampler } from './variety.ts'
+import { conditions } from './conditions.ts'
+import { drawRun } from './draw.ts'
+import type { Knowledge } from './knowledge.ts'
+import type { ChosenRun, Seeds } from './scheduler.ts'
+import { type Configuration, findLeast, findLightOptions, type Variety } from './variety.ts'
 
-/** About 120 calls, from which the systematic search takes its own. */
-const SAMPLE = { timeLimitS: 3, rate: 40 }
-const MIN_CLIENTS = 5
+const RATE = 40
+const SAMPLE = { calls: 120, clients: 5 }
+const BUSY = { calls: 200, clients: 10 }
+/** The options of a run with a violation count as tried this often, because they would show the same bug again. */
+const VIOLATION_TRIES = 5
 
-type Configuration = Pick<RunRecord, 'workload' | 'nodes' | 'options'>
+const nameSample = ({ workload, nodes, options }: Configuration): string =>
+  `sample ${workload} ${nodes} ${JSON.stringify(options)}`
 
 export class ConfigurationSampler {
-  private readonly variety: PairwiseSampler
-  private readonly usualSize: number
-  private readonly basics: Omit<Configuration, 'options'>[]
-  private readonly basicCount: number
-  private isOver = false
+  /** Whether the last configuration has had all conditions, so that only other seeds are left. */
+  isExhausted = false
+  private runs = 0
+  /** The samples that this session still lacks. Each has only the options that it must have. */
+  private readonly wanted: Configuration[]
+  private readonly seenRules = new Set<string>()
+  private readonly planned = new Set<string>()
 
-  /**
-   * @param firstSeed that of the first sample. The others have the next ones
-   * @param count the number of samples so far, with those of earlier sessions
-   */
+  /** @param onSample gets each valid run without faults */
   constructor(
-    private readonly hunt: Hunt,
-    private readonly catalog: Catalog,
-    private readonly firstSeed: number,
-    private readonly onRecorded: (sample: RunRecord, recording: Recording) => void,
-    public count = 0,
+    private readonly knowledge: Knowledge,
+    private readonly variety: Variety,
+    private readonly seeds: Seeds,
+    private readonly onSample: (sample: RunRecord, recording: Recording) => void,
   ) {
-    const system = requirePlugIn('system', catalog.systems, hunt.system)
-    this.variety = new PairwiseSampler(hunt, catalog)
-    const { workloads } = this.variety
-    // Two workers of an application show all that three do, and cost less. A user's replicas may need a peer to work.
-    const isApplication = system.dependencies !== undefined && system.sizes.allowed.includes(2)
-    const [usual, ...others] = isApplication
-      ? [hunt.nodes ?? Math.min(2, system.sizes.default)]
-      : listPossibleSizes(hunt, system, hunt.userSystem === undefined ? [3, 1, 5] : [3, 5])
-    this.usualSize = usual!
-    const basics = [
-      ...workloads.map((workload) => ({ workload, nodes: usual! })),
-      ...others.map((nodes) => ({ workload: workloads[0]!, nodes })),
+    const { workloads, sizes } = variety
+    this.wanted = [
+      ...workloads.map((workload) => ({ workload, nodes: sizes[0]!, options: {} })),
+      ...sizes.slice(1).map((nodes) => ({ workload: workloads[0]!, nodes, options: {} })),
     ]
-    this.basics = basics.map((_, nth) => basics[(count + nth) % basics.length]!)
-    this.basicCount = basics.length
   }
 
-  /** Whether a workload or a size has had no run yet. */
-  get hasUntriedBasics(): boolean {
-    return this.count < this.basicCount
+  /** Whether a sample is left that no session has had. */
+  get isUrgent(): boolean {
+    return this.wanted.some((one) => this.variety.count(nameSample(one)) === 0)
   }
 
   next(): ChosenRun | string {
-    if (!backends[this.hunt.backend].recordsEvents) return 'it needs virtual time'
-    const seed = (this.firstSeed + this.count) % (MAX_SEED + 1)
-    const configuration = this.choose(seed)
-    if (configuration === undefined) return 'each workload and size has had a run'
-    this.count++
-    this.variety.add(configuration)
-    const run = this.plan(configuration, seed)
-    return { run, isSmall: true, learn: ({ recording }) => recording && this.onRecorded(run, recording) }
+    if (!backends[this.knowledge.hunt.backend].recordsEvents) return 'it needs virtual time'
+    const run = this.wanted.length > 0 ? this.planSample() : this.planWithCondition()
+    return { run, isSmall: true, learn: (result) => this.learn(run, result) }
   }
 
-  private choose(seed: number): Configuration | undefined {
-    const basic = this.basics.shift()
-    if (basic !== undefined) return { ...basic, options: this.variety.chooseOptions(basic.workload, seed) }
-    const untried = this.isOver ? undefined : this.variety.findUntried(seed)
-    this.isOver = untried === undefined
-    return untried && { ...untried, nodes: this.usualSize }
+  private planSample(): RunRecord {
+    const { wanted, variety, seeds } = this
+    const sample = findLeast(wanted, (one) => variety.count(nameSample(one)))
+    wanted.splice(wanted.indexOf(sample), 1)
+    variety.add([nameSample(sample)])
+    // The same draws give all workloads the same settings of the servers, and so the same snapshot.
+    const options = variety.takeOptions(sample.workload, random(seeds.shared), sample.options)
+    this.planned.add(`${nameSample({ ...sample, options })} none`)
+    return this.plan({ ...sample, options }, seeds.shared, SAMPLE)
   }
 
-  private plan(configuration: Configuration, seed: number): RunRecord {
-    const { catalog } = this
+  private planWithCondition(): RunRecord {
+    const { knowledge, variety, seeds, planned } = this
+    const workload = variety.takeWorkload('short run of')
+    const options = variety.takeOptions(workload, random(seeds.shared).fork(`${this.runs++}`))
+    const configuration = { workload, options, nodes: variety.sizes[0]! }
+    const usual = this.plan(configuration, seeds.shared, BUSY)
+    const possible = Object.keys(conditions).filter((name) => conditions[name]!(usual, knowledge))
+    // Data races are likeliest in the user's own threads, and need many runs.
+    const isRacy = !knowledge.isReplicated && [...knowledge.threadedNodes.values()].includes(true)
+    const weights: Record<string, number> = { preemption: isRacy ? 4 : 0.4, midnight: 0.6, none: 0.5 }
+    const untried = possible.filter((name) => !planned.has(`${nameSample(configuration)} ${name}`))
+    const condition = variety.take(`${workload} with`, untried[0] ? untried : possible, (name) => weights[name] ?? 1)
+    planned.add(`${nameSample(configuration)} ${condition}`)
+    this.isExhausted = untried.length <= 1 && !isRacy
+    const run = untried[0] ? usual : this.plan(configuration, seeds.takeNew(), BUSY)
+    return planRun({ ...run, ...conditions[condition]!(run, knowledge) }, knowledge.catalog)
+  }
+
+  private plan(configuration: Configuration, seed: number, { calls, clients }: typeof SAMPLE): RunRecord {
+    const { catalog } = this.knowledge
     // In so short a run, the first election and the final reads would weigh too much for these goals.
-    const { expectLatency, expectMessagesPerOp, expectAvailability, ...hunt } = this.hunt
-    const concurrency = Math.max(MIN_CLIENTS, configuration.nodes)
-    const usual = { rate: SAMPLE.rate, placement: 'spread', concurrency } as const
-    const { quietTimeS: _, ...drawn } = drawRun({ ...usual, ...hunt, ...configuration }, seed, catalog)
-    const timeLimitS = Math.max(1, (SAMPLE.timeLimitS * SAMPLE.rate) / Math.max(drawn.rate, SAMPLE.rate / 10))
-    return planRun({ ...drawn, timeLimitS, schedule: { episodes: [] } }, catalog)
+    const { expectLatency, expectMessagesPerOp, expectAvailability, ...hunt } = this.knowledge.hunt
+    const usual = { rate: RATE, placement: 'spread', concurrency: Math.max(clients, configuration.nodes) } as const
+    const options = { ...findLightOptions(configuration.workload, catalog), ...configuration.options }
+    const { quietTimeS: _, ...drawn } = drawRun({ ...usual, ...hunt, ...configuration, options }, seed, catalog)
+    const timeLimitS = Math.max(1, calls / Math.max(drawn.rate, RATE / 10))
+    return planRun({ ...drawn, timeLimitS, schedule: { start: 'idle', episodes: [] } }, catalog)
+  }
+
+  private learn(run: RunRecord, { verdict, recording }: RunResult): void {
+    const { workload, nodes } = run
+    const isAtMidnight = run.startDate?.includes('T') && run.startDate !== this.knowledge.hunt.startDate
+    if (verdict.valid === false) this.variety.add(this.variety.listPairs(run), VIOLATION_TRIES)
+    else if (recording && run.faults.length === 0 && !isAtMidnight) this.onSample(run, recording)
+    if (run.faults.length === 0) this.variety.vainWorkloads[verdict.valid === 'unknown' ? 'add' : 'delete'](workload)
+    if (verdict.valid === 'unknown') return
+    const isOpen = (name: string) => name in run.options && !(name in this.knowledge.hunt.options)
+    for (const { name, tested, options } of verdict.rules ?? []) {
+      if (options === undefined || this.seenRules.has(`${workload} ${name}`)) continue
+      this.seenRules.add(`${workload} ${name}`)
+      if (tested === 0 && Object.keys(options).every(isOpen)) this.wanted.unshift({ workload, nodes, options })
+    }
   }
 }

@@ -1,5 +1,5 @@
 /** What the runs of a hunt have covered: workloads, faults and situations. */
-
+import { omitUndefined } from '../../../results/defined.ts'
 import { isSuspicious, type Outcome, outcomes, type Reason } from '../../../results/outcome.ts'
 import { describeRuleCoverage } from '../../../results/report/rules.ts'
 import { pluralize, printableLine } from '../../../results/report/text.ts'
@@ -9,17 +9,17 @@ import { describeResult, type RunResult } from '../../executor/executor.ts'
 import type { Activity } from '../../judge/activity.ts'
 import { parseActiveFaults, parseMessageKind } from '../../judge/situations.ts'
 import { describeSweep } from '../sweep/sweep.ts'
+import type { ChosenRun } from './scheduler.ts'
 import { describeOutcomes, type SearchSummary } from './search.ts'
 import { FunctionCoverage } from './unreached.ts'
 
 /** A summary of one run, small enough for a hunt to keep thousands. */
 export interface RunSummary
   extends Pick<RunRecord, 'seed' | 'workload' | 'nodes'>,
-    Omit<
-      Activity,
-      'situations' | 'assertions' | 'calls' | 'failoversS' | 'episodeTimes' | 'mainStartNs' | 'isLeaderInferred'
-    > {
+    Pick<Activity, 'operations' | 'faults' | 'together' | 'leaderChanges'> {
+  readonly strategy?: string
   readonly outcome: Outcome
+  readonly cost?: RunResult['cost']
   /** The simulated duration in seconds. Present only for a simulated run. */
   readonly simulatedS?: number
   /** The violation, or why there is no verdict. */
@@ -45,29 +45,14 @@ export class Coverage {
   /** The time until the end of the last run, ms. */
   tookMs = 0
 
-  add(run: RunRecord, result: RunResult, tookMs: number): void {
+  add({ run, strategy }: ChosenRun, result: RunResult, tookMs: number): void {
     const { seed, workload, nodes } = run
-    const { verdict, simulatedS, activity = NO_ACTIVITY } = result
-    const {
-      situations,
-      assertions = [],
-      calls: _,
-      failoversS: __,
-      episodeTimes: ___,
-      mainStartNs: _mainStartNs,
-      isLeaderInferred: ____,
-      ...numbers
-    } = activity
+    const { verdict, simulatedS, cost, activity = NO_ACTIVITY } = result
+    const { situations, assertions = [], operations, faults, together, leaderChanges } = activity
     const { outcome } = verdict
-    this.runs.push({
-      seed,
-      workload,
-      nodes,
-      outcome,
-      ...numbers,
-      ...(simulatedS !== undefined && { simulatedS }),
-      ...(outcome !== 'valid' && { says: describeResult(result) }),
-    })
+    const says = outcome === 'valid' ? undefined : describeResult(result)
+    const optional = omitUndefined({ strategy, leaderChanges, simulatedS, cost, says })
+    this.runs.push({ seed, workload, nodes, outcome, operations, faults, together, ...optional })
     if (outcome === 'unknown') this.addUnknown(run, verdict.reasons)
     for (const { message, isReached } of assertions)
       this.assertions.set(message, (this.assertions.get(message) ?? 0) + Number(isReached))
@@ -201,16 +186,9 @@ const formatCounts = (counts: readonly (readonly [string, number])[]): string =>
   counts.map(([name, times]) => `${name} ${times}`).join(', ')
 
 /** Builds the `coverage` field of a hunt's `--json` output. */
-export const coverageToJson = ({
-  runs,
-  situations,
-  assertions,
-  functions,
-  rules,
-  search: { sweep, strategies },
-  starts,
-  lastNew,
-}: Coverage): object => {
+export const coverageToJson = (coverage: Coverage): object => {
+  const { runs, situations, assertions, functions, rules, starts, lastNew } = coverage
+  const { sweep, strategies } = coverage.search
   const messages: Record<string, Set<string>> = {}
   for (const situation of situations) {
     messages[parseMessageKind(situation)] ??= new Set()

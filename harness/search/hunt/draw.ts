@@ -7,10 +7,11 @@ import fc from 'fast-check'
 import { formatOption, type OptionValue } from '../../../checkers/core/options.ts'
 import { testsProgram } from '../../../results/backends.ts'
 import type { RunRecord, RunSpec, SystemSpec } from '../../../results/run.ts'
-import { MAX_SEED, type RunParameters } from '../../../results/run-parameters.ts'
+import { MAX_SEED } from '../../../results/run-parameters.ts'
 import type { PlannedEpisode, Schedule } from '../../../results/schedule.ts'
 import { backends, isQuick } from '../../backends/index.ts'
 import { listRequiredAbilities } from '../../backends/needs.ts'
+import { compareVersions, readVersions } from '../../backends/shared/versions.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
 import { readDeclaredOptions } from '../../base/options.ts'
@@ -27,19 +28,13 @@ import { hasPossiblePlan } from '../../run/schedule/generate.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import { generateEventSchedule } from './event-schedules.ts'
 import { generateHuntSchedule, listPossibleTemplates, type ScheduleKind, withoutConflicts } from './schedules.ts'
-import { isVersionAtLeast } from './version.ts'
 
-/**
- * The parameters that all runs of a hunt share. `faults` lists the faults to draw from; absent: all possible faults.
- */
+/** What all runs of a hunt share. `faults` lists the faults to draw from; absent: all possible faults. */
 export interface Hunt
   extends SystemSpec,
     Omit<ParsedParameters, 'seed' | 'backend'>,
     Pick<RunSpec, 'backend' | 'options'> {
-  /**
-   * The length of the fault phase, s. A fault-free period is added at the end. If `quietTimeS` is set, this limit
-   * includes that period.
-   */
+  /** The length of the fault phase, s. A quiet period follows. If `quietTimeS` is set, this limit includes it. */
   readonly timeLimitS: number
   /** A file with the schedule of all runs. */
   readonly planFile?: string
@@ -59,10 +54,7 @@ export const buildHuntTopology = (hunt: Hunt, system: System, nodes: number): To
 
 const MAX_FAULTS = 4
 
-/**
- * The share of overlapping schedules that also get faults aimed at messages, in the simulation and for programs on
- * virtual time.
- */
+/** The share of overlapping schedules that also get faults aimed at messages, where a backend can do that. */
 const AIMED_SHARE = 0.5
 
 const SMALLER = 3
@@ -72,10 +64,7 @@ const LOW_RATE = 30
 /** Operation timeout, ms. An operation that takes longer is indeterminate. */
 const OPERATION_TIMEOUT_MS = 2000
 
-/**
- * The range of fault lengths for storms of real processes, s. Faults are longer because real systems take seconds to
- * elect a leader.
- */
+/** The lengths of overlapping faults for real processes, which take seconds to elect a leader; s. */
 const REAL_STORM_S = { from: 0.5, to: 6 }
 
 /**
@@ -90,22 +79,23 @@ export const possibleFaults = (
 ): readonly string[] => {
   const abilities = new Set(given ?? backends.sim.listAbilities({}))
   abilities.delete('versions')
+  if (system.membership === undefined) for (const name of ['membership', 'spare']) abilities.delete(name)
   if ((nodes ?? system.sizes.default) === 1 || system.spareDisks === 0) abilities.delete('files')
   const mayLoseData = userSystem === undefined || (system.spareDisks ?? 0) > 0
   return [...catalog.faults].flatMap(([name, { needs, harm, isOnlyIfNamed }]: [string, Fault]) => {
     const isUsual = !isOnlyIfNamed && (harm !== 'deletes-data' || mayLoseData)
     const isWanted = (isUsual || named.includes(name)) && !withoutFaults.includes(name)
-    return isWanted && needs.every((need) => abilities.has(need)) && hasAll(system, needs) ? [name] : []
+    return isWanted && needs.every((need) => abilities.has(need)) ? [name] : []
   })
 }
 
-const hasAll = (system: System, needs: readonly string[]): boolean =>
-  !needs.some((need) => need === 'membership' || need === 'spare') || system.membership !== undefined
+/** Looks up the faults that have a plan for this cluster. */
+export const findPlannableFaults = (names: readonly string[], topology: Topology, catalog: Catalog) => {
+  const all = names.map((name) => [name, requirePlugIn('fault', catalog.faults, name)] as const)
+  return new Map<string, Fault>(all.filter(([, fault]) => hasPossiblePlan(fault, topology)))
+}
 
-/**
- * Whether the user has specified the schedule with a plan, a template, a fault interval or short forms, as for a single
- * test.
- */
+/** Whether the user has said when or where the faults act, as for a single test. */
 export const hasUserSchedule = (hunt: Hunt): boolean =>
   (hunt.planFile ?? hunt.template ?? hunt.faultIntervalS ?? hunt.shortForms) !== undefined
 
@@ -125,28 +115,14 @@ export const drawRun = (hunt: Hunt, seed: number, catalog: Catalog): RunRecord =
   const schedule = hasUserSchedule(hunt)
     ? { quietTimeS: quietS, faults: names ?? (hunt.faultIntervalS ? faults : []) }
     : drawFaults({ ...hunt, timeLimitS: timeLimitS - quietS }, { nodes, faults, seed }, catalog)
-  return planRun(
-    {
-      ...configuration,
-      operationTimeoutMs: OPERATION_TIMEOUT_MS,
-      ...schedule,
-      ...given,
-      seed,
-      options,
-      timeLimitS,
-    },
-    catalog,
-  )
+  const drawn = { ...configuration, operationTimeoutMs: OPERATION_TIMEOUT_MS, ...schedule }
+  return planRun({ ...drawn, ...given, seed, options, timeLimitS }, catalog)
 }
 
-/**
- * Generates the fault schedule of one run.
- * @param faults the faults chosen for this run. Schedules with overlapping faults ignore them unless the user has named
- * faults
- */
+/** @param faults those of this run. Overlapping schedules ignore them unless the user has named faults */
 const drawFaults = (
   hunt: Hunt,
-  { nodes, faults, seed }: Pick<Configuration, 'nodes' | 'faults'> & { readonly seed: number },
+  { nodes, faults, seed }: Pick<RunRecord, 'nodes' | 'faults' | 'seed'>,
   catalog: Catalog,
 ): Pick<RunSpec, 'schedule' | 'lenientFaults'> => {
   if (hunt.timeLimitS <= 0) throw new UsageError(`quiet time ${hunt.quietTimeS} s: must be less than the time limit`)
@@ -158,14 +134,11 @@ const drawFaults = (
   // Overlapping schedules choose their own faults from all possible ones.
   const overlaps = typeof kind === 'string' && kind !== 'turns'
   const all = hunt.faults === undefined && overlaps
-  const possible = (all ? possibleFaults(hunt, system, catalog) : faults)
-    .map((name) => [name, requirePlugIn('fault', catalog.faults, name)] as const)
-    .filter(([, fault]) => hasPossiblePlan(fault, topology))
   const { isDeterministic, runsProcesses } = backends[hunt.backend]
   const isProgram = testsProgram(hunt)
   const request = {
     kind,
-    faults: new Map(possible),
+    faults: findPlannableFaults(all ? possibleFaults(hunt, system, catalog) : faults, topology, catalog),
     templates: catalog.templates,
     topology,
     timeLimitS: hunt.timeLimitS,
@@ -177,11 +150,21 @@ const drawFaults = (
   const isAimed = canAim && overlaps && chance.fork('aim').float() < AIMED_SHARE
   const drawn = (isAimed && generateEventSchedule(request, !runsProcesses)) || generateHuntSchedule(request)
   return {
-    schedule: runsProcesses ? fitContainers(drawn, hunt, catalog) : drawn,
+    schedule: runsProcesses
+      ? fitContainers(topology.members.length === 1 ? shortenOutages(drawn, catalog) : drawn, hunt, catalog)
+      : drawn,
     // Tolerate faults that have no effect, because overlapping faults may cancel each other.
     lenientFaults: kind !== 'turns' || runsProcesses,
   }
 }
+
+export const canInject = (episode: PlannedEpisode, abilities: readonly string[], faults: ReadonlyMap<string, Fault>) =>
+  listRequiredAbilities({ episodes: [episode] }, faults)[episode.fault]!.every((need) => abilities.includes(need))
+
+/** While its only node is down, a system does nothing that could be wrong. */
+const shortenOutages = ({ episodes }: Schedule, { faults }: Catalog): Schedule => ({
+  episodes: episodes.map((one) => (faults.get(one.fault)!.acts === 'node' ? { ...one, for: one.for / 4 } : one)),
+})
 
 /**
  * Drops episodes that conflict or that this host cannot inject. If it cannot inject one, episodes with triggers are
@@ -189,10 +172,7 @@ const drawFaults = (
  */
 const fitContainers = (schedule: Schedule, { abilities = [] }: Hunt, { faults }: Catalog): Schedule => {
   const { episodes } = schedule
-  const isPossible = (episode: PlannedEpisode): boolean =>
-    Object.values(listRequiredAbilities({ episodes: [episode] }, faults))
-      .flat()
-      .every((need) => abilities.includes(need))
+  const isPossible = (episode: PlannedEpisode): boolean => canInject(episode, abilities, faults)
   const possible = episodes.every(isPossible)
     ? episodes
     : episodes.filter((one) => isPossible(one) && one.when === undefined && one.until === undefined)
@@ -217,16 +197,7 @@ export const generateSmallerRuns = function* (
   }
 }
 
-interface Configuration {
-  readonly nodes: number
-  readonly concurrency: number
-  readonly rate: number
-  readonly placement: RunParameters['placement']
-  readonly workload: string
-  readonly faults: readonly string[]
-}
-
-const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog): Configuration => {
+const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog) => {
   const system = requirePlugIn('system', catalog.systems, hunt.system)
   const supported = hunt.workload === undefined ? supportedWorkloads(system, catalog, hunt) : []
   const workloads =
@@ -252,7 +223,15 @@ const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog): Configur
   if (!testsProgram(hunt)) return drawn
   // Put a client on every node. A split brain is visible only with clients on both sides, and a program gets too few
   // runs to rely on luck.
-  return { ...drawn, placement: 'spread', concurrency: Math.max(drawn.concurrency, drawn.nodes) }
+  return { ...drawn, placement: 'spread' as const, concurrency: Math.max(drawn.concurrency, drawn.nodes) }
+}
+
+/** Whether every node starts with this version or a later one. The version in a user's image is unknown. */
+const isVersionAtLeast = (hunt: Hunt, system: System, oldest: string | undefined): boolean => {
+  if (oldest === undefined) return true
+  const members = system.members(hunt.nodes ?? system.sizes.default)
+  const versionOf = readVersions(system, members, hunt.systemVersion)
+  return hunt.image === undefined && members.every(({ name }) => compareVersions(versionOf(name), oldest) >= 0)
 }
 
 /** The user's options, and random values for the others that a hunt varies. */
@@ -261,7 +240,7 @@ export const chooseRandomOptions = (hunt: Hunt, workload: string, chance: Random
   const chosen = requirePlugIn('workload', catalog.workloads, workload)
   const known = { ...chosen.options, ...system.options }
   const drawn = Object.entries(known).flatMap(([name, option]) => {
-    if (option.drawn === undefined || !isVersionAtLeast(hunt, option.drawnSince, catalog)) return []
+    if (option.drawn === undefined || !isVersionAtLeast(hunt, system, option.drawnSince)) return []
     return [[name, formatOption(option, chance.fork(name).pick<OptionValue>(option.drawn))] as const]
   })
   const options = { ...Object.fromEntries(drawn), ...hunt.options }
@@ -272,14 +251,7 @@ export const chooseRandomOptions = (hunt: Hunt, workload: string, chance: Random
 }
 
 /** The relative weight of each kind of schedule; `template` stands for any template. */
-const SCHEDULE_KINDS = {
-  storm: 2,
-  strikes: 3,
-  relays: 3,
-  flickers: 3,
-  template: 1,
-  turns: 1,
-} as const
+const SCHEDULE_KINDS = { storm: 2, strikes: 3, relays: 3, flickers: 3, template: 1, turns: 1 } as const
 
 const drawScheduleKind = (hunt: Hunt, topology: Topology, chance: Random, catalog: Catalog): ScheduleKind => {
   const kinds = Object.entries(SCHEDULE_KINDS) as [keyof typeof SCHEDULE_KINDS, number][]
@@ -292,12 +264,8 @@ const drawScheduleKind = (hunt: Hunt, topology: Topology, chance: Random, catalo
 }
 
 /** Time without faults at the end of each run, s, in which the system must make progress. */
-const quietTime = (
-  { system, backend, operationTimeoutMs = OPERATION_TIMEOUT_MS }: Hunt,
-  options: OptionTexts,
-  workload: string,
-  catalog: Catalog,
-): number => {
+const quietTime = (hunt: Hunt, options: OptionTexts, workload: string, catalog: Catalog): number => {
+  const { system, backend, operationTimeoutMs = OPERATION_TIMEOUT_MS } = hunt
   const { progressMs } = backends[backend]
   if (progressMs === undefined) return OPERATION_TIMEOUT_MS / 1000
   const found = requirePlugIn('system', catalog.systems, system)

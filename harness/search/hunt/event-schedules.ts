@@ -10,6 +10,7 @@ import type { MessageTrigger, PlannedEpisode, Schedule } from '../../../results/
 import type { Random } from '../../plugin/random.ts'
 import { EVENT_NODE, EVENT_PEER } from '../../run/schedule/aim.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
+import { drawLogUniform } from './aimed-schedules.ts'
 import { generateHuntSchedule, type HuntScheduleRequest } from './schedules.ts'
 
 const POWER_FAILURE = 'lose-unsynced'
@@ -63,10 +64,7 @@ export const generateEventSchedule = (request: HuntScheduleRequest, seesWrites: 
   return { episodes: [...timed, ...aimed].toSorted((a, b) => a.at! - b.at!) }
 }
 
-/**
- * A power failure matters only while there are unsynced writes. Any other fault on a common message is like a timed
- * one.
- */
+/** A power failure matters only with unsynced writes. Any other fault on a common message is like a timed one. */
 const drawSelector = (needsWrites: boolean, chance: Random): MessageTrigger => {
   if (!needsWrites) return { on: chance.pick(['send', 'receive'] as const), rare: true }
   const on = chance.pick(['send', 'receive', 'receive'] as const)
@@ -101,5 +99,3 @@ const drawWindows = (
     free = at + length
   }
 }
-
-const drawLogUniform = ({ from, to }: typeof WINDOW_S, chance: Random): number => from * (to / from) ** chance.float()

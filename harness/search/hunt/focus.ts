@@ -19,25 +19,18 @@ const ONE_IN = 5
 
 export class FocusChooser {
   private readonly promising: InheritedParameters[] = []
-  /**
-   * The (fault, message type) pairs seen so far. Whole combinations of faults are not tracked, because nearly every run
-   * has a new one.
-   */
+  /** The pairs of a fault and a message type so far. Nearly every run has a new combination of faults. */
   private readonly seen = new Set<string>()
   private runs = 0
 
-  /**
-   * Returns the parameters that this seed's run inherits from an earlier run, or undefined if the run is fully random.
-   */
+  /** Returns what the run of this seed inherits from an earlier one, if anything. */
   choose(seed: number): InheritedParameters | undefined {
     if (seed % ONE_IN !== 0 || this.promising.length === 0) return undefined
     return random(seed).fork('focus').pick(this.promising)
   }
 
-  learn(
-    { workload, nodes }: Omit<InheritedParameters, 'faults'>,
-    { faults, situations }: Pick<Activity, 'faults' | 'situations'>,
-  ): void {
+  learn({ workload, nodes }: Omit<InheritedParameters, 'faults'>, seen: Pick<Activity, 'faults' | 'situations'>): void {
+    const { faults, situations } = seen
     const before = this.seen.size
     for (const situation of situations)
       for (const fault of parseActiveFaults(situation)) this.seen.add(`${fault} ${parseMessageKind(situation)}`)

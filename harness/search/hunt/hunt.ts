@@ -1,10 +1,10 @@
 /** A hunt is a search that remembers every run, and stops at the first violation unless it is part of a campaign. */
 import type { Reason } from '../../../results/outcome.ts'
-import type { RunRecord } from '../../../results/run.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { CombinedConclusion } from '../../judge/conclusions.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
 import { Coverage } from './coverage.ts'
+import type { ChosenRun } from './scheduler.ts'
 import { type RunChooser, Search, type SearchOptions } from './search.ts'
 
 export interface HuntOptions extends SearchOptions {
@@ -29,8 +29,8 @@ export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
   const search = campaign?.search ?? new Search(options)
   const coverage = new Coverage()
   let violation: Violation | undefined
-  const count = (run: RunRecord, result: RunResult): void => {
-    coverage.add(run, result, search.tookMs)
+  const count = (chosen: ChosenRun, result: RunResult): void => {
+    coverage.add(chosen, result, search.tookMs)
     coverage.rules = search.tally.rules
     const found = findViolation(result)
     if (found && found.run.seed < (violation?.run.seed ?? Infinity)) violation = found
@@ -42,7 +42,7 @@ export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
     next: () => {
       const chosen = chooser.next()
       const learn = (result: RunResult) => {
-        count(chosen.run, result)
+        count(chosen, result)
         return chosen.learn?.(result)
       }
       return { ...chosen, learn }

@@ -1,23 +1,19 @@
 /** What a hunt has learned about a real system or a program by watching its runs. */
-
 import { testsProgram } from '../../../results/backends.ts'
 import type { RunRecord } from '../../../results/run.ts'
-import { backends } from '../../backends/index.ts'
-import type { Activity } from '../../judge/activity.ts'
-import type { Recording } from '../../plugin/recording.ts'
+import type { Catalog } from '../../base/catalog.ts'
+import type { RunResult } from '../../executor/executor.ts'
 import type { System } from '../../plugin/system.ts'
 import { aimsAtLeader } from '../../run/schedule/targets.ts'
 import { buildRunTopology, listReplicas } from '../../run/schedule/topology.ts'
-import type { Hunt } from './draw.ts'
-import { FailoverTime } from './failover.ts'
+import { type Hunt, possibleFaults } from './draw.ts'
 
 /** What a hunt may do to a program that keeps its state on disk. */
-export const RESTART_ABILITIES = ['processes', 'volume', 'breakpoint', 'disk-rate']
+const RESTART_ABILITIES = ['processes', 'volume', 'breakpoint', 'disk-rate']
+/** Leaders are polled four times a second, so shorter measurements are imprecise. */
+const FAILOVER_S = { assumed: 2, shortest: 0.5 }
 
-/**
- * Whether a system consists of three or more replicas, as opposed to an application with its services, or a single
- * server.
- */
+/** Whether a system consists of three or more replicas, as opposed to an application or a single server. */
 export const isReplicated = ({ nodes }: Hunt, { members, sizes, dependencies = [] }: System): boolean => {
   const all = members(nodes ?? sizes.default)
   const replicas = listReplicas(all)
@@ -27,22 +23,30 @@ export const isReplicated = ({ nodes }: Hunt, { members, sizes, dependencies = [
   return replicas.length >= 3 && dependencies.every(({ from, to }) => !isReplica(from) || isReplica(to))
 }
 
-export class LearnedSystemFacts {
-  readonly failover = new FailoverTime()
+export class Knowledge {
+  readonly system: System
   readonly isReplicated: boolean
+  /** The nodes that have synced a file while clients were calling. */
+  readonly syncingNodes = new Set<string>()
+  /** The nodes that have run native code with several threads, and whether the user has built it. */
+  readonly threadedNodes = new Map<string, boolean>()
+  /** How long the cluster takes to start, in virtual seconds. */
+  startS: number | undefined
   private readonly canInferLeader: boolean
   /** The runs in which the traffic has shown a leader, and those in which it has not. */
   private readonly leaders = { seen: 0, unseen: 0 }
   /** What a program does in its data folder. Undefined until a recorded run has shown it, and for other systems. */
-  private files: 'none' | 'unsynced' | 'synced' | undefined
+  private files: keyof typeof FILES | undefined
 
   constructor(
     private readonly given: Hunt,
-    private readonly system: System,
+    readonly catalog: Catalog,
+    readonly failoversS: number[] = [],
   ) {
-    const nodes = given.nodes ?? system.sizes.default
-    this.isReplicated = isReplicated(given, system)
-    this.canInferLeader = this.isReplicated && buildRunTopology(system, { ...given, nodes }).canInferLeader === true
+    this.system = catalog.systems.get(given.system)!
+    this.isReplicated = isReplicated(given, this.system)
+    const topology = buildRunTopology(this.system, { nodes: this.system.sizes.default, ...given })
+    this.canInferLeader = this.isReplicated && topology.canInferLeader === true
   }
 
   /** The hunt with what is known now. Until a run has shown otherwise, replicas are taken to have a leader. */
@@ -51,36 +55,50 @@ export class LearnedSystemFacts {
     return {
       ...given,
       ...(this.canInferLeader && leaders.seen >= leaders.unseen && { infersLeader: true }),
-      ...(this.files === 'synced' && {
-        abilities: [...(given.abilities ?? []), ...RESTART_ABILITIES],
-      }),
+      ...(this.files === 'synced' && { abilities: [...(given.abilities ?? []), ...RESTART_ABILITIES] }),
     }
   }
 
-  get needsRecording(): boolean {
-    return this.files === undefined && testsProgram(this.given) && backends[this.given.backend].recordsEvents === true
+  /** The median. */
+  get failoverS(): number {
+    const sorted = this.failoversS.toSorted((a, b) => a - b)
+    return Math.max(FAILOVER_S.shortest, sorted[sorted.length >> 1] ?? FAILOVER_S.assumed)
   }
 
-  learn(run: RunRecord, activity: Partial<Activity>, recording?: Recording): void {
-    this.failover.add(activity.failoversS ?? [])
-    if ((activity.operations ?? 0) === 0) return
+  /** Whether a fault may act where a recording shows a place for it. Not every node needs a disk for that. */
+  mayPlace(fault: string): boolean {
+    // Many replicas know each other by address on purpose.
+    const usual = fault === 'new-address' && this.isReplicated ? [] : [fault]
+    const { faults = usual, abilities = [] } = this.given
+    const hunt = { ...this.given, faults, abilities: [...abilities, ...RESTART_ABILITIES] }
+    return faults.includes(fault) && possibleFaults(hunt, this.system, this.catalog).includes(fault)
+  }
+
+  learn(run: RunRecord, { activity, recording, code }: RunResult): void {
+    if (!activity?.operations) return
+    if (run.members.length > 1) this.failoversS.push(...(activity.failoversS ?? []))
     if (aimsAtLeader(run.schedule)) this.leaders[activity.leaderChanges === undefined ? 'unseen' : 'seen']++
-    if (recording === undefined || !this.needsRecording) return
+    for (const { node, isOwn } of code?.threaded ?? [])
+      this.threadedNodes.set(node, this.threadedNodes.get(node) || isOwn)
+    if (recording === undefined) return
+    this.startS ??= recording.startS
+    const syncs = recording.events.filter((event) => event.type === 'sync')
+    for (const { node, at } of syncs) if (at > 0) this.syncingNodes.add(node)
+    if (!testsProgram(run) || this.files === 'synced') return
     // Files that are never synced may be mere logs. Such a program does not promise to survive a restart.
     const hasWritten = recording.events.some((one) => one.type === 'unsynced' && one.changes.length > 0)
-    const hasSynced = recording.events.some(({ type }) => type === 'sync')
-    this.files = hasSynced ? 'synced' : hasWritten ? 'unsynced' : 'none'
+    this.files = syncs.length > 0 ? 'synced' : hasWritten ? 'unsynced' : (this.files ?? 'none')
   }
 
   /** Returns one phrase for each thing that is known. */
   describe(): readonly string[] {
-    const { failover, leaders, files } = this
+    const { failoversS, failoverS, leaders, files } = this
     const isInferred = this.canInferLeader && leaders.seen + leaders.unseen > 0
     const hasLeader = this.system.primaries !== undefined || this.hunt.infersLeader
     const outage = hasLeader ? 'a failover takes' : 'a fault stops the service for'
     return [
       ...(isInferred ? [`the traffic shows ${hasLeader ? 'a' : 'no'} leader`] : []),
-      ...(failover.measuredS.length > 0 ? [`${outage} about ${failover.seconds.toFixed(1)} s`] : []),
+      ...(failoversS.length > 0 ? [`${outage} about ${failoverS.toFixed(1)} s`] : []),
       ...(files === undefined || this.given.faults !== undefined ? [] : [FILES[files]]),
     ]
   }

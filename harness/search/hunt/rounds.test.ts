@@ -1,19 +1,15 @@
 /** What a hunt learns about a program, and the rounds that it plans from that. */
 import { expect, test } from 'vitest'
 import type { RunRecord } from '../../../results/run.ts'
-import type { PlannedEpisode } from '../../../results/schedule.ts'
 import { backends } from '../../backends/index.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import type { Recording } from '../../plugin/recording.ts'
-import { checkSchedule } from '../../run/schedule/check.ts'
 import { aimsAtLeader } from '../../run/schedule/targets.ts'
 import { loadSystem } from '../../targets/resolve.ts'
 import { chooseRuns } from '../../testing/chosen-runs.ts'
 import { findAbilities } from './abilities.ts'
 import type { Hunt } from './draw.ts'
-import { FullRunPlanner } from './full-runs.ts'
 import { isReplicated } from './knowledge.ts'
-import { generateRounds } from './rounds.ts'
 import { createChooser } from './strategies.ts'
 
 const target = await loadSystem({
@@ -32,67 +28,73 @@ const hunt: Hunt = {
 const SYNC = { type: 'sync', node: 'n0', call: 'fsync', file: 'log', changes: [], at: 1 }
 const WRITE = { type: 'unsynced', node: 'n0', changes: [{}], at: 1 }
 
-/** Plans runs of a program whose full runs show these things. It leaves out the first, which cannot know them. */
-const plan = (seen: { leaderChanges?: number; events?: readonly object[]; failoverS?: number }, count = 100) => {
-  const chooser = createChooser(hunt, { nextSeed: 1 }, target.catalog, { isTimeLimitOpen: true })
-  const { events = [], failoverS = 1.5, ...leaders } = seen
-  const activity = { operations: 9, failoversS: [failoverS], faults: {}, ...leaders }
-  const all = chooseRuns(chooser, count, () => ({ activity, recording: { calls: [], events } as Recording }))
-  const runs = all.filter(({ strategy }) => strategy !== 'configurations').slice(1)
-  const rounds = runs.filter(({ strategy }) => strategy === 'rounds')
-  return { runs, rounds, learned: chooser.summarize().learned.join('; ') }
+interface Seen {
+  readonly leaderChanges?: number
+  readonly events?: readonly object[]
+  readonly failoverS?: number
+  /** A fault that never takes effect. */
+  readonly missing?: string
+}
+
+/** Plans the rounds of a program whose runs show these things. */
+const plan = ({ events = [], failoverS = 1.5, missing, ...leaders }: Seen, count = 100, given: Partial<Hunt> = {}) => {
+  const chooser = createChooser({ ...hunt, ...given }, { nextSeed: 1 }, target.catalog, { isTimeLimitOpen: true })
+  const all = chooseRuns(chooser, count, ({ schedule }) => ({
+    activity: {
+      operations: 9,
+      failoversS: [failoverS],
+      effectiveEpisodes: schedule.episodes.flatMap(({ fault }, nth) => (fault === missing ? [] : nth)),
+      ...leaders,
+    },
+    cost: { systemCalls: 1e5, boots: 0, restores: 1 },
+    recording: { calls: [], events } as Recording,
+  }))
+  return { runs: all.filter(({ strategy }) => strategy === 'rounds'), learned: chooser.summarize().learned.join('; ') }
 }
 
 const listFaults = (runs: readonly RunRecord[]) => [...new Set(runs.flatMap(({ faults }) => faults))]
 
-test('the second full run isolates one leader after another, on three nodes and with some latency', () => {
-  const { nodes, schedule } = plan({ leaderChanges: 1 }, 4).runs[0]!
-  const [latency, ...cuts] = schedule.episodes
-  expect([nodes, schedule.load, latency!.fault]).toEqual([3, 'bursts', 'slow'])
-  expect(cuts.length).toBeGreaterThanOrEqual(7)
-  for (const cut of cuts) expect([cut.plan, cut.for > 1.5]).toEqual([{ shape: 'isolate', targets: 'leader' }, true])
+test('the first round isolates the leader until another node leads, and the second waits for its end', () => {
+  const { nodes, schedule } = plan({ leaderChanges: 1 }, 5).runs[0]!
+  expect([nodes, schedule.load]).toEqual([3, 'bursts'])
+  expect(schedule.episodes.slice(0, 2)).toMatchObject([
+    { plan: { shape: 'isolate', targets: 'leader' }, until: { on: 'leader-change' } },
+    { when: { on: 'healed', episode: 0 } },
+  ])
 })
 
-const withLeaderAndFiles = plan({ leaderChanges: 1, events: [SYNC] }, 300)
+test('a node crashes while its disk is slow', () => {
+  const crashes = plan({ leaderChanges: 1, events: [SYNC] }).runs.flatMap(({ schedule: { episodes } }) =>
+    episodes.filter(({ fault, when }, nth) => {
+      const slow = episodes[nth - 1]
+      if (fault !== 'lose-unsynced' || slow?.fault !== 'disk-slow' || !slow.when) return false
+      return Object(when).episode === Object(slow.when).episode && when!.plus! < slow.when.plus! + slow.for
+    }),
+  )
+  expect(crashes.length).toBeGreaterThan(0)
+})
 
-test('follow-ups hit the same node, the new leader, and the node that handles a rare message', () => {
-  const { rounds } = withLeaderAndFiles
-  const episodes = rounds.flatMap(({ schedule }) => schedule.episodes).map((one) => JSON.stringify(one))
-  for (const form of [/"kill".*\$last/, /leader-change.*"pause".*\$node/, /"rare".*"lose-unsynced"/, /"disk-error"/])
-    expect(
-      episodes.some((one) => form.test(one)),
-      `${form}`,
-    ).toBe(true)
+test.each([
+  ['none', 1],
+  ['reorder', 3],
+])('if the fault %s never takes effect, a round with reorder is played %i times', (missing, times) => {
+  const { runs } = plan({ leaderChanges: 1, missing }, 50, {
+    faults: ['reorder', 'partition', 'pause', 'kill'],
+    abilities: [...hunt.abilities!, 'processes'],
+    nodes: 3,
+  })
+  const episodes = runs.slice(0, 16).flatMap(({ schedule }) => schedule.episodes)
+  expect(episodes.filter(({ fault }) => fault === 'reorder')).toHaveLength(times)
 })
 
 test.each([0.5, 4, 30])('each seed gives a valid schedule if a failover takes %f s', (failoverS) => {
-  for (const leaders of [{}, { leaderChanges: 1 }]) {
-    // Whole runs are slow to plan, and `strategies.test.ts` plans their other kinds of schedule.
-    const { runs } = plan({ ...leaders, events: [SYNC], failoverS }, 40)
-    expect(runs.length).toBeGreaterThan(30)
-    const planner = new FullRunPlanner(hunt, target.catalog, true)
-    const activity = { operations: 9, failoversS: [failoverS], ...leaders }
-    planner.knowledge.learn(planner.planSurvey(1) as RunRecord, activity, { calls: [], events: [SYNC] } as Recording)
-    for (let nth = 0; nth < 200; nth++) {
-      const request = planner.describeRun(nth, nth % 6 === 5 ? 5 : 3)
-      expect(() => checkSchedule('rounds', generateRounds(request, nth), request)).not.toThrow()
-    }
-  }
-})
-
-test('some runs of a program with files restart no node, and deliver a rare message late', () => {
-  const { rounds } = withLeaderAndFiles
-  const calm = rounds.filter(({ faults }) =>
-    faults.every((name) => ['partition', 'pause', 'slow', 'loss'].includes(name)),
-  )
-  expect(calm.length).toBeGreaterThan(rounds.length / 5)
-  const isLate = ({ aim, plan }: PlannedEpisode) => aim !== undefined && 'rare' in aim && Object(plan).hold
-  expect(calm.some(({ schedule }) => schedule.episodes.some(isLate))).toBe(true)
+  for (const leaders of [{}, { leaderChanges: 1 }])
+    expect(plan({ ...leaders, events: [SYNC], failoverS }, 130).runs.length).toBeGreaterThan(80)
 })
 
 test('if the traffic shows no leader, later runs name nodes and keep their clients busy', () => {
-  const { runs, learned } = plan({})
-  expect(runs.filter(({ schedule }) => aimsAtLeader(schedule) || schedule.load)).toEqual([])
+  const { runs, learned } = plan({}, 20)
+  expect(runs.slice(1).filter(({ schedule }) => aimsAtLeader(schedule) || schedule.load)).toEqual([])
   expect(learned).toContain('the traffic shows no leader')
 })
 
@@ -107,9 +109,8 @@ test.each([
 })
 
 test('a hunt with a performance goal keeps its load even, and adds no latency to its rounds', () => {
-  const planner = new FullRunPlanner({ ...hunt, expectAvailability: 0.5 }, target.catalog)
-  const [survey, rounds] = [planner.planSurvey(1), planner.planRounds(2)] as RunRecord[]
-  expect([survey!.schedule.load, rounds!.schedule.load, rounds!.faults]).toEqual([undefined, undefined, ['partition']])
+  for (const { schedule, faults } of plan({ leaderChanges: 1 }, 7, { expectAvailability: 0.5 }).runs.slice(0, 1))
+    expect([schedule.load, faults.includes('slow')]).toEqual([undefined, false])
 })
 
 test('workers with a database and a single server are not replicas', async () => {

@@ -6,7 +6,7 @@ import { restorePasses, type Strategy, StrategyScheduler } from './scheduler.ts'
 /** The workload of its runs is its name. */
 const define = (name: string, share: number, hasRun = () => true): Strategy => ({
   name,
-  share,
+  share: () => share,
   next: () => (hasRun() ? { run: { workload: name } as RunRecord } : 'not yet'),
 })
 
@@ -48,6 +48,12 @@ test.each([-1e300, 1e300])('a saved pass of %d starves no strategy', (a) => {
   expect(play(scheduler, 4)).toBe('abab')
 })
 
-test('a handicap delays the first run', () => {
-  expect(play(new StrategyScheduler([{ ...define('a', 1), handicap: 2.5e6 }, define('b', 1)]), 5)).toBe('bbbab')
+test('a late strategy waits as if it had had a run', () => {
+  expect(play(new StrategyScheduler([{ ...define('a', 0.015), isLate: true }, define('b', 1)]), 5)).toBe('bbbab')
+})
+
+test('urgent runs go first, and cost their strategy no later turn', () => {
+  let runs = 0
+  const urgent = { ...define('b', 1, () => ++runs > 0), share: () => (runs < 3 ? Infinity : 1) }
+  expect(play(new StrategyScheduler([define('a', 1), urgent]), 7)).toBe('bbbabab')
 })

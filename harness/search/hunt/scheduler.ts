@@ -11,22 +11,26 @@ import type { RunResult } from '../../executor/executor.ts'
 /** A run that a strategy has planned. */
 export interface ChosenRun {
   readonly run: RunRecord
-  /** A small run is recorded, may continue from a snapshot, and keeps no files. */
+  /** A small run keeps no files. */
   readonly isSmall?: boolean
-  /** Whether the result of a full run should have a recording. */
-  readonly isRecorded?: boolean
+  /** The scheduler sets this name. */
+  readonly strategy?: string
   learn?(result: RunResult): void | Promise<void>
+}
+
+export interface Seeds {
+  /** The runs with this seed start their cluster in the same way, so they can continue from one snapshot. */
+  readonly shared: number
+  takeNew(): number
 }
 
 /** One way to choose runs. */
 export interface Strategy {
   readonly name: string
-  /** Its part of the work, in relation to that of the others. */
-  readonly share: number
-  /** Work that counts as done from the start. It delays the first run. */
-  readonly handicap?: number
-  /** Whether its next run goes before all others. */
-  isUrgent?(): boolean
+  /** Its part of the work, in relation to that of the others. With `Infinity`, its next run goes first, for free. */
+  share(): number
+  /** Whether it waits at first, as if it had already had a full run. */
+  readonly isLate?: boolean
   /** Returns a run, or says why it has none now. */
   next(): ChosenRun | string
 }
@@ -65,12 +69,14 @@ export class StrategyScheduler {
   /**
    * @param strategies at least one of them must always have a run. Of equals, the earlier one goes first
    * @param passes the work of each strategy, divided by its share. It is updated in place, so a campaign can save it
+   * @param onResult gets each result, after its strategy
    */
   constructor(
     strategies: readonly Strategy[],
     private readonly passes: Record<string, number> = {},
+    private readonly onResult?: (run: RunRecord, result: RunResult) => void,
   ) {
-    for (const { name, share, handicap = 0 } of strategies) passes[name] ??= handicap / share
+    for (const { name, share, isLate } of strategies) passes[name] ??= isLate ? USUAL_WORK.full / share() : 0
     this.entries = strategies.map((strategy) => ({
       strategy,
       account: { name: strategy.name, runs: 0, violations: 0, work: 0, tookMs: 0 },
@@ -83,9 +89,11 @@ export class StrategyScheduler {
 
   next(): ChosenRun {
     const { entries, passes } = this
-    const rank = ({ name, isUrgent }: Strategy): number => (isUrgent?.() ? -1 : passes[name]!)
+    const rank = ({ name, share }: Strategy): number => (share() === Infinity ? -1 : passes[name]!)
     const queue = entries.toSorted((a, b) => rank(a.strategy) - rank(b.strategy))
-    for (const [place, { strategy, account }] of queue.entries()) {
+    // A strategy may step in once a later one has had no run, so each is asked twice.
+    for (const [place, { strategy, account }] of [...queue, ...queue].entries()) {
+      const share = strategy.share()
       const chosen = strategy.next()
       account.refusal = typeof chosen === 'string' ? chosen : undefined
       if (typeof chosen === 'string') continue
@@ -93,12 +101,13 @@ export class StrategyScheduler {
       // waiting for the recording of a small run.
       if (this.runningSmall === 0)
         for (const idle of queue.slice(0, place)) passes[idle.strategy.name] = passes[strategy.name]!
-      return this.charge(chosen, strategy, account)
+      return this.charge(chosen, share, account)
     }
     throw new Error('no strategy has a run')
   }
 
-  private charge(chosen: ChosenRun, { name, share }: Strategy, account: StrategyAccount): ChosenRun {
+  private charge(chosen: ChosenRun, share: number, account: StrategyAccount): ChosenRun {
+    const { name } = account
     // Without this advance, one strategy would get all the jobs that start at the same time.
     const advance = USUAL_WORK[chosen.isSmall ? 'small' : 'full']
     this.passes[name]! += advance / share
@@ -111,8 +120,9 @@ export class StrategyScheduler {
       account.violations += Number(result.verdict.outcome === 'violation')
       account.work += work
       account.tookMs += Math.round(result.tookMs)
-      return chosen.learn?.(result)
+      void chosen.learn?.(result)
+      this.onResult?.(chosen.run, result)
     }
-    return { ...chosen, learn }
+    return { ...chosen, strategy: name, learn }
   }
 }

@@ -16,22 +16,16 @@ import type { PlannedEpisode, Schedule } from '../../../results/schedule.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import type { Option } from '../../plugin/options.ts'
 import type { Random } from '../../plugin/random.ts'
-import type { Template, TemplateContext } from '../../plugin/template.ts'
+import type { Template } from '../../plugin/template.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import { generateSchedule, limitEpisodeCounts, mayOverlap } from '../../run/schedule/generate.ts'
 import { earliestStarts, roundSeconds } from '../../run/schedule/times.ts'
-import {
-  generateDegradeAndStopSchedule,
-  generateLinkFlapSchedule,
-  generateQuorumShiftSchedule,
-  type SameTargetScheduleRequest,
-  STORM_DURATIONS_S,
-} from './aimed-schedules.ts'
+import * as aimed from './aimed-schedules.ts'
 
 /** `turns`, `storm`, `strikes`, `relays`, `flickers`, or a template by its name. */
 export type ScheduleKind = 'turns' | keyof typeof overlapping | { readonly template: string }
 
-export interface HuntScheduleRequest extends SameTargetScheduleRequest {
+export interface HuntScheduleRequest extends aimed.SameTargetScheduleRequest {
   readonly kind: ScheduleKind
   readonly templates: ReadonlyMap<string, Template>
 }
@@ -40,8 +34,7 @@ export const generateHuntSchedule = (request: HuntScheduleRequest): Schedule => 
   const { kind, templates } = request
   if (kind === 'turns') return generateSchedule(request)
   const disorder = withoutRefused(drawBackgroundFault(request), request).episodes
-  // If there is a background fault, add no similar faults. Their effects could not be told apart, so they could not be
-  // verified.
+  // The evidence of a fault could not be told from that of a similar one in the background.
   const isVerifiable = (name: string): boolean => disorder.length === 0 || !(name in BACKGROUND_FAULTS)
   const faults = new Map([...request.faults].filter(([name]) => isVerifiable(name)))
   const { episodes } =
@@ -59,10 +52,7 @@ const withoutRefused = (episodes: readonly PlannedEpisode[], request: HuntSchedu
   return limitEpisodeCounts({ episodes: episodes.filter(isAllowed) }, request)
 }
 
-/**
- * Plans for mild background faults: on all links, or on one node's disk, so that it persists data later than the
- * others.
- */
+/** Mild faults: on all links, or on one node's disk, so that it persists data later than the others. */
 const BACKGROUND_FAULTS: Readonly<Record<string, (random: Random) => Json>> = {
   slow: (random) => {
     const ms = random.pick([5, 10, 20])
@@ -73,10 +63,7 @@ const BACKGROUND_FAULTS: Readonly<Record<string, (random: Random) => Json>> = {
     return { links: { of: 'all' }, percent, gapMs }
   },
   loss: (random) => ({ links: { of: 'all' }, percent: random.pick([5, 20]) }),
-  'disk-slow': (random) => ({
-    targets: 'one',
-    bytesPerSecond: random.pick([16_384, 65_536, 262_144]),
-  }),
+  'disk-slow': (random) => ({ targets: 'one', bytesPerSecond: random.pick([16_384, 65_536, 262_144]) }),
 }
 
 /**
@@ -99,30 +86,27 @@ const drawFaults = ({ faults, areFaultsEven }: HuntScheduleRequest, chance: Rand
   const left = new Map(faults)
   const some = new Map<string, Fault>()
   for (let kinds = chance.int(KINDS.from, KINDS.to); kinds > 0 && left.size > 0; kinds--) {
-    const pool = [...left].flatMap(([name, { weight = 1 }]) => Array<string>(areFaultsEven ? 1 : weight).fill(name))
-    const name = chance.pick(pool)
+    const name = aimed.pickWeighted(
+      [...left.keys()],
+      (one) => (areFaultsEven ? 1 : (left.get(one)!.weight ?? 1)),
+      chance,
+    )
     some.set(name, left.get(name)!)
     left.delete(name)
   }
   return some
 }
 
-/**
- * Generates a storm: many short, overlapping faults. Faults on the same resource (links, disks, clocks, nodes) never
- * overlap.
- */
+/** Generates many short faults. They overlap unless they act on the same thing: links, disks, clocks or nodes. */
 const drawStorm = (request: HuntScheduleRequest): Schedule => {
-  const { topology, timeLimitS, random, stormS: { from, to } = STORM_DURATIONS_S } = request
+  const { topology, timeLimitS, random, stormS = aimed.STORM_DURATIONS_S } = request
   const faults = drawFaults(request, random.fork('kinds'))
   const groups = new Map<string, string[]>()
-  for (const [name, { acts }] of faults) {
-    const group = acts ?? 'node'
-    groups.set(group, [...(groups.get(group) ?? []), name])
-  }
+  for (const [name, { acts = 'node' }] of faults) groups.set(acts, [...(groups.get(acts) ?? []), name])
   const episodes = [...groups].flatMap(([group, names]) => {
     const chance = random.fork(group)
     const counts = new Map<string, number>()
-    const draw = (): number => roundSeconds(from * (to / from) ** chance.float())
+    const draw = (): number => roundSeconds(aimed.drawLogUniform(stormS, chance))
     const some: PlannedEpisode[] = []
     for (let at = draw(), length = draw(); at + length <= timeLimitS; length = draw()) {
       const fault = chance.pick(names)
@@ -139,9 +123,9 @@ const drawStorm = (request: HuntScheduleRequest): Schedule => {
 
 const overlapping = {
   storm: drawStorm,
-  strikes: generateDegradeAndStopSchedule,
-  relays: generateQuorumShiftSchedule,
-  flickers: generateLinkFlapSchedule,
+  strikes: aimed.generateDegradeAndStopSchedule,
+  relays: aimed.generateQuorumShiftSchedule,
+  flickers: aimed.generateLinkFlapSchedule,
 }
 
 /** Templates are designed for runs of about this length, s. */
@@ -155,15 +139,11 @@ const drawFromTemplate = (
   const values = Object.entries(parameters).map(
     ([name, parameter]) => [name, drawParameter(parameter, timeLimitS / TEMPLATE_S, random)] as const,
   )
-  const context: TemplateContext = { topology, random: random.fork('template') }
-  const { episodes } = schedule(Object.fromEntries(values), context)
+  const { episodes } = schedule(Object.fromEntries(values), { topology, random: random.fork('template') })
   return { episodes: [...endingInTime(episodes, timeLimitS)] }
 }
 
-/**
- * Picks a random value for a template parameter. A number ranges from a third to three times its default, times
- * `scale`.
- */
+/** A number ranges from a third to three times its default, times `scale`. */
 const drawParameter = (parameter: Option, scale: number, random: Random): OptionValue => {
   if (parameter.type === 'flag') return random.int(0, 1) === 1
   if (parameter.type !== 'integer' && parameter.type !== 'number') return parameter.default
@@ -172,10 +152,7 @@ const drawParameter = (parameter: Option, scale: number, random: Random): Option
   return Math.min(parameter.max, Math.max(parameter.min, rounded))
 }
 
-/**
- * Cuts the list at the first episode that cannot end in time. Later episodes are dropped too, because they may depend
- * on it.
- */
+/** Cuts the list at the first episode that cannot end in time. The later ones may depend on it. */
 const endingInTime = (episodes: readonly PlannedEpisode[], timeLimitS: number): readonly PlannedEpisode[] => {
   const starts = earliestStarts(episodes)
   const late = episodes.findIndex(

@@ -2,12 +2,12 @@
  * The search loop that hunts and campaigns share: a chooser plans runs, the executor runs several at a time, and the
  * results are counted until the time or run budget is used up.
  */
-
+import { rmSync } from 'node:fs'
 import type { BackendName } from '../../../results/backends.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { hasReason, INTERRUPTION, type Reason } from '../../../results/outcome.ts'
 import { pluralize } from '../../../results/report/text.ts'
-import { isQuick } from '../../backends/index.ts'
+import { backends, isQuick } from '../../backends/index.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { runConcurrently } from '../../base/promises.ts'
 import {
@@ -107,22 +107,15 @@ export class Search {
     this.isStopped = true
   }
 
-  /**
-   * Executes one run and counts its outcome. Undefined if it did not take place, or was interrupted without a
-   * violation.
-   */
-  async execute({ run, isSmall, isRecorded }: ChosenRun): Promise<RunResult | undefined> {
+  /** Executes and counts a run. Undefined if it did not take place, or was interrupted without a violation. */
+  async execute({ run, isSmall, strategy }: ChosenRun): Promise<RunResult | undefined> {
     const { executor, printLine, signal } = this.options
     const isSlow = !isQuick(run.backend) && !isSmall
     const name = `seed ${run.seed}`
     if (isSlow) printLine(`${name}: ${describeRun(run)}`)
-    const job = {
-      ...makeSearchJob(run),
-      isPlanned: true,
-      startsAnew: true,
-      ...(isRecorded && { isRecorded }),
-    }
-    const result = await (isSmall ? this.executeBranch(job) : executor.run(job, signal))
+    const mayBranch = strategy !== undefined && backends[run.backend].recordsEvents
+    const job = { ...makeSearchJob(run), isPlanned: true, startsAnew: true }
+    const result = await (isSmall || mayBranch ? this.executeBranch(job, isSmall) : executor.run(job, signal))
     const { verdict } = result
     if (verdict.outcome === 'interrupted' || hasReason(verdict, 'not-run')) return undefined
     // The run without calls only records the background traffic, and has nothing to judge.
@@ -147,20 +140,20 @@ export class Search {
     return this.tally.conclude(reasons, expect, this.fullRuns.runs > 0 ? this.fullRuns : undefined)
   }
 
-  /**
-   * A branch continues from a snapshot, and keeps no files. A violation or an error counts only if a run from the start
-   * has it too.
-   */
-  private async executeBranch(job: Job): Promise<RunResult> {
+  /** A branch may continue from a snapshot. A violation or an error counts only if a run from the start has it too. */
+  private async executeBranch(job: Job, isSmall = false): Promise<RunResult> {
     const { executor, printLine, signal } = this.options
-    const result = await executor.run({ ...job, keep: 'never', isRecorded: true, startsAnew: false }, signal)
-    if (!['violation', 'error'].includes(result.verdict.outcome)) return result
+    const keep = isSmall ? 'never' : job.keep
+    const result = await executor.run({ ...job, keep, isRecorded: true, startsAnew: false }, signal)
+    const isFromStart = !isSmall && result.cost?.restores === 0
+    if (isFromStart || !['violation', 'error'].includes(result.verdict.outcome)) return result
+    if (result.folder !== undefined) rmSync(result.folder, { recursive: true, force: true })
     const replay = await executor.run(job, signal)
     if (result.verdict.valid === false && replay.verdict.valid !== false) {
       const message = `a branch has a violation (${describeResult(result)}), but its replay is ${replay.verdict.outcome}`
       printLine(message)
-      // A valid replay shows that the snapshot was to blame, if there was one. Otherwise the question stays open.
-      const isExcused = replay.verdict.outcome === 'valid' && result.cost?.restores !== 0
+      // A valid replay of a few calls shows that the snapshot was to blame. Otherwise the question stays open.
+      const isExcused = isSmall && replay.verdict.outcome === 'valid' && result.cost?.restores !== 0
       if (!isExcused) this.doubt ??= { code: 'too-few-verdicts', message }
     }
     return { ...replay, ...omitUndefined({ recording: result.recording }) }

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
+import type { RunRecord } from '../../../results/run.ts'
 import { backends } from '../../backends/index.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import { abilities } from '../../plugin/capabilities/abilities.ts'
 import { supportedWorkloads } from '../../run/choose-workload.ts'
 import { chooseRuns } from '../../testing/chosen-runs.ts'
 import { drawRun, type Hunt, possibleFaults } from './draw.ts'
-import { FullRunPlanner } from './full-runs.ts'
 import { type ChooserOptions, createChooser } from './strategies.ts'
 
 const catalog = await loadCatalog()
@@ -55,14 +55,22 @@ test("a hunt deletes the data of a user's system only if the user allows it", ()
   expect(listDeleting(own, { ...etcd, spareDisks: 1 })).toContain('wipe')
 })
 
-test('the survey tries each fault once', () => {
-  const runs = chooseRuns(open(onVirtualTime), 80)
-  const all = possibleFaults(onVirtualTime, etcd, catalog)
-  const surveys = runs.filter(({ strategy }) => strategy === 'survey')
-  const episodes = surveys.flatMap(({ schedule }) => schedule.episodes)
-  expect(episodes.map(({ fault }) => fault).toSorted()).toEqual(all.toSorted())
-  expect(all).toEqual(expect.arrayContaining(['syscall:crash', 'syscall:hold']))
-  expect(episodes.find(({ fault }) => fault === 'lose-unsynced')?.plan).toEqual({ targets: 'all' })
+const hitAll = ({ schedule }: RunRecord) => ({
+  activity: { operations: 9, effectiveEpisodes: [...schedule.episodes.keys()] },
+})
+
+test('rounds try each fault, and nothing follows a loss of data', () => {
+  const runs = chooseRuns(open({ ...onVirtualTime, backend: 'docker' }), 40, hitAll).filter(
+    ({ strategy }) => strategy === 'rounds',
+  )
+  expect(new Set(runs.flatMap(({ faults }) => faults))).toEqual(new Set(possibleFaults(onVirtualTime, etcd, catalog)))
+  for (const { schedule } of runs.filter(({ faults }) => faults.includes('wipe')))
+    expect(schedule.episodes.findLast(({ fault }) => fault !== 'slow')!.fault).toBe('wipe')
+})
+
+test('no run keeps its only node down for most of its time', () => {
+  for (const { schedule } of chooseRuns(open({ ...target, nodes: 1, faults: ['kill'] }), 30, hitAll))
+    expect(schedule.episodes.reduce((sum, episode) => sum + episode.for, 0)).toBeLessThan(target.timeLimitS / 3)
 })
 
 test.each([1, 101, 201])('24 runs try every workload, and each with both values of an option (seed %i)', (first) => {
@@ -74,16 +82,15 @@ test.each([1, 101, 201])('24 runs try every workload, and each with both values 
   }
 })
 
-test.each([true, false])('a slow failover makes faults longer (open time limit: %s)', (isOpen) => {
-  const planSecond = (failoversS: number[]) => {
-    const planner = new FullRunPlanner(target, catalog, isOpen)
-    planner.knowledge.learn(planner.planRandom(1), { failoversS })
-    return planner.planRandom(2)
-  }
-  const [quick, slow] = [planSecond([1]), planSecond([8])]
-  expect(slow.schedule.episodes[0]!.for).toBeCloseTo(3 * quick.schedule.episodes[0]!.for)
-  expect([quick.timeLimitS, slow.timeLimitS]).toEqual([22, isOpen ? 62 : 22])
-})
+test.each([true, false])(
+  'a slow failover makes runs longer, unless their limit is given (open: %s)',
+  (isTimeLimitOpen) => {
+    const [, second] = chooseRuns(open(target, { isTimeLimitOpen }), 2, () => ({
+      activity: { operations: 9, failoversS: [8] },
+    }))
+    expect(second!.timeLimitS > 50).toBe(isTimeLimitOpen)
+  },
+)
 
 test.each([
   ['etcd', [3, 1, 5]],
@@ -96,12 +103,37 @@ test.each([
   for (const { faults, timeLimitS } of runs) expect([faults, timeLimitS]).toEqual([[], 3])
 })
 
-test('the samples try each pair of options, repeat no configuration, and then end', () => {
-  const chooser = open({ ...onVirtualTime, workload: 'watch', nodes: 3 })
-  const samples = chooseRuns(chooser, 40).filter(({ strategy }) => strategy === 'configurations')
-  expect(new Set(samples.map(({ options }) => `${options.progress} ${options.compact}`)).size).toBe(4)
-  expect(new Set(samples.map(({ options }) => JSON.stringify(options))).size).toBe(samples.length)
-  expect(chooser.summarize().strategies[0]!.refusal).toBeDefined()
+const chooseShortRuns = (given: Partial<Hunt>, count: number, seen: object = {}) =>
+  chooseRuns(open({ ...onVirtualTime, workload: 'watch', nodes: 3, ...given }), count, () => seen).filter(
+    ({ strategy }) => strategy === 'configurations',
+  )
+
+test('the first runs try each pair of options, with a light load and from one seed', () => {
+  const runs = chooseRuns(open({ ...onVirtualTime, workload: 'watch', nodes: 3 }), 6)
+  expect(new Set(runs.map(({ options }) => `${options.progress} ${options.compact}`)).size).toBe(4)
+  expect(new Set(runs.map(({ seed, options }) => `${seed} ${options['load-ms']}`))).toEqual(new Set(['1 0']))
+})
+
+test.each([
+  [{}, '7'],
+  [{ compact: '0' }, '0'],
+])('with the options %j, an untested rule gets a run with compact=%s', (options, compact) => {
+  const verdict = { valid: true, outcome: 'valid', rules: [{ name: 'rule', tested: 0, options: { compact: '7' } }] }
+  const [, second, third] = chooseShortRuns({ options }, 8, { verdict })
+  expect([second!.options.compact, third!.options.compact === '7']).toEqual([compact, false])
+})
+
+test('short runs slow the disks that were synced, pause the threads that were seen, and cross midnight', () => {
+  const runs = chooseShortRuns({ startDate: '2030-01-01' }, 30, {
+    activity: { operations: 9 },
+    recording: { startS: 7.4, calls: [], events: [{ type: 'sync', node: 'n2', at: 1 }] },
+    code: { threaded: [{ node: 'n3', isOwn: true }] },
+  })
+  const plans = Object.fromEntries(
+    runs.flatMap(({ schedule }) => schedule.episodes.map((one) => [one.fault, one.plan])),
+  )
+  expect(plans).toMatchObject({ slow: {}, 'disk-slow': { targets: ['n2'] }, preempt: { targets: ['n3'] } })
+  expect(runs.map(({ startDate }) => startDate)).toContain('2030-01-01T23:59:50Z')
 })
 
 test('short sessions of a campaign sample other workloads, and then go on to faults', () => {
@@ -113,8 +145,8 @@ test('short sessions of a campaign sample other workloads, and then go on to fau
 })
 
 test('only full runs are held to a performance goal', () => {
-  const runs = chooseRuns(open({ ...onVirtualTime, workload: 'set', nodes: 3, expectAvailability: 0.9 }), 2)
-  expect(runs.map(({ expectAvailability }) => expectAvailability)).toEqual([undefined, 0.9])
+  const runs = chooseRuns(open({ ...onVirtualTime, workload: 'set', nodes: 3, expectAvailability: 0.9 }), 3)
+  expect(runs.map(({ expectAvailability }) => expectAvailability)).toEqual([undefined, undefined, 0.9])
 })
 
 test('the sample of a high rate lasts long enough to be planned', () => {
@@ -128,18 +160,8 @@ test.each([
   [{}, { hasFixedSeeds: true }, /--seeds/],
 ] as const)('with %j and %j, the systematic search says why it has no run', (given, options, reason) => {
   const chooser = open({ ...onVirtualTime, workload: 'set', nodes: 3, ...given }, options)
-  chooseRuns(chooser, 2)
+  chooseRuns(chooser, 3)
   expect(chooser.summarize().strategies.find(({ name }) => name === 'systematic')!.refusal).toMatch(reason)
-})
-
-test('some runs pause the leader for longer than a failover, while its clients are idle', () => {
-  const chooser = open(onVirtualTime, { isTimeLimitOpen: true })
-  const { episodes } = chooseRuns(chooser, 60, () => ({ activity: { failoversS: [5] } }))
-    .map(({ schedule }) => schedule)
-    .find(({ episodes: [first] }) => first?.idleClients !== undefined)!
-  const [first, pause] = [episodes[0]!, episodes.find(({ fault }) => fault === 'pause')!]
-  expect(pause.for).toBeGreaterThan(5)
-  expect(pause.at! + pause.for - first.at! - first.idleClients!).toBeCloseTo(0.3, 1)
 })
 
 test('an option is drawn only for versions that accept its values', () => {
@@ -155,4 +177,26 @@ test('all runs use the chosen system version, and change it only if the user ask
     expect([systemVersion, faults.includes('version:downgrade')]).toEqual(['3.5.30', false])
   const back = open({ ...chosen, faults: ['version:downgrade'] })
   expect(chooseRuns(back, 30).flatMap(({ faults }) => faults)).toContain('version:downgrade')
+})
+
+test('a named fault never damages the only copy of the data', () => {
+  const runs = chooseRuns(
+    open({ ...target, abilities: Object.keys(abilities), faults: ['damage:truncate', 'kill'] }),
+    30,
+    hitAll,
+  )
+  expect(new Set(runs.filter(({ nodes }) => nodes === 1).flatMap(({ faults }) => faults))).toEqual(new Set(['kill']))
+})
+
+test('a round that is too long for the run does not block the others', () => {
+  const runs = chooseRuns(open({ ...target, nodes: 3, timeLimitS: 1 }), 20, hitAll)
+  expect(runs.filter(({ strategy }) => strategy === 'rounds').length).toBeGreaterThan(15)
+})
+
+test('a start date with a time leaves the systematic search on, and each run has a limit of work', () => {
+  const call = { at: 1, endS: 1.1, thread: 0, f: 'add', value: 1, outcome: 'ok', result: 1 } as const
+  const chooser = open({ ...onVirtualTime, workload: 'set', nodes: 3, startDate: '2030-01-01T12:00:00Z' })
+  const runs = chooseRuns(chooser, 4, () => ({ recording: { calls: [call], events: [] } }))
+  expect(runs.map(({ strategy }) => strategy)).toContain('systematic')
+  for (const { schedule } of runs) expect(schedule.maxSystemCalls).toBeLessThan(2e6)
 })

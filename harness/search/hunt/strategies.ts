@@ -1,43 +1,37 @@
 /** The strategies of a hunt, and their shares of the work. `docs/concepts/hunts.md` explains them. */
-
-import type { CampaignRecord } from '../../../results/campaign.ts'
-import type { RunRecord } from '../../../results/run.ts'
+import { testsProgram } from '../../../results/backends.ts'
+import { type CampaignRecord, GUIDE_MEMORY_LENGTH } from '../../../results/campaign.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import { MAX_SEED } from '../../../results/run-parameters.ts'
-import { isQuick } from '../../backends/index.ts'
+import { backends, isQuick } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
-import type { RunResult } from '../../executor/executor.ts'
 import { Sweep } from '../sweep/sweep.ts'
 import { ConfigurationSampler } from './configurations.ts'
-import { drawRun, type Hunt, hasUserSchedule } from './draw.ts'
+import { drawRun, type Hunt, hasPerformanceGoals, hasUserSchedule } from './draw.ts'
 import { FocusChooser } from './focus.ts'
-import { FullRunPlanner } from './full-runs.ts'
-import { RacePlanner } from './races.ts'
-import { restorePasses, type Strategy, StrategyScheduler, USUAL_WORK } from './scheduler.ts'
+import { Knowledge } from './knowledge.ts'
+import { RoundPlanner } from './rounds.ts'
+import { type ChosenRun, restorePasses, type Seeds, type Strategy, StrategyScheduler } from './scheduler.ts'
 import type { RunChooser } from './search.ts'
+import { findLightOptions, Variety } from './variety.ts'
 
 /** Bugs of replicas mostly need a failover. Those of an application or one server need a fault at the right place. */
 const SHARES = {
-  configurations: { replicated: 4, other: 8 },
-  systematic: { replicated: 4, other: 16 },
-  survey: { replicated: 4, other: 3 },
-  rounds: { replicated: 8, other: 1 },
-  scenarios: { replicated: 4, other: 1 },
-  random: { replicated: 4, other: 2 },
-  races: { replicated: 1, other: 2 },
+  replicated: { configurations: 3, systematic: 2, rounds: 8, random: 4 },
+  other: { configurations: 7, systematic: 8, rounds: 1.5, random: 1.5 },
 }
-type Name = keyof typeof SHARES
 
 /** Where a chooser continues. A hunt starts with only a seed; a campaign saves this state between its sessions. */
 export type ChooserState = Pick<CampaignRecord, 'nextSeed' | 'guide'>
 
 export interface ChooserOptions {
-  /** Whether runs may get longer than `hunt.timeLimitS`, because the user has set no time limit. */
+  /** Whether runs may have another length than `hunt.timeLimitS`, because the user has set no time limit. */
   readonly isTimeLimitOpen?: boolean
   /** Whether each run must depend on its seed alone. */
   readonly hasFixedSeeds?: boolean
 }
 
-const toSeed = (count: number): number => count % (MAX_SEED + 1)
+const takeSeed = (state: ChooserState): number => state.nextSeed++ % (MAX_SEED + 1)
 
 /**
  * Creates the chooser of a hunt or a campaign.
@@ -53,76 +47,68 @@ export const createChooser = (
     ? 'with --seeds, each run depends on its seed alone'
     : hasUserSchedule(hunt) && 'you have said when or where the faults act'
   if (!fixed && !isQuick(hunt.backend)) return createLearningChooser(hunt, state, catalog, isTimeLimitOpen)
-  const others = Object.keys(SHARES).filter((name) => name !== 'random')
+  const others = Object.keys(SHARES.other).filter((name) => name !== 'random')
   const scheduler = new StrategyScheduler([
-    ...(fixed && !isQuick(hunt.backend) ? others.map((name) => ({ name, share: 1, next: () => fixed })) : []),
+    ...(fixed && !isQuick(hunt.backend) ? others.map((name) => ({ name, share: () => 1, next: () => fixed })) : []),
     createSeededStrategy(hunt, state, catalog, fixed ? undefined : new FocusChooser()),
   ])
-  return { next: () => scheduler.next(), summarize: () => ({ strategies: scheduler.accounts, sweep: [], learned: [] }) }
+  const next = () => limitWork(scheduler.next(), catalog)
+  return { next, summarize: () => ({ strategies: scheduler.accounts, sweep: [], learned: [] }) }
+}
+
+/** An ordinary run takes less than a tenth of its limit. One that spins must not use up the budget of the hunt. */
+const limitWork = ({ run, ...chosen }: ChosenRun, catalog: Catalog): ChosenRun => {
+  if (!backends[run.backend].recordsEvents) return { run, ...chosen }
+  const light = Object.entries(findLightOptions(run.workload, catalog))
+  const perCall = light.every(([name, value]) => run.options[name] === value) ? 1000 : 4000
+  const maxSystemCalls = Math.round(perCall * Math.max(20, run.timeLimitS) * Math.max(50, run.rate))
+  return { ...chosen, run: { ...run, schedule: { maxSystemCalls, ...run.schedule } } }
 }
 
 const createSeededStrategy = (hunt: Hunt, state: ChooserState, catalog: Catalog, focus?: FocusChooser): Strategy => ({
   name: 'random',
-  share: 1,
+  share: () => 1,
   next: () => {
-    const seed = toSeed(state.nextSeed++)
+    const seed = takeSeed(state)
     const run = drawRun({ ...hunt, ...focus?.choose(seed) }, seed, catalog)
     return { run, learn: ({ activity }) => activity && focus?.learn(run, activity) }
   },
 })
 
 const createLearningChooser = (hunt: Hunt, state: ChooserState, catalog: Catalog, isOpen: boolean): RunChooser => {
-  const planner = new FullRunPlanner(hunt, catalog, isOpen, state.guide)
-  const { knowledge } = planner
-  const sweep = new Sweep(hunt, catalog)
-  const samples = new ConfigurationSampler(
-    hunt,
-    catalog,
-    state.nextSeed,
-    sweep.explore.bind(sweep),
-    state.guide?.samples,
-  )
-  const races = new RacePlanner(hunt, catalog)
-  const passes = restorePasses(state.guide?.passes ?? {})
-  const save = (): void => {
-    state.guide = { ...planner.memory, samples: samples.count, passes }
+  const { tried = {}, failoversS = [], passes: saved = {} } = state.guide ?? {}
+  const passes = restorePasses(saved)
+  const seeds: Seeds = { shared: takeSeed(state), takeNew: () => takeSeed(state) }
+  const knowledge = new Knowledge(hunt, catalog, [...failoversS])
+  const variety = new Variety(hunt, catalog, new Map(Object.entries(tried)))
+  const sweep = new Sweep(knowledge)
+  const samples = new ConfigurationSampler(knowledge, variety, seeds, sweep.explore.bind(sweep))
+  const rounds = new RoundPlanner(knowledge, variety, seeds, isOpen && !hasPerformanceGoals(hunt))
+  const drawRandom = (): ChosenRun | string => {
+    if (rounds.hasUntried) return 'it begins when all rounds have been played'
+    const usual = { nodes: variety.sizes[0]!, workload: variety.takeWorkload('random run of') }
+    const { rate } = backends[hunt.backend].recordsEvents ? { rate: 30, ...hunt } : hunt
+    return { run: drawRun({ ...knowledge.hunt, ...usual, ...omitUndefined({ rate }) }, seeds.takeNew(), catalog) }
   }
-  const withShare = (name: Name) => ({ name, share: SHARES[name][knowledge.isReplicated ? 'replicated' : 'other'] })
-  const withFullRuns = (name: Name, plan: (seed: number) => RunRecord | string): Strategy => ({
-    ...withShare(name),
-    next: () => {
-      const run = plan(toSeed(state.nextSeed))
-      if (typeof run === 'string') return run
-      state.nextSeed++
-      planner.count(run)
-      const learn = (result: RunResult): void => {
-        knowledge.learn(run, result.activity ?? {}, result.recording)
-        races.learn(run, result)
-        save()
-      }
-      return { run, isRecorded: knowledge.needsRecording, learn }
+  const shares = SHARES[knowledge.isReplicated ? 'replicated' : 'other']
+  const isLate = !knowledge.isReplicated && !testsProgram(hunt)
+  const strategies: Strategy[] = [
+    {
+      name: 'configurations',
+      share: () => (samples.isUrgent ? Infinity : shares.configurations / (samples.isExhausted ? 12 : 1)),
+      next: () => samples.next(),
     },
+    { name: 'systematic', share: () => shares.systematic, next: () => sweep.next() },
+    { name: 'rounds', share: () => shares.rounds, isLate, next: () => rounds.next() },
+    { name: 'random', share: () => shares.random, isLate: true, next: drawRandom },
+  ]
+  const scheduler = new StrategyScheduler(strategies, passes, (run, result) => {
+    knowledge.learn(run, result)
+    const failoversS = knowledge.failoversS.slice(-GUIDE_MEMORY_LENGTH)
+    state.guide = { tried: Object.fromEntries(variety.tried), failoversS, passes }
   })
-  // One full run of an application costs as much as its likeliest small runs together.
-  const handicap = knowledge.isReplicated ? 0 : USUAL_WORK.full
-  const scheduler = new StrategyScheduler(
-    [
-      { ...withShare('configurations'), isUrgent: () => samples.hasUntriedBasics, next: () => samples.next() },
-      { ...withShare('systematic'), next: () => sweep.next() },
-      { ...withFullRuns('survey', (seed) => planner.planSurvey(seed)), handicap },
-      withFullRuns('rounds', (seed) => planner.planRounds(seed)),
-      withFullRuns('races', (seed) => races.plan(seed)),
-      { ...withFullRuns('random', (seed) => planner.planRandom(seed)), handicap },
-      { ...withFullRuns('scenarios', (seed) => planner.planScenario(seed)), handicap },
-    ],
-    passes,
-  )
   return {
-    next: () => {
-      const chosen = scheduler.next()
-      save()
-      return chosen
-    },
-    summarize: () => ({ strategies: scheduler.accounts, sweep: sweep.measure(), learned: knowledge.describe() }),
+    next: () => limitWork(scheduler.next(), catalog),
+    summarize: () => ({ strategies: scheduler.accounts, sweep: sweep.agenda.measure(), learned: knowledge.describe() }),
   }
 }

@@ -13,12 +13,13 @@ const hunt = (more: string) => {
   return schism('hunt', '--program', `${locatePython()} -S '${STORE}'`, ...words.split(' '))
 }
 
-test('with --runs, a hunt searches systematically from a snapshot', async () => {
-  const { coverage } = JSON.parse((await hunt('--runs 6 --json')).stdout)
-  const [configurations, systematic] = coverage.strategies
-  expect([configurations.runs, systematic.name, systematic.runs]).toEqual([1, 'systematic', 5])
-  expect([coverage.boots, coverage.restores]).toEqual([2, 4])
-  expect(systematic.work / systematic.runs).toBeLessThan(configurations.work)
+test('with --runs, a hunt searches systematically from a snapshot, and more runs only extend it', async () => {
+  const [short, long] = await Promise.all(
+    [4, 7].map(async (runs) => JSON.parse((await hunt(`--runs ${runs} --json`)).stdout)),
+  )
+  expect(long.trials.slice(0, 4)).toEqual(short.trials)
+  const branches = long.trials.filter(({ strategy }: { strategy: string }) => strategy === 'systematic')
+  expect(branches).toMatchObject(Array(3).fill({ cost: { boots: 0, restores: 1 } }))
 })
 
 test('the summary says why a strategy had no run', async () => {

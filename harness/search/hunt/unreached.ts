@@ -40,13 +40,7 @@ export class FunctionCoverage {
   async measureNode(executor: Pick<Executor, 'run'>, huntMs: number, signal: AbortSignal): Promise<string | undefined> {
     const end = monotonicMs() + REPEATING_SHARE * huntMs
     for (const { run } of this.candidates) {
-      const job = {
-        ...makeSearchJob(run),
-        keep: 'never',
-        isPlanned: true,
-        startsAnew: true,
-        coversNode: true,
-      } as const
+      const job = { ...makeSearchJob(run), keep: 'never', isPlanned: true, startsAnew: true, coversNode: true } as const
       const { code, verdict } = await executor.run(job, signal)
       if (verdict.valid === false) return `seed ${run.seed}: ${verdict.anomalies[0]?.summary}`
       this.merge(code)

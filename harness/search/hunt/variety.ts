@@ -1,91 +1,96 @@
 /**
- * Spreads the few runs of a hunt of a real system over its workloads and options. Random draws would need many runs to
- * try a given workload with a given option, or two options together. This is greedy pairwise testing (Cohen et al.,
- * AETG, 1997).
+ * Counts what a hunt has tried, and spreads its few runs over the workloads and options. Random draws would need many
+ * runs to try two options together. This is greedy pairwise testing (Cohen et al., AETG, 1997).
  */
+import { formatOption } from '../../../checkers/core/options.ts'
+import type { RunRecord } from '../../../results/run.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
-import { random } from '../../base/random.ts'
 import type { OptionTexts } from '../../plugin/options.ts'
-import type { System } from '../../plugin/system.ts'
+import type { Random } from '../../plugin/random.ts'
 import { findDefaultWorkload, supportedWorkloads } from '../../run/choose-workload.ts'
 import { chooseRandomOptions, type Hunt } from './draw.ts'
 
 /** The options of a run are the most novel of this many draws. */
 const OPTION_DRAWS = 16
 
-interface Choice {
-  readonly workload: string
-  readonly options: OptionTexts
+export type Configuration = Pick<RunRecord, 'workload' | 'nodes' | 'options'>
+
+/** Returns the first of the items with the lowest measure. There must be at least one. */
+export const findLeast = <T>(items: readonly T[], measure: (item: T) => number): T => {
+  const measures = items.map(measure)
+  return items[measures.indexOf(measures.reduce((a, b) => Math.min(a, b)))]!
 }
 
-export class PairwiseSampler {
-  /** The number of runs with each workload, and with each pair of values. */
-  private readonly runs = new Map<string, number>()
+/** The options that make a workload cheap. */
+export const findLightOptions = (workload: string, { workloads }: Catalog): OptionTexts => {
+  const declared = Object.entries(workloads.get(workload)!.options).filter(([, { light }]) => light !== undefined)
+  return Object.fromEntries(declared.map(([name, option]) => [name, formatOption(option, option.light!)]))
+}
+
+export class Variety {
   /** The default workload comes first. */
   readonly workloads: readonly string[]
+  /** The numbers of nodes, the usual one first. */
+  readonly sizes: readonly number[]
+  /** Those whose last run without faults had no verdict. They get fewer runs. */
+  readonly vainWorkloads = new Set<string>()
 
+  /** @param tried may come from an earlier session. Its names are only compared, and never enter a run */
   constructor(
     private readonly hunt: Hunt,
     private readonly catalog: Catalog,
+    readonly tried = new Map<string, number>(),
   ) {
     const system = requirePlugIn('system', catalog.systems, hunt.system)
     const first = hunt.workload ?? findDefaultWorkload(hunt.system, system, catalog, hunt)
     const others = hunt.workload === undefined ? supportedWorkloads(system, catalog, hunt) : []
     this.workloads = [...new Set([first, ...others])]
+    const { sizes, dependencies } = system
+    // Two workers of an application show all that three do, and cost less. A user's replicas may need a peer to work.
+    const wanted = dependencies && sizes.allowed.includes(2) ? [2] : hunt.userSystem ? [3, 5] : [3, 1, 5]
+    // Versions and images can be given by node, and then those nodes must exist.
+    const isFixed = hunt.nodes || ![3, 5].includes(sizes.default) || `${hunt.systemVersion}${hunt.image}`.includes('=')
+    const isPossible = (size: number) => sizes.allowed.includes(size) && (size > 1 || sizes.allowed.includes(3))
+    const possible = isFixed ? [] : wanted.filter(isPossible)
+    this.sizes = possible.length > 0 ? possible : [hunt.nodes ?? sizes.default]
   }
 
-  /** Returns the workload with the fewest runs; of several, the first. */
-  chooseWorkload(workloads = this.workloads): string {
-    return findLeast(workloads, (name) => this.countRuns(name))
+  count(name: string): number {
+    return this.tried.get(name) ?? 0
   }
 
-  /** Draws the options whose pairs of values have been tried least. */
-  chooseOptions(workload: string, seed: number): OptionTexts {
-    const candidates = Array.from({ length: OPTION_DRAWS }, (_, nth) =>
-      chooseRandomOptions(this.hunt, workload, random(seed).fork(`options ${nth}`), this.catalog),
-    )
-    const scoreNovelty = (options: OptionTexts): number =>
-      listPairs({ workload, options }).reduce((sum, pair) => sum + 1 / (1 + this.countRuns(pair)), 0)
-    return findLeast(candidates, (options) => -scoreNovelty(options))
+  add(names: readonly string[], times = 1): void {
+    for (const name of names) this.tried.set(name, this.count(name) + times)
   }
 
-  /** Draws a workload and options with a pair of values that no run has had. Undefined if it finds none. */
-  findUntried(seed: number): Choice | undefined {
-    for (const workload of this.workloads.toSorted((a, b) => this.countRuns(a) - this.countRuns(b))) {
-      const choice = { workload, options: this.chooseOptions(workload, seed) }
-      if (listPairs(choice).some((pair) => this.countRuns(pair) === 0)) return choice
-    }
-    return undefined
+  /** Returns the item that has been taken least for its weight, and counts it. Each `purpose` has its own counts. */
+  take<T extends string | number>(purpose: string, items: readonly T[], weigh = (_: T) => 1): T {
+    const item = findLeast(items, (one) => (this.count(`${purpose} ${one}`) + 1) / weigh(one))
+    this.add([`${purpose} ${item}`])
+    return item
   }
 
-  /** Counts a planned run. */
-  add(run: Choice): void {
-    for (const key of [run.workload, ...listPairs(run)]) this.runs.set(key, this.countRuns(key) + 1)
+  takeWorkload(purpose: string): string {
+    return this.take(purpose, this.workloads, (name) => (this.vainWorkloads.has(name) ? 0.3 : 1))
   }
 
-  private countRuns(key: string): number {
-    return this.runs.get(key) ?? 0
+  /** Draws the options whose pairs of values have been tried least, and counts them. */
+  takeOptions(workload: string, chance: Random, wanted: OptionTexts = {}): OptionTexts {
+    const candidates = Array.from({ length: OPTION_DRAWS }, (_, nth) => ({
+      ...chooseRandomOptions(this.hunt, workload, chance.fork(`options ${nth}`), this.catalog),
+      ...wanted,
+    }))
+    const options = findLeast(candidates, (options) => {
+      const pairs = this.listPairs({ workload, options })
+      return -pairs.reduce((novelty, pair) => novelty + 1 / (1 + this.count(pair)), 0) / (pairs.length || 1)
+    })
+    this.add(this.listPairs({ workload, options }))
+    return options
+  }
+
+  listPairs({ workload, options }: Omit<Configuration, 'nodes'>): readonly string[] {
+    const drawn = Object.entries(options).filter(([name]) => !Object.hasOwn(this.hunt.options, name))
+    const values = drawn.map((option) => option.join('=')).toSorted()
+    return values.flatMap((one, place) => values.slice(place).map((other) => `${workload} ${one} ${other}`))
   }
 }
-
-/** Returns those of the wanted numbers of nodes that the hunt may use, or else its only one. */
-export const listPossibleSizes = (hunt: Hunt, { sizes }: System, wanted: readonly number[]): readonly number[] => {
-  const { nodes, systemVersion = '', image = '' } = hunt
-  // Versions and images can be given by node, and then those nodes must exist.
-  const isFixed = nodes !== undefined || ![3, 5].includes(sizes.default) || `${systemVersion}${image}`.includes('=')
-  const possible = isFixed ? [] : wanted.filter((size) => sizes.allowed.includes(size))
-  return possible.length > 0 ? possible : [nodes ?? sizes.default]
-}
-
-const listPairs = ({ workload, options }: Choice): readonly string[] => {
-  const values = [
-    workload,
-    ...Object.entries(options)
-      .map((option) => option.join('='))
-      .toSorted(),
-  ]
-  return values.flatMap((one, place) => values.slice(place + 1).map((other) => `${one} ${other}`))
-}
-
-const findLeast = <T>(items: readonly T[], measure: (item: T) => number): T =>
-  items.reduce((least, item) => (measure(item) < measure(least) ? item : least))

@@ -2,30 +2,16 @@
 import type { RunRecord } from '../../../results/run.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { FaultPoint } from '../../plugin/recording.ts'
+import { findLeast } from '../hunt/variety.ts'
 
 /** What a run covers, if its fault takes effect. */
 export type CoverageGoal = Pick<FaultPoint, 'unit' | 'place' | 'way'>
 
-/**
- * Tasks of one kind, such as the single faults of one set of calls. Each of them puts the others back, by its length.
- */
-export class TaskGroup {
-  spentS = 0
-}
-
-/**
- * What a second of virtual time adds to the ranks in a lane. So all lanes get a share, and long runs do not crowd out
- * short ones.
- */
-const RANK_PER_SECOND = 0.004
-
-const rankOf = (task: Task | undefined): number =>
-  (task?.lanes ?? []).reduce((rank, { spentS }) => rank + RANK_PER_SECOND * spentS, task?.rank ?? Infinity)
-
 interface Task {
   /** Tasks with a lower rank come first, and of equal ones the oldest. */
   readonly rank: number
-  readonly lanes?: readonly TaskGroup[]
+  /** Its groups of similar tasks. Once it is taken, it adds this much to the ranks of the others in each group. */
+  readonly groups: readonly (readonly [name: string, step: number])[]
   readonly goal?: CoverageGoal
   plan(): RunRecord
   learn(result: RunResult): void
@@ -46,32 +32,30 @@ export class SweepQueue {
   private readonly waiting = new Map<string, Task>()
   private readonly taken = new Set<string>()
   private readonly goals = new Map<string, CoverageGoal & { isCovered: boolean }>()
-  private anonymous = 0
+  private readonly groupRanks = new Map<string, number>()
 
   /** @param key tasks with the same key do the same. Only the one with the lowest rank runs */
-  add(task: Task, key = `${this.anonymous++}`): void {
+  add(key: string, task: Task): void {
     if (this.taken.has(key) || (this.waiting.get(key)?.rank ?? Infinity) <= task.rank) return
-    this.waiting.delete(key)
     this.waiting.set(key, task)
     if (task.goal && !this.goals.has(toGoalKey(task.goal)))
       this.goals.set(toGoalKey(task.goal), { ...task.goal, isCovered: false })
   }
 
   take(): Task | undefined {
-    const [key, task] = this.findFirst() ?? []
-    if (key === undefined) return undefined
-    this.waiting.delete(key)
+    const { waiting, groupRanks } = this
+    if (waiting.size === 0) return undefined
+    const [key, task] = findLeast([...waiting], ([, { rank, groups }]) =>
+      groups.reduce((sum, [name]) => sum + (groupRanks.get(name) ?? 0), rank),
+    )
+    waiting.delete(key)
     this.taken.add(key)
+    for (const [name, step] of task.groups) groupRanks.set(name, (groupRanks.get(name) ?? 0) + step)
     return task
   }
 
   cover(goal: CoverageGoal): void {
     this.goals.get(toGoalKey(goal))!.isCovered = true
-  }
-
-  /** Whether any task has had this goal. */
-  has(goal: CoverageGoal): boolean {
-    return this.goals.has(toGoalKey(goal))
   }
 
   measure(): readonly UnitCoverage[] {
@@ -83,12 +67,6 @@ export class SweepQueue {
       const places = new Set(own.map(({ place }) => place)).size
       return { unit, places, tried, left: own.filter(({ isCovered }) => !isCovered).length }
     })
-  }
-
-  private findFirst(): readonly [string, Task] | undefined {
-    let first: readonly [string, Task] | undefined
-    for (const entry of this.waiting) if (rankOf(entry[1]) < rankOf(first?.[1])) first = entry
-    return first
   }
 }
 

@@ -4,6 +4,7 @@
  * those that look at the result. No call is invented, and each stays with its client.
  */
 import type { RecordedOperation } from '../../plugin/recording.ts'
+import { findLeast } from '../hunt/variety.ts'
 import { findSetupCalls } from '../minimize/reductions.ts'
 import { isOrigin, isRepeat, listValueFeatures, MIN_RELATED_SCORE, scoreRelation } from './relations.ts'
 
@@ -26,11 +27,7 @@ export interface CallSet {
 const MAX_BEFORE = 8
 const MAX_SETS = 40
 
-const findBest = <T>(items: readonly T[], score: (item: T) => number): T | undefined =>
-  items.reduce<T | undefined>(
-    (best, item) => (best === undefined || score(item) > score(best) ? item : best),
-    undefined,
-  )
+const findBest = <T>(items: readonly T[], score: (item: T) => number): T => findLeast(items, (item) => -score(item))
 
 const groupByF = (calls: readonly Call[]): readonly (readonly Call[])[] =>
   [...new Set(calls.map(({ f }) => f))].map((name) => calls.filter(({ f }) => f === name))
@@ -77,9 +74,8 @@ export class SampledRun {
       .toSorted((a, b) => measure(a) - measure(b) || countRetries(b) - countRetries(a))
       .map((set) => ({ set, features: listFeatures(set) }))
     const chosen: CallSet[] = []
-    while (chosen.length < MAX_SETS) {
-      const best = findBest(left, ({ features }) => -Math.min(...features.values()))
-      if (best === undefined) break
+    while (chosen.length < MAX_SETS && left.length > 0) {
+      const best = findLeast(left, ({ features }) => Math.min(...features.values()))
       chosen.push({ ...best.set, rank: Math.min(...best.features.values()) })
       const covered = [...best.features.keys()]
       for (const { features } of left) for (const feature of covered) features.delete(feature)
@@ -88,9 +84,11 @@ export class SampledRun {
     return chosen
   }
 
-  /** The same set with all earlier writes, for a call whose state the related ones have not prepared. */
-  withAllWrites(set: CallSet): CallSet {
+  /** If a set's call has succeeded only in the sample, returns the set with all earlier writes. */
+  repair(set: CallSet, replayed: readonly Call[]): CallSet | undefined {
     const before = this.listEarlierWrites(set.call)
+    const isUnprepared = set.call.outcome === 'ok' && replayed[set.before.length]?.outcome !== 'ok'
+    if (!isUnprepared || before.length <= set.before.length) return undefined
     return { ...set, before, rivals: set.rivals.filter(({ call }) => !before.includes(call)) }
   }
 
@@ -106,8 +104,8 @@ export class SampledRun {
       (other) => other.thread !== call.thread && !(this.isRead(call) && this.isRead(other)),
     )
     // Two equal writes hide their order, so an equal call races only as a retry, or if no other call is related.
-    const best = groupByF(possible).map(
-      (group) => findBest(group, (other) => (isRepeat(call, other) ? MIN_RELATED_SCORE / 3 : score(other)))!,
+    const best = groupByF(possible).map((group) =>
+      findBest(group, (other) => (isRepeat(call, other) ? MIN_RELATED_SCORE / 3 : score(other))),
     )
     const repeats = this.isRead(call) ? [] : others.filter((other) => isRepeat(call, other))
     const retry = repeats.find((other) => possible.includes(other))
@@ -118,32 +116,22 @@ export class SampledRun {
     // The final reads of a run cover its keys.
     const reads = call.key === undefined ? this.calls.filter((other) => this.isRead(other)) : []
     const looks = groupByF(reads)
-      .map((group) => findBest(group, score)!)
+      .map((group) => findBest(group, score))
       .filter((read) => scoreRelation(call, read) >= MIN_RELATED_SCORE)
-    return {
-      readyS: this.readyS,
-      before,
-      call,
-      rivals,
-      after: [...repeats.slice(0, 1), ...looks],
-      rank: 0,
-    }
+    return { readyS: this.readyS, before, call, rivals, after: [...repeats.slice(0, 1), ...looks], rank: 0 }
   }
 
   private listEarlierWrites(call: Call): readonly Call[] {
     return this.calls.filter((other) => other.at < call.at && !this.isRead(other) && other.outcome !== 'fail')
   }
 
-  /**
-   * The earlier writes to its key. Without keys, the last related write of each `f`, and the calls that its input came
-   * from.
-   */
+  /** The earlier writes to its key, or else the last related write of each `f`; and the origins of their inputs. */
   private listPrerequisites(call: Call): readonly Call[] {
     const earlier = this.listEarlierWrites(call)
     const related = earlier.filter((other) => scoreRelation(call, other) >= MIN_RELATED_SCORE)
     const chosen = new Set(
       call.key === undefined
-        ? groupByF(related.toReversed()).map((group) => findBest(group, (other) => scoreRelation(call, other))!)
+        ? groupByF(related.toReversed()).map((group) => findBest(group, (other) => scoreRelation(call, other)))
         : related,
     )
     const origins = new Set([call, ...chosen])

@@ -5,182 +5,147 @@
  * 1. A sample of the workload gives small sets of calls (`call-sets.ts`).
  * 2. Each set runs without faults, and each fault lists the points at which it could have acted.
  * 3. The set runs again for each new point. At a point that holds something back, it also runs with each rival call
- *    and with each restart (`orders.ts`). Each such point is also held once while the whole sample goes on.
+ *    (`orders.ts`). Each such point is also held once while the whole sample goes on.
  * 4. If a fault reveals new points, such as those of a retry or a recovery, these get a second fault.
  * 5. Between these, a few busy runs (`busy-runs.ts`) try many places at once.
  *
  * The idea of one fault at each distinct request is that of Filibuster (Meiklejohn et al., "Service-Level Fault
  * Injection Testing", 2021). Unlike Filibuster, this needs no instrumented client library.
  */
-
 import { testsProgram } from '../../../results/backends.ts'
 import type { RunRecord } from '../../../results/run.ts'
-import { type PlannedCall, type PlannedEpisode, toPlannedCall } from '../../../results/schedule.ts'
-import type { Catalog } from '../../base/catalog.ts'
+import { type PlannedEpisode, toPlannedCall } from '../../../results/schedule.ts'
 import type { RunResult } from '../../executor/executor.ts'
-import type { Fault } from '../../plugin/fault.ts'
 import type { Recording } from '../../plugin/recording.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import { planRun } from '../../run/plan.ts'
 import { isBefore } from '../../run/schedule/times.ts'
-import { roundToTenthMs } from '../minimize/reductions.ts'
-import { type CoverageGoal, type SweepQueue, TaskGroup, toGoalKey } from './agenda.ts'
-import { listRepeatedFaultRuns, listSlowedRuns } from './busy-runs.ts'
+import { buildTopology } from '../../run/schedule/topology.ts'
+import type { Knowledge } from '../hunt/knowledge.ts'
+import { type SweepQueue, toGoalKey } from './agenda.ts'
+import { listSeries } from './busy-runs.ts'
 import { type CallSet, isOverwrite, SampledRun } from './call-sets.ts'
-import { listRestartRaces, listRivalCallRaces, ORDER, RESTART } from './orders.ts'
-import { findEndOfFaults, type NamedFaultPoint, type Script, toEpisode, toSchedule, toScript } from './script.ts'
-import { BudgetAllocator, isSample } from './shares.ts'
+import { holdUnderLoad, listRivalCallRaces } from './orders.ts'
+import type { Branch, NamedFaultPoint, Script } from './script.ts'
+import { findEndOfFaults, toEpisode, toSchedule, toScript } from './script.ts'
 
 /** A run watches the system for this long after its call, and longer while new requests appear; s. */
 const WATCH_S = { usual: 3, longest: 12 }
-/** How long a request is held while the sample goes on, s. */
-const BUSY_HOLD_S = 1.3
-/** Faults hit the sample only after this share of its time, so that its calls have built some state. */
-const WARM_UP_SHARE = 0.2
-/** Sets up to this rank differ so much that each gets its probe, whatever the others have found. */
-const LIKELY_NEW_RANK = 0.2
-/** A probe without a new family of places counts as a run of this length, s. */
-const VAIN_PROBE_S = 25
-/**
- * Multiplies the configuration's rank for its small runs. Those of a further configuration mostly repeat known places.
- */
-const LATER_PROBES = 3
-/** The run without calls comes before all sets. */
-const IDLE_RANK = -0.05
+/** Faults hit the sample only after this time, so that its calls have built some state; s. */
+const WARM_UP_S = 0.6
 const MAX_FAULTS = 2
-/** How often a set may be changed because it did not do what it did in the sample. */
-const MAX_REPAIRS = 4
 
 /** What is added to the rank of a run. A rank of 0 is for the first fault at the first call of its kind. */
 const PENALTY = {
-  /** A run without a new fault comes before the runs that follow from it. */
-  probe: -0.15,
+  /** For each earlier configuration. */
+  configuration: 0.5,
   /** The point also exists without any call. */
   background: 1.1,
-  /** Only the busy sample shows the point, and its runs cost more. */
+  /** The runs of the whole sample cost more. */
   load: 0.6,
-  /** Another configuration has the point too. */
-  repeated: 1.2,
   /** A read that fails seldom does harm. */
   read: 0.9,
   /** A write that replaces another has more to lose than the first one, so it gets the places that both have. */
   overwrite: -0.11,
-  /** For each earlier place of its family. */
-  relative: 0.3,
+  /** Replicas are built to repeat a request that has failed. */
+  requestOfReplica: 1.2,
   secondFault: 1.3,
 }
 
+/** How far a run puts the runs back that have this in common with it. So each kind soon has its turn. */
+const STEP = { calls: 0.015, load: 0.04, way: 0.1, probe: 0.04, series: 0.15, family: 0.3, goal: 1.2 }
+
 export interface ExplorerOptions {
-  /** A run of the workload without faults. */
+  /** A run of the workload without faults, and what it has shown. */
   readonly sample: RunRecord
-  readonly faults: ReadonlyMap<string, Fault>
-  /** The faults without points that the search may use: to slow a busy run down, and to restart a node. */
-  readonly otherFaults: readonly string[]
-  readonly topology: Topology
-  readonly catalog: Catalog
+  readonly recording: Recording
+  /** The faults that list points. */
+  readonly faults: readonly string[]
+  readonly knowledge: Knowledge
   readonly agenda: SweepQueue
-  /** Is added to the rank of all runs. */
-  readonly rank: number
+  /** The number of earlier configurations. */
+  readonly nth: number
 }
 
+/** A run that adds no fault, and only records the points of its script. */
 interface Probe {
   readonly script: Script
   readonly rank: number
   /** How long to record, s from the start of the main phase. */
   readonly untilS: number
   readonly set?: CallSet
-  readonly repairs?: number
-  /** Set if the script is the whole sample. */
-  readonly isBusy?: true
 }
 
 export class Explorer {
-  private sample: SampledRun | undefined
+  private readonly sample: SampledRun
+  private readonly topology: Topology
+  private readonly rank: number
   /** The places that a run without calls has, and those that any run has had. */
   private readonly background = new Set<string>()
   private readonly known = new Set<string>()
-  private readonly families = new Map<string, readonly string[]>()
-  /** Probes that find no new place put the remaining ones back. */
-  private readonly probes = new TaskGroup()
-  private readonly shares = new BudgetAllocator()
-  /** The goals that this configuration has had first. */
-  private readonly own = new Set<string>()
 
-  constructor(private readonly options: ExplorerOptions) {}
+  constructor(private readonly options: ExplorerOptions) {
+    const { sample, recording, knowledge, nth } = options
+    this.sample = new SampledRun(recording.calls, knowledge.catalog.workloads.get(sample.workload)!.safe)
+    this.topology = buildTopology(knowledge.system, sample.nodes, knowledge.hunt.systemVersion)
+    // One replica alone is the cheapest place for crash states.
+    this.rank = knowledge.isReplicated && sample.nodes === 1 ? -0.2 : PENALTY.configuration * nth
+  }
 
-  /** @param recording that of the sample */
-  begin(recording: Recording): void {
-    const { sample: run, catalog } = this.options
+  begin(): void {
+    const { sample, recording } = this.options
     // Faults prove nothing about a system that does not work without them.
     if (!recording.calls.some(({ outcome }) => outcome === 'ok')) return
-    // A program offers no place for a fault unless it syncs. Otherwise its files may be mere logs, and it promises no
-    // restart.
-    if (testsProgram(run) && !recording.events.some(({ type }) => type === 'sync')) return
-    this.sample = new SampledRun(recording.calls, catalog.workloads.get(run.workload)!.safe)
-    const idle: Script = { calls: [], after: [], episodes: [], fromS: 0 }
-    this.addProbe({ script: idle, rank: IDLE_RANK, untilS: WATCH_S.longest })
-    for (const set of this.sample.chooseSets()) this.addSet(set)
+    // The files of a program that never syncs may be mere logs. It promises no restart.
+    if (testsProgram(sample) && !recording.events.some(({ type }) => type === 'sync')) return
     const calls = recording.calls.map((call) => toPlannedCall(call, call.at))
-    const script = {
-      calls,
-      after: [],
-      episodes: [],
-      fromS: roundToTenthMs(WARM_UP_SHARE * run.timeLimitS),
-    }
-    this.addProbe({ script, rank: LIKELY_NEW_RANK, untilS: run.timeLimitS, isBusy: true })
-    this.addBusyRuns(recording, script)
+    const script: Script = { calls, after: [], episodes: [], fromS: WARM_UP_S, isBusy: true }
+    const points = this.listPoints(recording, script, sample.timeLimitS)
+    for (const way of new Set(points.map(({ way }) => way))) this.addSeries(points.filter((one) => one.way === way))
+    this.addProbe({ script: { calls: [], after: [], episodes: [], fromS: 0 }, rank: -0.02, untilS: WATCH_S.longest })
+    for (const set of this.sample.chooseSets()) this.addSet(set)
+    this.addProbe({ script, rank: 0.1, untilS: sample.timeLimitS })
   }
 
-  private addBusyRuns(recording: Recording, script: Script): void {
-    const { sample, faults, otherFaults, catalog, agenda } = this.options
-    const points = this.listPoints(recording, script, sample.timeLimitS)
-    const series = [...faults.keys()].flatMap((name) =>
-      listRepeatedFaultRuns(
-        sample,
-        name,
-        points.filter(({ fault }) => fault === name),
-      ),
-    )
-    const runs = [...listSlowedRuns(sample, recording, otherFaults), ...series]
-    for (const { goal, rank, episodes, timeLimitS } of runs)
-      agenda.add({
-        rank: this.options.rank + rank,
+  private addSeries(all: readonly NamedFaultPoint[]): void {
+    const { sample, agenda, nth } = this.options
+    for (const { points, episodes, endS } of listSeries(all, 2 * sample.timeLimitS)) {
+      const goal = { unit: 'busy run', place: JSON.stringify([nth, episodes]), way: 'with a series of faults' }
+      agenda.add(goal.place, {
+        rank: this.rank + points[0]!.rank / 2 - STEP.series,
+        groups: [[`series of ${points[0]!.way}`, STEP.series], ...points.map((point) => findFamily(point, point.way))],
         goal,
-        plan: () => planRun({ ...sample, timeLimitS, schedule: { episodes }, lenientFaults: true }, catalog),
+        plan: () => this.plan({ timeLimitS: Math.ceil(endS + 1), schedule: { episodes } }),
         learn: (result) => countEffects(result) > episodes.length / 2 && agenda.cover(goal),
       })
+    }
   }
 
-  private addSet(set: CallSet, repairs = 0): void {
+  private addSet(set: CallSet): void {
     const script = toScript(set)
-    this.addProbe({ script, set, repairs, rank: set.rank, untilS: script.fromS + WATCH_S.usual })
+    const rank = set.rank + (isOverwrite(set) ? PENALTY.overwrite : 0)
+    this.addProbe({ script, set, rank, untilS: script.fromS + WATCH_S.usual })
   }
 
   private addProbe(probe: Probe): void {
-    const { agenda, sample } = this.options
-    const place = JSON.stringify([sample.seed, probe.script, probe.untilS])
+    const { agenda, nth } = this.options
+    const { script, untilS, set } = probe
     // The points of a run are unknown until it is recorded, so the summary counts these runs too.
-    const goal = { unit: 'set of calls', place, way: 'recorded' }
-    agenda.add({
-      rank: LATER_PROBES * this.options.rank + probe.rank + PENALTY.probe,
-      ...(probe.script.calls.length > 0 && { goal }),
-      ...(probe.rank > LIKELY_NEW_RANK && { lanes: [this.probes] }),
-      plan: () => this.planRun(probe.script, probe.untilS),
+    const goal = { unit: 'set of calls', place: JSON.stringify([nth, script, untilS]), way: 'recorded' }
+    agenda.add(goal.place, {
+      rank: 2 * this.rank + probe.rank - 2 * STEP.probe,
+      groups: [[`probe after ${script.episodes.length} faults`, STEP.probe]],
+      goal,
+      plan: () => this.plan(toSchedule(script, untilS)),
       learn: ({ recording, verdict }) => {
         // The recording of a run that failed to start has only the events of its start.
         if (recording === undefined || verdict.outcome === 'error') return
-        if (agenda.has(goal)) agenda.cover(goal)
-        if (verdict.outcome !== 'violation') this.learnProbe(probe, recording)
+        agenda.cover(goal)
+        const repaired = set && this.sample.repair(set, recording.calls)
+        if (repaired) this.addSet(repaired)
+        else if (verdict.outcome !== 'violation') this.addPoints(probe, recording)
       },
     })
-  }
-
-  private learnProbe(probe: Probe, recording: Recording): void {
-    const { set, repairs = 0 } = probe
-    const repaired = set && repairs < MAX_REPAIRS ? this.repair(set, recording) : undefined
-    if (probe.isBusy) this.addBusyPoints(probe, recording)
-    else if (repaired === undefined) this.addPoints(probe, recording)
-    else this.addSet(repaired, repairs + 1)
   }
 
   private addPoints(probe: Probe, recording: Recording): void {
@@ -192,147 +157,107 @@ export class Explorer {
       this.addProbe({ ...probe, untilS: untilS + watchedS })
     for (const { place } of this.listPoints(recording, script, Infinity)) this.known.add(place)
     if (script.calls.length === 0) for (const { place } of points) this.background.add(place)
-    const families = this.families.size
     for (const point of points) {
       const isBackground = this.background.has(point.place)
-      // A run without calls may have no verdict, so a set that has the same point should get it.
-      const rank = Math.abs(probe.rank) + (isBackground ? PENALTY.background : this.findRankInFamily(point))
-      const isInRead = set !== undefined && !isBackground && this.sample!.isRead(set.call)
-      const penalty = isInRead ? PENALTY.read : set && isOverwrite(set) ? PENALTY.overwrite : 0
-      this.addBranch(script, point, rank + penalty)
-      if (set && point.pairRank !== undefined) this.addOrders(set, point, rank, isBackground)
-    }
-    if (probe.rank > LIKELY_NEW_RANK && this.families.size === families) this.probes.spentS += VAIN_PROBE_S
-  }
-
-  /**
-   * A request that is held while the sample goes on meets many rivals in one run, and more state than a small set has.
-   */
-  private addBusyPoints({ script, untilS }: Probe, recording: Recording): void {
-    for (const point of this.listPoints(recording, script, untilS)) {
-      const { at, actsAt = at, pairRank } = point
-      const rank = this.background.has(point.place) ? PENALTY.background : 0
-      this.known.add(point.place)
-      this.addBranch(script, point, rank + PENALTY.load)
-      if (pairRank === undefined) continue
-      // No call may follow the hold, because it could repair what the held one breaks. A client that waits would make
-      // its calls then.
-      const waiting = recording.calls.filter((call) => call.at < actsAt && actsAt < call.endS)
-      const isInTime = (call: PlannedCall): boolean =>
-        call.at < actsAt + (waiting.some(({ thread }) => thread === call.thread) ? 0 : 0.9 * BUSY_HOLD_S)
-      const held = {
-        ...script,
-        calls: script.calls.filter(isInTime),
-        episodes: [{ ...toEpisode(point), for: roundToTenthMs(actsAt - at + BUSY_HOLD_S) }],
-      }
-      const place = [point.fault, point.family ?? point.place].join('\n')
-      this.addGoal({ unit: ORDER, place, way: 'under load' }, held, [rank, pairRank])
+      const rank = probe.rank + (isBackground ? PENALTY.background : 0)
+      this.addFault(script, point, rank + this.findPenalty(probe, isBackground))
+      if (point.pairRank === undefined) continue
+      const races = set ? listRivalCallRaces(set, point, isBackground, this.sample) : []
+      for (const race of races) this.addBranch(race, point, rank)
+      if (script.isBusy && script.episodes.length === 0)
+        this.addBranch(holdUnderLoad(script, point, recording.calls), point, rank)
     }
   }
 
-  private findRankInFamily({ place, family = place }: NamedFaultPoint): number {
-    const places = this.families.get(family) ?? []
-    if (!places.includes(place)) this.families.set(family, [...places, place])
-    return PENALTY.relative * this.families.get(family)!.indexOf(place)
+  private findPenalty({ script, set }: Probe, isBackground: boolean): number {
+    // A run without calls may have no verdict, so a set that has the same point should get it.
+    if (set === undefined) return script.isBusy || script.calls.length === 0 ? PENALTY.load : 0
+    return this.sample.isRead(set.call) && !isBackground ? PENALTY.read : 0
   }
 
-  /** Returns a better set if this one has not done what its calls did in the sample. */
-  private repair(set: CallSet, { calls }: Recording): CallSet | undefined {
-    if (set.call.outcome !== 'ok' || calls[set.before.length]?.outcome === 'ok') return undefined
-    const whole = this.sample!.withAllWrites(set)
-    return whole.before.length > set.before.length ? whole : undefined
-  }
-
-  private addBranch(script: Script, point: NamedFaultPoint, rank: number): void {
-    const { unit, place, way, at, actsAt = at } = point
-    const episode = toEpisode(point)
+  private addFault(before: Script, point: NamedFaultPoint, rank: number): void {
+    const { at, actsAt = at } = point
     // Two episodes of one fault cannot overlap.
-    const isBusy = ({ fault, at: from = 0, for: length }: PlannedEpisode): boolean =>
-      fault === episode.fault && isBefore(at, from + length)
-    if (script.episodes.some(isBusy)) return
-    const branch = { ...script, episodes: [...script.episodes, episode], fromS: actsAt }
-    const goal = { unit, place, ...(way !== undefined && { way }) }
-    this.addGoal(goal, branch, [rank, point.rank], (recording) => {
-      if (branch.episodes.length < MAX_FAULTS) this.followUp(branch, recording, rank)
-    })
+    const overlaps = ({ fault, at: from = 0, for: length }: PlannedEpisode): boolean =>
+      fault === point.fault && isBefore(at, from + length)
+    if (before.episodes.some(overlaps)) return
+    const script = { ...before, episodes: [...before.episodes, toEpisode(point)], fromS: actsAt }
+    this.addBranch({ goal: point, script, rank: point.rank }, point, rank, (seen) => this.followUp(script, seen, rank))
   }
 
   /** Probes a run again if its fault has revealed new places. Its main phase has ended too early for a second fault. */
   private followUp(script: Script, recording: Recording, rank: number): void {
+    if (script.episodes.length === MAX_FAULTS) return
     const fresh = this.listPoints(recording, script, Infinity).filter(({ place }) => !this.known.has(place))
     if (fresh.length === 0) return
     for (const { place } of fresh) this.known.add(place)
     const endS = findEndOfFaults(script)
     const lastS = Math.max(endS, ...fresh.map(({ at, actsAt = at }) => actsAt))
-    const untilS = Math.min(lastS, endS + WATCH_S.longest) + 1
-    this.addProbe({ script, rank: rank + PENALTY.secondFault, untilS })
+    this.addProbe({ script, rank: rank + PENALTY.secondFault, untilS: Math.min(lastS, endS + WATCH_S.longest) + 1 })
   }
 
-  private addOrders(set: CallSet, point: NamedFaultPoint, rank: number, isBackground: boolean): void {
-    const { topology, otherFaults } = this.options
-    const held = { set, point, isBackground }
-    const mayRestart = otherFaults.includes(RESTART) && !isBackground
-    for (const { goal, script, penalty, wayRank } of [
-      ...listRivalCallRaces(held, (call) => this.sample!.isRead(call)),
-      ...(mayRestart ? listRestartRaces(held, topology) : []),
-    ])
-      this.addGoal(goal, script, [rank + penalty, wayRank])
-  }
-
-  /** @param wayRank that of the way to fail; `rank` is that of the place */
-  private addGoal(
-    goal: CoverageGoal,
-    script: Script,
-    [rank, wayRank]: readonly [number, number],
+  /** @param placeRank counts twice as much as the branch's own rank, which is that of its way to fail */
+  private addBranch(
+    branch: Branch,
+    point: NamedFaultPoint,
+    placeRank: number,
     learn?: (seen: Recording) => void,
   ): void {
-    const { agenda, sample } = this.options
-    const share = this.shares.find(goal, script, wayRank)
-    const name = toGoalKey(goal)
-    if (!agenda.has(goal)) this.own.add(name)
-    agenda.add(
-      {
-        rank: this.options.rank + rank + share.rank + (this.own.has(name) ? 0 : PENALTY.repeated),
-        lanes: share.lanes,
-        goal,
-        plan: () => this.planRun(script, findEndOfFaults(script)),
-        learn: (result) => {
-          share.charge(result.recording)
-          if (countEffects(result) < script.episodes.length) return
-          if (!isSample(script) && isLastCallUnsent(script, result)) return
-          agenda.cover(goal)
-          if (result.recording && result.verdict.outcome === 'valid') learn?.(result.recording)
-        },
+    const { agenda, nth } = this.options
+    const { goal, script, rank } = branch
+    agenda.add(`${nth} ${toGoalKey(goal)}`, {
+      rank: this.rank + placeRank + rank / 2,
+      groups: [
+        [
+          `${nth} ${goal.unit} ${script.isBusy ?? script.calls.map(({ f }) => f)}`,
+          script.isBusy ? STEP.load : STEP.calls,
+        ],
+        [`${point.fault} ${goal.way}`, STEP.way * (rank + 0.5)],
+        findFamily(point, goal.way),
+        [toGoalKey(goal), STEP.goal],
+      ],
+      goal,
+      plan: () => this.plan(toSchedule(script, findEndOfFaults(script))),
+      learn: (result) => {
+        if (countEffects(result) < script.episodes.length || isLastCallUnsent(script, result)) return
+        agenda.cover(goal)
+        if (result.recording && result.verdict.outcome === 'valid') learn?.(result.recording)
       },
-      `${sample.seed}\n${name}`,
-    )
+    })
   }
 
   private listPoints(recording: Recording, { fromS }: Script, untilS: number): readonly NamedFaultPoint[] {
-    const { faults, topology, sample } = this.options
+    const { faults, sample, knowledge } = this.options
     const mayLoseWrites = sample.userSystem === undefined && sample.claim.model === 'best-effort'
-    return [...faults].flatMap(([fault, declared]) =>
-      declared.listPoints!({ ...recording, topology, fromS, untilS, mayLoseWrites }).map((point) => ({
+    const isNamed = knowledge.hunt.faults !== undefined
+    const run = { ...recording, topology: this.topology, fromS, untilS, mayLoseWrites, isNamed }
+    return faults.flatMap((fault) => {
+      const { listPoints, needs } = knowledge.catalog.faults.get(fault)!
+      const more = knowledge.isReplicated && needs.includes('requests') ? PENALTY.requestOfReplica : 0
+      return listPoints!(run).map(({ rank, pairRank, ...point }) => ({
         ...point,
         fault,
-      })),
-    )
+        rank: rank + more,
+        ...(pairRank !== undefined && { pairRank: pairRank + more }),
+      }))
+    })
   }
 
-  private planRun(script: Script, endS: number): RunRecord {
-    const { sample, catalog } = this.options
-    return planRun({ ...sample, ...toSchedule(script, endS), lenientFaults: true }, catalog)
+  private plan({ schedule, timeLimitS }: Pick<RunRecord, 'schedule' | 'timeLimitS'>): RunRecord {
+    const { sample, knowledge } = this.options
+    return planRun({ ...sample, timeLimitS, schedule: { ...sample.schedule, ...schedule } }, knowledge.catalog)
   }
 }
+
+const findFamily = ({ fault, place, family = place }: NamedFaultPoint, way = '') =>
+  [`${fault} ${way} ${family}`, STEP.family] as const
 
 /** How many episodes have taken effect. Those of a run without a verdict do not count. */
 const countEffects = ({ verdict, activity }: RunResult): number =>
   verdict.valid === 'unknown' ? 0 : Object.values(activity?.faults ?? {}).reduce((sum, count) => sum + count, 0)
 
-/**
- * A workload refuses a planned call that lacks the call that its input came from. That order has not been tried then.
- */
-const isLastCallUnsent = ({ calls }: Script, { recording }: RunResult): boolean => {
+/** A workload refuses a planned call that lacks the origin of its input. That order has not been tried then. */
+const isLastCallUnsent = ({ calls, isBusy }: Script, { recording }: RunResult): boolean => {
   const last = recording?.calls[calls.length - 1]
-  return last?.outcome === 'fail' && last.endS === last.at
+  return !isBusy && last?.outcome === 'fail' && last.endS === last.at
 }

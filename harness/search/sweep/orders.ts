@@ -1,53 +1,46 @@
-/**
- * The small runs in which something else happens while a call stands at one of its points: a rival call, or a restart.
- */
+/** The runs in which other calls go on while one stands at a point. */
 import { type PlannedEpisode, toPlannedCall } from '../../../results/schedule.ts'
 import type { RecordedOperation } from '../../plugin/recording.ts'
-import type { Topology } from '../../plugin/topology.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
-import type { CoverageGoal } from './agenda.ts'
-import type { CallSet } from './call-sets.ts'
+import type { CallSet, SampledRun } from './call-sets.ts'
 import { isRepeat } from './relations.ts'
-import { type NamedFaultPoint, type Script, toEpisode, toScript } from './script.ts'
+import { type Branch, type NamedFaultPoint, type Script, toEpisode, toScript } from './script.ts'
 
-export const ORDER = 'order of two calls'
-export const RESTART = 'kill'
+const ORDER = 'order of two calls'
 
-/** How long the first call is held, s. The long hold outlasts short leases, and the start of most processes. */
-const HOLD_S = { brief: 0.3, long: 6 }
+/** How long the first call is held, s. The long hold outlasts short leases. */
+const HOLD_S = { brief: 0.3, underLoad: 1.3, long: 6 }
 /** The rival begins this long after a brief hold has begun, or this long before a long hold ends; s. */
 const RIVAL_S = { early: 0.005, late: 1 }
 /** A request this long after the end of its call comes from a timer, and often renews a lease; s. */
 const TIMER_S = 1.2
-const DOWN_S = 0.1
 /** What is added to the rank of a run. */
-const PENALTY = { unrelatedRival: 1.5, readingRival: 0.8, longHold: 0.3, restart: 0.9 }
-
-export interface HeldCall {
-  readonly set: CallSet
-  readonly point: NamedFaultPoint
-  /** Whether the point also exists without any call. */
-  readonly isBackground: boolean
-}
-
-export interface RaceScript {
-  readonly goal: CoverageGoal
-  readonly script: Script
-  /** Is added to the rank of the place. */
-  readonly penalty: number
-  /** The rank of the way to fail. */
-  readonly wayRank: number
-}
+const PENALTY = { unrelatedRival: 3, readingRival: 1.6, longHold: 0.3 }
 
 const holdFor = (point: NamedFaultPoint, holdS: number): PlannedEpisode => ({
   ...toEpisode(point),
   for: roundToTenthMs((point.actsAt ?? point.at) - point.at + holdS),
 })
 
+/** A request that is held while the sample goes on meets many rivals, and more state than a small set has. */
+export const holdUnderLoad = (script: Script, point: NamedFaultPoint, seen: readonly RecordedOperation[]): Branch => {
+  const { at, actsAt = at, fault, place, family = place, pairRank = 0 } = point
+  // No call may follow the hold, because it could repair the damage. A client that waits would make its calls then.
+  const waiting = seen.filter((call) => call.at < actsAt && actsAt < call.endS).map(({ thread }) => thread)
+  const calls = script.calls.filter(
+    (one) => one.at < actsAt + (waiting.includes(one.thread) ? 0 : 0.9 * HOLD_S.underLoad),
+  )
+  const goal = { unit: ORDER, place: `${fault}\n${family}`, way: 'under load' }
+  return { goal, script: { ...script, calls, episodes: [holdFor(point, HOLD_S.underLoad)] }, rank: pairRank }
+}
+
+/** @param isBackground whether the point also exists without any call */
 export const listRivalCallRaces = (
-  { set, point, isBackground }: HeldCall,
-  isRead: (call: RecordedOperation) => boolean,
-): readonly RaceScript[] => {
+  set: CallSet,
+  point: NamedFaultPoint,
+  isBackground: boolean,
+  sample: SampledRun,
+): readonly Branch[] => {
   const script = toScript(set)
   const { at, actsAt = at, pairRank = 0 } = point
   const isOfTimer = actsAt > script.fromS + (set.call.endS - set.call.at) + TIMER_S
@@ -58,41 +51,13 @@ export const listRivalCallRaces = (
       const startS = roundToTenthMs(actsAt + (isLong ? holdS - RIVAL_S.late : RIVAL_S.early))
       const second = isRepeat(set.call, rival) ? 'the same call' : rival.f
       const place = [first, second, point.fault, point.place, isLong].join('\n')
+      const calls = [...script.calls, toPlannedCall(rival, startS)]
+      const penalty = (isRelated ? 0 : PENALTY.unrelatedRival) + (sample.isRead(rival) ? PENALTY.readingRival : 0)
       return {
         goal: { unit: ORDER, place, way: `${first} and ${second}` },
-        script: {
-          ...script,
-          calls: [...script.calls, toPlannedCall(rival, startS)],
-          episodes: [holdFor(point, holdS)],
-        },
-        penalty: (isRelated ? 0 : PENALTY.unrelatedRival) + (isRead(rival) ? PENALTY.readingRival : 0),
-        wayRank: pairRank + (isLong && !isOfTimer ? PENALTY.longHold : 0),
+        script: { ...script, calls, episodes: [holdFor(point, holdS)] },
+        rank: pairRank + penalty + (isLong && !isOfTimer ? PENALTY.longHold : 0),
       }
     }),
   )
-}
-
-/**
- * Restarts the last node of each service meanwhile. What a process does at its start, such as a recovery or a cleanup,
- * then meets work that is half done. A service that others depend on is left out, because its restart would only fail
- * the call.
- */
-export const listRestartRaces = (
-  { set, point }: HeldCall,
-  { members, dependencies = [] }: Topology,
-): readonly RaceScript[] => {
-  const { at, actsAt = at, pairRank = 0 } = point
-  const nodes = new Map(members.map(({ name, role, service = role }) => [service, name]))
-  for (const { to } of dependencies) nodes.delete(to)
-  return [...nodes].map(([service, node]) => {
-    const startS = roundToTenthMs(actsAt + RIVAL_S.early)
-    const restart = { at: startS, for: DOWN_S, fault: RESTART, plan: { targets: [node] } }
-    const place = [service, point.fault, point.place].join('\n')
-    return {
-      goal: { unit: 'order of a call and a restart', place, way: `with a restart of ${service}` },
-      script: { ...toScript(set), episodes: [holdFor(point, HOLD_S.long), restart] },
-      penalty: 0,
-      wayRank: pairRank + PENALTY.restart,
-    }
-  })
 }

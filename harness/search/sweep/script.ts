@@ -2,6 +2,7 @@
 import { type PlannedCall, type PlannedEpisode, type Schedule, toPlannedCall } from '../../../results/schedule.ts'
 import type { FaultPoint } from '../../plugin/recording.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
+import type { CoverageGoal } from './agenda.ts'
 import type { CallSet } from './call-sets.ts'
 
 /** The time between two calls that must not overlap, s. It is added to their durations in the sample. */
@@ -17,6 +18,15 @@ export interface Script {
   readonly episodes: readonly PlannedEpisode[]
   /** Further faults act after this time, s. */
   readonly fromS: number
+  /** Set if the calls are the whole sample. */
+  readonly isBusy?: true
+}
+
+/** A script with a fault. Its rank is 0 for the likeliest way to fail, and 2 for one that seldom finds a bug. */
+export interface Branch {
+  readonly goal: CoverageGoal
+  readonly script: Script
+  readonly rank: number
 }
 
 export type NamedFaultPoint = FaultPoint & { readonly fault: string }
@@ -41,10 +51,7 @@ export const toScript = ({ readyS, before, call, after }: CallSet): Script => {
 export const findEndOfFaults = ({ episodes }: Pick<Script, 'episodes'>): number =>
   Math.max(0, ...episodes.map(({ at = 0, for: length }) => at + length))
 
-/**
- * @param endS the main phase lasts until then, so that faults can act until then. Later calls of the script are left
- * out
- */
+/** @param endS faults can act until then. Later calls of the script are left out */
 export const toSchedule = (script: Script, endS: number): { schedule: Schedule; timeLimitS: number } => {
   const end = roundToTenthMs(endS + REACTION_S)
   const after = script.after.map((call, place) => toPlannedCall(call, roundToTenthMs(end + place * GAP_S)))

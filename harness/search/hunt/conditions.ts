@@ -1,0 +1,66 @@
+/** The conditions under which a short run can take place. None of them stops a node. */
+import { testsProgram } from '../../../results/backends.ts'
+import type { RunRecord } from '../../../results/run.ts'
+import { random } from '../../base/random.ts'
+import { buildTopology } from '../../run/schedule/topology.ts'
+import type { Knowledge } from './knowledge.ts'
+
+/** Returns the changes to a run without faults, or undefined if this hunt cannot have the condition. */
+type Condition = (run: RunRecord, knowledge: Knowledge) => Partial<RunRecord> | undefined
+
+const DAY_S = 86_400
+
+const withFault = ({ timeLimitS, schedule }: RunRecord, knowledge: Knowledge, fault: string, plan: object, at = 0) =>
+  knowledge.mayPlace(fault)
+    ? { schedule: { ...schedule, episodes: [{ at, for: timeLimitS - at - 0.1, fault, plan: { ...plan } }] } }
+    : undefined
+
+const keepMembers = ({ members }: RunRecord, test: (node: string) => boolean | undefined): readonly string[] =>
+  members.map(({ name }) => name).filter(test)
+
+/**
+ * Calls take almost no virtual time, so they seldom overlap on fast links. The promises of a program, such as a
+ * latency, assume the network of Maelstrom.
+ */
+const slowLinks: Condition = (run, knowledge) => {
+  const ms = run.seed % 2 === 1 ? 15 : 30
+  const plan = { links: { of: 'all', with: 'all' }, ms, jitterMs: ms }
+  return testsProgram(run) ? undefined : withFault(run, knowledge, 'slow', plan)
+}
+
+/** A database holds its locks while it waits for the disk, so this finds races within one statement. */
+const slowDisks: Condition = (run, knowledge) => {
+  const targets = keepMembers(run, (node) => knowledge.syncingNodes.has(node))
+  if (targets.length === 0 || testsProgram(run)) return undefined
+  return withFault(run, knowledge, 'disk-slow', { targets, bytesPerSecond: 262_144 })
+}
+
+/** A data race needs a second call to arrive during a pause, so the rate is high. */
+const preemption: Condition = (run, knowledge) => {
+  const { threadedNodes, catalog, system, hunt } = knowledge
+  const own = keepMembers(run, (node) => threadedNodes.get(node))
+  const targets = own.length > 0 ? own : keepMembers(run, (node) => threadedNodes.has(node))
+  const chance = random(run.seed).fork('races')
+  const plan = { ...Object(catalog.faults.get('preempt')!.plan(buildTopology(system, run.nodes), chance, 0)), targets }
+  const { rate = 100, placement = chance.pick(['spread', 'together'] as const) } = hunt
+  // Replicas that are paused from the start may never elect a leader.
+  const at = knowledge.isReplicated ? run.timeLimitS / 2 : 0
+  const timeLimitS = at + run.timeLimitS / 2
+  const paused = targets.length > 0 ? withFault({ ...run, timeLimitS }, knowledge, 'preempt', plan, at) : undefined
+  return paused && { ...paused, rate, placement, timeLimitS }
+}
+
+/** The date changes in the middle of the run, in UTC. No clock jumps. */
+const midnight: Condition = ({ startDate, timeLimitS }, { startS }) => {
+  if (startDate === undefined || startDate.includes('T') || startS === undefined) return undefined
+  const start = new Date(Date.parse(startDate) + 1000 * Math.round(DAY_S - startS - timeLimitS / 2))
+  return { startDate: start.toISOString().replace('.000', '') }
+}
+
+export const conditions: Readonly<Record<string, Condition>> = {
+  slowLinks,
+  slowDisks,
+  midnight,
+  preemption,
+  none: () => ({}),
+}
