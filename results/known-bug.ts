@@ -65,26 +65,7 @@ export const knownBug = z.strictObject({
   /** Further options that avoid the bug. The control run uses them if no fixed version is packaged. */
   workaround: options.exactOptional(),
   anomaly: z.string(),
-  /**
-   * Tells this bug from others with the same anomaly. A hunt's run counts only if it has this fault, and its summary
-   * matches.
-   */
-  signature: z.strictObject({ fault: z.string().exactOptional(), summary: z.string().exactOptional() }).exactOptional(),
   recorded: recording.exactOptional(),
-  /** The results of `schism hunt SYSTEM --version AFFECTED --all --jobs 1`, each with a backend and a seed. */
-  hunted: z
-    .array(
-      z.strictObject({
-        on: z.string(),
-        backend: z.enum(['docker', 'virtual-time']),
-        seed: z.int().positive(),
-        isFound: z.boolean(),
-        /** The runs and the seconds up to the first run that showed the bug, or else those of the whole hunt. */
-        runs: z.int().nonnegative(),
-        tookS: z.number().nonnegative(),
-      }),
-    )
-    .exactOptional(),
   /**
    * The same bug with `--backend virtual-time`. The supervisor has other faults than containers, so it may need its own
    * plan.

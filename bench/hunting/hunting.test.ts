@@ -64,7 +64,7 @@ describe('a hunt', () => {
     async execute(_, isEnough) {
       const at = (usedS: number) => all.filter(({ atS }) => atS <= usedS)
       const usedS = Array.from({ length: endS }, (_, s) => s).find((s) => isEnough!(at(s), s)) ?? endS
-      return { store: '', outcome: 'valid', runs: 1, validRuns, sightings: at(usedS), usedS }
+      return { store: '', outcome: 'valid', runs: 1, validRuns, finders: [], sightings: at(usedS), usedS }
     },
   })
   const limits = { seed: 1, capS: 120 }

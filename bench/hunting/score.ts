@@ -1,4 +1,5 @@
 /** The results of the benchmark, and their tables. */
+import { tally } from '../../results/tally.ts'
 import { formatTable } from '../measure.ts'
 import type { Bug } from './bug.ts'
 
@@ -10,6 +11,8 @@ export interface Hunted {
   readonly runs: number
   /** When it first showed each bug, by name. */
   readonly foundS: Readonly<Record<string, number>>
+  /** The strategies whose runs had a violation. Absent for a search that does not name them. */
+  readonly finders?: readonly string[]
   /** The violations that no bug explains, one for each type of anomaly. */
   readonly unexplained: readonly string[]
 }
@@ -64,5 +67,9 @@ export const formatScores = (measurement: Measurement, bugs: readonly Bug[], hel
       tuning.map((bug) => [bug.name, formatTimes(bug).join(' ')]),
     ),
     formatTable(['', 'bugs', 'found', `mean, s (at most ${measurement.capS})`], scores),
+    formatTable(
+      ['strategy', 'hunts in which it showed a violation'],
+      [...tally(measurement.hunts.flatMap(({ finders = [] }) => finders))].map(([name, count]) => [name, `${count}`]),
+    ),
   ].join('\n\n')
 }

@@ -35,6 +35,9 @@ export const warmUp = (workbench: Executor, subject: Subject): Promise<unknown> 
     argv: ['hunt', ...subject.argv, ...'--runs 1 --time-limit 1 --faults none --shrink-runs 0'.split(' ')],
   })
 
+const findFirst = (seen: readonly Sighting[], { explains }: Bug) =>
+  seen.find((one) => !one.isWithdrawn && explains(one))
+
 const round = (seconds: number): number => Math.round(seconds * 10) / 10
 
 /**
@@ -49,10 +52,10 @@ export const hunt = async (
   { seed, capS }: { readonly seed: number; readonly capS: number },
   others: readonly Bug[] = [],
 ): Promise<Hunted> => {
-  const hasAll = (seen: readonly Sighting[]) => bugs.length > 0 && bugs.every((bug) => seen.some(bug.explains))
+  const hasAll = (seen: readonly Sighting[]) => bugs.length > 0 && bugs.every((bug) => findFirst(seen, bug))
   // A version can have several bugs, so the hunt goes on after a violation, and spends no time on minimizing it.
   const argv = ['hunt', ...subject.argv, ...`--seed ${seed} --jobs 1 --all --shrink-runs 0`.split(' ')]
-  const { outcome, runs, validRuns, sightings, usedS } = await workbench.execute(
+  const { outcome, runs, validRuns, finders, sightings, usedS } = await workbench.execute(
     { ...subject, argv },
     (seen, usedS) => usedS >= capS || hasAll(seen),
   )
@@ -61,9 +64,9 @@ export const hunt = async (
     throw new Error(`the hunt has ended early as ${outcome}, with ${seen}; is the host busy?`)
   }
   if (bugs.length === 0 && validRuns === 0 && sightings.length === 0) throw new Error('no run of the control is valid')
-  const found = bugs.flatMap(({ name, explains }) => {
-    const first = sightings.find(explains)
-    return first ? [[name, round(first.atS)] as const] : []
+  const found = bugs.flatMap((bug) => {
+    const first = findFirst(sightings, bug)
+    return first ? [[bug.name, round(first.atS)] as const] : []
   })
   const unexplained = sightings.filter((one) => ![...bugs, ...others].some((bug) => bug.explains(one)))
   const byType = new Map(unexplained.toReversed().map((one) => [one.anomalies[0]?.type, describe(one)]))
@@ -73,6 +76,7 @@ export const hunt = async (
     usedS: round(usedS),
     runs,
     foundS: Object.fromEntries(found),
+    finders,
     unexplained: [...byType.values()],
   }
 }

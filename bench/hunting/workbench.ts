@@ -10,6 +10,7 @@ import type { Command, Finding, Project } from './bug.ts'
 import { ProcessorTime } from './processor-time.ts'
 
 const POLL_MS = 200
+const LASTING_POLLS = 8
 /** An interrupted command is killed after this time. */
 const CLEAN_UP_MS = 120_000
 
@@ -17,6 +18,8 @@ const CLEAN_UP_MS = 120_000
 export interface Sighting extends Finding {
   /** The processor time that the command had used by then. */
   readonly atS: number
+  /** Whether the command has removed it again. It then finds no bug, but still fails a control. */
+  readonly isWithdrawn?: boolean
 }
 
 export interface Execution {
@@ -25,6 +28,8 @@ export interface Execution {
   readonly outcome: string
   readonly runs: number
   readonly validRuns: number
+  /** The strategies of a hunt whose runs had a violation. */
+  readonly finders: readonly string[]
   readonly sightings: readonly Sighting[]
   readonly usedS: number
 }
@@ -56,7 +61,9 @@ const watchStore = (store: string) => {
         if (existsSync(join(folder, files.verdict))) throw error
       }
     }
-    return [...seen.values()].flatMap(({ sighting }) => sighting || []).toSorted((a, b) => a.atS - b.atS)
+    return [...seen]
+      .flatMap(([folder, { sighting }]) => (sighting ? { ...sighting, isWithdrawn: !existsSync(folder) } : []))
+      .toSorted((a, b) => a.atS - b.atS)
   }
 }
 
@@ -96,7 +103,9 @@ export class Workbench {
     const ended = child.then(() => true)
     let usedS: number
     try {
-      while (!(await Promise.race([ended, delay(POLL_MS, false)])) && !isOver());
+      // A hunt removes the violation of a branch at once, and stores that of its replay. Only the second one counts.
+      for (let polls = 0; polls < LASTING_POLLS && !(await Promise.race([ended, delay(POLL_MS, false)])); )
+        polls = isOver() ? polls + 1 : 0
       usedS = time.seconds
     } finally {
       child.kill('SIGINT')
@@ -109,7 +118,11 @@ export class Workbench {
     const { results, trials = results ?? [], outcome = results?.[0]?.outcome } = JSON.parse(stdout || '{}')
     if (outcome === undefined) throw new Error(stderr.trim().split('\n').at(-1))
     const validRuns = trials.filter((trial: { outcome: string }) => trial.outcome === 'valid').length
-    return { store, outcome, runs: trials.length, validRuns, sightings: listSightings(usedS), usedS }
+    const violations: { strategy?: string }[] = trials.filter(
+      (trial: { outcome: string }) => trial.outcome === 'violation',
+    )
+    const finders = [...new Set(violations.flatMap(({ strategy }) => strategy ?? []))]
+    return { store, finders, outcome, runs: trials.length, validRuns, sightings: listSightings(usedS), usedS }
   }
 
   remove(): void {

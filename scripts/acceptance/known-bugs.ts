@@ -11,7 +11,7 @@ const bugs = [...readKnownBugs(folder)]
 
 /** What the file says about the runs, without prose, statistics and what only hunts use. */
 const readInputs = (name: string): unknown => {
-  const { title, source, fixedIn, isDocumented, recorded, hunted, signature, virtualTime, ...inputs } = JSON.parse(
+  const { title, source, fixedIn, isDocumented, recorded, virtualTime, ...inputs } = JSON.parse(
     readFileSync(join(folder, `${name}.json`), 'utf8'),
   )
   return { ...inputs, virtualTime: virtualTime && { ...virtualTime, recorded: undefined } }

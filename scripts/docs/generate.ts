@@ -19,6 +19,7 @@ import { describeLastRun } from '../acceptance/describe.ts'
 import { listParts } from '../acceptance/parts.ts'
 import { describeDifferences } from './differences.ts'
 import { generatePlanTypes } from './fault-plans.ts'
+import { describeHuntScores } from './hunt-scores.ts'
 import { describeHuntedProjects } from './hunted-projects.ts'
 import { generateCommandsPage, generateJsonPage } from './json-docs.ts'
 import { describeKnownBugs } from './known-bugs.ts'
@@ -173,6 +174,7 @@ const tables: Readonly<Record<string, (catalog: Catalog) => string | Promise<str
   'guides/schedules.md': describeTemplates,
   'reference/reference-systems.md': describeReferenceSystems,
   'reference/known-bugs.md': describeKnownBugs,
+  'concepts/hunts.md': describeHuntScores,
   'discoveries/hunts.md': describeHuntedProjects,
 }
 

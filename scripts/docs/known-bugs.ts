@@ -3,7 +3,6 @@
  */
 import { join } from 'node:path'
 import { describeControl, formatBugOptions, type KnownBug, readKnownBugs } from '../../results/known-bug.ts'
-import { pluralize } from '../../results/report/text.ts'
 import { formatTable } from './markdown.ts'
 
 const folder = join(import.meta.dirname, '../..', 'corpus', 'known-bugs')
@@ -37,14 +36,6 @@ const describeVirtualTime = (name: string, { virtualTime }: KnownBug): readonly 
 
 const runsOnVirtualTime = ({ parameters, virtualTime }: KnownBug): boolean =>
   parameters.backend === 'virtual-time' || virtualTime?.recorded !== undefined
-
-const describeHunt = ({ hunted = [] }: KnownBug): string =>
-  hunted
-    .map(({ isFound, tookS, runs, backend, seed }) => {
-      const how = `seed ${seed}${backend === 'virtual-time' ? ' on virtual time' : ''}`
-      return `${isFound ? 'found after' : 'not found in'} ${tookS} s (${pluralize(runs, 'run')}, ${how})`
-    })
-    .join('; ') || 'not measured'
 
 const describeBug = ([name, bug]: ReplayedBug): readonly string[] => {
   const { title, system, schedule, recorded } = bug
@@ -81,19 +72,15 @@ export const describeKnownBugs = (): string => {
   const quick = bugs.filter(([, { recorded }]) => recorded.affected.foundS! <= 60)
   const documented = bugs.filter(([, { isDocumented }]) => isDocumented)
   const ordinary = bugs.filter(([, { schedule }]) => schedule === undefined)
-  const hunted = bugs.flatMap(([, bug]) => (bug.hunted ? [bug.hunted] : []))
-  const seeds = hunted.map((all) => new Set(all.flatMap(({ isFound, seed }) => (isFound ? seed : []))))
-  const countFound = (least: number): number => seeds.filter(({ size }) => size >= least).length
   return [
     `schism reproduces ${bugs.length - documented.length} bugs, and ${documented.length} behaviours that their vendors document. ` +
       `Of all these, ${quick.length} show within a minute of the first operation. ` +
       `Ordinary workloads find ${ordinary.length} without a plan. ` +
       `${bugs.filter(([, bug]) => runsOnVirtualTime(bug)).length} have been reproduced on virtual time. ` +
-      `[Default hunts](#default-hunts) have found ${countFound(1)} of the ${hunted.length} that were measured, ` +
-      `${countFound(2)} of them with two seeds.`,
+      '[The benchmark of hunts](../concepts/hunts.md#what-hunts-find) says which of them a default hunt finds.',
     '',
     ...formatTable(
-      ['what clients see', 'affected', 'control', 'found by', 'after', 'virtual time', 'default hunt'],
+      ['what clients see', 'affected', 'control', 'found by', 'after', 'virtual time'],
       bugs.map(([name, bug]) => [
         `[${bug.title}](#${name})${bug.isDocumented ? ' (documented)' : ''}`,
         `${bug.system} ${bug.affected}`,
@@ -101,7 +88,6 @@ export const describeKnownBugs = (): string => {
         describeMethod(bug),
         `${bug.recorded.affected.foundS} s`,
         runsOnVirtualTime(bug) ? 'yes' : '',
-        describeHunt(bug),
       ]),
     ),
     '',

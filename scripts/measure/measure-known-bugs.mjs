@@ -4,17 +4,14 @@
  * runs a bug needs. Needs Docker.
  *
  *   node scripts/measure/measure-known-bugs.mjs [--runs 3] [--backend virtual-time] NAME …
- *   node scripts/measure/measure-known-bugs.mjs --hunt SECONDS [--seed 1] [--backend virtual-time] NAME …
  *
  * Each bug runs on the affected version and, with the same seeds, on its control. Nothing is saved unless the bug shows
- * and the control is valid. `--hunt` replays nothing. It measures whether a default hunt of the affected version finds
- * the bug in that time.
+ * and the control is valid.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { root } from '../setup.mjs'
-import { huntKnownBugs } from './hunt-known-bugs.mjs'
 import { runSchismAsJson } from './schism.mjs'
 
 const { values, positionals: names } = parseArgs({
@@ -22,13 +19,11 @@ const { values, positionals: names } = parseArgs({
   options: {
     runs: { type: 'string', default: '3' },
     backend: { type: 'string' },
-    hunt: { type: 'string' },
-    seed: { type: 'string', default: '1' },
   },
 })
 const isVirtual = values.backend === 'virtual-time'
 if (names.length === 0 || (values.backend && !isVirtual)) {
-  console.error('expected: [--runs N | --hunt SECONDS [--seed N]] [--backend virtual-time] NAME …')
+  console.error('expected: [--runs N] [--backend virtual-time] NAME …')
   process.exit(254)
 }
 
@@ -79,24 +74,7 @@ const refused = (error) => ({ runs: 0, violations: 0, problem: error.message })
 const describe = ({ violations, runs, problem }) =>
   `${violations} of ${runs} runs show it${problem ? ` (${problem})` : ''}`
 
-if (values.hunt) {
-  const bugs = new Map(names.map((name) => [name, readBug(name)]))
-  const hunts = huntKnownBugs(bugs, {
-    backend: values.backend ?? 'docker',
-    budgetS: Number(values.hunt),
-    seed: Number(values.seed),
-  })
-  for await (const [name, hunted] of hunts) {
-    const { isFound, runs, tookS } = hunted
-    console.log(`${isFound ? 'found' : 'not found'}  ${name}: ${runs} runs, ${tookS} s`)
-    const others = (readBug(name).hunted ?? []).filter(
-      ({ backend, seed }) => backend !== hunted.backend || seed !== hunted.seed,
-    )
-    saveResults(name, { hunted: [...others, { on: today, ...hunted }] })
-  }
-}
-
-for (const name of values.hunt ? [] : names) {
+for (const name of names) {
   const bug = readBug(name)
   const affected = await replay(name, bug).catch(refused)
   const control = bug.control && (await replay(name, bug, '--control').catch(refused))
