@@ -4,6 +4,7 @@
  * 1. Each workload and size gets a *sample* without faults, and so do the options that an untested rule asks for.
  * 2. Later runs get the least tried pairs of options, more clients, and a condition (`conditions.ts`).
  */
+import { testsProgram } from '../../../results/backends.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { backends } from '../../backends/index.ts'
 import { random } from '../../base/random.ts'
@@ -54,7 +55,10 @@ export class ConfigurationSampler {
   }
 
   next(): ChosenRun | string {
-    if (!backends[this.knowledge.hunt.backend].recordsEvents) return 'it needs virtual time'
+    const { hunt, threadedNodes, syncingNodes } = this.knowledge
+    if (!backends[hunt.backend].recordsEvents) return 'it needs virtual time'
+    const isPlain = testsProgram(hunt) && threadedNodes.size + syncingNodes.size === 0
+    if (isPlain && this.wanted.length === 0) return 'the program has neither threads nor files'
     const run = this.wanted.length > 0 ? this.planSample() : this.planWithCondition()
     return { run, isSmall: true, learn: (result) => this.learn(run, result) }
   }
