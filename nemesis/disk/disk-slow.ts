@@ -47,8 +47,16 @@ const checkRates = async (
 ): Promise<Evidence> => {
   const { targets, bytesPerSecond } = done
   const halfSecondBytes = Math.max(16_384, Math.floor(bytesPerSecond / 2))
-  const rates = await Promise.all(targets.map((name) => cluster.disks.writeRate(name, halfSecondBytes)))
-  const formatted = rates.map((rate, index) => `${targets[index]} ${Math.round(rate / 1024)}`)
+  const measure = (name: string): Promise<number> =>
+    cluster.disks.writeRate(name, halfSecondBytes).catch(async (error: unknown) => {
+      // Another fault may have ended the node, and its limit with it.
+      if ((await cluster.processes?.state(name))?.state === 'gone') return Infinity
+      throw error
+    })
+  const rates = await Promise.all(targets.map(measure))
+  const formatted = rates.map(
+    (rate, index) => `${targets[index]} ${rate === Infinity ? 'is down' : Math.round(rate / 1024)}`,
+  )
   return {
     held: rates.every((rate) => rate <= bytesPerSecond * TOLERANCE === isLimited),
     summary: `KiB/s written: ${formatted.join(', ')}; the limit is ${Math.round(bytesPerSecond / 1024)}`,

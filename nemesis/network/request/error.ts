@@ -57,7 +57,7 @@ const failStatement = (packet: Buffer, { words }: SentRequest): PacketChange => 
   return { forward }
 }
 
-export default defineFault<Plan, Hit, 'requests'>({
+export default defineFault<Plan, Hit & { readonly error: string }, 'requests'>({
   summary: 'answers with HTTP 429 or 503, or with a serialization failure of PostgreSQL',
   schema,
   ...sharedRequestFaultFields,
@@ -74,16 +74,20 @@ export default defineFault<Plan, Hit, 'requests'>({
         toRepeatedPoint('answered with 503 many times', 1),
       ]
     }),
-  inject: (cluster, plan) =>
-    trapRequest(cluster, NAME, plan, {
+  async inject(cluster, plan) {
+    const { status = 503 } = plan
+    const { targets, done } = await trapRequest(cluster, NAME, plan, {
       part: 'request',
       action: (packet, request) => {
         if (request.protocol === undefined)
           throw new Error(`the request "${request.words}" is neither HTTP/1 nor for PostgreSQL`)
-        return request.protocol === 'http' ? refuseHttp(plan.status ?? 503) : failStatement(packet, request)
+        return request.protocol === 'http' ? refuseHttp(status) : failStatement(packet, request)
       },
-    }),
-  observe: async (_, { done }) => describeHit(done, (request) => `gave an error as the answer to ${request}`),
+    })
+    const error = done.hit?.protocol === 'http' ? `HTTP ${status}` : 'a serialization failure'
+    return { targets, done: { ...done, error } }
+  },
+  observe: async (_, { done }) => describeHit(done, (request) => `gave ${done.error} as the answer to ${request}`),
   heal: (cluster) => cluster.requests.release(NAME),
   healed: async () => ({ held: true, summary: 'later requests were never blocked' }),
 })

@@ -114,6 +114,8 @@ static void report_packet(const Connection *connection, const Stream *stream, co
   bool is_from_opener = stream == connection->streams;
   /* A connection gets its number with its first data. */
   if (packet->kind == CLOSE || !connection->dialogue.number) return;
+  /* A fault has emptied it. In a capture, that would mean a reset. */
+  if (packet->kind == DATA && packet->size == 0) return;
   if (packet->kind == RESET && packet->size > 0) loss = "dropped by a fault";
   capture_packet((CapturedPacket){connection->dialogue.number,
                                   is_from_opener,
@@ -326,6 +328,8 @@ SERVE(change_packet) {
         stream->was_reset = stream->is_forgotten = connection->is_silenced = true;
         return;
       }
+      if (in.reply.size > 0 && link == &stream->first)
+        report_packet(connection, stream, "answered by a fault");
       replace_packet(stream, link, in.forward, in.ending == CLOSE_BOTH);
       if (in.reply.size > 0) add_packet(reverse, DATA, in.reply.data, in.reply.size);
       if (in.ending == NO_ENDING) return;
