@@ -54,7 +54,8 @@ const defineBug = (name: string, area: Bug['area'], subject: string, control: st
 const ETCD = 'etcd 3.5.30'
 // These controls have other bugs, or promise less by default. Their further arguments avoid that.
 const GALERA = 'galera 26.4.23 --option sync-wait=15 --workload register'
-const MARIADB = 'mariadb 11.8 --option snapshot-isolation=on'
+// InnoDB shows a commit to readers before it has synced it (`trx_t::commit_state`). These faults make that time long.
+const MARIADB = 'mariadb 11.8 --option snapshot-isolation=on --without-faults syscall:hold,disk-slow,disk-stall'
 const NATS = 'nats 2.15.1 --option sync=always'
 const POSTGRES = 'postgres 15.18 --option sql-without=by-tid-range'
 
