@@ -18,7 +18,7 @@ const keepCommon = (own: Measurement, other: Measurement): Measurement => ({
 
 export const describeHuntScores = (): string => {
   const [now, old] = [read('search.json'), read('old-search.json')]
-  const tuning = bugs.filter(({ name }) => !heldBack.has(name))
+  const tuning = bugs.filter((bug) => !heldBack.has(bug.name) && score(now, [bug]).tried > 0)
   const groups = { 'never used for tuning': bugs.filter(({ name }) => heldBack.has(name)), 'used for tuning': tuning }
   const rows = Object.entries(groups).map(([name, some]) => [
     `${some.length} ${name}`,
@@ -36,6 +36,7 @@ export const describeHuntScores = (): string => {
     ...formatTable(['bugs', `found (${now.commit})`, 'mean time', `found before (${old.commit})`, 'mean time'], rows),
     '',
     `${controls.length} correct controls had ${pluralize(listControlViolations(now, bugs).length, 'violation')} in ${runs} runs.`,
-    `Of the bugs for tuning, no hunt has found ${missed.join(', ')}.`,
+    `${pluralize(bugs.filter((bug) => score(now, [bug]).tried === 0).length, 'bug')} of ${bugs.length} still need a measurement.`,
+    `Of the measured bugs for tuning, no hunt has found ${missed.join(', ')}.`,
   ].join('\n')
 }

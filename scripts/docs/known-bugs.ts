@@ -26,7 +26,8 @@ const describeMethod = ({ schedule, parameters }: KnownBug): string => {
 const describeVirtualTime = (name: string, { virtualTime }: KnownBug): readonly string[] => {
   if (virtualTime?.recorded === undefined) return []
   const { affected, control } = virtualTime.recorded
-  const faults = virtualTime.schedule && [...new Set(virtualTime.schedule.episodes.map(({ fault }) => fault))].join(' and ')
+  const faults =
+    virtualTime.schedule && [...new Set(virtualTime.schedule.episodes.map(({ fault }) => fault))].join(' and ')
   return [
     `npx schism replay ${name} --backend virtual-time`,
     `  # ${faults === undefined ? '' : `with ${faults}: `}${affected.violations} of ${affected.runs} runs show it; ` +
