@@ -58,6 +58,8 @@ const GALERA = 'galera 26.4.23 --option sync-wait=15 --workload register'
 const MARIADB = 'mariadb 11.8 --option snapshot-isolation=on --without-faults syscall:hold,disk-slow,disk-stall'
 const NATS = 'nats 2.15.1 --option sync=always'
 const POSTGRES = 'postgres 15.18 --option sql-without=by-tid-range'
+// After an orderly restart, a power failure loses writes of this version, in spite of `wal_mode = 'fsync'`.
+const TARANTOOL = 'tarantool 2.6.0 --option reads=confirmed --without-faults lose-unsynced,syscall:crash'
 
 const LOST_UPDATE = /^(wrong-total|lost-update|G-single):/
 const MISSING_DELETE = /^missing: .*without \S+=null of/
@@ -106,7 +108,7 @@ export const catalogBugs: readonly Bug[] = [
     anomaly: LOST_UPDATE,
     options: [/^(writes=merge|sql=generated)$/, /^isolation=(repeatable-read|serializable)$/],
   }),
-  defineBug('tarantool-dirty-read', 'replicated', 'tarantool 2.6.0', 'tarantool 2.6.0 --option reads=confirmed', {
+  defineBug('tarantool-dirty-read', 'replicated', 'tarantool 2.6.0', TARANTOOL, {
     anomaly: /^(dirty-read|G1a):/,
   }),
   defineBug('zookeeper-stale-server', 'replicated', 'zookeeper 3.9.3', 'zookeeper 3.9.6', { anomaly: /^divergence:/ }),
