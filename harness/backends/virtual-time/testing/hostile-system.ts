@@ -23,6 +23,7 @@ export default defineSystem({
     dataFolder: '/data',
     settings: { init: true },
   }),
+  hasDynamicAddresses: true,
   ready: async () => {},
   clients: {
     set: async () => ({
