@@ -58,8 +58,8 @@ const GALERA = 'galera 26.4.23 --option sync-wait=15 --workload register'
 const MARIADB = 'mariadb 11.8 --option snapshot-isolation=on --without-faults syscall:hold,disk-slow,disk-stall'
 const NATS = 'nats 2.15.1 --option sync=always'
 const POSTGRES = 'postgres 15.18 --option sql-without=by-tid-range'
-// After an orderly restart, a power failure loses writes of this version, in spite of `wal_mode = 'fsync'`.
-const TARANTOOL = 'tarantool 2.6.0 --option reads=confirmed --without-faults lose-unsynced,syscall:crash'
+// No registry has a later version, and this one survives neither restarts nor pauses (`corpus/benchmark/README.md`).
+const TARANTOOL = 'tarantool 2.6.0 --option reads=confirmed --faults partition,slow'
 
 const LOST_UPDATE = /^(wrong-total|lost-update|G-single):/
 const MISSING_DELETE = /^missing: .*without \S+=null of/
