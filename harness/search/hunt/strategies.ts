@@ -17,8 +17,8 @@ import { findLightOptions, Variety } from './variety.ts'
 
 /** Bugs of replicas mostly need a failover. Those of an application or one server need a fault at the right place. */
 const SHARES = {
-  replicated: { configurations: 3, systematic: 2, rounds: 8, random: 4 },
-  other: { configurations: 7, systematic: 8, rounds: 1.5, random: 1.5 },
+  replicated: { configurations: 3, systematic: 2, rounds: 8 },
+  other: { configurations: 7, systematic: 8, rounds: 1.5 },
 }
 
 /** Where a chooser continues. A hunt starts with only a seed; a campaign saves this state between its sessions. */
@@ -47,7 +47,7 @@ export const createChooser = (
     ? 'with --seeds, each run depends on its seed alone'
     : hasUserSchedule(hunt) && 'you have said when or where the faults act'
   if (!fixed && !isQuick(hunt.backend)) return createLearningChooser(hunt, state, catalog, isTimeLimitOpen)
-  const others = Object.keys(SHARES.other).filter((name) => name !== 'random')
+  const others = Object.keys(SHARES.other)
   const scheduler = new StrategyScheduler([
     ...(fixed && !isQuick(hunt.backend) ? others.map((name) => ({ name, share: () => 1, next: () => fixed })) : []),
     createSeededStrategy(hunt, state, catalog, fixed ? undefined : new FocusChooser()),
@@ -85,7 +85,7 @@ const createLearningChooser = (hunt: Hunt, state: ChooserState, catalog: Catalog
   const samples = new ConfigurationSampler(knowledge, variety, seeds, sweep.explore.bind(sweep))
   const rounds = new RoundPlanner(knowledge, variety, seeds, isOpen && !hasPerformanceGoals(hunt))
   const drawRandom = (): ChosenRun | string => {
-    if (rounds.hasUntried) return 'it begins when all rounds have been played'
+    if (rounds.isPossible) return 'it only stands in for rounds'
     const usual = { nodes: variety.sizes[0]!, workload: variety.takeWorkload('random run of') }
     const { rate } = backends[hunt.backend].recordsEvents ? { rate: 30, ...hunt } : hunt
     return { run: drawRun({ ...knowledge.hunt, ...usual, ...omitUndefined({ rate }) }, seeds.takeNew(), catalog) }
@@ -100,7 +100,7 @@ const createLearningChooser = (hunt: Hunt, state: ChooserState, catalog: Catalog
     },
     { name: 'systematic', share: () => shares.systematic, next: () => sweep.next() },
     { name: 'rounds', share: () => shares.rounds, isLate, next: () => rounds.next() },
-    { name: 'random', share: () => shares.random, isLate: true, next: drawRandom },
+    { name: 'random', share: () => shares.rounds, isLate: true, next: drawRandom },
   ]
   const scheduler = new StrategyScheduler(strategies, passes, (run, result) => {
     knowledge.learn(run, result)
