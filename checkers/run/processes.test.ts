@@ -91,3 +91,11 @@ test('a scheduled job that only fails, also without a fault, leaves no verdict',
   expect(judge(run(5, false), run(6, true)).valid).toBe(true)
   expect(judge(partition, run(15, false)).valid).toBe(true)
 })
+
+test.each([
+  ['just after a restart is no crash', [episode(9, 9.9, { episode: 1 })], 2100, true],
+  ['long after a restart is a crash', [episode(4, 5, { episode: 1 })], 7000, false],
+  ['just after the first start is a crash', [], 2100, false],
+])('an uncaught error of a supervised node in a partition that begins %s', (_, restart, upMs, valid) => {
+  expect(judge(...restart, partition, exit(12, { ...supervised, hasFatalError: true, upMs })).valid).toBe(valid)
+})

@@ -33,6 +33,9 @@ type Exit = TimedObservation<'exit'>
 /** How long after a heal an exit may still be attributed to the fault, in ns. */
 const EXIT_GRACE_NS = 30e9
 
+/** How long a process that has served nobody counts as starting, in ns. */
+const START_NS = 1e9
+
 /** Signals that indicate a bug in the program. */
 const FATAL_SIGNALS: readonly unknown[] = ['SIGSEGV', 'SIGABRT', 'SIGBUS', 'SIGILL', 'SIGFPE']
 
@@ -127,7 +130,7 @@ const findExcuse = (
     tearing !== undefined &&
     (mayRefuseTornFiles || tearing.fault === 'disk-error') &&
     isOrderly(exit) &&
-    hasFailedToStart(exit, tearing, history)
+    hasFailedToStart(exit, tearing.requestedAt, history)
   )
     return `a server may refuse a file that the fault ${formatEpisodeName(tearing)} has torn`
   const isSupervised = exit.isSupervised === true
@@ -136,7 +139,9 @@ const findExcuse = (
   if (isSupervised && (exit.exitCode === 0 || (isOrderly(exit) && fault !== undefined)))
     return 'the node expects a supervisor to restart it'
   if (fault === undefined || !(isSupervised || isOrderly(exit))) return undefined
-  return hasFailedToStart(exit, fault, history)
+  // A fault that follows a restart closely still hits the start. The first start ends before any fault.
+  const sinceNs = Math.max(episodes[0]!.requestedAt, fault.requestedAt - START_NS)
+  return hasFailedToStart(exit, sinceNs, history)
     ? `the process started during the fault ${formatEpisodeName(fault)}, and gave up`
     : undefined
 }
@@ -158,10 +163,10 @@ const findStart = ({ time, upMs = Number.POSITIVE_INFINITY }: Exit): number => t
 const wasExposedTo = (exit: Exit, { requestedAt, endedAt = Number.POSITIVE_INFINITY }: Episode) =>
   findStart(exit) <= endedAt && requestedAt <= exit.time && exit.time <= endedAt + EXIT_GRACE_NS
 
-/** Whether the process started during the fault and answered no client. O(events) */
-const hasFailedToStart = (exit: Exit, { requestedAt }: Episode, history: History): boolean => {
+/** Whether the process started since a time, and answered no client. O(events) */
+const hasFailedToStart = (exit: Exit, sinceNs: number, history: History): boolean => {
   const startedAt = findStart(exit)
-  if (startedAt < requestedAt) return false
+  if (startedAt < sinceNs) return false
   const { type, process, time } = history.columns
   for (let position = 0; position < history.length && time[position]! <= exit.time; position++) {
     if (time[position]! < startedAt || type[position] !== INVOKE) continue
