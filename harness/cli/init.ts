@@ -26,8 +26,8 @@ const options = {
   },
   language: {
     type: 'choice',
-    choices: Object.keys(starterLanguages),
-    summary: 'language of the program',
+    choices: Object.keys(starterLanguages.program!),
+    summary: 'language of the program or the adapter',
     usually: 'javascript',
   },
 } as const
@@ -38,6 +38,7 @@ export const initCommand = defineCommand({
   examples: [
     ['init', 'a first test of the compose file in this folder; nothing is overwritten'],
     ['init shop', 'an application with four mistakes, and its test'],
+    ['init storage --language python', 'a few lines that put SQLite through its crash states'],
     ['init system', 'a system in one TypeScript file'],
     ['init simulation', 'a simulated system with its own fault and checker'],
     ['init stdio', 'a client program in Python and in bash'],
@@ -48,14 +49,19 @@ export const initCommand = defineCommand({
 
 async function init(args: Arguments<typeof positional & typeof options>): Promise<readonly Conclusion[]> {
   const start = (args.start ?? 'compose') as TemplateName
-  const asked = args.language as keyof typeof starterLanguages | undefined
-  if (asked !== undefined && start !== 'program') throw new UsageError('--language: only works with "init program"')
+  const languages = starterLanguages[start]
+  const language = languages?.[args.language ?? 'javascript']
+  if (args.language !== undefined && languages === undefined)
+    throw new UsageError('--language: only works with "init program" and "init storage"')
+  if (languages && language === undefined)
+    throw new UsageError(
+      `--language: found ${args.language}, expected ${Object.keys(languages).join(' or ')} for "init ${start}"`,
+    )
   if (args.compose.length > 0 && args.start !== undefined)
     throw new UsageError(`--compose: found "init ${start}", expected plain "init"`)
   const composeFiles = args.compose.length > 0 || args.start ? args.compose : findComposeFiles(process.cwd())
   if (composeFiles.length > 0) return initTest(composeFiles, args)
-  const language = start === 'program' ? starterLanguages[asked ?? 'javascript'] : undefined
-  const names = writeTemplate(start, process.cwd(), language?.file)
+  const names = writeTemplate(start, process.cwd(), language?.files)
   const { next } = language ?? starterTemplates[start]
   if (args.json) {
     printJson({ start, files: names, next })

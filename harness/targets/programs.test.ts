@@ -215,7 +215,8 @@ describe('the example program in', () => {
     ['rust', 'rustc --version'],
   ] as const)('%s survives lost messages', async ([language, probe], context) => {
     await requireToolchain(context, probe)
-    const { file, next } = starterLanguages[language]
+    const { files, next } = starterLanguages.program![language]!
+    const file = files[0]!
     await schism('init', 'program', '--language', language)
     expect(readFileSync(join(cwd, file), 'utf8').split('\n').length).toBeLessThanOrEqual(60)
     for (const command of next.slice(0, -1)) await execa(command, { shell: true, cwd })

@@ -31,6 +31,7 @@ export const starterTemplates = {
     summary: 'a simulated system with its own fault and checker',
     next: ['npx schism hunt ./tokens.ts --faults dead-battery --keep findings'],
   },
+  storage: { summary: 'an adapter for a storage engine', next: [] },
   program: { summary: 'a Maelstrom node', next: [] },
 } as const satisfies Readonly<Record<string, { readonly summary: string; readonly next: readonly string[] }>>
 export type TemplateName = keyof typeof starterTemplates
@@ -38,12 +39,23 @@ export type TemplateName = keyof typeof starterTemplates
 const testProgram = (file: string): string =>
   `npx schism test --program ./${file} --workload broadcast --faults partition`
 
-/** The languages in which the `program` template is available. */
-export const starterLanguages = {
-  javascript: { file: 'node.mjs', next: [testProgram('node.mjs')] },
-  python: { file: 'node.py', next: [testProgram('node.py')] },
-  go: { file: 'node.go', next: ['go build node.go', testProgram('node')] },
-  rust: { file: 'node.rs', next: ['rustc --edition 2021 node.rs', testProgram('node')] },
+const huntStore = (command: string, workload: string): string =>
+  `npx schism hunt --program '${command}' --workload ${workload} --nodes 1`
+
+type Variant = { readonly files: readonly string[]; readonly next: readonly string[] }
+
+/** The templates that exist in several languages. */
+export const starterLanguages: Partial<Record<TemplateName, Readonly<Record<string, Variant>>>> = {
+  program: {
+    javascript: { files: ['node.mjs'], next: [testProgram('node.mjs')] },
+    python: { files: ['node.py'], next: [testProgram('node.py')] },
+    go: { files: ['node.go'], next: ['go build node.go', testProgram('node')] },
+    rust: { files: ['node.rs'], next: ['rustc --edition 2021 node.rs', testProgram('node')] },
+  },
+  storage: {
+    javascript: { files: ['store.mjs', 'serve.mjs'], next: [huntStore('node store.mjs', 'lin-kv')] },
+    python: { files: ['store.py', 'serve.py'], next: [huntStore('python3 store.py', 'txn-list-append')] },
+  },
 }
 
 /** The `examples/` folder. Two paths are tried, because the compiled code lies one level deeper than the sources. */
@@ -56,9 +68,9 @@ const examples = ['../../examples', '../../../examples']
  * @returns the names of the copied files
  * @throws UsageError if any of them already exists; nothing is written in that case
  */
-export const writeTemplate = (start: TemplateName, folder: string, only?: string): readonly string[] => {
+export const writeTemplate = (start: TemplateName, folder: string, only?: readonly string[]): readonly string[] => {
   const from = join(examples ?? '', start)
-  const names = only === undefined ? readdirSync(from) : [only]
+  const names = only ?? readdirSync(from)
   const taken = names.filter((name) => existsSync(join(folder, name)))
   if (taken.length > 0) throw new UsageError(`already in this folder: ${taken.join(', ')}; nothing was written`)
   for (const name of names) cpSync(join(from, name), join(folder, name), { recursive: true })

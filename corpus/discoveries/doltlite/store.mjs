@@ -1,21 +1,16 @@
 import { DatabaseSync } from '@dolthub/doltlite'
-import { serve } from './serve.mjs'
+import { serve } from '../../../examples/storage/serve.mjs'
 
-const db = new DatabaseSync(`${process.env.SCHISM_DATA}/db`)
-const run = async (sql) => db.exec(sql)
-await run('PRAGMA synchronous = FULL')
-await run('CREATE TABLE IF NOT EXISTS t (k INTEGER PRIMARY KEY, v TEXT)')
-const get = (key) => db.prepare('SELECT v FROM t WHERE k = ?').all(key)[0]?.v
-const put = (key, text) => db.prepare('INSERT OR REPLACE INTO t VALUES (?, ?)').run(key, text)
-
-await serve(async (work) => {
-  try {
-    await run('BEGIN TRANSACTION')
-    const results = await work({ get, put })
-    await run('COMMIT')
-    return results
-  } catch (error) {
-    await run('ROLLBACK').catch(() => {})
-    throw error
-  }
+await serve({
+  open(folder) {
+    const db = new DatabaseSync(`${folder}/db`)
+    db.exec('PRAGMA synchronous = FULL')
+    db.exec('CREATE TABLE IF NOT EXISTS t (k INTEGER PRIMARY KEY, v TEXT)')
+    return db
+  },
+  read: (db, key) => db.prepare('SELECT v FROM t WHERE k = ?').all(key)[0]?.v,
+  write: (db, key, text) => db.prepare('INSERT OR REPLACE INTO t VALUES (?, ?)').run(key, text),
+  begin: (db) => db.exec('BEGIN TRANSACTION'),
+  commit: (db) => db.exec('COMMIT'),
+  rollback: (db) => db.exec('ROLLBACK'),
 })

@@ -1,20 +1,21 @@
 import { createNodeEngines } from '@surrealdb/node'
 import { Surreal } from 'surrealdb'
-import { serve } from './serve.mjs'
+import { serve } from '../../../examples/storage/serve.mjs'
 
-const db = new Surreal({ engines: createNodeEngines() })
-await db.connect(`surrealkv://${process.env.SCHISM_DATA}/db?sync=every`, {
-  namespace: 'test',
-  database: 'test',
-})
-await db.query('DEFINE TABLE IF NOT EXISTS t')
+const writes = new Map()
 
-await serve(async (work) => {
-  const writes = new Map()
-  const get = async (key) => writes.get(key) ?? (await db.query(`RETURN t:${key}.v`))[0]
-  const results = await work({ get, put: (key, text) => writes.set(key, text) })
-  await db.query(
-    `BEGIN; ${[...writes].map(([key, text]) => `UPSERT t:${key} SET v = '${text}';`).join(' ')} COMMIT`,
-  )
-  return results
+await serve({
+  async open(folder) {
+    const db = new Surreal({ engines: createNodeEngines() })
+    await db.connect(`surrealkv://${folder}/db?sync=every`, { namespace: 'test', database: 'test' })
+    await db.query('DEFINE TABLE IF NOT EXISTS t')
+    return db
+  },
+  read: async (db, key) => writes.get(key) ?? (await db.query(`RETURN t:${key}.v`))[0],
+  write: (_, key, text) => writes.set(key, text),
+  begin: () => writes.clear(),
+  commit: (db) =>
+    db.query(
+      `BEGIN; ${[...writes].map(([key, text]) => `UPSERT t:${key} SET v = '${text}';`).join(' ')} COMMIT`,
+    ),
 })
