@@ -4,6 +4,7 @@
  */
 
 import type { Observation } from '../../checkers/shared/fault-events.ts'
+import type { ExpectedAssertion } from '../../results/assertions.ts'
 import { type Clock, realClock, wallTime } from '../base/clock.ts'
 import { EnvironmentError } from '../base/errors.ts'
 import type { Ability } from '../plugin/capabilities/abilities.ts'
@@ -111,6 +112,10 @@ export interface LinkUse {
 export interface RunningCluster extends Cluster {
   /** On virtual time: waits briefly for a moment at which all nodes are idle. Later runs may continue from there. */
   awaitIdle?(): Promise<void>
+  /** For programs on virtual time: prepares a second process for each node, which makes its restart cheap. */
+  parkSpares?(): Promise<void>
+  /** The assertions that the run was expected to reach. */
+  listAssertions?(): readonly ExpectedAssertion[]
   /** Whether a program has written the `antithesis_setup` record, even one that has ended since. */
   isSetUp?(): Promise<boolean>
   readonly contact?: ConnectionMonitor

@@ -12,6 +12,8 @@ export interface RunControls {
   readonly record?: (event: RecordedEvent, time: number) => void
   /** Gets what code the nodes have run, when the cluster is removed. Such a run takes the same steps as any other. */
   readonly onCode?: (code: ExecutedCodeInfo) => void
+  /** After a warm start, a program's first restart continues a parked process, in place of starting one. */
+  readonly usesSpares?: boolean
   /** The run is abandoned after this many system calls, apart from those that starting its nodes takes. */
   readonly maxSystemCalls?: number
   /** Gets what the run has cost, when the cluster is removed. */
@@ -33,6 +35,8 @@ export interface RunCost {
   /** How often the cluster was started, and how often a snapshot was restored. */
   readonly boots: number
   readonly restores: number
+  /** Why the run's start could not be saved, or why a restore has failed. */
+  readonly snapshotProblem?: string
 }
 
 export interface ExecutedCodeInfo {

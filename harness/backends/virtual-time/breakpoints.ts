@@ -28,9 +28,14 @@ export const createSupervisedBreakpoints = (
 ): Breakpoints => {
   const { supervisor } = nodes
   const active = new Map<string, Breakpoint>()
+  /** Power failures that follow their crash, so that the supervisor learns their state as late as possible. */
+  const lateFailures = new Map<string, { readonly keeps: string; loss?: Promise<{ changes: Buffer }> }>()
   const read: Breakpoints['read'] = async (name) => {
     const node = findNodeIndex(nodes, name)
-    const { calls, tid, file, changes } = await supervisor.ask('read_breakpoint', { node })
+    const { calls, tid, file, ...rest } = await supervisor.ask('read_breakpoint', { node })
+    const late = tid === 0 ? undefined : lateFailures.get(name)
+    if (late) late.loss ??= supervisor.ask('cut_power', { node, seed: 0, keeps: late.keeps })
+    const { changes } = late ? await late.loss! : rest
     return {
       breakpoint: active.get(name),
       calls,
@@ -45,14 +50,17 @@ export const createSupervisedBreakpoints = (
       if (action === 'power-failure' || action === 'fail' || call === 'write' || call === 'sync-end')
         disks.requireDisks(names)
       for (const name of names) {
+        const isLate = nodes.sharesCrashes && keeps !== undefined
+        if (isLate) lateFailures.set(name, { keeps: formatKeptChanges(keeps, name) })
+        else lateFailures.delete(name)
         supervisor.send('set_breakpoint', {
           node: findNodeIndex(nodes, name),
-          action: ACTIONS[action],
+          action: ACTIONS[isLate ? 'crash' : action],
           call: CALLS[call],
           nth,
           seed: random.int(0, 2 ** 31 - 1),
           caller: findNodeIndex(nodes, caller ?? name),
-          keeps: formatKeptChanges(keeps, name),
+          keeps: isLate ? '' : formatKeptChanges(keeps, name),
         })
         active.set(name, breakpoint)
         disks.noteErrors(name, 'breakpoint', action === 'fail')

@@ -24,13 +24,21 @@ export const readSettledChanges = (lines: Buffer): readonly SettledChange[] =>
     fate: (['kept', 'torn'] as const).find((fate) => flags.includes(fate)) ?? 'lost',
   }))
 
-const readUnsyncedChanges = (lines: Buffer): readonly UnsyncedChange[] =>
+const parseUnsyncedChanges = (lines: Buffer): readonly UnsyncedChange[] =>
   readLines(lines).map(({ change, needs, flags }) => ({
     ...change,
     needs,
     canTear: flags.includes('long'),
     precedesSend: flags.includes('sent'),
   }))
+
+/** Each branch gets the same buffers from the journal for the beginning of its run. */
+const parsed = new WeakMap<Buffer, readonly UnsyncedChange[]>()
+
+const readUnsyncedChanges = (lines: Buffer): readonly UnsyncedChange[] => {
+  if (!parsed.has(lines)) parsed.set(lines, parseUnsyncedChanges(lines))
+  return parsed.get(lines)!
+}
 
 /** Passes the events of the disks that `record_disk` names on to `record`. */
 export const forwardDiskEvents = (

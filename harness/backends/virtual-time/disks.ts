@@ -178,6 +178,7 @@ export class SupervisedDisks implements Disks {
       keptSynced: trial.hasKeptSynced,
       filesBack: loss.files,
       bytesBack: loss.bytes,
+      ...(loss.isUnused && { isUnused: true }),
       ...(keeps !== '' && { changes: readSettledChanges(loss.changes) }),
     }
   }

@@ -43,6 +43,7 @@ export interface World {
   readonly contact: ConnectionMonitor
   /** Undefined unless the run is recorded. */
   readonly record: RunControls['record']
+  readonly usesSpares: RunControls['usesSpares']
   /** Undefined unless the run is captured. The cluster must call `attach`. */
   readonly capture: Capture | undefined
   /** The cluster must call `watch` before any process tree starts. */
@@ -84,7 +85,7 @@ export const supervisedEnvironment = async (
         throw loss.signal.reason ?? error
       }),
     up: async (request) => {
-      const { traceFile, branch, stop, record } = controls
+      const { traceFile, branch, stop, record, usesSpares } = controls
       const differences = new KernelDifferenceLog(hasRights, advise)
       const options = {
         executable,
@@ -104,7 +105,7 @@ export const supervisedEnvironment = async (
       const code = new ExecutedCodeTracker(supervisor, clock, controls)
       const capture = controls.isCaptured ? new Capture(supervisor) : undefined
       const watchers = { record, capture, code }
-      const world = { clock, supervisor, diskRules, contact, ...watchers, giveUp, onBranch }
+      const world = { clock, supervisor, diskRules, contact, usesSpares, ...watchers, giveUp, onBranch }
       const watched = code.attach(differences.attach(createCluster(world, request)))
       const cluster = followPhases(watched, world, controls)
       if (stop) stopAt(stop.atNs, { stop, world, cluster, signal, onError: (why) => loss.abort(why) })

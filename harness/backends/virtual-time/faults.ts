@@ -14,6 +14,8 @@ import { DISK_ABILITIES } from './support.ts'
 
 export interface SupervisedFaultOptions extends Pick<ClusterRequest, 'needs'> {
   readonly seed: number
+  /** Asks for disks even if no fault needs them. A spare process does. */
+  readonly hasDisks?: boolean
   /**
    * Returns a node's data folder as its processes see it, without symbolic links.
    * @throws EnvironmentError if it has none
@@ -37,14 +39,14 @@ export interface SupervisedFaults {
  */
 export const createSupervisedFaults = (
   nodes: SupervisedNodes,
-  { needs = {}, seed, locateData, askTime }: SupervisedFaultOptions,
+  { needs = {}, seed, hasDisks, locateData, askTime }: SupervisedFaultOptions,
 ): SupervisedFaults => {
   const clocks = createSupervisedClocks(nodes, askTime)
   const preemption = createSupervisedPreemption(nodes, random(seed).fork('preemption'))
   const onDisks = Object.values(needs).filter((abilities) =>
     abilities.some((ability) => DISK_ABILITIES.includes(ability)),
   )
-  if (onDisks.length === 0 && !nodes.record && !nodes.capture) return { clocks, preemption }
+  if (onDisks.length === 0 && !hasDisks && !nodes.record && !nodes.capture) return { clocks, preemption }
   const chance = random(seed).fork('power')
   const disks = new SupervisedDisks(nodes, locateData, chance)
   // Some faults check only their own targets, so that they can hit the one service of an application that has a volume.

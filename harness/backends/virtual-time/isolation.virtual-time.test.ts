@@ -155,7 +155,7 @@ describe('no process survives SIGKILL', () => {
     ...['/bin', '/lib', '/lib64', '/usr']
       .filter(existsSync)
       .map((path) => encodeMessage('bind', { source: path, target: path })),
-    encodeMessage('start', { id: 1, node: 0, folder: '/', argv, env: [] }),
+    encodeMessage('start', { id: 1, isSpare: false, node: 0, folder: '/', argv, env: [] }),
     encodeMessage('run', { limit: 9e9 }),
     encodeMessage('run', { limit: 9e9 }),
   ]
@@ -179,14 +179,19 @@ describe('no process survives SIGKILL', () => {
   })
 })
 
-test('as many supervisors as there are processors take one each', async () => {
+test.each([
+  ['different jobs take one processor each', '"$0" 1 1000 <&3 & echo $!; wait', false],
+  ['one job share a processor', 'echo $$; exec "$0" 1 1000', true],
+])('the supervisors of %s', async (_, command, isShared) => {
   const count = Math.min(availableParallelism(), 4)
   // In a network namespace of their own, they do not see the seats of the supervisors of other tests.
   const script = `
     const start = () => new Promise((resolve) => {
-      const { stdin, stdout, pid } = require('child_process').spawn(process.argv[1], ['1', '1000'])
-      stdin.write('run 0 0 0 0\\n')
-      stdout.once('data', () => resolve(require('fs').readFileSync('/proc/' + pid + '/status', 'utf8')))
+      const { stdin, stdout } = require('child_process').spawn('sh', ['-c', 'exec 3<&0; ${command}', process.argv[1]])
+      stdout.once('data', (pid) => {
+        stdin.write('run 0 0 0 0\\n')
+        stdout.once('data', () => resolve(require('fs').readFileSync('/proc/' + Number(pid) + '/status', 'utf8')))
+      })
     })
     const processors = new Set()
     const run = async () => {
@@ -196,5 +201,5 @@ test('as many supervisors as there are processors take one each', async () => {
     }
     run()`
   const argv = ['--map-root-user', '--net', 'node', '-e', script, await ensureSupervisor()]
-  expect((await execa('unshare', argv)).stdout).toBe(`${count}`)
+  expect((await execa('unshare', argv)).stdout).toBe(`${isShared ? 1 : count}`)
 })

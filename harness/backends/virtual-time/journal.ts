@@ -47,6 +47,7 @@ export class Journal implements BackendCacheEntry {
   private readonly starts = new Step()
   /** Those that no run uses, the most recent last. */
   private readonly idle: SnapshottingSupervisor[] = []
+  private readonly facts = new Map<string, unknown>()
   private runs = 0
   private bytes = 0
 
@@ -55,6 +56,12 @@ export class Journal implements BackendCacheEntry {
     const start = this.starts.next.get(name)?.[0] ?? this.starts.add(name, new InitialStep())
     start.lastRun = ++this.runs
     return { start: start as InitialStep, run: this.runs }
+  }
+
+  /** Computes something about the user's files once. The snapshots would not notice a change of those either. */
+  recall<T>(name: string, compute: () => T): T {
+    if (!this.facts.has(name)) this.facts.set(name, compute())
+    return this.facts.get(name) as T
   }
 
   noteBytes(step: Step, bytes: number): void {
@@ -90,6 +97,7 @@ export class Journal implements BackendCacheEntry {
 
   /** Ends the supervisors. The journal can be used again. */
   async close(): Promise<void> {
+    this.facts.clear()
     this.forgetRunsUpTo(this.runs)
     await Promise.all(this.idle.splice(0).map((supervisor) => supervisor.close()))
   }

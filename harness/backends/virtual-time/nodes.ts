@@ -21,6 +21,8 @@ export interface SupervisedNodes {
   /** The process trees of a node must start with the index of its name as their `node`. */
   readonly names: readonly string[]
   readonly processes: Pick<Processes, 'state'>
+  /** Whether the crash states of one moment share their run up to the crash. No other fault may restart the node. */
+  readonly sharesCrashes?: boolean
 }
 
 /** @throws EnvironmentError if there is no such node */

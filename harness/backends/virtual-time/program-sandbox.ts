@@ -7,6 +7,7 @@
 import { existsSync, readdirSync, realpathSync } from 'node:fs'
 import { basename, delimiter, dirname, isAbsolute, join, relative, resolve } from 'node:path'
 import { isFile } from '../../base/platform.ts'
+import type { Journal } from './journal.ts'
 import { chooseProgramVariables, type ProgramVariables } from './variables.ts'
 
 const PROJECT_FOLDER = '/schism/project'
@@ -89,6 +90,16 @@ export const planProgramSandbox = (
     mounts: [...listHostFolders(mentioned).map((one) => [one, one] as const), ...moved],
     variables,
   }
+}
+
+/** Planning reads the project's sources, so runs that share a journal also share their plan. */
+export const recallProgramSandbox = (
+  argv: readonly string[],
+  journal: Journal | undefined,
+  shell = process.env,
+): ProgramSandbox => {
+  const plan = () => planProgramSandbox(argv, process.cwd(), shell)
+  return journal?.recall(JSON.stringify([argv, shell]), plan) ?? plan()
 }
 
 /** Whether the command starts with the path of a runtime, as in `/usr/bin/python3.11 -m node`. */

@@ -1,7 +1,8 @@
 /** Runs the nodes of a Maelstrom program under the supervisor, on virtual time. */
-import { writeFileSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
 import { StringDecoder } from 'node:string_decoder'
 import type { Clock } from '../../base/clock.ts'
+import { succeeds } from '../../base/promises.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
 import type { ClusterRequest, ConnectionMonitor, Environment, RunningCluster } from '../cluster.ts'
 import type { ProgramHost, ProgramListener, ProgramProcess } from '../shared/maelstrom/host.ts'
@@ -13,7 +14,9 @@ import type { SupervisedDisks } from './disks.ts'
 import { type SupervisedRun, supervisedEnvironment, type World } from './environment.ts'
 import { createSupervisedFaults } from './faults.ts'
 import { isInJobContainer } from './in-engine/controller.ts'
-import { DATA_FOLDER, type ProgramSandbox, planProgramSandbox } from './program-sandbox.ts'
+import { DATA_FOLDER, type ProgramSandbox, recallProgramSandbox } from './program-sandbox.ts'
+import { parkSpare } from './spare.ts'
+import type { ProcessTree, TreeListener, TreeSpec } from './trees.ts'
 
 /**
  * A message reaches a node this long after its delivery, as through a real pipe. Without a delay, two nodes that answer
@@ -23,7 +26,9 @@ const INPUT_DELAY_NS = 100_000
 
 /** @throws EnvironmentError if this host cannot run the supervisor */
 export const supervisedProgramEnvironment = (program: ProgramRun, run: SupervisedRun): Promise<Environment> =>
-  supervisedEnvironment(run, (world, request) => createCluster(program, world, request))
+  supervisedEnvironment(run, (world, request) =>
+    createCluster(program, recallProgramSandbox(program.argv, run.journal), world, request),
+  )
 
 const locateInSandbox = (node: string): string => `${DATA_FOLDER}/${node}`
 
@@ -44,16 +49,20 @@ const addCoverageScript = ({ supervisor }: World, sandbox: ProgramSandbox): Prog
   return { ...sandbox, env: withCoverageScript(sandbox.env) }
 }
 
-const createCluster = (program: ProgramRun, world: World, request: ClusterRequest): RunningCluster => {
+const createCluster = (
+  program: ProgramRun,
+  planned: ProgramSandbox,
+  world: World,
+  request: ClusterRequest,
+): RunningCluster => {
   const names = request.system.members(request.nodes).map(({ name }) => name)
   const state: Processes['state'] = (name) => processes.state(name)
   const faults = createSupervisedFaults(
-    { ...world, names, processes: { state } },
-    { ...request, seed: program.seed, locateData: locateInSandbox },
+    { ...world, names, processes: { state }, sharesCrashes: world.usesSpares === true && names.length === 1 },
+    { ...request, seed: program.seed, hasDisks: names.length === 1, locateData: locateInSandbox },
   )
   faults.disks?.startRecording()
   world.code.watch(names.map((name) => ({ name, isOwn: true, root: '' })))
-  const planned = planProgramSandbox(program.argv)
   const sandbox = world.code.coversNode ? addCoverageScript(world, planned) : planned
   announceVariables(sandbox, request)
   const host = new SupervisedHost(world, sandbox, program.argv[0]!, names, faults.disks, request.hasAssertions === true)
@@ -63,7 +72,7 @@ const createCluster = (program: ProgramRun, world: World, request: ClusterReques
     faults.disks?.writeBack(wiped)
     return processes.wipe(wiped)
   }
-  const whole = { ...cluster, ...faults, processes: { ...processes, wipe } }
+  const whole = { ...cluster, ...faults, processes: { ...processes, wipe }, parkSpares: () => host.parkSpares() }
   return world.capture?.attach(whole, names) ?? whole
 }
 
@@ -71,6 +80,7 @@ class SupervisedHost implements ProgramHost {
   readonly clock: Clock
   readonly contact: ConnectionMonitor
   readonly facts: ProgramHost['facts']
+  private readonly spares = new Map<string, Awaited<ReturnType<typeof parkSpare>>>()
   readonly sandboxHint =
     'on virtual time, a program has no network, a private /tmp, few environment variables and no relative paths out of its project; ' +
     (isInJobContainer()
@@ -122,10 +132,24 @@ class SupervisedHost implements ProgramHost {
     return this.world.supervisor.toHostPath(locateSdkFile(node))
   }
 
-  start(node: string, listener: ProgramListener): ProgramProcess {
+  async parkSpares(): Promise<void> {
+    for (const node of this.names) {
+      // A run that confirms a finding parks one too, so that it takes the same steps up to the crash.
+      const use = await parkSpare(this.world, this.specify(node))
+      if (this.world.usesSpares) this.spares.set(node, use)
+    }
+  }
+
+  private specify(node: string): TreeSpec {
     const { argv, env, folder } = this.sandbox
-    const decoders = { 1: new StringDecoder(), 2: new StringDecoder() }
     const owner = { name: node, folder: locateInSandbox(node) }
+    const own = { SCHISM_DATA: owner.folder, ...(this.hasAssertions && { [SDK_VARIABLE]: locateSdkFile(node) }) }
+    return { node: this.names.indexOf(node), argv, env: { ...env, ...own }, folder, owner }
+  }
+
+  start(node: string, listener: ProgramListener): ProgramProcess {
+    const { argv } = this.sandbox
+    const decoders = { 1: new StringDecoder(), 2: new StringDecoder() }
     const startedAt = this.clock.now()
     let isPlanned = false
     const onErrorOutput = (text: string): void =>
@@ -133,30 +157,19 @@ class SupervisedHost implements ProgramHost {
       text === `cannot run ${argv[0]}: No such file or directory\n`
         ? listener.onStartFailure(explainMissingCommand(this.command))
         : listener.onErrorOutput(text)
-    const tree = this.world.supervisor.startTree(
-      {
-        node: this.names.indexOf(node),
-        argv,
-        env: {
-          ...env,
-          SCHISM_DATA: owner.folder,
-          ...(this.hasAssertions && { [SDK_VARIABLE]: locateSdkFile(node) }),
-        },
-        folder,
-        owner,
+    const watcher: TreeListener = {
+      onOutput: (fd, bytes) => (fd === 1 ? listener.onOutput : onErrorOutput)(decoders[fd].write(bytes)),
+      onStuck: (reason) => this.world.giveUp(`${node} ${reason}`),
+      onCrash: () => {
+        isPlanned = true
       },
-      {
-        onOutput: (fd, bytes) => (fd === 1 ? listener.onOutput : onErrorOutput)(decoders[fd].write(bytes)),
-        onStuck: (reason) => this.world.giveUp(`${node} ${reason}`),
-        onCrash: () => {
-          isPlanned = true
-        },
-        onExit: (code, signal) => {
-          const hadDiskErrors = this.disks?.hasFailedSince(node, startedAt) ?? false
-          listener.onExit({ code, signal, isOutOfMemory: false, isPlanned, hadDiskErrors })
-        },
+      onExit: (code, signal) => {
+        const hadDiskErrors = this.disks?.hasFailedSince(node, startedAt) ?? false
+        listener.onExit({ code, signal, isOutOfMemory: false, isPlanned, hadDiskErrors })
       },
-    )
+    }
+    const spare = this.spares.get(node)?.(watcher)
+    const tree = spare ?? this.world.supervisor.startTree(this.specify(node), watcher)
     let isPaused = false
     const setPaused = (value: boolean): void => {
       isPaused = value
@@ -167,13 +180,21 @@ class SupervisedHost implements ProgramHost {
       pid: tree.id,
       countUnreadBytes: () => tree.backlogBytes,
       write: (text) => this.clock.after(INPUT_DELAY_NS, () => tree.write(Buffer.from(text))),
-      closeInput: () => this.clock.after(INPUT_DELAY_NS, () => tree.closeInput()),
+      closeInput: () =>
+        this.clock.after(INPUT_DELAY_NS, () => (spare ? this.endSpare(node, spare) : tree.closeInput())),
       terminate: () => tree.signal('SIGTERM'),
       kill: () => tree.signal('SIGKILL'),
       pause: () => setPaused(true),
       resume: () => setPaused(false),
       isPaused: async () => isPaused,
     }
+  }
+
+  /** An orderly exit costs as much as a recovery. It matters only to a program that may still flush its assertions. */
+  private endSpare(node: string, tree: ProcessTree): void {
+    const end = (hasAssertions: boolean): void => (hasAssertions ? tree.closeInput() : tree.signal('SIGKILL'))
+    // If the read fails, so does the supervisor's next step.
+    void succeeds(this.readFiles(`has assertions ${node}`, () => existsSync(this.locateAssertions(node)), end))
   }
 
   async close(): Promise<void> {

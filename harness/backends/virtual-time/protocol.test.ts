@@ -21,8 +21,8 @@ test('schism and the supervisor list the same messages, with the same fields in 
 })
 
 test('a command has its fields in the order of the table, and counts text in bytes', () => {
-  const values = { env: [], argv: ['a', ''], folder: '/ü', node: 2, id: 1 }
-  expect(`${Buffer.concat(encodeMessage('start', values))}`).toBe('start 1 2 3 3 0\n/üa\0\0')
+  const values = { isSpare: true, env: [], argv: ['a', ''], folder: '/ü', node: 2, id: 1 }
+  expect(`${Buffer.concat(encodeMessage('start', values))}`).toBe('start 1 2 3 3 0 1\n/üa\0\0')
 })
 
 test('messages are the same wherever the pipe splits them', () => {

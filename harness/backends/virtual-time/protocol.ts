@@ -35,7 +35,8 @@ export const COMMANDS = {
   restore: { id: 'integer' },
   forget: { id: 'integer' },
   bind: { source: 'text', target: 'text' },
-  start: { id: 'integer', ...NODE, folder: 'text', argv: 'texts', env: 'texts' },
+  start: { id: 'integer', ...NODE, folder: 'text', argv: 'texts', env: 'texts', isSpare: 'flag' },
+  use_spare: TREE,
   input: { ...TREE, bytes: 'bytes' },
   close_input: TREE,
   signal: { ...TREE, signal: 'integer' },
@@ -125,7 +126,7 @@ export const QUERIES = {
   ],
   cut_power: [
     { ...NODE, seed: 'integer', keeps: 'text' },
-    { files: 'integer', bytes: 'integer', changes: 'bytes' },
+    { files: 'integer', bytes: 'integer', changes: 'bytes', isUnused: 'flag' },
   ],
   test_power: [NODE, { hasLostUnsynced: 'flag', hasKeptSynced: 'flag' }],
   read_breakpoint: [NODE, { calls: 'integer', tid: 'integer', file: 'text', changes: 'bytes' }],

@@ -4,7 +4,7 @@ import { type EventFields, encodeMessage } from './protocol.ts'
 import type { Step } from './steps.ts'
 import { SupervisorProcess } from './supervisor-process.ts'
 
-const MAX_SNAPSHOTS = 12
+const MAX_SNAPSHOTS = 48
 const MAX_BYTES = 2 ** 31
 
 /** The memory that the snapshots of one journal may take. Each processor may have a journal. */

@@ -10,6 +10,8 @@ import type { Step } from './steps.ts'
 /** Saving costs about as much as this many system calls, and one more for each so many bytes. */
 const BASE_PRICE = 1000
 const BYTES_PER_CALL = 50_000
+/** Calls on files are not counted, so each sync stands for those before it. */
+const CALLS_PER_SYNC = 30
 /** After a refusal, the first snapshot is tried at this many later places. */
 const RETRIES = 8
 
@@ -26,6 +28,7 @@ export class SnapshotPolicy {
   /** The system calls that were repeated since the last snapshot on the path, in this run and in earlier ones. */
   private debt = 0
   private calls: number
+  private hasCrashed = false
 
   /** @param base the index of the step that was restored, or 0 for a new supervisor */
   constructor(
@@ -48,9 +51,12 @@ export class SnapshotPolicy {
   passes(index: number, snapshotBytes: number): boolean {
     const step = this.path[index]!
     const { steps } = step.batch!.done
-    this.debt += ++step.repeats * (steps - this.calls)
+    const syncs = step.batch!.reply.filter(({ name }) => name === 'sync').length
+    this.debt += ++step.repeats * (steps - this.calls + CALLS_PER_SYNC * syncs)
     this.calls = steps
-    const isWorthIt = this.debt >= BASE_PRICE + snapshotBytes / BYTES_PER_CALL
+    this.hasCrashed ||= step.batch!.reply.some(({ name }) => name === 'crash')
+    // The other crash states of this moment will part here too, and the dead process need not be restored for them.
+    const isWorthIt = this.hasCrashed || this.debt >= BASE_PRICE + snapshotBytes / BYTES_PER_CALL
     return (step.isBranchPoint && isCalm(step)) || this.first.includes(index) || (index === this.last && isWorthIt)
   }
 

@@ -168,7 +168,7 @@ test('a run that cannot repeat its remembered beginning fails, and says that it 
 test('a supervisor keeps a bounded number of snapshots, and frees the others', async () => {
   const journal = openJournal()
   const sizes: number[] = []
-  const script = 'for n in $(seq 30); do head -c 1000000 /dev/urandom > file; sleep 1; done'
+  const script = 'for n in $(seq 80); do head -c 1000000 /dev/urandom > file; sleep 1; done'
   await runSupervised(['sh', '-c', script], {
     journal,
     onStart: (_, supervisor, clock) => {
@@ -176,11 +176,11 @@ test('a supervisor keeps a bounded number of snapshots, and frees the others', a
         await supervisor.save()
         sizes.push(journal.counts.bytes)
       }
-      for (let second = 0; second < 30; second++)
+      for (let second = 0; second < 80; second++)
         clock.after(milliseconds(1000 * second + 900), () => void clock.standStill(save()))
     },
   })
-  expect(journal.counts).toMatchObject({ snapshots: 30, requested: 30, problems: [] })
+  expect(journal.counts).toMatchObject({ snapshots: 80, requested: 80, problems: [] })
   expect(sizes[11]! / sizes[0]!).toBeGreaterThan(6)
-  expect(sizes[29]! / sizes[11]!).toBeLessThan(1.2)
+  expect(sizes[79]! / sizes[47]!).toBeLessThan(1.2)
 })

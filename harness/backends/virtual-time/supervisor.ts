@@ -22,6 +22,7 @@ import {
 } from './protocol.ts'
 import { findSignalNumber, nameSignal } from './signals.ts'
 import { Timeline } from './timeline.ts'
+import type { ProcessTree, TreeListener, TreeSpec } from './trees.ts'
 
 export interface SupervisorOptions {
   /** The result of `ensureSupervisor`. */
@@ -66,42 +67,6 @@ export interface JailSettings {
   readonly hasTerminal?: boolean
   /** Whether the node can write only to its mounts. */
   readonly isReadOnly?: boolean
-}
-
-export interface TreeSpec {
-  /** The index of the node whose clock the process tree sees. */
-  readonly node: number
-  readonly argv: readonly string[]
-  readonly env: Readonly<Record<string, string>>
-  /** The working folder, as a path in the sandbox. */
-  readonly folder: string
-  /**
-   * The node that `replay --stop-at` lists the process tree under, and the folder in the sandbox with that node's
-   * files.
-   */
-  readonly owner?: { readonly name: string; readonly folder: string }
-}
-
-/** Each method is called at the virtual time of its event. */
-export interface TreeListener {
-  onOutput(fd: 1 | 2, bytes: Buffer): void
-  /** The supervisor cannot run the process tree, and kills it. @param reason a sentence without its subject */
-  onStuck(reason: string): void
-  /** A breakpoint kills the process tree, as planned. `onExit` follows. */
-  onCrash?(): void
-  onExit(code: number | null, signal: NodeJS.Signals | null): void
-}
-
-/** A running command with all its descendants. */
-export interface ProcessTree {
-  readonly id: number
-  /** The input that does not fit into the process tree's pipe yet. */
-  readonly backlogBytes: number
-  write(bytes: Buffer): void
-  /** Ends the input. What does not fit into the pipe yet is dropped. */
-  closeInput(): void
-  signal(name: NodeJS.Signals): void
-  setPaused(isPaused: boolean): void
 }
 
 type Handlers = { [E in Event]?: (fields: EventFields<E>, time: number) => void }
@@ -247,13 +212,13 @@ export class Supervisor implements ClockedProcess {
     this.send('reseed', { seed })
   }
 
-  startTree({ node, argv, env, folder, owner }: TreeSpec, listener: TreeListener): ProcessTree {
+  startTree({ node, argv, env, folder, owner, isSpare = false }: TreeSpec, listener: TreeListener): ProcessTree {
     const id = ++this.startedTrees
     const state = { listener, backlogBytes: 0 }
     this.trees.set(id, state)
     if (owner !== undefined) this.owners.set(id, owner)
     const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`)
-    this.send('start', { id, node, folder, argv, env: variables })
+    this.send('start', { id, node, folder, argv, env: variables, isSpare })
     return {
       id,
       get backlogBytes() {

@@ -54,7 +54,7 @@ export class Timeline {
   private deadEnds = ''
   /** The steps at which the supervisor could not sample a busy thread, once for each attempt. */
   private readonly failedSamples: number[] = []
-  private readonly starts = { boots: 0, restores: 0 }
+  private readonly starts: { boots: number; restores: number; snapshotProblem?: string } = { boots: 0, restores: 0 }
   /** The system calls of a start that an earlier run has had too. */
   private sharedCalls = 0
   private hasRemembered = false
@@ -238,6 +238,7 @@ export class Timeline {
     if (this.closing !== undefined) throw error
     if (this.supervisor?.hasTriedSnapshots) {
       this.journal.noteProblem(messageOf(error))
+      this.starts.snapshotProblem = messageOf(error)
       this.journal.counts.failures++
       this.start.failures++
       this.avoidsSnapshots = true
@@ -279,6 +280,7 @@ export class Timeline {
         return base
       }
       this.journal.noteProblem(problem)
+      this.starts.snapshotProblem = problem
     }
     if (this.supervisor !== undefined) await this.dropSupervisor()
     this.requireOpen()
@@ -322,6 +324,7 @@ export class Timeline {
     const problem = await this.supervisor!.save(step)
     if (problem === undefined) this.journal.counts.snapshots++
     else this.journal.noteProblem(problem)
+    if (problem !== undefined && step.isBranchPoint) this.starts.snapshotProblem = problem
     this.journal.counts.bytes = this.supervisor!.bytes
     step.isRefused = problem !== undefined
     return problem

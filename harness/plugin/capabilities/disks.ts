@@ -65,6 +65,8 @@ export interface PowerLoss {
   readonly filesBack: number
   /** Total number of bytes by which files are shorter. */
   readonly bytesBack: number
+  /** Only on virtual time: the node has never changed its data folder. */
+  readonly isUnused?: true
   /** Only for a simulated disk, which has no files: the number of unsynced writes that it lost. */
   readonly writesBack?: number
   /** Only for a chosen `CrashState`: the newest 64 of the changes that were unsynced. */

@@ -114,6 +114,7 @@ export class AssertionLog {
         this.watch(observe)
         return watchNodes?.(observe) ?? { stop: () => {} }
       },
+      listAssertions: () => this.list(),
       isSetUp: async () => {
         await collect?.()
         return this.isSetUp

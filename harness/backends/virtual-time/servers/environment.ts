@@ -15,7 +15,7 @@ import { readVersions } from '../../shared/versions.ts'
 import { COVERAGE_SCRIPT, COVERAGE_SCRIPT_PATH, withCoverageScript } from '../code/node-coverage.ts'
 import { type SupervisedRun, supervisedEnvironment } from '../environment.ts'
 import { isInJobContainer } from '../in-engine/controller.ts'
-import { planProgramSandbox } from '../program-sandbox.ts'
+import { recallProgramSandbox } from '../program-sandbox.ts'
 import { FIXED_START_DATE } from '../supervisor.ts'
 import { whySettingsUnsupported } from '../support.ts'
 import { type ClusterPlan, createServerCluster } from './cluster.ts'
@@ -40,7 +40,7 @@ export const serverEnvironment = async (
     source.protocol === 'stdio' || source.test !== undefined || (isUsersOwn && source.data === undefined)
   const { HOME: _, ...shell } = process.env
   const words = source.command?.split(/\s+/) ?? []
-  const sandbox = hasOwnClients ? planProgramSandbox(words, process.cwd(), shell) : undefined
+  const sandbox = hasOwnClients ? recallProgramSandbox(words, run.journal, shell) : undefined
   const environment = await supervisedEnvironment(
     run,
     (world, request) => createServerCluster(world, request, plan),

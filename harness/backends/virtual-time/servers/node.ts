@@ -11,7 +11,7 @@ import type { StartingNode } from '../../shared/ready.ts'
 import { chooseRestartPolicy, type RestartPolicy } from '../../shared/restarts.ts'
 import type { World } from '../environment.ts'
 import { findSignalNumber } from '../signals.ts'
-import type { ProcessTree } from '../supervisor.ts'
+import type { ProcessTree } from '../trees.ts'
 import { emptyFolder, type Jail, type JailPlan, NO_DATA_FOLDER } from './jail.ts'
 import { NodeLog } from './log.ts'
 

@@ -6,6 +6,7 @@ import { isPartOfSecret } from '../../../base/secrets.ts'
 import type { Requests, RequestTrap, SentRequest } from '../../../plugin/capabilities/requests.ts'
 import type { World } from '../environment.ts'
 import type { EventFields } from '../protocol.ts'
+import { isReadRequest } from './reads.ts'
 
 /** In the order of `supervisor/network/network.h`. */
 const ACTIONS: readonly RequestTrap['action'][] = ['pass', 'lose', 'hold']
@@ -18,7 +19,7 @@ const findProtocol = (start: Buffer): SentRequest['protocol'] => {
   const text = start.toString('latin1')
   if (/^(GET|HEAD|POST|PUT|PATCH|DELETE) \//.test(text)) return 'http'
   // In a packet for MySQL, the length comes first, and the fifth byte is a small number.
-  return /^[QPB]\0\0/.test(text) && start.readUInt32BE(1) > 4 ? 'postgres' : undefined
+  return /^[QPB]\0\0../s.test(text) && start.readUInt32BE(1) > 4 ? 'postgres' : undefined
 }
 
 /**
@@ -48,13 +49,14 @@ export class SupervisedRequests implements Requests {
       words: withoutSecrets(words),
       ...omitUndefined({ protocol: findProtocol(start) }),
     })
-    supervisor.listen('trapped', ({ id, packet, ...request }, time) =>
-      clock.after(time - clock.now(), () => this.waiting.get(id)?.([describe(request), packet])),
-    )
+    supervisor.listen('trapped', ({ id, packet, ...request }, time) => {
+      record?.({ type: 'trap' }, time)
+      clock.after(time - clock.now(), () => this.waiting.get(id)?.([describe(request), packet]))
+    })
     if (record === undefined) return
     supervisor.send('record_requests', {})
     supervisor.listen('request', ({ number, ...request }, time) =>
-      record({ type: 'request', number, ...describe(request) }, time),
+      record({ type: 'request', number, ...describe(request), isRead: isReadRequest(request.start) }, time),
     )
     supervisor.listen('answer', ({ number, words }, time) =>
       record({ type: 'answer', number, words: withoutSecrets(words) }, time),

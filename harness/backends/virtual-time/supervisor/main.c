@@ -13,26 +13,44 @@
 
 /*
  * A supervisor takes a seat on a processor by binding an abstract socket, which the kernel frees
- * however the process ends.
+ * however the process ends. It binds a second one, whose name also has its parent. `parent` is 0
+ * for the first. Returns whether the seat could be taken, or else whether it is taken.
  */
-static bool take_seat(int seat_socket, int processor, int seat) {
+static bool try_seat(pid_t parent, int processor, int seat, bool takes) {
   struct sockaddr_un name = {.sun_family = AF_UNIX};
-  int length = sprintf(name.sun_path + 1, "schism-virtual-time-%d-%d", processor, seat);
-  return !bind(seat_socket, (struct sockaddr *)&name,
-               offsetof(struct sockaddr_un, sun_path) + 1 + length);
+  int length = offsetof(struct sockaddr_un, sun_path) + 1 +
+               sprintf(name.sun_path + 1, "schism-virtual-time-%d-%d-%d", parent, processor, seat);
+  int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  bool works = !(takes ? bind : connect)(fd, (struct sockaddr *)&name, length);
+  if (!takes || !works) close(fd);
+  return works;
 }
 
-/* Returns the allowed processor with the fewest supervisors, and prefers the current one. */
+/*
+ * The supervisors of one parent take turns, so they share a processor. The first one gets the
+ * allowed processor with the fewest supervisors, and prefers the current one.
+ */
 static int choose_processor(void) {
-  int current = sched_getcpu(), seat_socket = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  int current = sched_getcpu();
   cpu_set_t allowed;
   if (sched_getaffinity(0, sizeof allowed, &allowed)) return current;
-  for (int seat = 0; seat < MAX_SEATS; seat++) {
+  /* Another supervisor may take the chosen seat first. */
+  for (int attempt = 0; attempt < MAX_SEATS; attempt++) {
+    int best = current, best_seat = 0, least = MAX_SEATS;
     for (int i = 0; i < CPU_SETSIZE; i++) {
-      int processor = (current + i) % CPU_SETSIZE;
-      if (CPU_ISSET(processor, &allowed) && take_seat(seat_socket, processor, seat))
-        return processor;
+      int processor = (current + i) % CPU_SETSIZE, load = 0, free_seat = 0;
+      if (!CPU_ISSET(processor, &allowed)) continue;
+      for (int seat = MAX_SEATS - 1; seat >= 0; seat--)
+        if (!try_seat(0, processor, seat, false)) free_seat = seat;
+        else load += try_seat(getppid(), processor, seat, false) ? -MAX_SEATS : 1;
+      if (load >= least) continue;
+      least = load;
+      best = processor;
+      best_seat = free_seat;
     }
+    if (!try_seat(0, best, best_seat, true)) continue;
+    try_seat(getppid(), best, best_seat, true);
+    return best;
   }
   return current;
 }

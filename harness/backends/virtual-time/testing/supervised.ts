@@ -4,14 +4,8 @@ import { seconds } from '../../../base/clock.ts'
 import { Scheduler } from '../../shared/simulated/scheduler.ts'
 import { ensureSupervisor } from '../build.ts'
 import type { Journal } from '../journal.ts'
-import {
-  type JailSettings,
-  type KernelDifference,
-  MOUNTS,
-  type ProcessTree,
-  Supervisor,
-  type TreeSpec,
-} from '../supervisor.ts'
+import { type JailSettings, type KernelDifference, MOUNTS, Supervisor } from '../supervisor.ts'
+import type { ProcessTree, TreeSpec } from '../trees.ts'
 
 const SYSTEM_FOLDERS = ['/bin', '/etc', '/lib', '/lib64', '/opt', '/sbin', '/usr'].filter(existsSync)
 const ENV = { PATH: '/usr/local/bin:/usr/bin:/bin', LD_PRELOAD: '/dev/.preload.so' }

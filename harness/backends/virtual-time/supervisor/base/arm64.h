@@ -41,6 +41,7 @@ enum {
   SYS_open,
   SYS_pause,
   SYS_poll,
+  SYS_readlink,
   SYS_rename,
   SYS_rmdir,
   SYS_select,
@@ -51,6 +52,7 @@ enum {
   SYS_unlink,
   SYS_utime,
   SYS_utimes,
+  SYS_access,
   END_OF_MISSING_CALLS
 };
 

@@ -49,6 +49,7 @@ typedef struct Tree {
   pid_t first_pid;
   int status; /* of the first process as from `waitpid`, or -1 while it runs */
   bool is_paused;
+  bool is_spare;   /* see faults/spares.c */
   uint64_t random; /* the state of the generator behind `getrandom` and /dev/urandom */
   int input;       /* the write end of its standard input, or -1 */
   Bytes backlog;   /* input that does not fit into the pipe yet */

@@ -168,6 +168,14 @@ static const Call calls[MAX_CALLS] = {
     CALL(symlink, let_pass, always),
     CALL(symlinkat, let_pass, always),
 
+    /* Only spare processes (spares.c) depend on these. */
+    CALL(access, let_pass, always),
+    CALL(faccessat, let_pass, always),
+    CALL(faccessat2, let_pass, always),
+    CALL(readlink, let_pass, always),
+    CALL(readlinkat, let_pass, always),
+    CALL(chdir, let_pass, always),
+
     CALL(getrandom, handle_getrandom),
     CALL(getrusage, handle_host_query),
     CALL(times, handle_host_query),

@@ -44,7 +44,7 @@ static bool is_counted(const Thread *thread, const Breakpoint *breakpoint) {
 
 static void crash(const Node *node, const Breakpoint *breakpoint) {
   FOR_EACH(Tree, tree, trees) {
-    if (tree->node != node || tree->status >= 0) continue;
+    if (tree->node != node || tree->status >= 0 || tree->is_spare) continue;
     SEND(crash, .tree = tree);
     signal_tree(tree, SIGKILL);
   }

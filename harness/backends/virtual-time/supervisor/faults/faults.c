@@ -10,14 +10,14 @@ void hold_for_fault(Thread *thread, long deadline) {
   thread->faults.is_held = true;
 }
 
-static void wake_held_threads(const Node *node) {
+void wake_held_threads(const Node *node) {
   FOR_EACH(Thread, thread, threads)
     if (thread->faults.is_held && thread->process->tree->node == node) wake(thread);
 }
 
 bool is_running(const Node *node) {
   FOR_EACH(Process, process, processes)
-    if (!process->has_ended && process->tree->node == node) return true;
+    if (!process->has_ended && process->tree->node == node && !process->tree->is_spare) return true;
   return false;
 }
 
@@ -85,6 +85,7 @@ ANSWER(cut_power) {
   Disk *disk = find_disk(in.node);
   Loss loss = is_running(in.node) ? (Loss){-1, -1} : fail_power(disk, in.keeps, in.seed);
   out->changes = disk->last_loss;
+  out->is_unused = disk->log.last_number == 0;
   out->files = loss.files;
   out->bytes = loss.bytes;
 }

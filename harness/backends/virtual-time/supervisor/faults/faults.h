@@ -177,12 +177,16 @@ bool is_due_to_fail(const Node *node, int call);
 bool stop_at_breakpoint(Thread *thread);
 bool stop_at_end_of_sync(const Thread *thread, int fd);
 
+/* spares.c */
+bool park_spare(Thread *thread);
+
 /* faults.c */
 static inline bool is_write_call(long call) {
   return call == SYS_write || call == SYS_writev || call == SYS_pwrite64 || call == SYS_pwritev ||
          call == SYS_pwritev2;
 }
 void hold_for_fault(Thread *thread, long deadline);
+void wake_held_threads(const Node *node);
 bool is_running(const Node *node);
 void handle_with_faults(Thread *thread, Handler *handle);
 Loss fail_power(Disk *disk, const char *keeps, uint64_t seed);

@@ -32,6 +32,7 @@ int open_subfolder(int parent, const char *name);
 int read_open_flags(const Thread *thread);
 size_t list_names(const Thread *thread, NameArgument names[2]);
 int open_name(const Thread *thread, NameArgument name, int flags);
+int open_nearest(const Thread *thread, NameArgument name);
 int open_parent(const Thread *thread, NameArgument name, char last[NAME_MAX + 1]);
 bool is_in_proc(int fd);
 

@@ -151,6 +151,18 @@ int open_name(const Thread *thread, NameArgument name, int flags) {
   return *path ? open_as_thread(thread, base, path, flags) : borrow(thread->process, base);
 }
 
+/* Opens the longest beginning of a name that exists, with O_PATH. Returns -1 on failure. */
+int open_nearest(const Thread *thread, NameArgument name) {
+  char path[PATH_MAX];
+  if (!peek_path(thread, argument(thread, name.index), path)) return -1;
+  for (;;) {
+    int fd = open_as_thread(thread, find_base(thread, name), path, 0);
+    char *slash = strrchr(path, '/');
+    if (fd >= 0 || !slash) return fd;
+    *slash = 0;
+  }
+}
+
 /* Opens the folder of a name, and sets `last` to the last part of the name. Returns -1 on failure.
  */
 int open_parent(const Thread *thread, NameArgument name, char last[NAME_MAX + 1]) {

@@ -13,6 +13,8 @@
 #define MAX_KIND (2 * sizeof(Words))
 /* So many bytes of a request tell its protocol. */
 #define START_SIZE 12
+/* So many tell whether it only reads. */
+#define RECORDED_SIZE 600
 
 typedef struct {
   long id; /* 0 if the slot is free */
@@ -89,7 +91,7 @@ static Fate note_request(Dialogue *dialogue, const Node *from, const Node *to, c
   requests++;
   if (is_recording)
     SEND(request, .number = requests, .from = from - nodes, .to = to - nodes, .words = kind,
-         .start = {start, START_SIZE});
+         .start = {packet.data, earlier(packet.size, RECORDED_SIZE)});
   for (Trap *trap = traps; trap < traps + MAX_TRAPS; trap++) {
     if (!trap->id || !trap->from[from - nodes] || !trap->to[to - nodes]) continue;
     if (strncmp(kind, trap->prefix, strlen(trap->prefix)) || --trap->left != 0) continue;

@@ -178,6 +178,7 @@ bool report_ended_trees(void) {
 SERVE(start) {
   report_boot(in.node);
   start_tree(in.id, in.node, in.argv, in.env, in.folder);
+  find_tree(in.id)->is_spare = in.is_spare;
 }
 
 SERVE(input) {

@@ -49,6 +49,7 @@ static void count_step(Thread *thread, const char *name) {
 
 static void run_handler(Thread *thread) {
   thread->is_in_call = false;
+  if (park_spare(thread)) return;
   stamp_files(thread);
   handle_with_faults(thread, find_call(thread->registers.call)->handle);
 }

@@ -30,6 +30,8 @@ long make_call(long number, ...) {
   case SYS_pause: return pause();
   case SYS_poll: return poll(p[0], (unsigned)a[1], a[2]);
   case SYS_rename: return rename(p[0], p[1]);
+  case SYS_access: return access(p[0], a[1]);
+  case SYS_readlink: return readlink(p[0], p[1], a[2]);
   case SYS_rmdir: return rmdir(p[0]);
   case SYS_select: return select(a[0], p[1], p[2], p[3], p[4]);
   case SYS_signalfd: return signalfd(a[0], p[1], 0);

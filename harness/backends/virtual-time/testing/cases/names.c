@@ -50,4 +50,11 @@ CASE(folders_and_links_can_be_created) {
   EQUAL(SYS(symlink, "third", "fourth"), 0);
   EQUAL(SYS(symlinkat, "fourth", AT_FDCWD, "fifth"), 0);
   EQUAL(size_of("fifth"), 5);
+  char target[8];
+  EQUAL(SYS(readlink, "fourth", target, sizeof target), 5);
+  EQUAL(SYS(readlinkat, AT_FDCWD, "fifth", target, sizeof target), 6);
+  EQUAL(SYS(chdir, "."), 0);
+  EQUAL(SYS(access, "fifth", R_OK), 0);
+  EQUAL(SYS(faccessat, AT_FDCWD, "fifth", R_OK), 0);
+  EQUAL(SYS(faccessat2, AT_FDCWD, "fifth", R_OK, 0), 0);
 }

@@ -55,6 +55,8 @@ enum {
   SYS_poll,
   SYS_rename,
   SYS_rmdir,
+  SYS_access,
+  SYS_readlink,
   SYS_select,
   SYS_signalfd,
   SYS_stat,
