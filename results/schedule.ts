@@ -170,8 +170,16 @@ export const schedule = z.strictObject({
   randomness: z.literal('by-time').exactOptional(),
   /** Clients call at the full rate only around faults and after a change of leader, and are nearly idle in between. */
   load: z.literal('bursts').exactOptional(),
-  /** On virtual time, the main phase begins once all nodes are idle, so that runs can share a snapshot. */
-  start: z.literal('idle').exactOptional(),
+  /**
+   * On virtual time, the main phase begins once all nodes are idle, so that runs can share a snapshot. With `warm`, an
+   * application has served each action before that, and a program has a spare process.
+   */
+  start: z.enum(['idle', 'warm']).exactOptional(),
+  /**
+   * For a plan with `calls`. At each of these times (s), its clock stops until the workload has found the system sound.
+   * If it does not, the main phase ends there.
+   */
+  checkpoints: z.array(z.number().positive()).exactOptional(),
   /** On virtual time, the run ends after this many system calls, beyond those that ten starts of its cluster take. */
   maxSystemCalls: count.exactOptional(),
   episodes: z.array(plannedEpisode),

@@ -181,6 +181,8 @@ export type Observation =
   | { readonly kind: 'phase'; readonly phase: 'main' | 'recovery' | 'final' | 'end' }
   /** The main phase ends before its time limit, because a check of the history so far found this anomaly. */
   | { readonly kind: 'stopped'; readonly anomaly: string }
+  /** The system has passed a checkpoint of the plan. */
+  | { readonly kind: 'checkpoint' }
   /** The whole cluster serves again after the last heal. */
   | { readonly kind: 'recovered'; readonly afterMs: number }
   /** The cluster did not report that it was ready before the wait timed out. */

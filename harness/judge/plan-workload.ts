@@ -6,6 +6,7 @@ import { malformedResponseChecker } from '../../checkers/run/answers.ts'
 import { assertionChecker } from '../../checkers/run/assertions.ts'
 import { completionChecker } from '../../checkers/run/completion.ts'
 import { excuseRefusedSyscalls } from '../../checkers/run/differences.ts'
+import { withDurabilityRule } from '../../checkers/run/durability.ts'
 import { createFaultEffectChecker } from '../../checkers/run/faults.ts'
 import { excuseOutages } from '../../checkers/run/outage.ts'
 import { createPerformanceChecker } from '../../checkers/run/performance.ts'
@@ -77,6 +78,21 @@ const describeRequested = (run: RunRecord): RequestedLoad => ({
   timeoutMs: run.operationTimeoutMs,
 })
 
+/** A program that keeps keys on a single node is a storage engine. Nothing but its disk can make writes durable. */
+export const isStore = (run: RunRecord, plan: Plan): boolean =>
+  testsProgram(run) && run.nodes === 1 && plan.checkpoint !== undefined
+
+const addDurability = (run: RunRecord, plan: Plan): Checkers => {
+  if (!isStore(run, plan)) return plan.checkers
+  // At a level that allows stale reads, a checker of its own finds lost writes.
+  const name = 'durability' in plan.checkers ? 'durability' : Object.keys(plan.checkers)[0]!
+  const settings = {
+    isMain: run.faults.includes('lose-unsynced'),
+    mayRefuseTornFiles: run.acceptFailedRestart === true,
+  }
+  return { ...plan.checkers, [name]: withDurabilityRule(plan.checkers[name]!, settings) }
+}
+
 /** The workload's plan, which depends only on `run.json`. */
 export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
   const plan = planForPromise(run, workload, findJudgedPromise(run.claim))
@@ -96,7 +112,7 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
     ? createPerformanceChecker(goals, isProgram ? plan.checkers.set : undefined)
     : undefined
   const stats = run.rate === 0 ? withoutClients : undefined
-  const checkers = { ...plan.checkers, ...omitUndefined({ progress, performance, stats }) }
+  const checkers = { ...addDurability(run, plan), ...omitUndefined({ progress, performance, stats }) }
   const isScripted = run.schedule.calls !== undefined
   const wrapped = Object.entries<Checker>(checkers).map(([name, check]) => [
     name,

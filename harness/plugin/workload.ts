@@ -10,6 +10,13 @@ import type { Body } from './program.ts'
 import type { Random } from './random.ts'
 import type { Claim, Promised } from './system.ts'
 
+/** Calls that look at the whole state in the middle of a run. */
+export interface Checkpoint<C extends Call = Call> {
+  readonly calls: Generator<C>
+  /** Is asked after the calls. False if only the final phase can tell whether the system is sound. */
+  hasPassed?(): boolean
+}
+
 export interface Plan<C extends Call = Call> {
   /** The calls during the main phase, while faults are injected. */
   readonly generator: Generator<C>
@@ -18,6 +25,8 @@ export interface Plan<C extends Call = Call> {
    * function gets the keys that clients used, in the order of their first use.
    */
   readonly final?: Generator<C> | ((keys: readonly Key[]) => Generator<C>)
+  /** Lets the checkers see the damage of a fault before later calls can repair it. It gets the keys so far. */
+  checkpoint?(keys: readonly Key[]): Checkpoint<C>
   /**
    * Set if the clients hold something, such as a lock. The final calls then use the same clients, even if some nodes
    * have none.

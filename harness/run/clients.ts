@@ -1,16 +1,19 @@
 /** Drives the clients during the main phase. */
 
 import { once } from 'node:events'
-import type { Call } from '../../checkers/core/history/history.ts'
+import type { Call, Key } from '../../checkers/core/history/history.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { chooseClientNode } from '../../results/run-parameters.ts'
 import type { PlannedCall } from '../../results/schedule.ts'
+import type { RunningCluster } from '../backends/cluster.ts'
 import { type Clock, seconds, sleep } from '../base/clock.ts'
 import { random } from '../base/random.ts'
 import type { Recorder } from '../base/recorder.ts'
+import { isStore } from '../judge/plan-workload.ts'
 import type { Generator } from '../plugin/generator.ts'
 import type { Plan } from '../plugin/workload.ts'
 import { Bursts } from './bursts.ts'
+import { withReadsAfterCrashes } from './crash-reads.ts'
 import { type Gate, withIdleThreads } from './gate.ts'
 import { script, stream } from './generators/index.ts'
 import { staggerInBursts } from './generators/limits.ts'
@@ -25,6 +28,8 @@ export interface ClientsContext {
   readonly interpreter: Interpreter<Call>
   readonly injector: Injector
   readonly triggers: Triggers
+  /** The keys that clients have used so far. */
+  readonly keys: ReadonlySet<Key>
   /** Ends the main phase early. */
   readonly signal: AbortSignal
 }
@@ -36,7 +41,7 @@ export interface ClientsContext {
 export const runClients = async (context: ClientsContext): Promise<Generator | undefined> => {
   const { calls } = context.run.schedule
   if (calls === undefined) return runWorkload(context)
-  await runScript(context, calls)
+  await runScript(context)
   return undefined
 }
 
@@ -65,10 +70,36 @@ const runWorkload = async (context: ClientsContext): Promise<Generator> => {
   const paced = staggerInBursts(seconds(1 / run.rate), chance, plan.generator)
   const gate = createGate(context)
   const generator = gate ? withIdleThreads(paced, gate) : paced
-  const rest = await interpreter.run(generator, signal, { until })
+  const rest = await interpreter.run(
+    isStore(run, plan) ? withReadsAfterCrashes(generator, context) : generator,
+    signal,
+    { until },
+  )
   // Keep the clients running for late fault episodes, unless the workload ran out of calls before the time limit.
   const late = clock.now() >= until ? injector.findLateEpisodes(signal) : undefined
   return late === undefined ? rest : interpreter.run(rest, late)
+}
+
+type CheckingContext = Pick<ClientsContext, 'plan' | 'clock' | 'interpreter' | 'keys' | 'signal'>
+
+const passCheckpoint = async ({ plan, interpreter, keys, signal }: CheckingContext) => {
+  const checkpoint = plan.checkpoint?.([...keys])
+  if (checkpoint) await interpreter.run(checkpoint.calls, signal)
+  return !signal.aborted && (checkpoint?.hasPassed?.() ?? true)
+}
+
+/** Runtimes put off some work of their start. V8, for one, collects all garbage after 8 s. */
+const WARM_UP_S = 10
+
+/** Does the work that happens only once, such as loading and compiling, so that branches need not repeat it. */
+export const warmUp = async (context: CheckingContext, cluster: RunningCluster): Promise<void> => {
+  if (cluster.parkSpares) await cluster.parkSpares()
+  else {
+    await passCheckpoint(context)
+    await sleep(context.clock, seconds(WARM_UP_S), context.signal)
+    await passCheckpoint(context)
+  }
+  await cluster.awaitIdle?.()
 }
 
 /** Combines the idle clients of episodes with the bursts of the schedule. Undefined if the run has neither. */
@@ -123,17 +154,27 @@ const withReplayedChoices = (inner: Generator, plan: Plan): Generator => ({
   },
 })
 
-const runScript = async (context: ClientsContext, calls: readonly PlannedCall[]): Promise<void> => {
-  const { run, plan, clock, interpreter, injector, signal } = context
-  const begun = clock.now()
+/** Makes the planned calls between two times of the plan, s. */
+const runSection = ({ run, plan, clock, interpreter, signal }: ClientsContext, fromS: number, toS: number) => {
+  const calls = run.schedule.calls!.filter(({ at }) => at >= fromS && at < toS)
   // Times are rounded to whole nanoseconds, so that a replayed call starts at exactly its recorded time.
-  const steps = calls.map(({ at, thread, ...call }) => ({
-    at: Math.round(seconds(at)),
-    thread,
-    call,
-  }))
-  const until = begun + seconds(run.timeLimitS)
-  await interpreter.run(withReplayedChoices(script(steps), plan), signal, { until })
+  const steps = calls.map(({ at, thread, ...call }) => ({ at: Math.round(seconds(at - fromS)), thread, call }))
+  const until = clock.now() + seconds(run.timeLimitS - fromS)
+  return interpreter.run(withReplayedChoices(script(steps), plan), signal, { until })
+}
+
+const runScript = async (context: ClientsContext): Promise<void> => {
+  const { run, clock, injector, signal } = context
+  let fromS = 0
+  for (const checkpoint of run.schedule.checkpoints ?? []) {
+    const due = sleep(clock, Math.ceil(seconds(checkpoint - fromS)), signal)
+    await Promise.all([runSection(context, fromS, checkpoint), injector.awaitEpisodesBefore(checkpoint), due])
+    if (!(await passCheckpoint(context))) return
+    injector.resume(checkpoint)
+    fromS = checkpoint
+  }
+  const begun = clock.now() - seconds(fromS)
+  await runSection(context, fromS, Infinity)
   const faultsEnd = begun + seconds(findEndOfPlannedFaults(run))
   if (clock.now() < faultsEnd) await sleep(clock, Math.ceil(faultsEnd - clock.now()), signal)
   const late = injector.findLateEpisodes(signal)

@@ -33,7 +33,7 @@ export interface SimulatedRun {
   readonly assertions: readonly ExpectedAssertion[]
 }
 
-class MemoryLog implements EventLog {
+export class MemoryLog implements EventLog {
   readonly events: HistoryEvent[] = []
 
   append(event: HistoryEvent): void {
@@ -42,6 +42,18 @@ class MemoryLog implements EventLog {
 
   flush(): void {}
   close(): void {}
+}
+
+/** Runs the checkers of a run on this thread. */
+export const judgeInMemory = (
+  run: RunRecord,
+  catalog: Catalog,
+  history: History,
+  limits: CheckLimits,
+): VerdictRecord => {
+  const workload = requirePlugIn('workload', catalog.workloads, run.workload)
+  const { checkers } = planWorkload(run, withUserCheckers(workload, run, catalog))
+  return judgeHistory(run.id, history, checkers, startLimits(limits))
 }
 
 /** Simulates a run and checks its history. Never throws because of the tested system. */
@@ -72,12 +84,10 @@ export const runInMemory = async (
   await environment.drive(testRun.removeCluster())
   testRun.close()
   const history = History.from(log.events)
-  const workload = requirePlugIn('workload', catalog.workloads, run.workload)
-  const { checkers } = planWorkload(run, withUserCheckers(workload, run, catalog))
   return {
     run,
     history,
-    verdict: withReasons(judgeHistory(run.id, history, checkers, startLimits(limits)), problems),
+    verdict: withReasons(judgeInMemory(run, catalog, history, limits), problems),
     executed: testRun.executedSchedule(),
     simulatedS: environment.clock.now() / 1e9,
     steps: environment.clock.steps,

@@ -4,7 +4,9 @@
  */
 import { z } from 'zod'
 import { errorCodes, Refused, type RegisterCall } from '../../harness/index.ts'
+import { readKeys } from '../../harness/run/generators/index.ts'
 import register, { registerOptions } from '../register.ts'
+import { listReadCalls } from '../shared/keys.ts'
 import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
 import {
   createMaelstromClaim,
@@ -21,7 +23,7 @@ export default defineProgramWorkload({
   safe: ['read'],
   promises: promiseLevelsByWorkload.registers,
   options: registerOptions,
-  plan: register.plan,
+  plan: (context) => ({ ...register.plan(context), checkpoint: (keys) => ({ calls: readKeys(listReadCalls(keys)) }) }),
   claim: createMaelstromClaim('linearizable', 'a linearizable key-value store'),
   open: defineProgramClient<RegisterCall>(() => async ({ f, key, value }, ask) => {
     try {

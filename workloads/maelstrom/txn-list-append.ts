@@ -6,6 +6,7 @@ import { findObservations } from '../../checkers/shared/fault-events.ts'
 import { resolveIsolationLevel } from '../../checkers/shared/isolation-lattice.ts'
 import {
   type ListAppendCall,
+  MalformedAnswer,
   type Plan,
   type PlanContext,
   type ProgramWorkload,
@@ -70,6 +71,7 @@ const planLevels = (workload: Workload, context: PlanContext): Plan => {
     if (level === undefined) throw new UsageError(`--option also: unknown isolation level ${JSON.stringify(other)}`)
     checkers[level] = workload.plan({ ...context, level }).checkers[name]!
   }
+  if (context.servers?.length === 1) return { ...plan, checkers: { ...plan.checkers, ...checkers } }
   // Maelstrom accepts nodes that never converge, so a level that allows stale reads gets no final reads.
   const mayLag = 'durability' in plan.checkers
   return mayLag ? { generator: plan.generator, checkers } : { ...plan, checkers }
@@ -90,11 +92,9 @@ export const defineTransactionWorkload = (workload: Workload, read: z.ZodType): 
     plan: (context) => planLevels(workload, context),
     claim: createMaelstromClaim('strict-serializable', 'the default; choose another level with --promise'),
     open: defineProgramClient<ListAppendCall>(() => async ({ value }, ask) => {
-      const matchingReply = answer.refine(({ txn }) => outline(txn) === outline(value), {
-        path: ['txn'],
-        message: `expected the operations ${outline(value)}`,
-      })
-      const { txn } = await ask({ type: 'txn', txn: value }, matchingReply)
+      const { txn } = await ask({ type: 'txn', txn: value }, answer)
+      if (outline(txn) !== outline(value))
+        throw new MalformedAnswer({ type: 'txn_ok', txn }, `another txn (expected the operations ${outline(value)})`)
       return value.map(([f, key, written], nth) => [f, key, f === 'r' ? txn[nth]![2] : written])
     }),
   })

@@ -64,6 +64,7 @@ export const withFinalReads = <C extends Transaction>(
     ...plan,
     observe: (event) => writes.observe(event),
     final,
+    checkpoint: () => ({ calls: readRound(planReads(writes.listKeys()) as C[]) }),
     checkers: { ...plan.checkers, ...(mayLag && { durability }) },
   }
 }

@@ -19,11 +19,25 @@ const POLL_MS = { shortest: 500, longest: 5000 }
 const PAUSES_PER_ROUND = 2
 
 /** One query at one replica, with its answers in the final phase. */
-interface Asked {
+export interface Asked {
   readonly call: Call
   readonly invariant: Invariant
   readonly answers: readonly Operation[]
 }
+
+/** @param servers the replicas that clients call. If there are several, each gets every query */
+export const listQueries = (
+  test: TestDefinition,
+  answers: readonly Operation[],
+  servers: readonly string[],
+): readonly Asked[] =>
+  Object.entries(test.invariants ?? {}).flatMap(([f, invariant]) =>
+    (invariant.query === undefined ? [] : servers.length > 1 ? servers : [null]).map((value) => ({
+      call: { f, value },
+      invariant,
+      answers: answers.filter(({ invoke }) => invoke.f === f && invoke.value === value),
+    })),
+  )
 
 const measureWatchedMs = (answers: readonly Operation[]): number =>
   (answers.at(-1)!.invoke.time - answers[0]!.invoke.time) / 1e6
@@ -72,10 +86,7 @@ const choosePauseMs = (asked: readonly Asked[], settleMs: number): number => {
   return Math.ceil(Math.max(POLL_MS.shortest, restMs, Math.min(POLL_MS.longest, ...pauses)))
 }
 
-/**
- * Asks the queries in rounds. A round begins when the one before has ended.
- * @param servers the replicas that clients call. If there are several, each gets every query
- */
+/** Asks the queries in rounds. A round begins when the one before has ended. */
 export const generateFinalQueries = (
   test: TestDefinition,
   journal: Journal,
@@ -83,19 +94,11 @@ export const generateFinalQueries = (
   servers: readonly string[],
 ): Generator => {
   const earlier = journal.answers.length
-  const listAll = (): readonly Asked[] =>
-    Object.entries(test.invariants ?? {}).flatMap(([f, invariant]) =>
-      (invariant.query === undefined ? [] : servers.length > 1 ? servers : [null]).map((value) => ({
-        call: { f, value },
-        invariant,
-        answers: journal.answers.slice(earlier).filter(({ invoke }) => invoke.f === f && invoke.value === value),
-      })),
-    )
   const round = (begun?: number): Generator => ({
     step(context) {
       if (context.free.length < context.threads.length) return { kind: 'pending', next: this }
       const waitedMs = (context.time - (begun ?? context.time)) / 1e6
-      const all = listAll()
+      const all = listQueries(test, journal.answers.slice(earlier), servers)
       const open = all.filter((one) => needsAnswer(one, journal.actions, waitedMs, settleMs))
       if (open.length === 0) return { kind: 'done' }
       // An invariant that holds is asked again while others do not, because the system has not settled yet.

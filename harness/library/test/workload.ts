@@ -7,6 +7,7 @@ import type { Generator } from '../../plugin/generator.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { Plan } from '../../plugin/workload.ts'
 import { ActionProbe, type ProbedSource } from './action-probe.ts'
+import { Checkpoints } from './checkpoints.ts'
 import { generateFinalQueries } from './final-queries.ts'
 import { Journal } from './journal.ts'
 import type { Action, InputContext, TestDefinition } from './types.ts'
@@ -98,6 +99,8 @@ export const planTest = (test: TestDefinition, random: Random, settleMs: number,
     INVARIANT_PREFIX + name,
     invariant.createChecker({ ...names, name, settleMs }),
   ])
+  const actions = sources.filter(({ isQuery }) => !isQuery)
+  const checkpoints = new Checkpoints(journal, { test, actions, servers, settleMs, random: random.fork('checkpoints') })
   let probe: ActionProbe | undefined
   return {
     generator: generateCalls(sources, random, journal),
@@ -112,9 +115,9 @@ export const planTest = (test: TestDefinition, random: Random, settleMs: number,
         return source ? journal.inputs.replay(source, choices) : { f, value: null }
       },
     },
+    checkpoint: () => checkpoints.next(),
     final: () => generateFinalQueries(test, journal, settleMs, servers),
     probe: (timeoutMs) => {
-      const actions = sources.filter(({ isQuery }) => !isQuery)
       probe = new ActionProbe(journal, {
         sources: actions,
         replicas: servers,

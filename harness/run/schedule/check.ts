@@ -48,6 +48,7 @@ export const checkSchedule = (source: string, schedule: Schedule, context: Sched
     () => checkUniqueNames(source, planned),
     () => checkTimes(source, planned, schedule.quiet ?? [], context),
     () => checkOverlaps(source, planned),
+    () => checkCheckpoints(source, schedule),
   ]
   runAllValidations([...planned.flatMap(checkEpisode), ...(hasTriggers ? [] : checkWhole)])
   if (hasTriggers) runAllValidations(checkWhole)
@@ -130,6 +131,13 @@ const checkTrigger = (
         `Expected an index from 0 to ${episodes.length - 1} or a name: ${names.join(', ') || 'none'}`,
     )
   }
+}
+
+const checkCheckpoints = (source: string, { checkpoints = [], calls }: Schedule): void => {
+  if (checkpoints.length > 0 && calls === undefined)
+    throw new UsageError(`${source}: checkpoints: found no "calls", expected a plan that lists them`)
+  if (checkpoints.some((at, nth) => at <= (checkpoints[nth - 1] ?? 0)))
+    throw new UsageError(`${source}: checkpoints: found ${checkpoints.join(', ')}, expected rising times`)
 }
 
 const checkUniqueNames = (source: string, episodes: readonly PlannedEpisode[]): void => {

@@ -49,7 +49,11 @@ export class Injector {
   private readonly triggered = new Set<number>()
   /** The events that aimed episodes have hit. */
   private readonly events = new Map<number, FiredTrigger>()
-  private readonly start: number
+  /** Resolved when the plan goes on after a checkpoint. */
+  private readonly passages: ReadonlyMap<number, Deferred>
+  private start: number
+  /** Is called before a fault that may have torn data is healed. */
+  onTornData: ((healed: Promise<void>) => void) | undefined
   /** Node → the time until which its clients make no new calls; ns on the clock. */
   readonly idleUntil = new Map<string, number>()
   /** Gets the time at which a fault will begin or end, as soon as a trigger has decided it; ns on the clock. */
@@ -60,6 +64,19 @@ export class Injector {
     this.start = options.clock.now()
     this.performer = new EpisodeRunner(options)
     this.ends = options.schedule.episodes.map(() => new Deferred())
+    this.passages = new Map(options.schedule.checkpoints?.map((at) => [at, new Deferred()]))
+  }
+
+  /** Waits for the episodes that are planned to end before a time, s. */
+  awaitEpisodesBefore(at: number): Promise<unknown> {
+    return Promise.all(this.plannedBefore(at).map((number) => this.ends[number]!.promise))
+  }
+
+  /** Lets the plan go on from one of its checkpoints. */
+  resume(checkpoint: number): void {
+    this.start = this.options.clock.now() - Math.round(seconds(checkpoint))
+    this.options.recorder.recordObservation({ kind: 'checkpoint' })
+    this.passages.get(checkpoint)!.resolve()
   }
 
   /**
@@ -71,6 +88,7 @@ export class Injector {
     const either = AbortSignal.any([signal, failing.signal])
     // Every waiting episode adds a listener to this signal, so Node's listener limit is lifted.
     setMaxListeners(0, either)
+    for (const { resolve } of this.passages.values()) either.addEventListener('abort', resolve)
     const results = await Promise.allSettled(
       this.groupReplacements().map((chain) =>
         this.runGroup(chain, either).catch((error: unknown) => {
@@ -191,6 +209,8 @@ export class Injector {
       const { lenientFaults, isInexact, schedule } = this.options
       if ((isInexact || !lenientFaults) && schedule.calls === undefined) await performer.recordRemark(active)
     }
+    if (active && this.options.faults.get(this.episode(active.number).fault)!.harm === 'tears-data')
+      this.onTornData?.(this.ends[active.number]!.promise)
     try {
       // A failed injection may have partial effects, so it is healed too.
       if (active !== undefined) await performer.heal(active)
@@ -227,8 +247,9 @@ export class Injector {
   private async waitForStart(number: number, signal: AbortSignal): Promise<boolean> {
     const { at, when, aim } = this.episode(number)
     if (at !== undefined) {
+      for (const [checkpoint, { promise }] of this.passages) if (checkpoint <= at && !signal.aborted) await promise
       await this.sleepUntil(this.start + seconds(at), signal)
-      await Promise.all(this.plannedBefore(at).map((other) => this.ends[other]!.promise))
+      await this.awaitEpisodesBefore(at)
     }
     if (aim !== undefined && !signal.aborted) return this.waitForAim(number, aim, signal)
     if (when === undefined) return !signal.aborted
