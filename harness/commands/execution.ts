@@ -40,7 +40,7 @@ export interface ExecutionRequest {
 export interface Executors {
   readonly executor: Executor
   /** The executor on this machine. The minimizer uses it even with a queue, because local simulations are faster. */
-  readonly local: Executor
+  readonly local: Executor & { close(): Promise<void> }
   /** The queue's coordinator; absent if all runs execute locally. */
   readonly queue?: Coordinator
 }

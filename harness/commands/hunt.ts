@@ -10,7 +10,9 @@ import type { Hunt } from '../search/hunt/draw.ts'
 import { type HuntResult, runHunt } from '../search/hunt/hunt.ts'
 import { createChooser } from '../search/hunt/strategies.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
+import { formatHeadline, formatOpenLevel } from '../search/sweep/levels.ts'
 import { type OpenedCampaign, openCampaign } from './campaign.ts'
+import { doubtDurability } from './durability.ts'
 import type { CommandContext } from './execution.ts'
 import { describeMinimizedRun } from './minimized.ts'
 import { type HuntRequest, type OpenedHunt, withHunt } from './open-hunt.ts'
@@ -56,36 +58,41 @@ export const executeHunt = async (request: SingleHuntRequest, context: CommandCo
     state.nextSeed = seed ?? state.nextSeed
     request.onStart?.()
     let printedAt = monotonicMs()
+    const chooser = createChooser(hunt, seeds ? { nextSeed: seeds.first } : state, catalog, {
+      isTimeLimitOpen: request.parameters.timeLimitS === undefined,
+      hasFixedSeeds: seeds !== undefined,
+    })
     const hunted = await runHunt({
       ...opened,
-      chooser: createChooser(hunt, seeds ? { nextSeed: seeds.first } : state, catalog, {
-        isTimeLimitOpen: request.parameters.timeLimitS === undefined,
-        hasFixedSeeds: seeds !== undefined,
-      }),
+      chooser,
       campaign: campaign?.session,
       expect,
       onProgress: (coverage) => {
         if (campaign || monotonicMs() - printedAt < PROGRESS_MS) return
         printedAt = monotonicMs()
-        printLine(describeCounts(coverage))
+        printLine(`${describeCounts(coverage)}${formatOpenLevel(chooser.summarize().sweep?.levels ?? [])}`)
       },
     })
-    const summary = await measureNode(hunted, opened)
+    hunted.coverage.addStarts(opened.trialCost)
+    const summary = await examineValidHunt(hunted, opened)
     const minimized = campaign ? campaign.minimized[0] : await minimizeFound(hunted, opened, context)
     return { ...hunted, summary, hunt, replicaAdvice, campaign, minimized }
   })
 }
 
 /**
- * Measures which functions of Node a valid hunt has reached. Returns the hunt's outcome, which a violation in these
- * runs changes.
+ * Finds out whether a valid hunt has tested durability, and which functions of Node it has reached. Returns the hunt's
+ * outcome, which these runs may change.
  */
-const measureNode = async (
+const examineValidHunt = async (
   { coverage, summary }: HuntResult,
-  { executor, queue, signal }: OpenedHunt,
+  opened: OpenedHunt,
 ): Promise<HuntResult['summary']> => {
+  const { executor, queue, signal } = opened
   if (summary.outcome !== 'valid') return summary
   queue?.withdrawAfter(coverage.tookMs)
+  const doubt = summary.expected === undefined && (await doubtDurability(coverage, opened))
+  if (doubt) return deriveConclusion([{ code: 'rule-not-tested', message: doubt }])
   const found = await coverage.functions.measureNode(executor, coverage.tookMs, signal)
   if (found === undefined) return summary
   const message = `a run with Node's coverage on has a violation, which does not replay without it: ${found}`
@@ -112,6 +119,12 @@ const minimizeFound = async (
 /** Describes the minimized run, if any, the hunt's coverage, and any reasons why its outcome is not valid. */
 export const describeHuntReport = ({ coverage, summary, minimized, replicaAdvice, campaign }: HuntReport): string =>
   [
+    ...(summary.outcome === 'valid' && summary.expected === undefined && coverage.search.sweep
+      ? [chalk.bold(formatHeadline(coverage.search.sweep.levels))]
+      : []),
+    ...(summary.outcome === 'unknown' && !campaign && !minimized
+      ? [chalk.bold('no verdict; the reason is at the end')]
+      : []),
     ...(campaign?.describe() ?? [
       ...(minimized === undefined ? [] : [describeMinimizedRun(minimized)]),
       describeCounts(coverage),

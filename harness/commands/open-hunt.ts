@@ -9,6 +9,7 @@ import { backends, isQuick } from '../backends/index.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { EnvironmentError, UsageError } from '../base/errors.ts'
+import type { Job, RunResult } from '../executor/executor.ts'
 import { supportedWorkloads } from '../run/choose-workload.ts'
 import { resolveWorkloadName } from '../run/plan.ts'
 import {
@@ -24,14 +25,15 @@ import { formatFault } from '../run/schedule/short-form.ts'
 import { hideOptions } from '../run/secret-options.ts'
 import { findAbilities } from '../search/hunt/abilities.ts'
 import { drawRun, generateSmallerRuns, type Hunt } from '../search/hunt/draw.ts'
-import type { SearchOptions } from '../search/hunt/search.ts'
+import { type SearchOptions, toBranchJob } from '../search/hunt/search.ts'
+import { createChooser } from '../search/hunt/strategies.ts'
 import type { SearchEffort } from '../search/minimize/finding.ts'
 import { type MinimizedFinding, minimize } from '../search/minimize/minimize.ts'
 import type { Violation } from '../search/minimize/violation.ts'
 import type { ResolvedSystem } from '../targets/resolve.ts'
 import { type CommandContext, type Executors, withExecutors } from './execution.ts'
 import { loadGivenSystem, type SystemRequest } from './system.ts'
-import { findFallback, isScriptInEngine } from './trial.ts'
+import { executeTrial, isScriptInEngine, shortenToTrial } from './trial.ts'
 
 export interface OpenedHunt extends SearchOptions, Executors {
   readonly executor: Executors['executor']
@@ -40,6 +42,7 @@ export interface OpenedHunt extends SearchOptions, Executors {
   readonly store: string
   /** Suggests a second replica, if the user has declared only one. */
   readonly replicaAdvice: string | undefined
+  readonly trialCost: RunResult['cost']
   /** The time limit for minimizing, ms. */
   readonly shrinkMs: number
   minimize(violation: Violation, effort: SearchEffort, limitMs: number): Promise<MinimizedFinding>
@@ -69,7 +72,7 @@ export const withHunt = async <T>(
   const { store, printLine, signal } = context
   const found = await loadGivenSystem(request)
   const { catalog } = found
-  const open = await specifyWorkingHunt(request, found, context)
+  const open = await specifyHunt(request, found, context)
   const backend = backends[open.backend]
   const allMs = request.budgetMs ?? (maxRuns === undefined ? backend.hunt.budgetMs : Infinity)
   const session = { title: `schism hunt ${open.system}`, runs: [open] }
@@ -80,6 +83,14 @@ export const withHunt = async <T>(
     const hunt = { ...open, ...omitUndefined({ abilities }) }
     // Generate one run and discard it, so that invalid settings throw before any run starts.
     drawRun(hunt, 1, catalog)
+    const demand = deriveRunRequirements(found, hunt)
+    const trial = (await needsTrial(request, hunt, found, context))
+      ? await executeTrial(planTrial(request, hunt, catalog), demand, execution.local, context)
+      : undefined
+    if (trial?.fallback) {
+      await execution.local.close()
+      return withHunt({ ...request, parameters: { ...request.parameters, backend: trial.fallback } }, context, use)
+    }
     for (const remark of found.remarks) printLine(remark)
     return use({
       ...execution,
@@ -87,11 +98,12 @@ export const withHunt = async <T>(
       backend: backend.name,
       catalog,
       store,
+      trialCost: trial?.cost,
       replicaAdvice: found.suggestReplicas?.(hunt.nodes!),
       printLine,
       signal,
       maxRuns: maxRuns ?? Infinity,
-      budgetMs: allMs - (monotonicMs() - begun),
+      budgetMs: allMs - (monotonicMs() - begun) + (trial?.tookMs ?? 0),
       shrinkMs: request.shrinkMs ?? backend.hunt.shrinkMs,
       minimize: (violation, effort, limitMs) =>
         minimize(violation, {
@@ -113,23 +125,17 @@ export const withHunt = async <T>(
  * Hunts use virtual time by default. The user's own servers, and scripts in the engine, move to real time if they fail
  * a trial.
  */
-const specifyWorkingHunt = async (
-  request: HuntRequest,
-  found: ResolvedSystem,
-  context: CommandContext,
-): Promise<Hunt> => {
-  const { parameters } = request
-  const hunt = await specifyHunt(request, found, context)
+const needsTrial = async ({ parameters }: HuntRequest, hunt: Hunt, found: ResolvedSystem, context: CommandContext) => {
   // With the workers of a queue, this machine need not be able to run anything.
-  if (parameters.backend !== undefined || context.queueAddress) return hunt
+  if (parameters.backend !== undefined || context.queueAddress) return false
   const hasOwnServers = hunt.userSystem !== undefined && found.source !== undefined
-  const isOnHost = backends[hunt.backend].runsImages === 'on-host'
-  const needsTrial = (hasOwnServers && isOnHost) || (await isScriptInEngine(found, hunt.backend))
-  if (!needsTrial) return hunt
-  const demand = deriveRunRequirements(found, hunt)
-  const backend = await findFallback(drawRun(hunt, 1, found.catalog), demand, context)
-  if (backend === undefined) return hunt
-  return specifyHunt({ ...request, parameters: { ...parameters, backend } }, found, context)
+  return (hasOwnServers && backends[hunt.backend].runsImages === 'on-host') || isScriptInEngine(found, hunt.backend)
+}
+
+/** Where it can, the trial is the hunt's first sample. The hunt then repeats it from memory, and keeps its snapshot. */
+const planTrial = ({ parameters: { seed = 1 } }: HuntRequest, hunt: Hunt, catalog: Catalog): Job => {
+  const { run, isSmall } = createChooser(hunt, { nextSeed: seed }, catalog).next()
+  return isSmall ? toBranchJob(run, true) : shortenToTrial(run)
 }
 
 /** A finding as the plan brings its workload, its options and its parameters, as it does for a test. */

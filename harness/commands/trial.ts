@@ -8,6 +8,7 @@ import type { RunSpec, VerdictRecord } from '../../results/run.ts'
 import type { RunRequirements, Target } from '../backends/backend.ts'
 import { findAlternative } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'
+import type { Executor, Job, RunResult } from '../executor/executor.ts'
 import { withLocalExecutor } from '../executor/local.ts'
 import type { CommandContext } from './execution.ts'
 
@@ -34,26 +35,35 @@ const findMissingDependency = ({
   reasons.find(({ code }) => code === 'not-ready')?.message ??
   anomalies.find(({ type, summary }) => type === 'crash' && MISSING_DEPENDENCY.test(summary))?.summary
 
-/**
- * Executes a short version of a run, without faults.
- * @returns the backend to use instead; undefined if that of the run works
- */
-export const findFallback = async (
-  run: RunSpec,
+/** A short version of a run, without faults. */
+export const shortenToTrial = ({ template: _, quietTimeS: __, ...run }: RunSpec): Job => ({
+  spec: { ...run, timeLimitS: TRIAL_S, rate: Math.min(run.rate, TRIAL_RATE), schedule: { episodes: [] } },
+  keep: 'never',
+})
+
+/** Executes a job. Its result has a `fallback` if another backend must take over. */
+export const executeTrial = async (
+  job: Job,
   demand: RunRequirements,
-  { store, limits, printLine, signal }: CommandContext,
-): Promise<BackendName | undefined> => {
+  executor: Executor,
+  { printLine, signal }: CommandContext,
+): Promise<RunResult & { readonly fallback?: BackendName }> => {
   const isProgram = demand.target.program !== undefined
   printLine(`trying the ${isProgram ? 'program' : 'system'} on virtual time`)
-  const { template: _, quietTimeS: __, ...rest } = run
-  const rate = Math.min(run.rate, TRIAL_RATE)
-  const spec = { ...rest, timeLimitS: TRIAL_S, rate, schedule: { episodes: [] } }
-  const { verdict } = await withLocalExecutor({ store, limits, printLine }, (local) =>
-    local.run({ spec, keep: 'never' }, signal),
-  )
+  const result = await executor.run(job, signal)
+  const { verdict } = result
   const obstacle = isProgram ? findMissingDependency(verdict) : verdict.reasons.find(isLimitOfBackend)?.message
-  const fallback = findAlternative(demand, run.backend)
-  if (obstacle === undefined || fallback === undefined) return undefined
+  const fallback = findAlternative(demand, job.spec.backend)
+  if (obstacle === undefined || fallback === undefined) return result
   printLine(`running in ${isProgram ? 'real time' : 'containers'}: ${obstacle.split('\n')[0]}`)
-  return fallback
+  return { ...result, fallback }
+}
+
+/** @returns the backend to use instead; undefined if that of the run works */
+export const findFallback = (run: RunSpec, demand: RunRequirements, context: CommandContext) => {
+  const { store, limits, printLine } = context
+  return withLocalExecutor(
+    { store, limits, printLine },
+    async (local) => (await executeTrial(shortenToTrial(run), demand, local, context)).fallback,
+  )
 }

@@ -68,7 +68,7 @@ export interface Job {
   readonly isPlanned?: boolean
   /**
    * Which files stay in the store. With `unless-valid`, a valid run keeps only its record, its verdict and the text of
-   * its report. With `never`, a simulation stays in memory.
+   * its report. With `never`, a simulation and a recorded branch stay in memory.
    */
   readonly keep: 'always' | 'unless-valid' | 'never'
   /** The command that repeats the run; absent: `schism replay` with its folder. */
@@ -109,6 +109,8 @@ export interface RunResult {
   /** Both are present for a run of a search under the supervisor. */
   readonly code?: ExecutedCodeInfo
   readonly cost?: RunCost
+  /** For a recorded run: names the process that has executed it, and keeps its snapshots. */
+  readonly runner?: string
   /** The schedule as it was executed. Present with `activity`, if there is a violation. */
   readonly executed?: ExecutedSchedule
   /** The nodes of a cluster that was left running. */

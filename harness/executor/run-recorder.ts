@@ -39,8 +39,16 @@ export class RunRecorder {
     }
   }
 
-  finish(): Recording {
-    const events = this.events.map(({ event, time }) => ({ ...event, at: this.toSeconds(time) }))
+  /** @param faultS the start of the first fault. Of the many disk events before it, each node keeps its first write */
+  finish(faultS = -Infinity): Recording {
+    const writers = new Set<string>()
+    const needed = this.events.filter(({ event, time }) => {
+      if (!('changes' in event) || time <= this.start || this.toSeconds(time) >= faultS) return true
+      if (writers.has(event.node)) return false
+      if (event.type === 'sync') writers.add(event.node)
+      return true
+    })
+    const events = needed.map(({ event, time }) => ({ ...event, at: this.toSeconds(time) }))
     const byTime = (a: { at: number }, b: { at: number }): number => a.at - b.at
     return { startS: this.start / 1e9, events: events.sort(byTime), calls: this.calls.sort(byTime) }
   }
@@ -48,6 +56,7 @@ export class RunRecorder {
   private noteObservation({ value, time }: HistoryEvent): void {
     const seen = value as Observation | undefined
     if (seen?.kind === 'choices') this.choices.set(seen.operation, seen.choices)
+    if (seen?.kind === 'checkpoint') this.record({ type: 'checkpoint' }, time)
     if (seen?.kind !== 'phase') return
     this.isInMainPhase = seen.phase === 'main'
     if (this.isInMainPhase) this.start = time
@@ -67,8 +76,9 @@ export class RunRecorder {
       ...omitUndefined({ choices }),
       endS: this.toSeconds(event.time),
       outcome: event.type,
-      result: (this.masker.mask(event.value) ?? null) as Json,
     })
+    // A later input may repeat a secret of this result.
+    if (choices) this.masker.mask(event.value)
   }
 
   private toSeconds(time: number): number {

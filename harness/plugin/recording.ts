@@ -11,6 +11,8 @@ import type { Topology } from './topology.ts'
 export interface RecordedRequest extends SentRequest {
   readonly type: 'request'
   readonly number: number
+  /** Whether its protocol says that it changes nothing. */
+  readonly isRead?: boolean
 }
 
 /** The first part of the answer to the request with this number. */
@@ -54,7 +56,18 @@ export interface RecordedBoot {
   readonly followsBreakpoint: boolean
 }
 
-export type RecordedEvent = RecordedRequest | RecordedAnswer | RecordedUnsynced | RecordedSync | RecordedBoot
+/** `trap`: a fault has met its request. `checkpoint`: the plan goes on after one of its checkpoints. */
+export interface RecordedMark {
+  readonly type: 'trap' | 'checkpoint'
+}
+
+export type RecordedEvent =
+  | RecordedMark
+  | RecordedRequest
+  | RecordedAnswer
+  | RecordedUnsynced
+  | RecordedSync
+  | RecordedBoot
 
 /**
  * `at` is the time of the event, in seconds from the start of the main phase. It is negative while the cluster starts.
@@ -66,7 +79,6 @@ export interface RecordedOperation extends PlannedCall {
   /** When it ended, s. */
   readonly endS: number
   readonly outcome: 'ok' | 'fail' | 'info'
-  readonly result: Json
 }
 
 export interface Recording {
@@ -109,6 +121,8 @@ export interface FaultPoint<P extends Json = Json> {
    * The search tries points with a lower rank first. 0 is for the likeliest, and 2 for those that seldom find a bug.
    */
   readonly rank: number
+  /** Whether the point belongs to the first level of a search. With `pairRank`, the race with an equal call does. */
+  readonly isBasic?: boolean
   /** The start and the length of the episode, s. The search extends the run if the episode ends after `untilS`. */
   readonly at: number
   readonly for: number

@@ -159,6 +159,7 @@ const listPoints = <M extends Moment, P extends Failure>(
         unit: 'crash state',
         place: `${place}; ${name}`,
         rank,
+        isBasic: !isLimited,
         ...plan(moment, failure),
       }))
   })
@@ -234,7 +235,7 @@ export const listErrorPoints = (run: RecordedRun) => {
       unit: 'disk call',
       place: `${name}; ${what}${isFollowed ? '; more writes follow' : ''}`,
       family: `${call} ${maskIds(sync.file)} ${isFollowed}`,
-      way: 'failed',
+      way: 'with an error',
       rank: rank + (isFollowed ? 0 : 1),
       at,
       for: roundDown(sync.at - at + AFTER_ERROR_S),

@@ -59,7 +59,8 @@ export const groupBy = <T>(items: readonly T[], name: (item: T) => string): Map<
   const groups = new Map<string, T[]>()
   for (const item of items) {
     const key = name(item)
-    groups.set(key, [...(groups.get(key) ?? []), item])
+    if (!groups.has(key)) groups.set(key, [])
+    groups.get(key)!.push(item)
   }
   return groups
 }

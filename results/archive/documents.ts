@@ -126,11 +126,30 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
             unit: z.string().describe('what is counted, such as "kind of request"'),
             places: count.describe('how many distinct ones the runs have shown'),
             tried: z.record(z.string(), count).describe('way to fail → places at which it was tried'),
-            left: count.describe('runs that are still needed to try every way at every place'),
+            left: count.describe('pairs of a place and a way that are still untried'),
           }),
         )
         .exactOptional()
         .describe('what the systematic search on virtual time has covered'),
+      levels: z
+        .array(
+          z.object({
+            level: count,
+            name: z.string(),
+            isComplete: z.boolean().describe('whether all its cases are done, and those of the levels before it'),
+            done: count,
+            waiting: count,
+            undecided: count.describe('cases whose fault missed its place, or whose run had no verdict'),
+            leftMs: count.describe('how long one job would take for the waiting cases'),
+          }),
+        )
+        .exactOptional()
+        .describe('the levels of the systematic search'),
+      scope: z
+        .object({ calls: texts, otherCalls: texts.describe('those that no small run has tested'), bounds: texts })
+        .exactOptional()
+        .describe('the calls and the bounds to which the levels refer'),
+      hasEnded: z.boolean().describe('whether the hunt had nothing left to try'),
       assertions: z.record(z.string(), count).describe('assertion inside the system → number of runs that reached it'),
       functions: z
         .object({

@@ -23,7 +23,20 @@ def store(method, path):
         file.seek(0)
         return 200, json.dumps(file.read().split()).encode()
 
+outbox = []
+
 def api(method, path):
+    if BUG != 'lazy-outbox' or method != 'POST': return forward(method, path)
+    # Only the next call sends an event again.
+    outbox.append(path)
+    try:
+        while outbox:
+            forward(method, outbox[0])
+            outbox.pop(0)
+    except OSError: pass
+    return 200, json.dumps([path[1:]]).encode()
+
+def forward(method, path):
     if BUG == 'no-write' and method == 'POST': return 200, b'[]'
     connection = HTTPConnection(host, 80, timeout=None if BUG == 'no-timeout' else 60)
     connection.request(method, path)
@@ -92,10 +105,16 @@ test.each(MISTAKES)('a hunt finds the mistake %s with %s', async (bug, fault) =>
   expect(trials.at(-1)).toMatchObject({ outcome: 'violation', faults: { [fault]: expect.any(Number) } })
 })
 
+test('in a packed run, no later call repairs the damage of a fault, and the finding has that fault alone', async () => {
+  const { trials } = await hunt('lazy-outbox', '--faults request:lose --runs 15')
+  expect(trials.at(-1)).toMatchObject({ outcome: 'violation', faults: { 'request:lose': 1 } })
+})
+
 test('the correct API survives these faults, and each branch starts from a snapshot', async () => {
   const faults = [...MISTAKES.map(([, fault]) => fault), 'request:stop', 'request:cut-answer']
   const { outcome, coverage, trials } = await hunt('none', `--faults ${faults} --runs 24`)
   expect([outcome, Object.keys(coverage.faults).sort()]).toEqual(['valid', faults.sort()])
+  expect(trials.some((one: { faults: object }) => Object.keys(one.faults).length > 2)).toBe(true)
   for (const { strategy, cost } of trials) if (strategy === 'systematic') expect(cost.boots).toBe(0)
 })
 

@@ -11,6 +11,7 @@ import { random } from '../../base/random.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { Recording } from '../../plugin/recording.ts'
 import { planRun } from '../../run/plan.ts'
+import { RESERVE_S } from '../sweep/stores.ts'
 import { conditions } from './conditions.ts'
 import { drawRun } from './draw.ts'
 import type { Knowledge } from './knowledge.ts'
@@ -30,17 +31,19 @@ export class ConfigurationSampler {
   /** Whether the last configuration has had all conditions, so that only other seeds are left. */
   isExhausted = false
   private runs = 0
+  /** The samples that are under way, or have failed. */
+  private openSamples = 0
   /** The samples that this session still lacks. Each has only the options that it must have. */
   private readonly wanted: Configuration[]
   private readonly seenRules = new Set<string>()
   private readonly planned = new Set<string>()
 
-  /** @param onSample gets each valid run without faults */
+  /** @param onSample gets each valid run without faults, and whether it is one of the first step */
   constructor(
     private readonly knowledge: Knowledge,
     private readonly variety: Variety,
     private readonly seeds: Seeds,
-    private readonly onSample: (sample: RunRecord, recording: Recording) => void,
+    private readonly onSample: (sample: RunRecord, recording: Recording, isFirst: boolean) => void,
   ) {
     const { workloads, sizes } = variety
     this.wanted = [
@@ -54,13 +57,20 @@ export class ConfigurationSampler {
     return this.wanted.some((one) => this.variety.count(nameSample(one)) === 0)
   }
 
+  get lacksSamples(): boolean {
+    return this.wanted.length + this.openSamples > 0
+  }
+
   next(): ChosenRun | string {
     const { hunt, threadedNodes, syncingNodes } = this.knowledge
     if (!backends[hunt.backend].recordsEvents) return 'it needs virtual time'
     const isPlain = testsProgram(hunt) && threadedNodes.size + syncingNodes.size === 0
+    this.isExhausted ||= isPlain && this.wanted.length === 0
     if (isPlain && this.wanted.length === 0) return 'the program has neither threads nor files'
-    const run = this.wanted.length > 0 ? this.planSample() : this.planWithCondition()
-    return { run, isSmall: true, learn: (result) => this.learn(run, result) }
+    const isFirst = this.wanted.length > 0
+    this.openSamples += Number(isFirst)
+    const run = isFirst ? this.planSample() : this.planWithCondition()
+    return { run, isSmall: true, learn: (result) => this.learn(run, result, isFirst) }
   }
 
   private planSample(): RunRecord {
@@ -99,15 +109,18 @@ export class ConfigurationSampler {
     const usual = { rate: RATE, placement: 'spread', concurrency: Math.max(clients, configuration.nodes) } as const
     const options = { ...findLightOptions(configuration.workload, catalog), ...configuration.options }
     const { quietTimeS: _, ...drawn } = drawRun({ ...usual, ...hunt, ...configuration, options }, seed, catalog)
-    const timeLimitS = Math.max(1, calls / Math.max(drawn.rate, RATE / 10))
+    const timeLimitS =
+      Math.max(1, calls / Math.max(drawn.rate, RATE / 10)) + (testsProgram(drawn) && drawn.nodes === 1 ? RESERVE_S : 0)
     return planRun({ ...drawn, timeLimitS, schedule: { start: 'idle', episodes: [] } }, catalog)
   }
 
-  private learn(run: RunRecord, { verdict, recording }: RunResult): void {
+  private learn(run: RunRecord, { verdict, recording }: RunResult, isFirst: boolean): void {
+    if (isFirst && verdict.valid !== false && recording?.calls.some(({ outcome }) => outcome === 'ok'))
+      this.openSamples--
     const { workload, nodes } = run
     const isAtMidnight = run.startDate?.includes('T') && run.startDate !== this.knowledge.hunt.startDate
     if (verdict.valid === false) this.variety.add(this.variety.listPairs(run), VIOLATION_TRIES)
-    else if (recording && run.faults.length === 0 && !isAtMidnight) this.onSample(run, recording)
+    else if (recording && run.faults.length === 0 && !isAtMidnight) this.onSample(run, recording, isFirst)
     if (run.faults.length === 0) this.variety.vainWorkloads[verdict.valid === 'unknown' ? 'add' : 'delete'](workload)
     if (verdict.valid === 'unknown') return
     const isOpen = (name: string) => name in run.options && !(name in this.knowledge.hunt.options)

@@ -8,6 +8,7 @@ import type { RunRecord } from '../../../results/run.ts'
 import { describeResult, type RunResult } from '../../executor/executor.ts'
 import type { Activity } from '../../judge/activity.ts'
 import { parseActiveFaults, parseMessageKind } from '../../judge/situations.ts'
+import { describeLevels } from '../sweep/levels.ts'
 import { describeSweep } from '../sweep/sweep.ts'
 import type { ChosenRun } from './scheduler.ts'
 import { describeOutcomes, type SearchSummary } from './search.ts'
@@ -35,11 +36,15 @@ export class Coverage {
   readonly functions = new FunctionCoverage()
   /** The rules of all runs, merged. */
   rules: readonly JudgedRule[] = []
-  search: SearchSummary = { strategies: [], sweep: [], learned: [] }
+  search: SearchSummary = { strategies: [], learned: [] }
   /** How often runs on virtual time have started their cluster, and how often they have continued from a snapshot. */
   readonly starts = { boots: 0, restores: 0 }
   /** The runs without a verdict, by the code of their first reason. */
   readonly unknown = new Map<string, { count: number; readonly example: string }>()
+  /** Why snapshots have failed, with the number of runs. */
+  readonly snapshotProblems = new Map<string, number>()
+  /** Whether the hunt had nothing left to try. */
+  hasEnded = false
   /** The number of the last run that reached a new situation. */
   lastNew = 0
   /** The time until the end of the last run, ms. */
@@ -60,9 +65,15 @@ export class Coverage {
     for (const situation of situations) this.situations.add(situation)
     if (this.situations.size > before) this.lastNew = this.runs.length
     this.functions.add(run, result.code, this.situations.size - before)
-    this.starts.boots += result.cost?.boots ?? 0
-    this.starts.restores += result.cost?.restores ?? 0
+    this.addStarts(cost)
     this.tookMs = tookMs
+  }
+
+  addStarts(cost: RunResult['cost']): void {
+    this.starts.boots += cost?.boots ?? 0
+    this.starts.restores += cost?.restores ?? 0
+    const problem = cost?.snapshotProblem
+    if (problem !== undefined) this.snapshotProblems.set(problem, (this.snapshotProblems.get(problem) ?? 0) + 1)
   }
 
   private addUnknown({ seed }: RunRecord, reasons: readonly Reason[]): void {
@@ -112,7 +123,15 @@ export const describeCoverage = (coverage: Coverage): readonly string[] => {
     `situations: ${situations.size} (combinations of ${pluralize(kinds.size, isSimulated ? 'message type' : 'outcome')} ` +
       `and the active faults); last new one in run ${lastNew} of ${runs.length}`,
     ...describeStrategies(coverage),
-    ...(sweep.length === 0 ? [] : ['searched systematically:', ...describeSweep(sweep)]),
+    ...[...coverage.snapshotProblems]
+      .slice(0, 3)
+      .map(
+        ([why, count]) =>
+          `  a snapshot failed in ${pluralize(count, 'run')}, which costs time: ${printableLine(why, 200)}`,
+      ),
+    ...(sweep
+      ? ['searched systematically:', ...describeLevels(sweep.levels, sweep.scope), ...describeSweep(sweep.units)]
+      : []),
     ...describeRuleCoverage(coverage.rules),
     ...describeAssertions(coverage),
     ...coverage.functions.describe(),
@@ -144,15 +163,16 @@ const FEW_RUNS = 30
 const RECENT_SHARE = 1 / 3
 
 /** Says whether a hunt without a violation is likely to gain from more time. */
-export const describeHuntSaturation = ({ runs, lastNew, search }: Coverage): string => {
-  const left = search.sweep.reduce((sum, unit) => sum + unit.left, 0)
+export const describeHuntSaturation = ({ runs, lastNew, search, hasEnded }: Coverage): string => {
+  if (hasEnded) return 'the hunt has ended, because nothing is left to try; another --seed samples other calls'
+  const left = search.sweep?.levels.reduce((sum, { waiting }) => sum + waiting, 0) ?? 0
   const stale = runs.length - lastNew
   const reasons = [
     ...(runs.length < FEW_RUNS
       ? [`there ${runs.length === 1 ? 'was' : 'were'} only ${pluralize(runs.length, 'run')}`]
       : []),
     ...(stale < RECENT_SHARE * runs.length ? ['the last runs still reached new situations'] : []),
-    ...(left > 0 ? [`the systematic search has ${pluralize(left, 'run')} left`] : []),
+    ...(left > 0 ? [`the systematic search has ${pluralize(left, 'case')} left`] : []),
   ]
   return reasons.length > 0
     ? `more time (--budget) is likely to help: ${reasons.join('; ')}`
@@ -200,7 +220,8 @@ export const coverageToJson = (coverage: Coverage): object => {
     rules,
     strategies,
     ...starts,
-    ...(sweep.length > 0 && { systematic: sweep }),
+    hasEnded: coverage.hasEnded,
+    ...(sweep && { systematic: sweep.units, levels: sweep.levels, scope: sweep.scope }),
     assertions: Object.fromEntries(assertions),
     functions: functions.toJson(),
     faults: Object.fromEntries(sumCounts(runs.map((run) => run.faults))),

@@ -49,6 +49,7 @@ export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
     },
   }
   const more = campaign ? await campaign.run(watched) : await search.run(watched).then(() => [])
+  coverage.hasEnded = chooser.hasEnded?.() ?? false
   coverage.search = chooser.summarize()
   const runs = coverage.runs.length
   const message = `ran ${runs} of ${maxRuns} runs before the time limit (--budget)`

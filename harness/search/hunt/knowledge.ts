@@ -1,4 +1,5 @@
 /** What a hunt has learned about a real system or a program by watching its runs. */
+import { DURABILITY } from '../../../checkers/run/durability.ts'
 import { testsProgram } from '../../../results/backends.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import type { Catalog } from '../../base/catalog.ts'
@@ -32,6 +33,8 @@ export class Knowledge {
   readonly threadedNodes = new Map<string, boolean>()
   /** How long the cluster takes to start, in virtual seconds. */
   startS: number | undefined
+  /** Whether the hunt is to cut the power of a store that has no files. */
+  lacksData = false
   private readonly canInferLeader: boolean
   /** The runs in which the traffic has shown a leader, and those in which it has not. */
   private readonly leaders = { seen: 0, unseen: 0 }
@@ -46,7 +49,7 @@ export class Knowledge {
     this.system = catalog.systems.get(given.system)!
     this.isReplicated = isReplicated(given, this.system)
     const topology = buildRunTopology(this.system, { nodes: this.system.sizes.default, ...given })
-    this.canInferLeader = this.isReplicated && topology.canInferLeader === true
+    this.canInferLeader = this.isReplicated && topology.canInferLeader === true && this.mayPlace('lose-unsynced')
   }
 
   /** The hunt with what is known now. Until a run has shown otherwise, replicas are taken to have a leader. */
@@ -55,7 +58,7 @@ export class Knowledge {
     return {
       ...given,
       ...(this.canInferLeader && leaders.seen >= leaders.unseen && { infersLeader: true }),
-      ...(this.files === 'synced' && { abilities: [...(given.abilities ?? []), ...RESTART_ABILITIES] }),
+      ...(this.files === 'data' && { abilities: [...(given.abilities ?? []), ...RESTART_ABILITIES] }),
     }
   }
 
@@ -74,7 +77,7 @@ export class Knowledge {
     return faults.includes(fault) && possibleFaults(hunt, this.system, this.catalog).includes(fault)
   }
 
-  learn(run: RunRecord, { activity, recording, code }: RunResult): void {
+  learn(run: RunRecord, { activity, recording, code, verdict }: RunResult): void {
     if (!activity?.operations) return
     if (run.members.length > 1) this.failoversS.push(...(activity.failoversS ?? []))
     if (aimsAtLeader(run.schedule)) this.leaders[activity.leaderChanges === undefined ? 'unseen' : 'seen']++
@@ -84,10 +87,12 @@ export class Knowledge {
     this.startS ??= recording.startS
     const syncs = recording.events.filter((event) => event.type === 'sync')
     for (const { node, at } of syncs) if (at > 0) this.syncingNodes.add(node)
-    if (!testsProgram(run) || this.files === 'synced') return
-    // Files that are never synced may be mere logs. Such a program does not promise to survive a restart.
+    if (!testsProgram(run) || this.files === 'data') return
+    // Files that are never synced may be mere logs. Only a store promises to survive a restart with them.
     const hasWritten = recording.events.some((one) => one.type === 'unsynced' && one.changes.length > 0)
-    this.files = syncs.length > 0 ? 'synced' : hasWritten ? 'unsynced' : (this.files ?? 'none')
+    const isStore = verdict.rules?.some(({ name }) => name === DURABILITY) === true
+    this.files = syncs.length > 0 || (isStore && hasWritten) ? 'data' : hasWritten ? 'unsynced' : (this.files ?? 'none')
+    this.lacksData = isStore && this.files === 'none'
   }
 
   /** Returns one phrase for each thing that is known. */
@@ -107,5 +112,5 @@ export class Knowledge {
 const FILES = {
   none: 'the nodes keep no files in $SCHISM_DATA, so they were not restarted',
   unsynced: 'the nodes never sync their files, so they were not restarted (--faults kill does that)',
-  synced: 'the nodes sync files, so they also got restarts and disk faults',
+  data: 'the nodes keep data in files, so they also got restarts and disk faults',
 }

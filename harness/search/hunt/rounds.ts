@@ -31,6 +31,7 @@ const RUNS_PER_SEED = 10
 
 export class RoundPlanner {
   isPossible = true
+  hasUntried = true
   private runs = 0
   private seed: number
 
@@ -50,8 +51,10 @@ export class RoundPlanner {
     const request = this.describeRun(nodes, random(this.seed).fork(`rounds ${this.runs}`))
     const schedule = new RoundSchedule(request)
     const dealt = this.deal(schedule, request, nodes)
-    if (nodes === variety.sizes[0]) this.isPossible = dealt.length > 0
-    else if (dealt.length === 0) return this.next()
+    if (nodes === variety.sizes[0]) {
+      this.isPossible = dealt.length > 0
+      this.hasUntried = dealt.some(({ name }) => variety.count(name) === 1)
+    } else if (dealt.length === 0) return this.next()
     if (dealt.length === 0) return 'it needs other faults or longer runs'
     const runsPerSeed = backends[knowledge.hunt.backend].recordsEvents ? RUNS_PER_SEED : 1
     if (this.runs > 0 && this.runs % runsPerSeed === 0) this.seed = this.seeds.takeNew()

@@ -15,6 +15,8 @@ export interface ChosenRun {
   readonly isSmall?: boolean
   /** The scheduler sets this name. */
   readonly strategy?: string
+  /** Gets a result with a violation. Returns simpler runs, of which the first that has one too becomes the finding. */
+  listParts?(result: RunResult): readonly RunRecord[]
   learn?(result: RunResult): void | Promise<void>
 }
 

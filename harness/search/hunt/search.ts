@@ -7,6 +7,7 @@ import type { BackendName } from '../../../results/backends.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { hasReason, INTERRUPTION, type Reason } from '../../../results/outcome.ts'
 import { pluralize } from '../../../results/report/text.ts'
+import type { RunRecord } from '../../../results/run.ts'
 import { backends, isQuick } from '../../backends/index.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { runConcurrently } from '../../base/promises.ts'
@@ -19,20 +20,22 @@ import {
   type RunResult,
 } from '../../executor/executor.ts'
 import { type CombinedConclusion, OutcomeTally } from '../../judge/conclusions.ts'
-import type { UnitCoverage } from '../sweep/agenda.ts'
+import type { SweepCoverage } from '../sweep/sweep.ts'
 import { type Hunt, hasPerformanceGoals } from './draw.ts'
 import type { ChosenRun, StrategyAccount } from './scheduler.ts'
 
 /** Plans the runs of a search: see `strategies.ts`. */
 export interface RunChooser {
   next(): ChosenRun
+  /** Whether nothing is left to try. */
+  hasEnded?(): boolean
   summarize(): SearchSummary
 }
 
 export interface SearchSummary {
   readonly strategies: readonly StrategyAccount[]
-  /** What the systematic search has covered. Empty if there was none. */
-  readonly sweep: readonly UnitCoverage[]
+  /** What the systematic search has covered. Absent if there was none. */
+  readonly sweep?: SweepCoverage | undefined
   /** What the runs have shown about the system, as phrases. */
   readonly learned: readonly string[]
 }
@@ -63,6 +66,16 @@ const MAX_ERRORS = 3
 
 /** Each run draws only some of the named faults. After this many runs, every one of them must have taken effect. */
 const RUNS_FOR_ALL_FAULTS = 50
+
+const toFreshJob = (run: RunRecord): Job => ({ ...makeSearchJob(run), isPlanned: true, startsAnew: true })
+
+/** A job that shares its start with others. */
+export const toBranchJob = (run: RunRecord, isSmall: boolean): Job => ({
+  ...makeSearchJob(run),
+  ...(isSmall && { keep: 'never' }),
+  isPlanned: true,
+  isRecorded: true,
+})
 
 export class Search {
   /** Counts the outcomes of all runs, including repetitions of findings. */
@@ -96,7 +109,7 @@ export class Search {
       () => executor.backlog(backend) + (other?.countWaiting() ?? 0),
       () => {
         if (this.isStopped || this.leftMs <= 0 || signal.aborted) return undefined
-        const hasRunsLeft = this.started < maxRuns
+        const hasRunsLeft = this.started < maxRuns && !chooser.hasEnded?.()
         return other?.start(hasRunsLeft) ?? (hasRunsLeft ? this.runNext(chooser) : undefined)
       },
     )
@@ -108,14 +121,14 @@ export class Search {
   }
 
   /** Executes and counts a run. Undefined if it did not take place, or was interrupted without a violation. */
-  async execute({ run, isSmall, strategy }: ChosenRun): Promise<RunResult | undefined> {
+  async execute(chosen: ChosenRun): Promise<RunResult | undefined> {
+    const { run, isSmall, strategy } = chosen
     const { executor, printLine, signal } = this.options
     const isSlow = !isQuick(run.backend) && !isSmall
     const name = `seed ${run.seed}`
     if (isSlow) printLine(`${name}: ${describeRun(run)}`)
     const mayBranch = strategy !== undefined && backends[run.backend].recordsEvents
-    const job = { ...makeSearchJob(run), isPlanned: true, startsAnew: true }
-    const result = await (isSmall || mayBranch ? this.executeBranch(job, isSmall) : executor.run(job, signal))
+    const result = await (isSmall || mayBranch ? this.executeBranch(chosen) : executor.run(toFreshJob(run), signal))
     const { verdict } = result
     if (verdict.outcome === 'interrupted' || hasReason(verdict, 'not-run')) return undefined
     // The run without calls only records the background traffic, and has nothing to judge.
@@ -124,6 +137,9 @@ export class Search {
     if (!isSmall || run.schedule.episodes.length > 0) this.attempts++
     if (!isSmall) this.fullRuns.add(verdict, name)
     for (const fault of Object.keys(result.activity?.faults ?? {})) this.effectiveFaults.add(fault)
+    // In a store that syncs everything, only a crash at a sync can lose unsynced data.
+    const effective = result.activity?.effectiveEpisodes?.map((nth) => run.schedule.episodes[nth]?.plan) ?? []
+    if (effective.some((plan) => Object(plan).keeps)) this.effectiveFaults.add('lose-unsynced')
     if (isSlow) printLine(`${name}: ${describeOutcome(result)}`)
     this.errors = verdict.outcome === 'error' ? this.errors + 1 : 0
     if (this.errors === MAX_ERRORS) {
@@ -141,14 +157,14 @@ export class Search {
   }
 
   /** A branch may continue from a snapshot. A violation or an error counts only if a run from the start has it too. */
-  private async executeBranch(job: Job, isSmall = false): Promise<RunResult> {
+  private async executeBranch({ run, isSmall = false, listParts }: ChosenRun): Promise<RunResult> {
     const { executor, printLine, signal } = this.options
-    const keep = isSmall ? 'never' : job.keep
-    const result = await executor.run({ ...job, keep, isRecorded: true, startsAnew: false }, signal)
+    const result = await executor.run(toBranchJob(run, isSmall), signal)
     const isFromStart = !isSmall && result.cost?.restores === 0
     if (isFromStart || !['violation', 'error'].includes(result.verdict.outcome)) return result
     if (result.folder !== undefined) rmSync(result.folder, { recursive: true, force: true })
-    const replay = await executor.run(job, signal)
+    const part = await this.findViolatingPart(listParts?.(result) ?? [])
+    const replay = part ?? (await executor.run(toFreshJob(run), signal))
     if (result.verdict.valid === false && replay.verdict.valid !== false) {
       const message = `a branch has a violation (${describeResult(result)}), but its replay is ${replay.verdict.outcome}`
       printLine(message)
@@ -157,6 +173,17 @@ export class Search {
       if (!isExcused) this.doubt ??= { code: 'too-few-verdicts', message }
     }
     return { ...replay, ...omitUndefined({ recording: result.recording }) }
+  }
+
+  /** Returns the first violation that one of these runs has, both as a branch and from the start. */
+  private async findViolatingPart(parts: readonly RunRecord[]): Promise<RunResult | undefined> {
+    const { executor, signal } = this.options
+    for (const part of parts) {
+      if ((await executor.run(toBranchJob(part, true), signal)).verdict.valid !== false) continue
+      const replay = await executor.run(toFreshJob(part), signal)
+      if (replay.verdict.valid === false) return replay
+    }
+    return undefined
   }
 
   private findIdleFaults(): readonly Reason[] {

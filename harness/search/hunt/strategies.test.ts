@@ -194,7 +194,7 @@ test('a round that is too long for the run does not block the others', () => {
 })
 
 test('a start date with a time leaves the systematic search on, and each run has a limit of work', () => {
-  const call = { at: 1, endS: 1.1, thread: 0, f: 'add', value: 1, outcome: 'ok', result: 1 } as const
+  const call = { at: 1, endS: 1.1, thread: 0, f: 'add', value: 1, outcome: 'ok' } as const
   const chooser = open({ ...onVirtualTime, workload: 'set', nodes: 3, startDate: '2030-01-01T12:00:00Z' })
   const runs = chooseRuns(chooser, 4, () => ({ recording: { calls: [call], events: [] } }))
   expect(runs.map(({ strategy }) => strategy)).toContain('systematic')

@@ -21,6 +21,9 @@ const SHARES = {
   other: { configurations: 7, systematic: 8, rounds: 1.5 },
 }
 
+/** If a hunt can end, the systematic search gets these shares while a level is open. */
+const LEVEL_SHARES = { 1: 100, 2: 20, 3: 8 }
+
 /** Where a chooser continues. A hunt starts with only a seed; a campaign saves this state between its sessions. */
 export type ChooserState = Pick<CampaignRecord, 'nextSeed' | 'guide'>
 
@@ -53,7 +56,7 @@ export const createChooser = (
     createSeededStrategy(hunt, state, catalog, fixed ? undefined : new FocusChooser()),
   ])
   const next = () => limitWork(scheduler.next(), catalog)
-  return { next, summarize: () => ({ strategies: scheduler.accounts, sweep: [], learned: [] }) }
+  return { next, summarize: () => ({ strategies: scheduler.accounts, learned: [] }) }
 }
 
 /** An ordinary run takes less than a tenth of its limit. One that spins must not use up the budget of the hunt. */
@@ -61,7 +64,8 @@ const limitWork = ({ run, ...chosen }: ChosenRun, catalog: Catalog): ChosenRun =
   if (!backends[run.backend].recordsEvents) return { run, ...chosen }
   const light = Object.entries(findLightOptions(run.workload, catalog))
   const perCall = light.every(([name, value]) => run.options[name] === value) ? 1000 : 4000
-  const maxSystemCalls = Math.round(perCall * Math.max(20, run.timeLimitS) * Math.max(50, run.rate))
+  const lengthS = run.timeLimitS + 5 * (run.schedule.checkpoints?.length ?? 0)
+  const maxSystemCalls = Math.round(perCall * Math.max(20, lengthS) * Math.max(50, run.rate))
   return { ...chosen, run: { ...run, schedule: { maxSystemCalls, ...run.schedule } } }
 }
 
@@ -91,24 +95,38 @@ const createLearningChooser = (hunt: Hunt, state: ChooserState, catalog: Catalog
     return { run: drawRun({ ...knowledge.hunt, ...usual, ...omitUndefined({ rate }) }, seeds.takeNew(), catalog) }
   }
   const shares = SHARES[knowledge.isReplicated ? 'replicated' : 'other']
-  const isLate = !knowledge.isReplicated && !testsProgram(hunt)
+  // With replicas or several workloads, there is always another order of events or another option to try.
+  const canEnd = !knowledge.isReplicated && variety.workloads.length === 1
+  // A store has no links to slow down, so nothing else is worth a run before its crash states.
+  const levelShares = { ...LEVEL_SHARES, ...(testsProgram(hunt) && { 1: Infinity }) }
+  const isLate = !knowledge.isReplicated && (!testsProgram(hunt) || hunt.nodes === 1)
   const strategies: Strategy[] = [
     {
       name: 'configurations',
       share: () => (samples.isUrgent ? Infinity : shares.configurations / (samples.isExhausted ? 12 : 1)),
       next: () => samples.next(),
     },
-    { name: 'systematic', share: () => shares.systematic, next: () => sweep.next() },
+    {
+      name: 'systematic',
+      share: () => (canEnd ? levelShares[sweep.agenda.level ?? 3] : shares.systematic),
+      next: () => sweep.next(),
+    },
     { name: 'rounds', share: () => shares.rounds, isLate, next: () => rounds.next() },
     { name: 'random', share: () => shares.rounds, isLate: true, next: drawRandom },
   ]
   const scheduler = new StrategyScheduler(strategies, passes, (run, result) => {
     knowledge.learn(run, result)
+    sweep.noteRunner(run, result)
     const failoversS = knowledge.failoversS.slice(-GUIDE_MEMORY_LENGTH)
     state.guide = { tried: Object.fromEntries(variety.tried), failoversS, passes }
   })
   return {
     next: () => limitWork(scheduler.next(), catalog),
-    summarize: () => ({ strategies: scheduler.accounts, sweep: sweep.agenda.measure(), learned: knowledge.describe() }),
+    hasEnded: () => canEnd && (sweep.hasEnded || knowledge.lacksData) && samples.isExhausted && !rounds.hasUntried,
+    summarize: () => ({
+      strategies: scheduler.accounts,
+      sweep: sweep.measure(samples.lacksSamples),
+      learned: knowledge.describe(),
+    }),
   }
 }

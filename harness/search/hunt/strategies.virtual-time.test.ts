@@ -19,7 +19,7 @@ test('with --runs, a hunt searches systematically from a snapshot, and more runs
   )
   expect(long.trials.slice(0, 4)).toEqual(short.trials)
   const branches = long.trials.filter(({ strategy }: { strategy: string }) => strategy === 'systematic')
-  expect(branches).toMatchObject(Array(3).fill({ cost: { boots: 0, restores: 1 } }))
+  expect(branches).toMatchObject(Array(6).fill({ cost: { boots: 0, restores: 1 } }))
 })
 
 test('the summary says why a strategy had no run', async () => {

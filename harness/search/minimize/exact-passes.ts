@@ -174,8 +174,16 @@ const tryEachFault: MinimizerPass = async (minimizer) => {
   }
 }
 
+/** The calls of a warm start would be in the finding's history, and most bugs do not need them. */
+const startCold: MinimizerPass = async (minimizer) => {
+  const { run } = minimizer.best
+  if (run.schedule.start !== 'warm') return
+  minimizer.best = (await minimizer.find([{ ...run, schedule: { ...run.schedule, start: 'idle' } }])) ?? minimizer.best
+}
+
 export const exactStrategy: MinimizerStrategy = {
   passes: [
+    startCold,
     (minimizer) => minimizer.withinShare(0.6, narrowFaults),
     shortenEnd,
     (minimizer) => minimizer.withinShare(0.85, removeCallsAndFaults),
@@ -191,7 +199,8 @@ export const exactStrategy: MinimizerStrategy = {
  * Whether a run has the same faults as `other` and a subset of its calls. Such a run is skipped if `other` was valid.
  */
 const isPartOf = ({ seed, schedule }: RunRecord, other: RunRecord): boolean => {
-  if (seed !== other.seed || !isDeepStrictEqual(schedule.episodes, other.schedule.episodes)) return false
+  if (seed !== other.seed || schedule.start !== other.schedule.start) return false
+  if (!isDeepStrictEqual(schedule.episodes, other.schedule.episodes)) return false
   // While faults are narrowed, the workload still generates the calls.
   if (!schedule.calls || !other.schedule.calls) return schedule.calls === other.schedule.calls
   const calls = new Set(other.schedule.calls.map((call) => JSON.stringify(call)))

@@ -1,20 +1,23 @@
 /** The runs that a systematic search has yet to make, and what it has covered. */
-import type { RunRecord } from '../../../results/run.ts'
-import type { RunResult } from '../../executor/executor.ts'
 import type { FaultPoint } from '../../plugin/recording.ts'
+import type { ChosenRun } from '../hunt/scheduler.ts'
 import { findLeast } from '../hunt/variety.ts'
+import { LEVELS, type Level, type LevelCoverage } from './levels.ts'
 
 /** What a run covers, if its fault takes effect. */
 export type CoverageGoal = Pick<FaultPoint, 'unit' | 'place' | 'way'>
 
-interface Task {
-  /** Tasks with a lower rank come first, and of equal ones the oldest. */
+export interface Task {
+  /** The tasks with one number start from the same snapshot. */
+  readonly configuration: number
+  readonly level: Level
+  /** Within a level, tasks with a lower rank come first, and of equal ones the oldest. */
   readonly rank: number
   /** Its groups of similar tasks. Once it is taken, it adds this much to the ranks of the others in each group. */
   readonly groups: readonly (readonly [name: string, step: number])[]
-  readonly goal?: CoverageGoal
-  plan(): RunRecord
-  learn(result: RunResult): void
+  readonly goal: CoverageGoal
+  /** Plans its run. That may take further tasks along. */
+  start(): ChosenRun
 }
 
 /** What a search has covered of one unit, such as the kinds of requests. */
@@ -28,38 +31,75 @@ export interface UnitCoverage {
   readonly left: number
 }
 
-export class SweepQueue {
-  private readonly waiting = new Map<string, Task>()
-  private readonly taken = new Set<string>()
-  private readonly goals = new Map<string, CoverageGoal & { isCovered: boolean }>()
-  private readonly groupRanks = new Map<string, number>()
+/** The second level can take hours, so one of this many runs looks ahead to the third. */
+const RUNS_PER_LOOK_AHEAD = 5
 
-  /** @param key tasks with the same key do the same. Only the one with the lowest rank runs */
-  add(key: string, task: Task): void {
-    if (this.taken.has(key) || (this.waiting.get(key)?.rank ?? Infinity) <= task.rank) return
-    this.waiting.set(key, task)
-    if (task.goal && !this.goals.has(toGoalKey(task.goal)))
-      this.goals.set(toGoalKey(task.goal), { ...task.goal, isCovered: false })
+export class SweepQueue {
+  private readonly tasks = new Map<string, Task>()
+  private readonly waiting = new Set<Task>()
+  /** For each task that is done, whether its fault could act. */
+  private readonly done = new Map<Task, boolean>()
+  private readonly groupRanks = new Map<string, number>()
+  private turns = 0
+
+  /** The lowest level that has a waiting task. */
+  get level(): Level | undefined {
+    return LEVELS.find((level) => [...this.waiting].some((task) => task.level === level))
   }
 
-  take(): Task | undefined {
+  /** @param key tasks with the same key do the same. Only the most urgent one runs */
+  add(key: string, task: Task): void {
+    const known = this.tasks.get(key)
+    const isMoreUrgent = known && (task.level - known.level || task.rank - known.rank) < 0
+    if (known && !(isMoreUrgent && this.waiting.delete(known))) return
+    this.tasks.set(key, task)
+    this.waiting.add(task)
+  }
+
+  /** @param preferred the configurations whose tasks come first within their level */
+  takeNext(preferred?: ReadonlySet<number>): Task | undefined {
+    const { level } = this
+    const takeAt = (wanted: Level | undefined): Task | undefined =>
+      (preferred && this.take((task) => task.level === wanted && preferred.has(task.configuration))) ??
+      this.take((task) => task.level === wanted)
+    const looksAhead = level === 2 && ++this.turns % RUNS_PER_LOOK_AHEAD === 0
+    return (looksAhead && takeAt(3)) || takeAt(level)
+  }
+
+  take(isWanted: (task: Task) => boolean): Task | undefined {
     const { waiting, groupRanks } = this
-    if (waiting.size === 0) return undefined
-    const [key, task] = findLeast([...waiting], ([, { rank, groups }]) =>
+    const wanted = [...waiting].filter(isWanted)
+    if (wanted.length === 0) return undefined
+    const task = findLeast(wanted, ({ rank, groups }) =>
       groups.reduce((sum, [name]) => sum + (groupRanks.get(name) ?? 0), rank),
     )
-    waiting.delete(key)
-    this.taken.add(key)
+    waiting.delete(task)
     for (const [name, step] of task.groups) groupRanks.set(name, (groupRanks.get(name) ?? 0) + step)
     return task
   }
 
-  cover(goal: CoverageGoal): void {
-    this.goals.get(toGoalKey(goal))!.isCovered = true
+  putBack(task: Task): void {
+    this.waiting.add(task)
+  }
+
+  /** @param couldAct false if the run has shown that the fault is impossible at its place */
+  finish(task: Task, couldAct = true): void {
+    this.done.set(task, couldAct)
+  }
+
+  countLevel(level: Level): Pick<LevelCoverage, 'done' | 'waiting' | 'undecided'> {
+    const own = [...this.tasks.values()].filter((task) => task.level === level)
+    const done = own.filter((task) => this.done.has(task)).length
+    const waiting = own.filter((task) => this.waiting.has(task)).length
+    return { done, waiting, undecided: own.length - done - waiting }
   }
 
   measure(): readonly UnitCoverage[] {
-    const all = [...this.goals.values()]
+    const goals = new Map<string, CoverageGoal & { readonly isCovered: boolean }>()
+    for (const task of this.tasks.values())
+      if (this.done.get(task) !== false && !goals.get(toGoalKey(task.goal))?.isCovered)
+        goals.set(toGoalKey(task.goal), { ...task.goal, isCovered: this.done.has(task) })
+    const all = [...goals.values()]
     return [...new Set(all.map(({ unit }) => unit))].map((unit) => {
       const own = all.filter((goal) => goal.unit === unit)
       const tried: Record<string, number> = {}

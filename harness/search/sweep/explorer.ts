@@ -7,7 +7,9 @@
  * 3. The set runs again for each new point. At a point that holds something back, it also runs with each rival call
  *    (`orders.ts`). Each such point is also held once while the whole sample goes on.
  * 4. If a fault reveals new points, such as those of a retry or a recovery, these get a second fault.
- * 5. Between these, a few busy runs (`busy-runs.ts`) try many places at once.
+ * 5. A few busy runs (`busy-runs.ts`) try many places at once.
+ *
+ * Each run has a level (`levels.ts`). The scripts of an application share their runs (`packs.ts`).
  *
  * The idea of one fault at each distinct request is that of Filibuster (Meiklejohn et al., "Service-Level Fault
  * Injection Testing", 2021). Unlike Filibuster, this needs no instrumented client library.
@@ -16,24 +18,30 @@ import { testsProgram } from '../../../results/backends.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { type PlannedEpisode, toPlannedCall } from '../../../results/schedule.ts'
 import type { RunResult } from '../../executor/executor.ts'
+import { isStore, planWorkload } from '../../judge/plan-workload.ts'
 import type { Recording } from '../../plugin/recording.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import { planRun } from '../../run/plan.ts'
 import { isBefore } from '../../run/schedule/times.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import type { Knowledge } from '../hunt/knowledge.ts'
-import { type SweepQueue, toGoalKey } from './agenda.ts'
+import { type SweepQueue, type Task, toGoalKey } from './agenda.ts'
 import { listSeries } from './busy-runs.ts'
 import { type CallSet, isOverwrite, SampledRun } from './call-sets.ts'
+import type { Level } from './levels.ts'
 import { holdUnderLoad, listRivalCallRaces } from './orders.ts'
+import { Packer } from './packs.ts'
 import type { Branch, NamedFaultPoint, Script } from './script.ts'
 import { findEndOfFaults, toEpisode, toSchedule, toScript } from './script.ts'
+import { endAtFault, RESERVE_S, writeAfterRecovery } from './stores.ts'
 
 /** A run watches the system for this long after its call, and longer while new requests appear; s. */
-const WATCH_S = { usual: 3, longest: 12 }
+export const WATCH_S = { usual: 3, longest: 12 }
 /** Faults hit the sample only after this time, so that its calls have built some state; s. */
 const WARM_UP_S = 0.6
 const MAX_FAULTS = 2
+/** A set with a higher rank differs from an earlier one only by its key, or its call has failed. */
+const MAX_BASIC_RANK = 0.1
 
 /** What is added to the rank of a run. A rank of 0 is for the first fault at the first call of its kind. */
 const PENALTY = {
@@ -43,6 +51,8 @@ const PENALTY = {
   background: 1.1,
   /** The runs of the whole sample cost more. */
   load: 0.6,
+  /** Such a run cannot share its cost with others. */
+  cold: 0.7,
   /** A read that fails seldom does harm. */
   read: 0.9,
   /** A write that replaces another has more to lose than the first one, so it gets the places that both have. */
@@ -53,7 +63,7 @@ const PENALTY = {
 }
 
 /** How far a run puts the runs back that have this in common with it. So each kind soon has its turn. */
-const STEP = { calls: 0.015, load: 0.04, way: 0.1, probe: 0.04, series: 0.15, family: 0.3, goal: 1.2 }
+const STEP = { calls: 0.015, load: 0.04, way: 0.1, probe: 0.04, series: 0.15, family: 0.3, goal: 1.2, alone: 0.6 }
 
 export interface ExplorerOptions {
   /** A run of the workload without faults, and what it has shown. */
@@ -63,12 +73,17 @@ export interface ExplorerOptions {
   readonly faults: readonly string[]
   readonly knowledge: Knowledge
   readonly agenda: SweepQueue
+  /** Gets the `f` of each call that has succeeded as the one under test. */
+  readonly searchedCalls: Set<string>
   /** The number of earlier configurations. */
   readonly nth: number
+  /** The level of its basic faults. Only the first sample of a workload belongs to the first one. */
+  readonly level: Level
 }
 
 /** A run that adds no fault, and only records the points of its script. */
 interface Probe {
+  readonly level: Level
   readonly script: Script
   readonly rank: number
   /** How long to record, s from the start of the main phase. */
@@ -76,76 +91,124 @@ interface Probe {
   readonly set?: CallSet
 }
 
+/** A point, as one probe has shown it. */
+interface Place {
+  readonly probe: Probe
+  readonly point: NamedFaultPoint
+  /** Counts twice as much as the rank of a branch, which is that of its way to fail. */
+  readonly rank: number
+  readonly probed: Recording
+}
+
 export class Explorer {
   private readonly sample: SampledRun
   private readonly topology: Topology
   private readonly rank: number
+  private readonly isStore: boolean
+  private readonly calls: Recording['calls']
+  private readonly reserve: Recording['calls']
+  /** Undefined unless the workload can make its calls again, with fresh inputs. */
+  private readonly packer: Packer | undefined
   /** The places that a run without calls has, and those that any run has had. */
   private readonly background = new Set<string>()
   private readonly known = new Set<string>()
 
   constructor(private readonly options: ExplorerOptions) {
-    const { sample, recording, knowledge, nth } = options
-    this.sample = new SampledRun(recording.calls, knowledge.catalog.workloads.get(sample.workload)!.safe)
+    const { sample, recording, knowledge, agenda, nth } = options
+    const workload = knowledge.catalog.workloads.get(sample.workload)!
+    const plan = planWorkload(sample, workload)
+    this.isStore = isStore(sample, plan)
+    const isRead = (f: string): boolean => workload.safe.includes(f)
+    this.packer = plan.choices && plan.checkpoint && new Packer(agenda, this.plan.bind(this), isRead)
+    const endS = this.isStore ? sample.timeLimitS - RESERVE_S : Infinity
+    this.calls = recording.calls.filter(({ at }) => at < endS)
+    this.reserve = recording.calls.slice(this.calls.length)
+    this.sample = new SampledRun(this.calls, workload.safe)
     this.topology = buildTopology(knowledge.system, sample.nodes, knowledge.hunt.systemVersion)
     // One replica alone is the cheapest place for crash states.
     this.rank = knowledge.isReplicated && sample.nodes === 1 ? -0.2 : PENALTY.configuration * nth
   }
 
-  begin(): void {
-    const { sample, recording } = this.options
+  /** @returns whether the sample gives anything to search */
+  begin(): boolean {
+    const { sample, recording, level } = this.options
     // Faults prove nothing about a system that does not work without them.
-    if (!recording.calls.some(({ outcome }) => outcome === 'ok')) return
-    // The files of a program that never syncs may be mere logs. It promises no restart.
-    if (testsProgram(sample) && !recording.events.some(({ type }) => type === 'sync')) return
-    const calls = recording.calls.map((call) => toPlannedCall(call, call.at))
-    const script: Script = { calls, after: [], episodes: [], fromS: WARM_UP_S, isBusy: true }
+    if (!recording.calls.some(({ outcome }) => outcome === 'ok')) return false
+    // The files of a replica that never syncs may be mere logs. It promises no restart.
+    const hasData = recording.events.some((one) => one.type === 'sync' || (this.isStore && Object(one).changes?.length))
+    if (testsProgram(sample) && !hasData) return false
+    const calls = this.calls.map((call) => toPlannedCall(call, call.at))
+    const script: Script = { calls, after: [], episodes: [], fromS: this.isStore ? 0 : WARM_UP_S, isBusy: true }
     const points = this.listPoints(recording, script, sample.timeLimitS)
     for (const way of new Set(points.map(({ way }) => way))) this.addSeries(points.filter((one) => one.way === way))
-    this.addProbe({ script: { calls: [], after: [], episodes: [], fromS: 0 }, rank: -0.02, untilS: WATCH_S.longest })
+    const idle = { calls: [], after: [], episodes: [], fromS: 0 }
+    if (!this.isStore) this.addProbe({ script: idle, level, rank: -0.02, untilS: WATCH_S.longest })
     for (const set of this.sample.chooseSets()) this.addSet(set)
-    this.addProbe({ script, rank: 0.1, untilS: sample.timeLimitS })
+    this.addProbe({ script, level, rank: 0.1, untilS: sample.timeLimitS })
+    return true
   }
 
   private addSeries(all: readonly NamedFaultPoint[]): void {
     const { sample, agenda, nth } = this.options
     for (const { points, episodes, endS } of listSeries(all, 2 * sample.timeLimitS)) {
-      const goal = { unit: 'busy run', place: JSON.stringify([nth, episodes]), way: 'with a series of faults' }
-      agenda.add(goal.place, {
+      const task: Task = {
+        configuration: nth,
+        // Without packed runs, they are the only cheap way to many places.
+        level: this.packer ? 2 : this.options.level,
         rank: this.rank + points[0]!.rank / 2 - STEP.series,
-        groups: [[`series of ${points[0]!.way}`, STEP.series], ...points.map((point) => findFamily(point, point.way))],
-        goal,
-        plan: () => this.plan({ timeLimitS: Math.ceil(endS + 1), schedule: { episodes } }),
-        learn: (result) => countEffects(result) > episodes.length / 2 && agenda.cover(goal),
-      })
+        groups: [
+          [`series of ${points[0]!.way}`, STEP.series],
+          ['series', this.packer ? STEP.alone / 2 : 0],
+          ...points.map((point) => findFamily(point, point.way)),
+        ],
+        goal: { unit: 'busy run', place: JSON.stringify([nth, episodes]), way: 'with a series of faults' },
+        start: () => ({
+          run: this.plan({ timeLimitS: Math.ceil(endS + 1), schedule: { episodes } }),
+          // It promises nothing about a single place, so a level does not depend on its hits.
+          learn: (result) => agenda.finish(task, countEffects(result) > 0),
+        }),
+      }
+      agenda.add(task.goal.place, task)
     }
   }
 
   private addSet(set: CallSet): void {
     const script = toScript(set)
+    const level = set.rank <= MAX_BASIC_RANK ? this.options.level : 2
     const rank = set.rank + (isOverwrite(set) ? PENALTY.overwrite : 0)
-    this.addProbe({ script, set, rank, untilS: script.fromS + WATCH_S.usual })
+    this.addProbe({ script, set, level, rank, untilS: script.fromS + WATCH_S.usual })
   }
 
   private addProbe(probe: Probe): void {
     const { agenda, nth } = this.options
-    const { script, untilS, set } = probe
-    // The points of a run are unknown until it is recorded, so the summary counts these runs too.
-    const goal = { unit: 'set of calls', place: JSON.stringify([nth, script, untilS]), way: 'recorded' }
-    agenda.add(goal.place, {
+    const { script, untilS, set, level } = probe
+    const learn = ({ recording, verdict }: RunResult): void => {
+      // The recording of a run that failed to start has only the events of its start.
+      if (recording === undefined || verdict.outcome === 'error') return
+      agenda.finish(task)
+      if (set && recording.calls[set.before.length]?.outcome === 'ok') this.options.searchedCalls.add(set.call.f)
+      if (set && this.packer && !script.isCold) this.addColdProbe(probe, set, recording)
+      const repaired = set && this.sample.repair(set, recording.calls)
+      if (repaired) this.addSet(repaired)
+      else if (verdict.outcome !== 'violation') this.addPoints(probe, recording)
+    }
+    const task: Task = {
+      configuration: nth,
+      level,
       rank: 2 * this.rank + probe.rank - 2 * STEP.probe,
       groups: [[`probe after ${script.episodes.length} faults`, STEP.probe]],
-      goal,
-      plan: () => this.plan(toSchedule(script, untilS)),
-      learn: ({ recording, verdict }) => {
-        // The recording of a run that failed to start has only the events of its start.
-        if (recording === undefined || verdict.outcome === 'error') return
-        agenda.cover(goal)
-        const repaired = set && this.sample.repair(set, recording.calls)
-        if (repaired) this.addSet(repaired)
-        else if (verdict.outcome !== 'violation') this.addPoints(probe, recording)
-      },
-    })
+      // The points of a run are unknown until it is recorded, so the summary counts these runs too.
+      goal: { unit: 'set of calls', place: JSON.stringify([nth, script, untilS]), way: 'recorded' },
+      start: () => ({ run: this.plan(toSchedule(script, untilS)), learn }),
+    }
+    agenda.add(task.goal.place, task)
+  }
+
+  /** A first use takes other paths. And the warm start may have used up what a call needs, such as the only coupon. */
+  private addColdProbe(probe: Probe, { call, before, rank }: CallSet, warm: Recording): void {
+    const script = { ...probe.script, isCold: true } as const
+    if (warm.calls[before.length]?.outcome !== call.outcome) this.addProbe({ ...probe, script })
+    else if (rank === 0) this.addProbe({ ...probe, script, level: 2, rank: probe.rank + PENALTY.cold })
   }
 
   private addPoints(probe: Probe, recording: Recording): void {
@@ -160,12 +223,13 @@ export class Explorer {
     for (const point of points) {
       const isBackground = this.background.has(point.place)
       const rank = probe.rank + (isBackground ? PENALTY.background : 0)
-      this.addFault(script, point, rank + this.findPenalty(probe, isBackground))
+      const place = { probe, point, rank, probed: recording }
+      this.addFault({ ...place, rank: rank + this.findPenalty(probe, isBackground) })
       if (point.pairRank === undefined) continue
-      const races = set ? listRivalCallRaces(set, point, isBackground, this.sample) : []
-      for (const race of races) this.addBranch(race, point, rank)
+      const races = set ? listRivalCallRaces(set, script, point, isBackground, this.sample) : []
+      for (const race of races) this.addBranch(race, place)
       if (script.isBusy && script.episodes.length === 0)
-        this.addBranch(holdUnderLoad(script, point, recording.calls), point, rank)
+        this.addBranch(holdUnderLoad(script, point, recording.calls), place)
     }
   }
 
@@ -175,14 +239,29 @@ export class Explorer {
     return this.sample.isRead(set.call) && !isBackground ? PENALTY.read : 0
   }
 
-  private addFault(before: Script, point: NamedFaultPoint, rank: number): void {
+  private addFault(place: Place): void {
+    const { probe, point, rank } = place
+    const before = probe.script
     const { at, actsAt = at } = point
     // Two episodes of one fault cannot overlap.
     const overlaps = ({ fault, at: from = 0, for: length }: PlannedEpisode): boolean =>
       fault === point.fault && isBefore(at, from + length)
     if (before.episodes.some(overlaps)) return
     const script = { ...before, episodes: [...before.episodes, toEpisode(point)], fromS: actsAt }
-    this.addBranch({ goal: point, script, rank: point.rank }, point, rank, (seen) => this.followUp(script, seen, rank))
+    const isCrashState = this.isStore && point.isBasic && point.pairRank === undefined
+    const tried = isCrashState ? endAtFault(script) : script
+    const branch = {
+      goal: point,
+      script: tried,
+      rank: point.rank,
+      isBasic: point.isBasic && point.pairRank === undefined,
+    }
+    this.addBranch(branch, place, (seen) => this.followUp(script, seen, rank))
+    if (isCrashState && probe.level === 1 && this.options.faults.includes('lose-unsynced'))
+      this.addBranch(writeAfterRecovery(branch, this.reserve, this.options.sample), {
+        ...place,
+        probe: { ...probe, level: 3 },
+      })
   }
 
   /** Probes a run again if its fault has revealed new places. Its main phase has ended too early for a second fault. */
@@ -193,37 +272,46 @@ export class Explorer {
     for (const { place } of fresh) this.known.add(place)
     const endS = findEndOfFaults(script)
     const lastS = Math.max(endS, ...fresh.map(({ at, actsAt = at }) => actsAt))
-    this.addProbe({ script, rank: rank + PENALTY.secondFault, untilS: Math.min(lastS, endS + WATCH_S.longest) + 1 })
+    this.addProbe({
+      script,
+      level: 3,
+      rank: rank + PENALTY.secondFault,
+      untilS: Math.min(lastS, endS + WATCH_S.longest) + 1,
+    })
   }
 
-  /** @param placeRank counts twice as much as the branch's own rank, which is that of its way to fail */
-  private addBranch(
-    branch: Branch,
-    point: NamedFaultPoint,
-    placeRank: number,
-    learn?: (seen: Recording) => void,
-  ): void {
-    const { agenda, nth } = this.options
-    const { goal, script, rank } = branch
-    agenda.add(`${nth} ${toGoalKey(goal)}`, {
-      rank: this.rank + placeRank + rank / 2,
+  private addBranch(branch: Branch, place: Place, onValid: (seen: Recording) => void = () => {}): void {
+    const { agenda, knowledge, nth } = this.options
+    const { goal, script, rank, isBasic } = branch
+    const { probe, point, probed } = place
+    const learn = (result: RunResult): void => {
+      if (isImpossible(script, result)) agenda.finish(task, false)
+      if (countEffects(result) < script.episodes.length || isLastCallUnsent(script, result)) return
+      agenda.finish(task)
+      if (result.recording && result.verdict.outcome === 'valid') onValid(result.recording)
+    }
+    const { needs, deadlineMs } = knowledge.catalog.faults.get(point.fault)!
+    // A crash state needs the exact files of its probe, and a fault with a deadline of its own may take minutes.
+    const isMovable = (needs.includes('requests') || point.pairRank !== undefined) && !deadlineMs
+    const isPacked = isMovable && probe.set !== undefined && !script.isCold
+    const level = probe.level === 1 && !isBasic ? 2 : probe.level
+    const calls = `${nth} ${goal.unit} ${script.isBusy ?? script.calls.map(({ f }) => f)}`
+    const task: Task = {
+      configuration: nth,
+      level,
+      rank: this.rank + place.rank + rank / 2,
       groups: [
-        [
-          `${nth} ${goal.unit} ${script.isBusy ?? script.calls.map(({ f }) => f)}`,
-          script.isBusy ? STEP.load : STEP.calls,
-        ],
+        [calls, script.isBusy ? STEP.load : STEP.calls],
         [`${point.fault} ${goal.way}`, STEP.way * (rank + 0.5)],
         findFamily(point, goal.way),
         [toGoalKey(goal), STEP.goal],
+        ...(this.packer && !isPacked ? [[`alone at level ${level}`, STEP.alone] as const] : []),
       ],
       goal,
-      plan: () => this.plan(toSchedule(script, findEndOfFaults(script))),
-      learn: (result) => {
-        if (countEffects(result) < script.episodes.length || isLastCallUnsent(script, result)) return
-        agenda.cover(goal)
-        if (result.recording && result.verdict.outcome === 'valid') learn?.(result.recording)
-      },
-    })
+      start: () => this.packer?.pack(task) ?? { run: this.plan(toSchedule(script, findEndOfFaults(script))), learn },
+    }
+    agenda.add(`${nth} ${toGoalKey(goal)}`, task)
+    if (isPacked) this.packer?.add(task, { script, point, probed, learn: onValid })
   }
 
   private listPoints(recording: Recording, { fromS }: Script, untilS: number): readonly NamedFaultPoint[] {
@@ -245,7 +333,8 @@ export class Explorer {
 
   private plan({ schedule, timeLimitS }: Pick<RunRecord, 'schedule' | 'timeLimitS'>): RunRecord {
     const { sample, knowledge } = this.options
-    return planRun({ ...sample, timeLimitS, schedule: { ...sample.schedule, ...schedule } }, knowledge.catalog)
+    const start = this.isStore || this.packer ? 'warm' : 'idle'
+    return planRun({ ...sample, timeLimitS, schedule: { start, ...schedule } }, knowledge.catalog)
   }
 }
 
@@ -255,6 +344,12 @@ const findFamily = ({ fault, place, family = place }: NamedFaultPoint, way = '')
 /** How many episodes have taken effect. Those of a run without a verdict do not count. */
 const countEffects = ({ verdict, activity }: RunResult): number =>
   verdict.valid === 'unknown' ? 0 : Object.values(activity?.faults ?? {}).reduce((sum, count) => sum + count, 0)
+
+/** The fault has met its request, and cannot act on it. An answer without a body cannot be cut, for example. */
+const isImpossible = ({ episodes }: Script, { recording, verdict }: RunResult): boolean =>
+  episodes.length === 1 &&
+  verdict.reasons.map(({ code }) => code).join() === 'fault-without-effect' &&
+  recording?.events.some(({ type }) => type === 'trap') === true
 
 /** A workload refuses a planned call that lacks the origin of its input. That order has not been tried then. */
 const isLastCallUnsent = ({ calls, isBusy }: Script, { recording }: RunResult): boolean => {

@@ -4,14 +4,16 @@ import type { RecordedOperation } from '../../plugin/recording.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import type { CallSet, SampledRun } from './call-sets.ts'
 import { isRepeat } from './relations.ts'
-import { type Branch, type NamedFaultPoint, type Script, toEpisode, toScript } from './script.ts'
+import { type Branch, type NamedFaultPoint, type Script, toEpisode } from './script.ts'
 
 const ORDER = 'order of two calls'
 
 /** How long the first call is held, s. The long hold outlasts short leases. */
 const HOLD_S = { brief: 0.3, underLoad: 1.3, long: 6 }
 /** The rival begins this long after a brief hold has begun, or this long before a long hold ends; s. */
-const RIVAL_S = { early: 0.005, late: 1 }
+const RIVAL_S = { early: 0.01, late: 1 }
+/** Work that follows its call often waits for a poll. In a packed run, it may come this much later; s. */
+const POLL_S = 0.15
 /** A request this long after the end of its call comes from a timer, and often renews a lease; s. */
 const TIMER_S = 1.2
 /** What is added to the rank of a run. */
@@ -37,18 +39,20 @@ export const holdUnderLoad = (script: Script, point: NamedFaultPoint, seen: read
 /** @param isBackground whether the point also exists without any call */
 export const listRivalCallRaces = (
   set: CallSet,
+  script: Script,
   point: NamedFaultPoint,
   isBackground: boolean,
   sample: SampledRun,
 ): readonly Branch[] => {
-  const script = toScript(set)
   const { at, actsAt = at, pairRank = 0 } = point
-  const isOfTimer = actsAt > script.fromS + (set.call.endS - set.call.at) + TIMER_S
+  const afterCallS = actsAt - script.calls.at(-1)!.at - (set.call.endS - set.call.at)
+  const isOfTimer = afterCallS > TIMER_S
+  const slackS = afterCallS > RIVAL_S.early ? POLL_S : 0
   const first = isBackground ? 'background work' : set.call.f
   return set.rivals.flatMap(({ call: rival, isRelated }) =>
     (isRelated ? [false, true] : [false]).map((isLong) => {
-      const holdS = isLong ? HOLD_S.long : HOLD_S.brief + 2 * (rival.endS - rival.at)
-      const startS = roundToTenthMs(actsAt + (isLong ? holdS - RIVAL_S.late : RIVAL_S.early))
+      const holdS = isLong ? HOLD_S.long : slackS + HOLD_S.brief + 2 * (rival.endS - rival.at)
+      const startS = roundToTenthMs(actsAt + (isLong ? holdS - RIVAL_S.late : slackS + RIVAL_S.early))
       const second = isRepeat(set.call, rival) ? 'the same call' : rival.f
       const place = [first, second, point.fault, point.place, isLong].join('\n')
       const calls = [...script.calls, toPlannedCall(rival, startS)]
@@ -56,6 +60,7 @@ export const listRivalCallRaces = (
       return {
         goal: { unit: ORDER, place, way: `${first} and ${second}` },
         script: { ...script, calls, episodes: [holdFor(point, holdS)] },
+        isBasic: point.isBasic && rival.f === set.call.f && !isLong && !isBackground,
         rank: pairRank + penalty + (isLong && !isOfTimer ? PENALTY.longHold : 0),
       }
     }),

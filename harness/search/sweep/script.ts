@@ -8,7 +8,7 @@ import type { CallSet } from './call-sets.ts'
 /** The time between two calls that must not overlap, s. It is added to their durations in the sample. */
 const GAP_S = 0.05
 /** The time in which a system may react to a fault, before clients look at the result; s. */
-const REACTION_S = 0.2
+export const REACTION_S = 0.2
 
 export interface Script {
   /** The calls up to the one under test. */
@@ -20,6 +20,8 @@ export interface Script {
   readonly fromS: number
   /** Set if the calls are the whole sample. */
   readonly isBusy?: true
+  /** Set if the calls are the first that the system gets. Others follow a warm start. */
+  readonly isCold?: true
 }
 
 /** A script with a fault. Its rank is 0 for the likeliest way to fail, and 2 for one that seldom finds a bug. */
@@ -27,6 +29,8 @@ export interface Branch {
   readonly goal: CoverageGoal
   readonly script: Script
   readonly rank: number
+  /** Whether it belongs to the first level. */
+  readonly isBasic?: boolean | undefined
 }
 
 export type NamedFaultPoint = FaultPoint & { readonly fault: string }
@@ -59,6 +63,7 @@ export const toSchedule = (script: Script, endS: number): { schedule: Schedule; 
   const isIdle = after.length === 0 && findEndOfFaults(script) < endS
   return {
     schedule: {
+      ...(script.isCold && { start: 'idle' }),
       ...(isIdle && { quiet: [{ at: roundToTenthMs(endS), for: REACTION_S }] }),
       episodes: [...script.episodes],
       calls,

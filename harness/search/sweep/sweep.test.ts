@@ -6,9 +6,10 @@ import { loadCatalog } from '../../base/catalog.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { Recording } from '../../plugin/recording.ts'
 import { ConfigurationSampler } from '../hunt/configurations.ts'
-import type { Hunt } from '../hunt/draw.ts'
+import { drawRun, type Hunt } from '../hunt/draw.ts'
 import { Knowledge } from '../hunt/knowledge.ts'
 import { Variety } from '../hunt/variety.ts'
+import { formatHeadline } from './levels.ts'
 import { describeSweep, Sweep } from './sweep.ts'
 
 const catalog = await loadCatalog()
@@ -45,9 +46,9 @@ const record = (run: RunRecord): Recording => {
     { words: 'POLL', at: 1.5 },
   ]
   return {
-    calls: calls.map((call) => ({ ...call, endS: call.at + 0.01, outcome: 'ok', result: null })),
+    calls: calls.map((call) => ({ ...call, endS: call.at + 0.01, outcome: 'ok' })),
     events: sent.flatMap(({ words, at }, number) => [
-      { type: 'request', number, from: 'w1', to: 'p1', words, at } as const,
+      { type: 'request', number, from: 'w1', to: 'p1', words, at, isRead: words === 'READ' } as const,
       { type: 'answer', number, words: 'done', at: at + 0.0005 } as const,
     ]),
   }
@@ -63,11 +64,12 @@ const search = (faults: readonly string[], takesEffect = (_: RunRecord) => true,
     const { run, learn } = chosen
     runs.push(run)
     const activity = { faults: { any: takesEffect(run) ? run.schedule.episodes.length : 0 } }
-    const verdict = { valid: true, outcome: 'valid' }
-    void learn!({ verdict, activity, recording: see(run) } as unknown as RunResult)
+    const verdict = { valid: true, outcome: 'valid', reasons: [] }
+    void learn!({ verdict, activity, tookMs: 1, recording: see(run) } as unknown as RunResult)
   }
   return {
     runs: runs.filter(({ schedule }) => schedule.episodes.length > 0),
+    levels: sweep.measure(false)!.levels,
     lines: describeSweep(sweep.agenda.measure()).slice(1),
   }
 }
@@ -121,7 +123,7 @@ test('a second call runs while the database holds the sync of the first', () => 
 
 test('a run whose fault had no effect covers nothing', () => {
   const { lines } = search(['request:lose'], (run) => !describeFaults(run).includes('READ'))
-  expect(lines).toEqual(['  3 kinds of requests: 2 lost, 2 lost many times; 2 runs left'])
+  expect(lines).toEqual(['  3 kinds of requests: 2 lost, 2 lost many times; 2 cases left'])
 })
 
 test('an order whose second call the workload refuses does not count as tried', () => {
@@ -147,18 +149,34 @@ test('one busy run loses each frequent request once, and does not wait for a rar
   expect(series[1]!.schedule.episodes).toMatchObject([{ plan: { times: 12 } }])
 })
 
-test('an unlikely way to fail begins before the likeliest one is used up', () => {
-  const see = (run: RunRecord): Recording => {
-    const { calls, events } = record(run)
-    const copies = [...'abcdefghij'].flatMap((letter, nth) =>
-      events.map((event) =>
-        'words' in event ? { ...event, words: `${event.words} ${letter}`, number: 100 * nth + event.number } : event,
-      ),
-    )
-    return { calls, events: copies }
-  }
-  const faults = search(['request:lose-answer', 'request:hang-up'], undefined, see).runs.map(describeFaults)
-  const first = faults.findIndex((one) => one.startsWith('request:hang-up'))
-  expect(first).toBeGreaterThan(1)
-  expect(faults.slice(first).join()).toContain('request:lose-answer READ')
+test('the basic faults at writes come first, then the other single faults, and then second faults', () => {
+  const { runs, levels } = search(['request:lose-answer', 'request:hang-up'])
+  const faults = runs.map(describeFaults)
+  expect(faults.slice(0, 2)).toEqual(['request:lose-answer WRITE', 'request:lose-answer POLL'])
+  expect(faults.slice(2, 5).toSorted()).toEqual([
+    'request:hang-up READ',
+    'request:hang-up WRITE',
+    'request:lose-answer READ',
+  ])
+  expect(faults.at(-1)).toContain('+')
+  expect(formatHeadline(levels)).toBe('no violation; the search is complete up to level 3 (second faults)')
+})
+
+test.each([
+  ['WRITE', /but level 1 .* is incomplete: .*; 1 missed/],
+  ['READ', /complete up to level 1 /],
+])('a fault that misses %s leaves its level incomplete, and the later ones', (words, headline) => {
+  const { levels } = search(['request:lose-answer'], (run) => !describeFaults(run).includes(words))
+  expect(formatHeadline(levels)).toMatch(headline)
+})
+
+test('each of two runners gets the branches of the configuration that it has started', () => {
+  const sweep = new Sweep(new Knowledge(hunt, catalog))
+  const samples = ['2', '3'].map((stages) => drawRun({ ...hunt, options: { stages } }, 1, catalog))
+  for (const sample of samples) sweep.explore(sample, record(sample), true)
+  const chosen = [0, 1, 1, 0, 1].map((runner) => {
+    sweep.noteRunner(samples[runner]!, { runner: `${runner}` } as RunResult)
+    return Object(sweep.next()).run.options.stages
+  })
+  expect(chosen.join('')).toBe('23323')
 })

@@ -60,7 +60,11 @@ const lose = defineTrap({ part: 'request', action: 'lose' }, (request) => `lost 
  */
 const loseAnswer = defineTrap({ part: 'answer', action: 'lose' }, (request) => `lost the answer to ${request}`, {
   summary: 'drops the answer and resets its connection',
-  listPoints: (run) => listDistinctRequests(run, 'answer').map(({ toPoint }) => toPoint('answered in vain', 0, 0)),
+  listPoints: (run) =>
+    listDistinctRequests(run, 'answer').map(({ toPoint, isRead }) => ({
+      ...toPoint('answered in vain', 0, 0),
+      isBasic: !isRead,
+    })),
 })
 
 /** The connection ends in an orderly way, so only the protocol tells the sender that something is missing. */
@@ -92,10 +96,14 @@ const findMiddle = (packet: Buffer): number => {
 const delay = defineTrap({ part: 'request', action: 'hold' }, (request) => `held ${request}`, {
   summary: 'holds the request until the episode ends',
   listPoints: (run) =>
-    listDistinctRequests(run, 'request').flatMap(({ from, toPoint }) =>
+    listDistinctRequests(run, 'request').flatMap(({ from, toPoint, isRead, isHarmless }) =>
       from === CLIENTS
         ? [toPoint('delayed past a timeout', 2, DELAYS_S.usual)]
-        : [toPoint('delayed', 0.7, DELAYS_S.brief, 0.3), toPoint('delayed past a timeout', 0.25, DELAYS_S.usual)],
+        : [
+            // A rival that overtakes a read does the same as one that comes while the answer before it is held.
+            { ...toPoint('delayed', 0.7, DELAYS_S.brief, isHarmless ? undefined : 0.3), isBasic: !isRead },
+            toPoint('delayed past a timeout', 0.25, DELAYS_S.usual),
+          ],
     ),
 })
 

@@ -57,13 +57,15 @@ export default defineFault<Plan, Hit, 'requests' | 'processes' | 'reset'>({
       plan: { ...point.plan, ...how },
     })
     return [
-      ...senders.flatMap(({ toPoint }) => [
-        plan(toPoint('with a kill of the sender', 0.3, DOWN_S), { victim: 'sender' }),
-        plan(toPoint('lost with its sender', 0.6, DOWN_S + HELD_MS / 1000), {
-          victim: 'sender',
-          heldMs: HELD_MS,
-        }),
-      ]),
+      ...senders.flatMap(({ toPoint, isRead, isHarmless }) => {
+        const sent = plan(toPoint('with a kill of the sender', 0.3, DOWN_S), { victim: 'sender' })
+        const lost = toPoint('lost with its sender', 0.6, DOWN_S + HELD_MS / 1000)
+        // It does not matter whether a read arrives, so one kill is enough there.
+        return [
+          ...(isHarmless ? [] : [{ ...sent, isBasic: !isRead }]),
+          plan(lost, { victim: 'sender', heldMs: HELD_MS }),
+        ]
+      }),
       ...receivers.map(({ toPoint }) =>
         plan(toPoint('with a kill of the receiver', 2, DOWN_S), { victim: 'receiver' }),
       ),

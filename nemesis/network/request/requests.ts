@@ -117,6 +117,9 @@ export const planRequestOfNode = ({ members }: Topology, random: Random): Reques
 
 /** A distinct request of a recorded run. */
 export interface DistinctRequest extends SentRequest {
+  readonly isRead?: boolean
+  /** Whether it cannot matter if the request arrives. A `GET` should change nothing, but some do. */
+  readonly isHarmless: boolean
   /** When it or its answer was sent, s. */
   readonly actsAt: number
   /**
@@ -189,7 +192,15 @@ export const listDistinctRequests = (
       const repeated = point.next && { plan: { ...next.plan, times: MANY_TIMES }, waitS: 2 * lengthS + 1 }
       return { ...point, plan: { ...plan, times: MANY_TIMES }, ...(repeated && { next: repeated }) }
     }
-    return [{ ...request, actsAt, toPoint, toRepeatedPoint }]
+    return [
+      {
+        ...request,
+        isHarmless: request.isRead === true && request.protocol !== 'http',
+        actsAt,
+        toPoint,
+        toRepeatedPoint,
+      },
+    ]
   })
 }
 

@@ -33,6 +33,7 @@ const listHeldSyncs = ({ events, topology, fromS, untilS }: RecordedRun) => {
       way: 'held',
       rank: 2,
       pairRank: 0.2,
+      isBasic: true,
       at: fromS,
       for: sync.at - fromS + HOLD_S,
       actsAt: sync.at,

@@ -1,0 +1,105 @@
+/** Hunts and tests of storage engines, through the adapter of `schism init storage`. */
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
+import { pathInPackage } from '../base/version.ts'
+import { commandIn } from '../testing/command.ts'
+import { readGuide, runGuideStep } from '../testing/guide.ts'
+import { locatePython } from '../testing/toolchains.ts'
+
+/** A log. Its first look at the data is `access` with a relative path, which a spare process must wait for. */
+const STORE = `
+import os, sys
+from itertools import takewhile
+from serve import serve
+BUG = sys.argv[1]
+
+class Store:
+    def __init__(self, folder):
+        if BUG == 'only-lock-inside': os.fsync(os.open(folder + '/lock', os.O_CREAT))
+        if BUG in ('elsewhere', 'only-lock-inside'): folder = '/tmp'
+        self.path = os.path.relpath(folder + '/log')
+        lines = open(self.path).read().split('\\n')[:-1] if os.access(self.path, os.F_OK) else []
+        self.is_empty = os.access(self.path, os.F_OK) and not lines
+        self.values = dict(takewhile(lambda words: len(words) == 2, map(str.split, lines)))
+        if BUG == 'rewrites-at-start':
+            open(self.path, 'w').close()
+            for key, text in list(self.values.items()): self.write(key, text)
+
+    def read(self, key):
+        if BUG == 'refuses-empty-log' and self.is_empty: raise IOError('no header')
+        return self.values.get(str(key))
+
+    def write(self, key, text):
+        with open(self.path, 'a') as file:
+            print(key, text if BUG == 'keeps-torn-end' else text.strip(), file=file, flush=True)
+            if BUG != 'never-syncs': os.fsync(file)
+        self.values[str(key)] = text
+
+serve(Store)
+`
+
+const cwd = createTestFolder()
+cpSync(pathInPackage('examples/storage'), cwd, { recursive: true })
+writeFileSync(join(cwd, 'log.py'), STORE)
+
+const execute = async (command: string, bug: string, more: string) => {
+  const words = `-w lin-kv --nodes 1 -o threads-per-key=5 -o values=unique --seed 1 ${more}`.split(' ')
+  const { exitCode, stdout, stderr } = await commandIn({ cwd })(
+    command,
+    '--program',
+    `${locatePython()} -S log.py ${bug}`,
+    ...words,
+  )
+  return `${exitCode} ${(stderr + stdout).replaceAll(/\s+/g, ' ')}`
+}
+
+const hunt = (bug: string, more = '--runs 300') =>
+  execute('hunt', bug, `--faults lose-unsynced,syscall:crash --time-limit 2 --jobs 1 --shrink-runs 0 ${more}`)
+
+test('a hunt of a correct store completes all levels, and ends by itself', async () => {
+  const output = await hunt('none')
+  expect(output).toMatch(/^0 .*complete up to level 3 .*nothing is left to try/)
+  // A spare that had looked at the data too early would lose it.
+  expect(output).not.toContain('its replay is')
+})
+
+test('the headline says that the first level is incomplete', async () => {
+  expect(await hunt('none', '--runs 12')).toMatch(/^0 .*but level 1 \(basic faults\) is incomplete: \d+ of /)
+})
+
+test.each([
+  ['never-syncs', /^1 .*lost or damaged data in a power failure/],
+  ['rewrites-at-start', /^1 .*lost or damaged data in a power failure.*syscall:crash #2/],
+  ['keeps-torn-end', /^1 .*lost or damaged data in a power failure.*lose-unsynced #2/],
+  ['refuses-empty-log', /^1 .*after a power failure, all reads failed .*no header/],
+  ['elsewhere', /^2 .*was not tested, because .* a write to \$SCHISM_DATA/],
+  ['only-lock-inside', /^2 .*the data even survives the removal of \$SCHISM_DATA/],
+])('a hunt of the store "%s" is not valid', async (bug, output) => {
+  expect(await hunt(bug)).toMatch(output)
+})
+
+test.each([
+  ['none', /^0 /],
+  ['never-syncs', /^1 .*lost or damaged data in a power failure/],
+  ['elsewhere', /^2 .*"acknowledged writes survive a power failure" was not tested/],
+])('a test of the store "%s" reads after the power failure, although its workload only writes', async (bug, output) => {
+  const episodes = [{ at: 0.5, for: 0.1, fault: 'lose-unsynced', plan: { targets: 'all', keeps: { n0: 'none' } } }]
+  writeFileSync(join(cwd, `${bug}.json`), JSON.stringify({ episodes }))
+  expect(await execute('test', bug, `--plan ${bug}.json --time-limit 2 --rate 50 -o reads-per-write=0`)).toMatch(output)
+})
+
+test('the adapter for SQLite passes power failures', async () => {
+  const words = '-w txn-list-append --nodes 1 --faults lose-unsynced --time-limit 6 --rate 20 --seed 1'.split(' ')
+  const { exitCode, stdout } = await commandIn({ cwd })('test', '--program', `${locatePython()} store.py`, ...words)
+  expect(exitCode, stdout).toBe(0)
+})
+
+test('every code block in docs/tutorials/storage.md works', async () => {
+  const folder = join(cwd, 'tutorial')
+  mkdirSync(folder)
+  const steps = readGuide('tutorials/storage.md').flatMap((section) => section.steps)
+  expect(steps).toHaveLength(4)
+  for (const step of steps) await runGuideStep({ ...step, place: 'this process' }, folder)
+})

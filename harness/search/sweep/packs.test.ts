@@ -1,0 +1,75 @@
+import { expect, test } from 'vitest'
+import type { RunRecord } from '../../../results/run.ts'
+import type { RunResult } from '../../executor/executor.ts'
+import type { FaultPoint, RecordedOperation, Recording } from '../../plugin/recording.ts'
+import { SweepQueue, type Task } from './agenda.ts'
+import { Packer } from './packs.ts'
+
+const create = { at: 0.05, thread: 0, f: 'create', value: 1, choices: { id: 3 } }
+const rival = { ...create, at: 0.2, f: 'edit', choices: { id: 5, after: 3, random: [[0, 3] as [number, number]] } }
+const episode = { at: 0.04, for: 0.4, fault: 'request:delay', plan: {} }
+const script = { calls: [create, rival], after: [], episodes: [episode], fromS: 0.1 }
+
+/** What happens in one script. Its fault is to hold the poll that finds work. */
+const USUAL = { trapS: 0.1, answer: 'work', outcome: 'ok' as RecordedOperation['outcome'] }
+
+const record = (parts: readonly (typeof USUAL)[]): Recording => ({
+  calls: parts.flatMap(({ outcome }, s) =>
+    script.calls.map((call) => ({ ...call, at: s + call.at, endS: s + 0.5, outcome })),
+  ),
+  events: parts.flatMap(({ trapS, answer }, s): Recording['events'] => [
+    ...(s > 0 ? [{ type: 'checkpoint', at: s } as const] : []),
+    { type: 'request', number: s, from: 'api', to: 'db', words: 'POLL', at: s + trapS },
+    { type: 'trap', at: s + trapS },
+    { type: 'answer', number: s, words: answer, at: s + 0.5 },
+  ]),
+})
+
+const packTwo = () => {
+  const agenda = new SweepQueue()
+  const packer = new Packer(
+    agenda,
+    (plan) => plan as RunRecord,
+    () => false,
+  )
+  const probed = record([USUAL, { ...USUAL, answer: 'nothing' }])
+  for (const key of 'ab') {
+    const task = { level: 1, rank: 0, groups: [] } as unknown as Task
+    agenda.add(key, task)
+    packer.add(task, { script, point: { actsAt: 0.1 } as FaultPoint, probed, learn() {} })
+  }
+  const { run, learn } = packer.pack(agenda.takeNext()!)!
+  const finish = (parts: readonly (typeof USUAL)[], outcome = 'valid') =>
+    learn!({
+      verdict: { outcome },
+      activity: { effectiveEpisodes: [0, 1] },
+      recording: record(parts),
+    } as unknown as RunResult)
+  return { agenda, packer, run, finish }
+}
+
+test('the second script follows a checkpoint, and its calls refer to each other by fresh IDs', () => {
+  const { checkpoints, calls, episodes } = packTwo().run.schedule
+  expect(checkpoints).toEqual([0.641])
+  expect(episodes.map(({ at }) => at)).toEqual([0.04, 0.681])
+  expect(calls!.slice(2).map(({ choices }) => choices)).toEqual([{ id: 8 }, { id: 10, after: 8, random: [[0, 8]] }])
+})
+
+test.each([
+  ['goes as it does alone', [USUAL], 2],
+  ['is never reached', [], 1],
+  ['hits a poll that finds nothing', [{ ...USUAL, answer: 'nothing' }], 1],
+  ['holds its request only after the rival has begun', [{ ...USUAL, trapS: 0.3 }], 1],
+  ['is refused', [{ ...USUAL, outcome: 'fail' as const }], 1],
+])('if the second script %s', (_, second, done) => {
+  const { agenda, finish } = packTwo()
+  void finish([USUAL, ...second])
+  expect(agenda.countLevel(1)).toEqual({ done, waiting: 2 - done, undecided: 0 })
+})
+
+test('after a run without a verdict, each script runs alone', () => {
+  const { agenda, packer, finish } = packTwo()
+  void finish([USUAL, USUAL], 'unknown')
+  expect(agenda.countLevel(1).waiting).toBe(2)
+  expect(packer.pack(agenda.takeNext()!)).toBeUndefined()
+})

@@ -1,0 +1,191 @@
+/**
+ * Packs many scripts of an application into one run, which starts once and settles once. A checkpoint follows each
+ * script (`library/test/checkpoints.ts`), so the next one finds a sound system and cannot repair unseen damage.
+ *
+ * A script counts only if it has gone as it does alone: its fault has hit the same request in time, and no call was
+ * refused that succeeds there. Otherwise it runs again, in the end alone.
+ */
+import type { RunRecord } from '../../../results/run.ts'
+import type { PlannedCall } from '../../../results/schedule.ts'
+import type { RunResult } from '../../executor/executor.ts'
+import type { FaultPoint, Recording } from '../../plugin/recording.ts'
+import type { ChosenRun } from '../hunt/scheduler.ts'
+import { roundToTenthMs } from '../minimize/reductions.ts'
+import { toTimeline } from '../minimize/timeline.ts'
+import { findViolation } from '../minimize/violation.ts'
+import type { SweepQueue, Task } from './agenda.ts'
+import { findEndOfFaults, REACTION_S, type Script, toSchedule } from './script.ts'
+
+const MAX_SCRIPTS = 24
+/** No script is added to a run of this length, s. */
+const MAX_LENGTH_S = 60
+/** Latencies and syncs vary, so the same request may come this much sooner or later; s. */
+const TOLERANCE_S = 0.02
+/** A request that comes late is held for less time. It may lose this share of it. */
+const MAX_LOST_HOLD = 0.25
+/** A script runs alone after this many misses. */
+const MAX_MISSES = 2
+const MAX_SUSPECTS = 3
+
+export interface PackedScript {
+  /** It has one episode. */
+  readonly script: Script
+  readonly point: FaultPoint
+  /** The run without the fault, which has shown the point. */
+  readonly probed: Recording
+  /** Gets its part of the recording, if it counts. */
+  learn(recording: Recording): void
+}
+
+type Plan = Pick<RunRecord, 'schedule' | 'timeLimitS'>
+
+const planAlone = ({ script }: PackedScript): Plan => toSchedule(script, findEndOfFaults(script))
+
+/** Other IDs give the calls fresh inputs. Those that refer to each other still do. */
+const renumber = (call: PlannedCall, offset: number): PlannedCall => {
+  if (call.choices === undefined) return call
+  const { id, after, random } = call.choices
+  const picks = random?.map((one): typeof one => (Array.isArray(one) ? [one[0], one[1] + offset] : one))
+  return {
+    ...call,
+    choices: { id: id + offset, ...(picks && { random: picks }), ...(after && { after: after + offset }) },
+  }
+}
+
+const joinScripts = (scripts: readonly PackedScript[]): Plan => {
+  let [endS, offset] = [0, 0]
+  const parts = scripts.map((one) => {
+    const { calls = [], episodes } = planAlone(one).schedule
+    const startS = endS
+    const part = {
+      startS,
+      calls: calls.map((call) => ({ ...renumber(call, offset), at: roundToTenthMs(startS + call.at) })),
+      episodes: episodes.map((episode) => ({ ...episode, at: roundToTenthMs(startS + episode.at!) })),
+    }
+    offset += Math.max(...calls.map(({ choices }) => choices?.id ?? 0))
+    endS = roundToTenthMs(startS + Math.max(findEndOfFaults(one.script) + REACTION_S, calls.at(-1)!.at) + 0.001)
+    return part
+  })
+  const schedule = {
+    checkpoints: parts.slice(1).map(({ startS }) => startS),
+    episodes: parts.flatMap(({ episodes }) => episodes),
+    calls: parts.flatMap(({ calls }) => calls),
+  }
+  return { schedule, timeLimitS: Math.ceil(endS + 1) }
+}
+
+/** When each script that was reached has begun, s. */
+const listStarts = ({ events }: Recording): readonly number[] => [
+  0,
+  ...events.flatMap(({ type, at }) => (type === 'checkpoint' ? at : [])),
+]
+
+const cutRecording = ({ calls, events }: Recording, fromS: number, toS = Infinity): Recording => {
+  const isInside = ({ at }: { readonly at: number }): boolean => at >= fromS && at < toS
+  return {
+    calls: calls.filter(isInside).map((call) => ({ ...call, at: call.at - fromS, endS: call.endS - fromS })),
+    events: events.filter(isInside).map((event) => ({ ...event, at: event.at - fromS })),
+  }
+}
+
+/** Finds the request that was sent or answered at an instant, and the answers to it and to all of its kind. */
+const findExchange = ({ events }: Recording, atS: number | undefined) => {
+  const requests = events.filter((event) => event.type === 'request')
+  const answers = new Map(events.flatMap((event) => (event.type === 'answer' ? [[event.number, event]] : [])))
+  const request = requests.findLast(({ at, number }) => at === atS || answers.get(number)?.at === (atS ?? -1))
+  if (request === undefined) return undefined
+  const alike = requests.filter(({ words }) => words === request.words)
+  const possible = new Set(alike.flatMap(({ number }) => answers.get(number)?.words ?? []))
+  return { answer: answers.get(request.number)?.words, isAmbiguous: possible.size > 1 }
+}
+
+const hasHitSameRequest = ({ script, point: { actsAt = 0 }, probed }: PackedScript, seen: Recording): boolean => {
+  const planned = findExchange(probed, actsAt)
+  // The fault holds a sync.
+  if (planned === undefined) return true
+  const sprungS = seen.events.find(({ type }) => type === 'trap')?.at
+  const holdS = findEndOfFaults(script) - actsAt
+  const rivalS = script.calls.find(({ at }) => at > actsAt && at < actsAt + holdS)?.at
+  if (sprungS === undefined || sprungS > (rivalS ?? (holdS < 1 ? Infinity : actsAt + MAX_LOST_HOLD * holdS)))
+    return false
+  // A poll that finds work looks like one that does not, until it is answered.
+  if (!planned.isAmbiguous) return true
+  const answer = findExchange(seen, sprungS)?.answer
+  return answer === undefined ? Math.abs(sprungS - actsAt) <= TOLERANCE_S : answer === planned.answer
+}
+
+const hasGoneAsAlone = (packed: PackedScript, seen: Recording, isRead: (f: string) => boolean): boolean => {
+  const hasSameOutcome = ({ f }: PlannedCall, nth: number): boolean =>
+    seen.calls[nth]?.f === f &&
+    // A read also fails if the fault takes its answer.
+    (seen.calls[nth].outcome !== 'fail' || isRead(f) || packed.probed.calls[nth]?.outcome === 'fail')
+  return packed.script.calls.every(hasSameOutcome) && hasHitSameRequest(packed, seen)
+}
+
+export class Packer {
+  private readonly scripts = new Map<Task, PackedScript & { misses: number }>()
+
+  constructor(
+    private readonly agenda: SweepQueue,
+    private readonly plan: (plan: Plan) => RunRecord,
+    private readonly isRead: (f: string) => boolean,
+  ) {}
+
+  add(task: Task, script: PackedScript): void {
+    this.scripts.set(task, { ...script, misses: 0 })
+  }
+
+  /** Plans a run of this task and others of its level. Undefined if it must run alone, or has no company. */
+  pack(first: Task): ChosenRun | undefined {
+    const { scripts, agenda } = this
+    if (!scripts.has(first)) return undefined
+    const tasks = [first]
+    for (let lengthS = 0; tasks.length < MAX_SCRIPTS && lengthS < MAX_LENGTH_S; ) {
+      const task = agenda.take((other) => other.level === first.level && scripts.has(other))
+      if (task === undefined) break
+      tasks.push(task)
+      lengthS += findEndOfFaults(scripts.get(task)!.script)
+    }
+    if (tasks.length === 1) return undefined
+    const packed = tasks.map((task) => scripts.get(task)!)
+    return {
+      run: this.plan(joinScripts(packed)),
+      listParts: (result) => this.listSuspects(packed, result),
+      learn: (result) => this.learn(tasks, result),
+    }
+  }
+
+  private learn(tasks: readonly Task[], { verdict, recording, activity }: RunResult): void {
+    const starts = recording ? listStarts(recording) : []
+    for (const [nth, task] of tasks.entries()) {
+      const packed = this.scripts.get(task)!
+      const isReached = nth === 0 || nth < starts.length
+      const seen = isReached && verdict.outcome === 'valid' && cutRecording(recording!, starts[nth]!, starts[nth + 1])
+      // Nothing has come before the first script.
+      if (
+        seen &&
+        activity?.effectiveEpisodes?.includes(nth) &&
+        (nth === 0 || hasGoneAsAlone(packed, seen, this.isRead))
+      ) {
+        this.agenda.finish(task)
+        packed.learn(seen)
+        continue
+      }
+      if (isReached && (!seen || ++packed.misses === MAX_MISSES)) this.scripts.delete(task)
+      this.agenda.putBack(task)
+    }
+  }
+
+  /** The scripts with calls of the proof and the last one, each alone; and then the run without its checkpoints. */
+  private listSuspects(packed: readonly PackedScript[], result: RunResult): readonly RunRecord[] {
+    const found = findViolation(result)
+    if (found === undefined || result.recording === undefined) return []
+    const starts = listStarts(result.recording)
+    const proving = found.calls.filter(({ index }) => found.anomaly.ops?.includes(index))
+    const suspects = [...proving.map(({ at }) => starts.findLastIndex((start) => start <= at)), starts.length - 1]
+    const alone = [...new Set(suspects)].slice(-MAX_SUSPECTS).map((nth) => planAlone(packed[nth]!))
+    const { episodes, calls = [] } = toTimeline(found, 'planned').schedule
+    const timeLimitS = Math.ceil(Math.max(findEndOfFaults({ episodes }), calls.at(-1)?.at ?? 0) + 1)
+    return [...alone, { schedule: { episodes, calls }, timeLimitS }].map(this.plan)
+  }
+}
