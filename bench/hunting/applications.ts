@@ -7,7 +7,7 @@ const install = async (cwd: string): Promise<void> => {
 }
 
 const services: Project = { name: 'services', source: 'corpus/benchmark/services', install }
-const shop: Project = { name: 'shop', source: 'examples/shop', install }
+export const shop: Project = { name: 'shop', source: 'examples/shop', install }
 
 const defineBug = (subject: Subject, control: Subject, words: string, traits: Partial<Bug> = {}): Bug => ({
   name: subject.name,

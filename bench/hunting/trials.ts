@@ -43,7 +43,7 @@ const round = (seconds: number): number => Math.round(seconds * 10) / 10
 /**
  * Hunts with default options until all `bugs` have shown, or up to the cap. For a control, `bugs` is empty.
  * @param others further bugs of the subject, which are neither awaited nor reported
- * @throws if the hunt ends before that, or if no run of a control has a verdict: it has then measured nothing
+ * @throws if the hunt ends before that with something left to try, or if no run of a control has a verdict
  */
 export const hunt = async (
   workbench: Executor,
@@ -55,11 +55,11 @@ export const hunt = async (
   const hasAll = (seen: readonly Sighting[]) => bugs.length > 0 && bugs.every((bug) => findFirst(seen, bug))
   // A version can have several bugs, so the hunt goes on after a violation, and spends no time on minimizing it.
   const argv = ['hunt', ...subject.argv, ...`--seed ${seed} --jobs 1 --all --shrink-runs 0`.split(' ')]
-  const { outcome, runs, validRuns, finders, sightings, usedS } = await workbench.execute(
+  const { outcome, runs, validRuns, finders, sightings, usedS, document } = await workbench.execute(
     { ...subject, argv },
     (seen, usedS) => usedS >= capS || hasAll(seen),
   )
-  if (usedS < capS && !hasAll(sightings)) {
+  if (usedS < capS && !hasAll(sightings) && !document?.coverage.hasEnded) {
     const seen = `${pluralize(sightings.length, 'violation')} in ${round(usedS)} processor seconds`
     throw new Error(`the hunt has ended early as ${outcome}, with ${seen}; is the host busy?`)
   }

@@ -5,6 +5,8 @@ import { join, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { execa } from 'execa'
 import { pathInPackage } from '../../harness/base/version.ts'
+import type { UnitCoverage } from '../../harness/search/sweep/agenda.ts'
+import type { LevelCoverage } from '../../harness/search/sweep/levels.ts'
 import { files, listRuns } from '../../results/store.ts'
 import type { Command, Finding, Project } from './bug.ts'
 import { ProcessorTime } from './processor-time.ts'
@@ -22,6 +24,17 @@ export interface Sighting extends Finding {
   readonly isWithdrawn?: boolean
 }
 
+/** Older builds lack the optional fields. */
+export interface HuntDocument {
+  readonly trials: readonly { readonly strategy?: string; readonly cost?: { readonly boots: number } }[]
+  readonly coverage: {
+    readonly hasEnded?: boolean
+    readonly faults: Readonly<Record<string, number>>
+    readonly systematic?: readonly UnitCoverage[]
+    readonly levels?: readonly LevelCoverage[]
+  }
+}
+
 export interface Execution {
   /** The folder of its runs. */
   readonly store: string
@@ -32,6 +45,8 @@ export interface Execution {
   readonly finders: readonly string[]
   readonly sightings: readonly Sighting[]
   readonly usedS: number
+  /** What a hunt has printed as JSON. */
+  readonly document?: HuntDocument
 }
 
 /** `run.json` also names the faults that were only planned. */
@@ -115,14 +130,15 @@ export class Workbench {
     const { stdout, stderr } = await child
     this.signal.throwIfAborted()
     // A hunt prints its trials, and a test its results.
-    const { results, trials = results ?? [], outcome = results?.[0]?.outcome } = JSON.parse(stdout || '{}')
+    const document = JSON.parse(stdout || '{}')
+    const { results, trials = results ?? [], outcome = results?.[0]?.outcome } = document
     if (outcome === undefined) throw new Error(stderr.trim().split('\n').at(-1))
     const validRuns = trials.filter((trial: { outcome: string }) => trial.outcome === 'valid').length
     const violations: { strategy?: string }[] = trials.filter(
       (trial: { outcome: string }) => trial.outcome === 'violation',
     )
     const finders = [...new Set(violations.flatMap(({ strategy }) => strategy ?? []))]
-    return { store, finders, outcome, runs: trials.length, validRuns, sightings: listSightings(usedS), usedS }
+    return { store, finders, outcome, runs: trials.length, validRuns, sightings: listSightings(usedS), usedS, document }
   }
 
   remove(): void {

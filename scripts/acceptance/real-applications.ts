@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { openEngine } from '../../harness/backends/shared/engine/engine.ts'
 import { prepareImage } from '../../harness/backends/shared/engine/images.ts'
 import type { ImageSource } from '../../harness/plugin/container.ts'
+import type { RunSummary } from '../../harness/search/hunt/coverage.ts'
 import type { Check, Context, Outcome, Part } from './part.ts'
 import { describeRun, type RunResult, runSchism } from './schism.ts'
 import { digest, listSources, root } from './sources.ts'
@@ -69,16 +70,20 @@ const hunt = async (name: string, application: Application, context: Context): P
   await buildImages(name, application, context)
   const { outcome, trials = [] } = await runSchism<{
     readonly outcome: string
-    readonly trials?: readonly { readonly outcome: string }[]
+    readonly trials?: readonly RunSummary[]
   }>(context, ['hunt', join(FOLDER, name, application.test)])
   const violations = readVerdicts(join(context.folder, 'runs'))
     .filter((verdict) => verdict.outcome === 'violation')
     .map(describeRun)
   const alarm = violations.find((one) => !application.knownBug?.test(one))
   const count = (wanted: string) => trials.filter((trial) => trial.outcome === wanted).length
-  const counts = `${count('valid')} of ${trials.length} runs are valid, ${count('unknown')} unknown`
+  const branches = trials.filter((trial) => trial.strategy === 'systematic' && trial.outcome !== 'violation')
+  const restored = branches.filter(({ cost }) => cost?.restores).length
+  const counts =
+    `${count('valid')} of ${trials.length} runs are valid, ${count('unknown')} unknown; ` +
+    `${restored} of ${branches.length} branches from a snapshot`
   return {
-    passed: alarm === undefined && count('valid') > 0 && count('error') === 0,
+    passed: alarm === undefined && count('valid') > 0 && count('error') === 0 && restored >= 0.95 * branches.length,
     note: `${outcome}; ${counts}${violations.length > 0 ? `; ${alarm ?? violations[0]}` : ''}`,
   }
 }

@@ -1,0 +1,97 @@
+/**
+ * `npm run bench -- throughput OLD [NAME …]`: the faults and crash states that a hunt tries in a processor minute, here
+ * and in the built checkout OLD. The two hunts of a subject run side by side, with one job each. It needs root and
+ * Docker.
+ *
+ * Each number is that of a whole command. A *case* is a distinct place and way to fail that the systematic search has
+ * covered. The faults also include repetitions, and those of other strategies.
+ */
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { pathInPackage } from '../harness/base/version.ts'
+import { shop } from './hunting/applications.ts'
+import type { Project, Subject } from './hunting/bug.ts'
+import { warmUp } from './hunting/trials.ts'
+import { type Execution, Workbench } from './hunting/workbench.ts'
+
+const sqlite: Project = { name: 'sqlite', source: 'examples/storage', install: async () => {} }
+const ladybug: Project = {
+  name: 'ladybug',
+  source: 'corpus/discoveries/ladybug',
+  async install(cwd) {
+    const store = join(cwd, 'store.mjs')
+    cpSync(pathInPackage('examples/storage/serve.mjs'), join(cwd, 'serve.mjs'))
+    writeFileSync(store, readFileSync(store, 'utf8').replace('../../../examples/storage', '.'))
+    await execa('npm', ['remove', 'schism', '--no-audit'], { cwd })
+  },
+}
+
+const huntStore = (command: string) => ['--program', command, '--workload', 'txn-list-append', '--nodes', '1']
+
+/** `own` and `old` end the two hunts. A sample of SQLite has about 190 crash states, and other faults follow them. */
+const subjects: readonly (Subject & { readonly units: RegExp; readonly own?: string; readonly old?: string })[] = [
+  { name: 'shop', project: shop, argv: ['shop.schism.js'], units: /request|order|sync|crash/ },
+  {
+    name: 'sqlite',
+    project: sqlite,
+    argv: huntStore('/usr/bin/python3 store.py'),
+    units: /crash/,
+    own: '--runs=190',
+    old: '--budget=60s',
+  },
+  // Its fifth crash state shows a bug. The time for confirming and repeating its violations counts too.
+  {
+    name: 'ladybug',
+    project: ladybug,
+    argv: huntStore('node store.mjs'),
+    units: /crash/,
+    own: '--all --budget=3m',
+    old: '--budget=3m',
+  },
+]
+
+const sum = (counts: Readonly<Record<string, number>>): number => Object.values(counts).reduce((a, b) => a + b, 0)
+
+const summarize = ({ document, usedS, outcome }: Execution, units: RegExp) => {
+  const { trials, coverage } = document!
+  const own = (coverage.systematic ?? []).filter(({ unit }) => units.test(unit))
+  const [cases, faults] = [own.reduce((all, { tried }) => all + sum(tried), 0), sum(coverage.faults)]
+  const branches = trials.filter(({ strategy }) => strategy === 'systematic')
+  return {
+    outcome,
+    'processor s': Math.round(usedS),
+    cases,
+    'cases a minute': Math.round((600 * cases) / usedS) / 10,
+    'faults a minute': Math.round((600 * faults) / usedS) / 10,
+    'complete levels': coverage.levels?.filter(({ isComplete }) => isComplete).length,
+    'from a snapshot':
+      coverage.levels && `${branches.filter(({ cost }) => cost?.boots === 0).length} of ${branches.length}`,
+  }
+}
+
+const [old, ...names] = process.argv.slice(3)
+if (old === undefined) {
+  console.error('bench throughput: found no argument, expected the folder of a built checkout')
+  process.exit(254)
+}
+const interruption = new AbortController()
+process.on('SIGINT', () => interruption.abort())
+const benches = [pathInPackage('.'), old].map((checkout) => new Workbench(checkout, interruption.signal))
+try {
+  for (const subject of subjects.filter(({ name }) => names.length === 0 || names.includes(name))) {
+    const measure = async (bench: Workbench, end = '--budget=5m') => {
+      await warmUp(bench, subject)
+      const argv = ['hunt', ...subject.argv, ...end.split(' '), '--seed=1', '--jobs=1', '--shrink=1ms']
+      return summarize(await bench.execute({ ...subject, argv }), subject.units)
+    }
+    const [now, before] = await Promise.all([measure(benches[0]!, subject.own), measure(benches[1]!, subject.old)])
+    console.table({ now, before })
+    const ratio = (field: 'cases a minute' | 'faults a minute') => (now[field] / before[field]).toFixed(1)
+    console.log(
+      `${subject.name}: ${ratio('cases a minute')} times the cases, ${ratio('faults a minute')} times the faults`,
+    )
+  }
+} finally {
+  for (const bench of benches) bench.remove()
+}
