@@ -10,6 +10,7 @@
 #ifndef UDP_GRO
 #define UDP_GRO 104
 #endif
+#define MULTIPATH_TCP 262
 #define SEND_SHUTDOWN 2
 
 static const int options[][2] = {
@@ -201,6 +202,8 @@ void save_socket(Object *object) {
   Socket *socket = object->socket = allot(sizeof *socket);
   *socket = (Socket){find_network(fd), read_option(fd, SOL_SOCKET, SO_DOMAIN), type,
                      read_option(fd, SOL_SOCKET, SO_PROTOCOL)};
+  /* Go listens with Multipath TCP since 1.24. With one path, plain TCP can take its place. */
+  if (socket->protocol == MULTIPATH_TCP) socket->protocol = IPPROTO_TCP;
   object->kind = SOCKET;
   save_addresses(socket, fd);
   for (size_t i = 0; i < LENGTH(options); i++) {

@@ -44,6 +44,20 @@ SOLO_CASE(saved_internet_sockets) {
   printf("%d\n", peer.sin_port);
 }
 
+/* Like Go, this falls back to plain TCP if the kernel lacks Multipath TCP. */
+SOLO_CASE(saved_multipath_listener) {
+  int listener = socket(AF_INET, SOCK_STREAM, 262);
+  if (listener < 0) listener = socket(AF_INET, SOCK_STREAM, 0);
+  EQUAL(bind(listener, (void *)&server, sizeof server), 0);
+  EQUAL(listen(listener, 5), 0);
+  int client = connect_client(SOCK_STREAM), served = accept(listener, NULL, NULL);
+  checkpoint();
+  EQUAL(write(client, "ask", 3), 3);
+  expect_text(served, "ask");
+  connect_client(SOCK_STREAM);
+  CHECK(accept(listener, NULL, NULL) > 0);
+}
+
 static void reset(int fd) {
   setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){1, 0}, sizeof(struct linger));
   close(fd);
