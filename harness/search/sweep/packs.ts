@@ -25,6 +25,8 @@ const TOLERANCE_S = 0.02
 const MAX_LOST_HOLD = 0.25
 /** A script runs alone after this many misses. */
 const MAX_MISSES = 2
+/** One of this many scripts is of the next level. Its likeliest cases cost little here, and should not wait long. */
+const SCRIPTS_PER_LOOK_AHEAD = 4
 const MAX_SUSPECTS = 3
 
 export interface PackedScript {
@@ -135,13 +137,14 @@ export class Packer {
     this.scripts.set(task, { ...script, misses: 0 })
   }
 
-  /** Plans a run of this task and others of its level. Undefined if it must run alone, or has no company. */
+  /** Plans a run of this task and others. Undefined if it must run alone, or has no company. */
   pack(first: Task): ChosenRun | undefined {
     const { scripts, agenda } = this
     if (!scripts.has(first)) return undefined
     const tasks = [first]
+    const takeAt = (level: number) => agenda.take((other) => other.level === level && scripts.has(other))
     for (let lengthS = 0; tasks.length < MAX_SCRIPTS && lengthS < MAX_LENGTH_S; ) {
-      const task = agenda.take((other) => other.level === first.level && scripts.has(other))
+      const task = (tasks.length % SCRIPTS_PER_LOOK_AHEAD === 0 && takeAt(first.level + 1)) || takeAt(first.level)
       if (task === undefined) break
       tasks.push(task)
       lengthS += findEndOfFaults(scripts.get(task)!.script)
