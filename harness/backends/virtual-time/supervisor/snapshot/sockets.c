@@ -208,6 +208,8 @@ void save_socket(Object *object) {
   save_addresses(socket, fd);
   for (size_t i = 0; i < LENGTH(options); i++) {
     Option option = {options[i][0], options[i][1]};
+    /* Multipath TCP answers these even for IPv4. */
+    if (option.level == IPPROTO_IPV6 && socket->domain != AF_INET6) continue;
     if (read_any_option(fd, &option)) *ADD(socket->options) = option;
   }
   struct pollfd state = {fd, POLLIN | POLLPRI | POLLRDHUP};
