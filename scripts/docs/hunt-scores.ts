@@ -19,7 +19,7 @@ const keepCommon = (own: Measurement, other: Measurement): Measurement => ({
 export const describeHuntScores = (): string => {
   const [now, old] = [read('search.json'), read('old-search.json')]
   const tuning = bugs.filter((bug) => !heldBack.has(bug.name) && score(now, [bug]).tried > 0)
-  const groups = { 'never used for tuning': bugs.filter(({ name }) => heldBack.has(name)), 'used for tuning': tuning }
+  const groups = { 'held back': bugs.filter(({ name }) => heldBack.has(name)), 'used for tuning': tuning }
   const rows = Object.entries(groups).map(([name, some]) => [
     `${some.length} ${name}`,
     ...[score(keepCommon(now, old), some), score(keepCommon(old, now), some)].flatMap(({ found, tried, meanS }) => [
@@ -28,14 +28,16 @@ export const describeHuntScores = (): string => {
     ]),
   ])
   const missed = tuning.filter((bug) => score(now, [bug]).found === 0).map(({ name }) => `\`${name}\``)
-  const controls = now.hunts.filter(({ subject }) => bugs.some(({ control }) => control.name === subject))
+  const earlier = read('before-levels.json')
+  const controls = earlier.hunts.filter(({ subject }) => bugs.some(({ control }) => control.name === subject))
   const runs = controls.reduce((sum, control) => sum + control.runs, 0)
+  const violations = pluralize(listControlViolations(earlier, bugs).length, 'violation')
   return [
     `Each hunt has ${now.capS} processor seconds, and a miss counts as that time. A bug counts once for each measured seed.`,
     '',
     ...formatTable(['bugs', `found (${now.commit})`, 'mean time', `found before (${old.commit})`, 'mean time'], rows),
     '',
-    `${controls.length} measured controls had ${pluralize(listControlViolations(now, bugs).length, 'violation')} in ${runs} runs.`,
+    `Before the search had levels, ${controls.length} controls had ${violations} in ${runs} runs.`,
     `${pluralize(bugs.filter((bug) => score(now, [bug]).tried === 0).length, 'bug')} of ${bugs.length} still need a measurement.`,
     `Of the measured bugs for tuning, no hunt has found ${missed.join(', ')}.`,
   ].join('\n')
