@@ -32,7 +32,7 @@ export const prove = async (workbench: Executor, bug: Bug): Promise<string> => {
 export const warmUp = (workbench: Executor, subject: Subject): Promise<unknown> =>
   workbench.execute({
     ...subject,
-    argv: ['hunt', ...subject.argv, ...'--runs 1 --time-limit 1 --shrink-runs 0'.split(' ')],
+    argv: ['hunt', ...subject.argv, ...'--runs 1 --time-limit 1 --shrink 1ms'.split(' ')],
   })
 
 const findFirst = (seen: readonly Sighting[], { explains }: Bug) =>
