@@ -11,12 +11,9 @@ import { roundSeconds } from '../../run/schedule/times.ts'
 export interface SameTargetScheduleRequest extends ScheduleRequest {
   /** Whether faults are chosen uniformly. Otherwise those that have found the most bugs are likelier. */
   readonly areFaultsEven: boolean
-  /** The lengths of faults and of the pauses between them. Default: `STORM_DURATIONS_S`, for simulations. */
-  readonly stormS?: Span
 }
 
-export const STORM_DURATIONS_S = { from: 0.03, to: 2.5 }
-type Span = typeof STORM_DURATIONS_S
+type Span = { readonly from: number; readonly to: number }
 
 export const drawLogUniform = ({ from, to }: Span, chance: Random): number => from * (to / from) ** chance.float()
 
@@ -61,13 +58,6 @@ class ScheduleBuilder {
     return takesData && this.chance.int(1, 3) > 1 ? [POWER_FAILURE] : this.stopFaults
   }
 
-  /** Draws a log-uniform duration, s. The range is given for simulations, and is scaled for other backends. */
-  drawS({ from, to }: Span): number {
-    const { stormS = STORM_DURATIONS_S } = this.request
-    const [least, most] = [Math.max(from, stormS.from), (to * stormS.to) / STORM_DURATIONS_S.to]
-    return drawLogUniform({ from: least, to: most }, this.chance)
-  }
-
   /** Adds a fault with this plan, unless it would end too late or the same fault is active then. */
   addPlanned(fault: string, from: number, lengthS: number, plan: Json): void {
     const [at, length] = [roundSeconds(from), roundSeconds(lengthS)]
@@ -97,7 +87,7 @@ class ScheduleBuilder {
   }
 }
 
-/** In the simulation: how long a node is degraded, how long it is stopped, and the gaps between faults; s. */
+/** How long a node is degraded, how long it is stopped, and the gaps between faults; s. */
 const DEGRADED_S = { from: 0.2, to: 2 }
 const STOP_S = { from: 0.03, to: 0.6 }
 const GAP_S = { from: 0.03, to: 1 }
@@ -116,22 +106,22 @@ export const generateDegradeAndStopSchedule = (request: SameTargetScheduleReques
   const builder = new ScheduleBuilder(request, chance)
   const drawNode = (): Json => [chance.pick(topology.members).name]
   const drawVictim = (): Json => (topology.hasPrimaries && chance.int(0, 1) === 0 ? 'primary' : drawNode())
-  for (let at = builder.drawS(GAP_S); at < timeLimitS; at += builder.drawS(GAP_S)) {
+  for (let at = drawLogUniform(GAP_S, chance); at < timeLimitS; at += drawLogUniform(GAP_S, chance)) {
     const victim = drawVictim()
-    const degradedS = builder.drawS(DEGRADED_S)
+    const degradedS = drawLogUniform(DEGRADED_S, chance)
     const stopFaults = builder.addDegradingFault(at, degradedS, victim)
-    let next = at + builder.drawS(GAP_S)
+    let next = at + drawLogUniform(GAP_S, chance)
     for (let blow = chance.int(1, MAX_STOPS); blow > 0; blow--) {
-      const stopS = builder.drawS(STOP_S)
+      const stopS = drawLogUniform(STOP_S, chance)
       builder.add(stopFaults, next, stopS, chance.int(1, 3) === 1 ? drawNode() : victim)
-      next += stopS + builder.drawS(GAP_S)
+      next += stopS + drawLogUniform(GAP_S, chance)
     }
     at = Math.max(at + degradedS, next)
   }
   return builder.schedule
 }
 
-/** In the simulation: how long a minority is unavailable, and how near its return another node stops; s. */
+/** How long a minority is unavailable, and how near its return another node stops; s. */
 const UNAVAILABLE_S = { from: 0.1, to: 2 }
 const AROUND_S = 0.3
 
@@ -149,10 +139,10 @@ export const generateQuorumShiftSchedule = (request: SameTargetScheduleRequest):
   const ways = ['partition', 'pause', 'kill'].filter((name) => faults.has(name))
   const names = drawReplicas(topology, chance)
   let away: readonly string[] = []
-  for (let at = builder.drawS(GAP_S); at < timeLimitS; ) {
+  for (let at = drawLogUniform(GAP_S, chance); at < timeLimitS; ) {
     const present = chance.shuffle(names.filter((name) => !away.includes(name)))
     away = present.splice(0, chance.int(1, Math.max(1, minorityOf(names.length))))
-    const awayS = builder.drawS(UNAVAILABLE_S)
+    const awayS = drawLogUniform(UNAVAILABLE_S, chance)
     if (ways.length > 0 && away.length > 0) {
       const way = chance.pick(ways)
       builder.addPlanned(way, at, awayS, { ...(way === 'partition' && { shape: 'isolate' }), targets: away })
@@ -164,13 +154,13 @@ export const generateQuorumShiftSchedule = (request: SameTargetScheduleRequest):
     const isDegraded = chance.int(0, 1) === 0
     const stopFaults = isDegraded ? builder.addDegradingFault(at, awayS + AROUND_S, crossing) : builder.stopFaults
     const around = Math.max(0, change + AROUND_S * (2 * chance.float() - 1))
-    if (chance.int(1, 3) > 1) builder.add(stopFaults, around, builder.drawS(STOP_S), crossing)
-    at += awayS + (chance.int(0, 1) === 0 ? 0 : builder.drawS(GAP_S))
+    if (chance.int(1, 3) > 1) builder.add(stopFaults, around, drawLogUniform(STOP_S, chance), crossing)
+    at += awayS + (chance.int(0, 1) === 0 ? 0 : drawLogUniform(GAP_S, chance))
   }
   return builder.schedule
 }
 
-/** How long `generateLinkFlapSchedule` keeps a node's links down, and then up, in the simulation; s. */
+/** How long `generateLinkFlapSchedule` keeps a node's links down, and then up; s. */
 const FLICKER_S = { from: 0.03, to: 0.15 }
 const MAX_FLICKERS = 4
 
@@ -189,21 +179,21 @@ export const generateLinkFlapSchedule = (request: SameTargetScheduleRequest): Sc
     else if (faults.has('partition'))
       builder.addPlanned('partition', at, lengthS, { shape: chance.pick(['mute', 'isolate']), targets })
   }
-  for (let at = builder.drawS(GAP_S); at < timeLimitS; at += builder.drawS(GAP_S)) {
+  for (let at = drawLogUniform(GAP_S, chance); at < timeLimitS; at += drawLogUniform(GAP_S, chance)) {
     const isPrimary = topology.hasPrimaries && chance.int(1, 3) > 1
     const victim = isPrimary ? 'primary' : [chance.pick(topology.members).name]
     if (!isPrimary && chance.int(0, 1) === 0) {
-      const downS = builder.drawS(STOP_S)
+      const downS = drawLogUniform(STOP_S, chance)
       builder.add(builder.stopFaults, at, downS, 'all')
       at += downS
     }
     for (let left = chance.int(1, MAX_FLICKERS); left > 0; left--) {
-      const lengthS = builder.drawS(FLICKER_S)
+      const lengthS = drawLogUniform(FLICKER_S, chance)
       addFlicker(at, lengthS, victim)
-      at += lengthS + builder.drawS(FLICKER_S) * (left > 1 ? 1 : chance.float() / 4)
+      at += lengthS + drawLogUniform(FLICKER_S, chance) * (left > 1 ? 1 : chance.float() / 4)
     }
     if (chance.int(0, 1) === 0) continue
-    const stopS = builder.drawS(STOP_S)
+    const stopS = drawLogUniform(STOP_S, chance)
     builder.add(builder.stopFaults, at, stopS, victim)
     at += stopS
   }

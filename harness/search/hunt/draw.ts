@@ -7,7 +7,6 @@ import fc from 'fast-check'
 import { formatOption, type OptionValue } from '../../../checkers/core/options.ts'
 import { testsProgram } from '../../../results/backends.ts'
 import type { RunRecord, RunSpec, SystemSpec } from '../../../results/run.ts'
-import { MAX_SEED } from '../../../results/run-parameters.ts'
 import type { PlannedEpisode, Schedule } from '../../../results/schedule.ts'
 import { backends, isQuick } from '../../backends/index.ts'
 import { listRequiredAbilities } from '../../backends/needs.ts'
@@ -24,10 +23,11 @@ import type { Topology } from '../../plugin/topology.ts'
 import { findClaim, findDefaultWorkload, supportedWorkloads } from '../../run/choose-workload.ts'
 import { planRun } from '../../run/plan.ts'
 import type { ParsedParameters } from '../../run/request.ts'
-import { hasPossiblePlan } from '../../run/schedule/generate.ts'
+import { generateSchedule, hasPossiblePlan } from '../../run/schedule/generate.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
+import { pickWeighted } from './aimed-schedules.ts'
 import { generateEventSchedule } from './event-schedules.ts'
-import { generateHuntSchedule, listPossibleTemplates, type ScheduleKind, withoutConflicts } from './schedules.ts'
+import { generateHuntSchedule } from './schedules.ts'
 
 /** What all runs of a hunt share. `faults` lists the faults to draw from; absent: all possible faults. */
 export interface Hunt
@@ -54,18 +54,14 @@ export const buildHuntTopology = (hunt: Hunt, system: System, nodes: number): To
 
 const MAX_FAULTS = 4
 
-/** The share of overlapping schedules that also get faults aimed at messages, where a backend can do that. */
-const AIMED_SHARE = 0.5
+/** The weight of each kind of schedule. In `turns`, faults alternate with quiet times, as in an ordinary test. */
+const SCHEDULE_KINDS = { storm: 2, strikes: 3, relays: 3, flickers: 4, turns: 1 }
 
-const SMALLER = 3
-/** Operations per second of smaller runs. */
-const LOW_RATE = 30
+/** The share of overlapping schedules that also get faults aimed at messages. */
+const AIMED_SHARE = 0.5
 
 /** Operation timeout, ms. An operation that takes longer is indeterminate. */
 const OPERATION_TIMEOUT_MS = 2000
-
-/** The lengths of overlapping faults for real processes, which take seconds to elect a leader; s. */
-const REAL_STORM_S = { from: 0.5, to: 6 }
 
 /**
  * The faults that a hunt may draw for a system. Version changes happen only on request, because they would find another
@@ -129,73 +125,34 @@ const drawFaults = (
   const system = requirePlugIn('system', catalog.systems, hunt.system)
   const topology = buildHuntTopology(hunt, system, nodes)
   const chance = random(seed).fork('hunt')
-  // Do not rename the label: existing seeds would then give different runs.
-  const kind = drawScheduleKind(hunt, topology, chance.fork('weather'), catalog)
-  // Overlapping schedules choose their own faults from all possible ones.
-  const overlaps = typeof kind === 'string' && kind !== 'turns'
-  const all = hunt.faults === undefined && overlaps
-  const { isDeterministic, runsProcesses } = backends[hunt.backend]
-  const isProgram = testsProgram(hunt)
-  const request = {
-    kind,
-    faults: findPlannableFaults(all ? possibleFaults(hunt, system, catalog) : faults, topology, catalog),
-    templates: catalog.templates,
+  const describe = (names: readonly string[]) => ({
+    faults: findPlannableFaults(names, topology, catalog),
     topology,
     timeLimitS: hunt.timeLimitS,
-    ...(runsProcesses && { stormS: REAL_STORM_S }),
-    areFaultsEven: chance.fork('weights').int(0, 1) === 1,
     random: random(seed).fork('nemesis'),
-  }
-  const canAim = !runsProcesses || (isProgram && isDeterministic)
-  const isAimed = canAim && overlaps && chance.fork('aim').float() < AIMED_SHARE
-  const drawn = (isAimed && generateEventSchedule(request, !runsProcesses)) || generateHuntSchedule(request)
-  return {
-    schedule: runsProcesses
-      ? fitContainers(topology.members.length === 1 ? shortenOutages(drawn, catalog) : drawn, hunt, catalog)
-      : drawn,
-    // Tolerate faults that have no effect, because overlapping faults may cancel each other.
-    lenientFaults: kind !== 'turns' || runsProcesses,
-  }
+  })
+  if (backends[hunt.backend].runsProcesses)
+    return { schedule: fitProcesses(generateSchedule(describe(faults)), topology, hunt, catalog), lenientFaults: true }
+  const kinds = Object.keys(SCHEDULE_KINDS) as (keyof typeof SCHEDULE_KINDS)[]
+  // Do not rename the label: existing seeds would then give different runs.
+  const kind = pickWeighted(kinds, (one) => SCHEDULE_KINDS[one], chance.fork('weather'))
+  if (kind === 'turns') return { schedule: generateSchedule(describe(faults)), lenientFaults: false }
+  const areFaultsEven = chance.fork('weights').int(0, 1) === 1
+  const request = { ...describe(hunt.faults ? faults : possibleFaults(hunt, system, catalog)), kind, areFaultsEven }
+  const aimed = chance.fork('aim').float() < AIMED_SHARE && generateEventSchedule(request)
+  // Overlapping faults may cancel each other.
+  return { schedule: aimed || generateHuntSchedule(request), lenientFaults: true }
 }
+
+/** Drops the episodes that this host cannot inject. Outages of a lone node get shorter, because it then does nothing. */
+const fitProcesses = ({ episodes }: Schedule, { members }: Topology, hunt: Hunt, { faults }: Catalog): Schedule => ({
+  episodes: episodes
+    .filter((one) => canInject(one, hunt.abilities ?? [], faults))
+    .map((one) => (members.length === 1 && faults.get(one.fault)!.acts === 'node' ? { ...one, for: one.for / 4 } : one)),
+})
 
 export const canInject = (episode: PlannedEpisode, abilities: readonly string[], faults: ReadonlyMap<string, Fault>) =>
   listRequiredAbilities({ episodes: [episode] }, faults)[episode.fault]!.every((need) => abilities.includes(need))
-
-/** While its only node is down, a system does nothing that could be wrong. */
-const shortenOutages = ({ episodes }: Schedule, { faults }: Catalog): Schedule => ({
-  episodes: episodes.map((one) => (faults.get(one.fault)!.acts === 'node' ? { ...one, for: one.for / 4 } : one)),
-})
-
-/**
- * Drops episodes that conflict or that this host cannot inject. If it cannot inject one, episodes with triggers are
- * dropped too, because they may wait for that episode.
- */
-const fitContainers = (schedule: Schedule, { abilities = [] }: Hunt, { faults }: Catalog): Schedule => {
-  const { episodes } = schedule
-  const isPossible = (episode: PlannedEpisode): boolean => canInject(episode, abilities, faults)
-  const possible = episodes.every(isPossible)
-    ? episodes
-    : episodes.filter((one) => isPossible(one) && one.when === undefined && one.until === undefined)
-  return { episodes: [...withoutConflicts(possible, faults)] }
-}
-
-/**
- * Generates an endless series of shorter runs with fewer operations, which are easier to understand. Two in three keep
- * the workload and one in three also keeps the options, because the anomaly may depend on them.
- */
-export const generateSmallerRuns = function* (
-  hunt: Hunt,
-  { seed: from, workload, options }: RunRecord,
-  catalog: Catalog,
-): Generator<RunRecord, never> {
-  const { quietTimeS = 0 } = hunt
-  const timeLimitS = quietTimeS + Math.max(1, (hunt.timeLimitS - quietTimeS) / SMALLER)
-  const similar = [{ workload }, { workload, options: { ...options, ...hunt.options } }, {}]
-  for (let seed = from; ; seed = (seed + 1) % MAX_SEED) {
-    const run = drawRun({ ...hunt, ...similar[seed % 3], timeLimitS }, seed, catalog)
-    yield { ...run, rate: LOW_RATE }
-  }
-}
 
 const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog) => {
   const system = requirePlugIn('system', catalog.systems, hunt.system)
@@ -248,19 +205,6 @@ export const chooseRandomOptions = (hunt: Hunt, workload: string, chance: Random
   if (chosen.drawOptions === undefined || !(chosen.client in system.clients)) return options
   const claim = findClaim(system, chosen, { ...hunt, options })
   return { ...options, ...chosen.drawOptions(claim, chance.fork('workload')), ...hunt.options }
-}
-
-/** The relative weight of each kind of schedule; `template` stands for any template. */
-const SCHEDULE_KINDS = { storm: 2, strikes: 3, relays: 3, flickers: 3, template: 1, turns: 1 } as const
-
-const drawScheduleKind = (hunt: Hunt, topology: Topology, chance: Random, catalog: Catalog): ScheduleKind => {
-  const kinds = Object.entries(SCHEDULE_KINDS) as [keyof typeof SCHEDULE_KINDS, number][]
-  const kind = chance.pick(kinds.flatMap(([name, count]) => Array(count).fill(name) as (typeof name)[]))
-  if (kind !== 'template') return kind
-  const system = requirePlugIn('system', catalog.systems, hunt.system)
-  const faults = hunt.faults ?? possibleFaults(hunt, system, catalog)
-  const names = listPossibleTemplates(catalog.templates, faults, topology, chance.fork('usual'))
-  return names.length === 0 ? 'turns' : { template: chance.pick(names) }
 }
 
 /** Time without faults at the end of each run, s, in which the system must make progress. */

@@ -29,11 +29,8 @@ const LASTS_S = { [EVENT_NODE]: { from: 0.02, to: 1.2 }, [EVENT_PEER]: { from: 0
 /** An episode waits for at most this many matching messages. Small numbers are more likely. */
 const MAX_NTH = 8
 
-/**
- * Generates a timed schedule with aimed faults. Undefined if none of the request's faults can be aimed.
- * @param seesWrites whether the backend knows if a node has unsynced writes
- */
-export const generateEventSchedule = (request: HuntScheduleRequest, seesWrites: boolean): Schedule | undefined => {
+/** Generates a timed schedule with aimed faults. Undefined if none of the request's faults can be aimed. */
+export const generateEventSchedule = (request: HuntScheduleRequest): Schedule | undefined => {
   const { faults, topology, timeLimitS } = request
   const chance = request.random.fork('events')
   const possible = AIMED_FAULTS.filter((name) => faults.has(name))
@@ -48,7 +45,7 @@ export const generateEventSchedule = (request: HuntScheduleRequest, seesWrites: 
   const timed = generateHuntSchedule({ ...request, kind, faults: rest }).episodes
   // Without a timed fault, a run in which no event happens would have tested nothing.
   if (timed.length === 0) return undefined
-  const selector = drawSelector(seesWrites && fault === POWER_FAILURE, chance)
+  const selector = drawSelector(fault === POWER_FAILURE, chance)
   const aimed = drawWindows(timed, timeLimitS, chance).flatMap((window): PlannedEpisode[] => {
     const nth = Math.floor(drawLogUniform({ from: 1, to: MAX_NTH + 1 }, chance))
     const aim = { ...selector, ...(nth > 1 && { nth }) }

@@ -3,14 +3,13 @@ import { loadCatalog } from '../../base/catalog.ts'
 import { random } from '../../base/random.ts'
 import { generateHuntSchedule } from './schedules.ts'
 
-const { faults, templates } = await loadCatalog()
+const { faults } = await loadCatalog()
 const members = ['n1', 'n2', 'n3'].map((name) => ({ name, role: 'server', serves: true }))
 
 const draw = (kind: 'strikes' | 'relays', names: readonly string[], seed: number) => {
   const { episodes } = generateHuntSchedule({
     kind,
     faults: new Map(names.map((name) => [name, faults.get(name)!])),
-    templates,
     topology: { members, hasPrimaries: false },
     timeLimitS: 10,
     areFaultsEven: true,

@@ -8,7 +8,6 @@ import type { Catalog } from '../../base/catalog.ts'
 import { Sweep } from '../sweep/sweep.ts'
 import { ConfigurationSampler } from './configurations.ts'
 import { drawRun, type Hunt, hasPerformanceGoals, hasUserSchedule } from './draw.ts'
-import { FocusChooser } from './focus.ts'
 import { Knowledge } from './knowledge.ts'
 import { RoundPlanner } from './rounds.ts'
 import { type ChosenRun, restorePasses, type Seeds, type Strategy, StrategyScheduler } from './scheduler.ts'
@@ -38,7 +37,7 @@ const takeSeed = (state: ChooserState): number => state.nextSeed++ % (MAX_SEED +
 
 /**
  * Creates the chooser of a hunt or a campaign.
- * @param state is updated in place. A simulation needs only the seed, because it learns the rest again within seconds
+ * @param state is updated in place. A simulation needs only the seed
  */
 export const createChooser = (
   hunt: Hunt,
@@ -53,7 +52,7 @@ export const createChooser = (
   const others = Object.keys(SHARES.other)
   const scheduler = new StrategyScheduler([
     ...(fixed && !isQuick(hunt.backend) ? others.map((name) => ({ name, share: () => 1, next: () => fixed })) : []),
-    createSeededStrategy(hunt, state, catalog, fixed ? undefined : new FocusChooser()),
+    { name: 'random', share: () => 1, next: () => ({ run: drawRun(hunt, takeSeed(state), catalog) }) },
   ])
   const next = () => limitWork(scheduler.next(), catalog)
   return { next, summarize: () => ({ strategies: scheduler.accounts, learned: [] }) }
@@ -68,16 +67,6 @@ const limitWork = ({ run, ...chosen }: ChosenRun, catalog: Catalog): ChosenRun =
   const maxSystemCalls = Math.round(perCall * Math.max(20, lengthS) * Math.max(50, run.rate))
   return { ...chosen, run: { ...run, schedule: { maxSystemCalls, ...run.schedule } } }
 }
-
-const createSeededStrategy = (hunt: Hunt, state: ChooserState, catalog: Catalog, focus?: FocusChooser): Strategy => ({
-  name: 'random',
-  share: () => 1,
-  next: () => {
-    const seed = takeSeed(state)
-    const run = drawRun({ ...hunt, ...focus?.choose(seed) }, seed, catalog)
-    return { run, learn: ({ activity }) => activity && focus?.learn(run, activity) }
-  },
-})
 
 const createLearningChooser = (hunt: Hunt, state: ChooserState, catalog: Catalog, isOpen: boolean): RunChooser => {
   const { tried = {}, failoversS = [], passes: saved = {} } = state.guide ?? {}
