@@ -134,12 +134,6 @@ export interface FaultPoint<P extends Json = Json> {
    * meanwhile, and this is the rank of such a run.
    */
   readonly pairRank?: number
-  /**
-   * Set if the fault is over at once, and the place recurs. This plan acts at the next such place of any run. In the
-   * recorded run, it would have waited `waitS` seconds on average. The search puts many such episodes into one busy
-   * run.
-   */
-  readonly next?: { readonly plan: P; readonly waitS: number }
   /** Places of one family are much alike. The search tries the first of each family before the others. */
   readonly family?: string
 }

@@ -7,7 +7,6 @@
  * 3. The set runs again for each new point. At a point that holds something back, it also runs with each rival call
  *    (`orders.ts`). Each such point is also held once while the whole sample goes on.
  * 4. If a fault reveals new points, such as those of a retry or a recovery, these get a second fault.
- * 5. A few busy runs (`busy-runs.ts`) try many places at once.
  *
  * Each run has a level (`levels.ts`). The scripts of an application share their runs (`packs.ts`).
  *
@@ -26,7 +25,6 @@ import { isBefore } from '../../run/schedule/times.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import type { Knowledge } from '../hunt/knowledge.ts'
 import { type SweepQueue, type Task, toGoalKey } from './agenda.ts'
-import { listSeries } from './busy-runs.ts'
 import { type CallSet, isOverwrite, SampledRun } from './call-sets.ts'
 import type { Level } from './levels.ts'
 import { holdUnderLoad, listRivalCallRaces } from './orders.ts'
@@ -63,7 +61,7 @@ const PENALTY = {
 }
 
 /** How far a run puts the runs back that have this in common with it. So each kind soon has its turn. */
-const STEP = { calls: 0.015, load: 0.04, way: 0.1, probe: 0.04, series: 0.15, family: 0.3, goal: 1.2, alone: 0.6 }
+const STEP = { calls: 0.015, load: 0.04, way: 0.1, probe: 0.04, family: 0.3, goal: 1.2, alone: 0.6 }
 
 export interface ExplorerOptions {
   /** A run of the workload without faults, and what it has shown. */
@@ -139,37 +137,11 @@ export class Explorer {
     if (testsProgram(sample) && !hasData) return false
     const calls = this.calls.map((call) => toPlannedCall(call, call.at))
     const script: Script = { calls, after: [], episodes: [], fromS: this.isStore ? 0 : WARM_UP_S, isBusy: true }
-    const points = this.listPoints(recording, script, sample.timeLimitS)
-    for (const way of new Set(points.map(({ way }) => way))) this.addSeries(points.filter((one) => one.way === way))
     const idle = { calls: [], after: [], episodes: [], fromS: 0 }
     if (!this.isStore) this.addProbe({ script: idle, level, rank: -0.02, untilS: WATCH_S.longest })
     for (const set of this.sample.chooseSets()) this.addSet(set)
     this.addProbe({ script, level, rank: 0.1, untilS: sample.timeLimitS })
     return true
-  }
-
-  private addSeries(all: readonly NamedFaultPoint[]): void {
-    const { sample, agenda, nth } = this.options
-    for (const { points, episodes, endS } of listSeries(all, 2 * sample.timeLimitS)) {
-      const task: Task = {
-        configuration: nth,
-        // Without packed runs, they are the only cheap way to many places.
-        level: this.packer ? 2 : this.options.level,
-        rank: this.rank + points[0]!.rank / 2 - STEP.series,
-        groups: [
-          [`series of ${points[0]!.way}`, STEP.series],
-          ['series', this.packer ? STEP.alone / 2 : 0],
-          ...points.map((point) => findFamily(point, point.way)),
-        ],
-        goal: { unit: 'busy run', place: JSON.stringify([nth, episodes]), way: 'with a series of faults' },
-        start: () => ({
-          run: this.plan({ timeLimitS: Math.ceil(endS + 1), schedule: { episodes } }),
-          // It promises nothing about a single place, so a level does not depend on its hits.
-          learn: (result) => agenda.finish(task, countEffects(result) > 0),
-        }),
-      }
-      agenda.add(task.goal.place, task)
-    }
   }
 
   private addSet(set: CallSet): void {
@@ -187,7 +159,7 @@ export class Explorer {
       if (recording === undefined || verdict.outcome === 'error') return
       agenda.finish(task)
       if (set && recording.calls[set.before.length]?.outcome === 'ok') this.options.searchedCalls.add(set.call.f)
-      if (set && this.packer && !script.isCold) this.addColdProbe(probe, set, recording)
+      if (this.packer && !script.isCold && script.episodes.length === 0) this.addColdProbe(probe, recording)
       const repaired = set && this.sample.repair(set, recording.calls)
       if (repaired) this.addSet(repaired)
       else if (verdict.outcome !== 'violation') this.addPoints(probe, recording)
@@ -205,10 +177,11 @@ export class Explorer {
   }
 
   /** A first use takes other paths. And the warm start may have used up what a call needs, such as the only coupon. */
-  private addColdProbe(probe: Probe, { call, before, rank }: CallSet, warm: Recording): void {
+  private addColdProbe(probe: Probe, warm: Recording): void {
+    const { set, rank } = probe
+    const isUsedUp = set && warm.calls[set.before.length]?.outcome !== set.call.outcome
     const script = { ...probe.script, isCold: true } as const
-    if (warm.calls[before.length]?.outcome !== call.outcome) this.addProbe({ ...probe, script })
-    else if (rank === 0) this.addProbe({ ...probe, script, level: 2, rank: probe.rank + PENALTY.cold })
+    this.addProbe({ ...probe, script, ...(!isUsedUp && { level: 2, rank: rank + PENALTY.cold }) })
   }
 
   private addPoints(probe: Probe, recording: Recording): void {
@@ -303,7 +276,7 @@ export class Explorer {
       groups: [
         [calls, script.isBusy ? STEP.load : STEP.calls],
         [`${point.fault} ${goal.way}`, STEP.way * (rank + 0.5)],
-        findFamily(point, goal.way),
+        [`${point.fault} ${goal.way} ${point.family ?? point.place}`, STEP.family],
         [toGoalKey(goal), STEP.goal],
         ...(this.packer && !isPacked ? [[`alone at level ${level}`, STEP.alone] as const] : []),
       ],
@@ -337,9 +310,6 @@ export class Explorer {
     return planRun({ ...sample, timeLimitS, schedule: { start, ...schedule } }, knowledge.catalog)
   }
 }
-
-const findFamily = ({ fault, place, family = place }: NamedFaultPoint, way = '') =>
-  [`${fault} ${way} ${family}`, STEP.family] as const
 
 /** How many episodes have taken effect. Those of a run without a verdict do not count. */
 const countEffects = ({ verdict, activity }: RunResult): number =>

@@ -67,7 +67,7 @@ export default defineFault<Plan, Hit & { readonly error: string }, 'requests'>({
     listDistinctRequests(run, 'request').flatMap(({ from, protocol, words, toPoint, toRepeatedPoint }) => {
       if (from === CLIENTS || protocol === undefined) return []
       if (protocol === 'postgres') return canConflict(words) ? [toPoint('with a serialization failure', 0.3, 0)] : []
-      const { next: _, ...limited } = toPoint('answered with 429', 0.8, 0)
+      const limited = toPoint('answered with 429', 0.8, 0)
       return [
         toPoint('answered with 503', 0.2, 0),
         { ...limited, plan: { ...limited.plan, status: 429 as const } },

@@ -52,7 +52,7 @@ export default defineFault<Plan, Hit, 'requests' | 'processes' | 'reset'>({
     const isNode = (name: string) => run.topology.members.some((member) => member.name === name)
     const senders = listDistinctRequests(run, 'request').filter(({ from }) => isNode(from))
     const receivers = listDistinctRequests(run, 'answer').filter(({ to }) => isNode(to))
-    const plan = ({ next: _, ...point }: FaultPoint<RequestPlan>, how: Omit<Plan, 'nth'>) => ({
+    const plan = (point: FaultPoint<RequestPlan>, how: Omit<Plan, 'nth'>) => ({
       ...point,
       plan: { ...point.plan, ...how },
     })

@@ -31,8 +31,6 @@ const MANY_TIMES = 12
 const LEAD_S = 2
 /** A poll is another request when it finds work. But answers also vary for no reason, so only a few of them count. */
 const MAX_ANSWERS = 3
-/** A request that has come this often will probably come in another run too. */
-const MIN_REPEATS = 3
 
 /**
  * The last requests on a link come first, because a call has done little before its first ones. So the links also take
@@ -131,10 +129,6 @@ export interface DistinctRequest extends SentRequest {
   toRepeatedPoint(way: string, rank: number): FaultPoint<RequestPlan>
 }
 
-/** The mean time from a random moment to the next of these times. */
-const findMeanWaitS = (times: readonly number[]): number =>
-  times.slice(1).reduce((sum, time, nth) => sum + (time - times[nth]!) ** 2, 0) / (2 * (times.at(-1)! - times[0]!))
-
 /** Lists the first request of each kind. Nodes of one service or role count as one. */
 export const listDistinctRequests = (
   { events, topology, fromS, untilS }: RecordedRun,
@@ -169,8 +163,6 @@ export const listDistinctRequests = (
       senders.includes(other.from) && receivers.includes(other.to) && other.words.startsWith(request.words)
     const nth = 1 + requests.slice(0, index).filter((other) => other.at > at && isAlike(other)).length
     const plan = { from, to, request: request.words, nth }
-    const times = requests.filter(isAlike).map((one) => one.at)
-    const next = { plan: { ...plan, nth: 1 }, waitS: findMeanWaitS([fromS, ...times, untilS]) }
     const findRank = (): number => Math.min(MAX_RANK_OF_ORDER, RANK_PER_REQUEST * (totals.get(link)! - number))
     const toPoint: DistinctRequest['toPoint'] = (way, rank, lengthS, pairRank) => ({
       unit: 'kind of request',
@@ -183,15 +175,12 @@ export const listDistinctRequests = (
       at,
       for: lengthS === 0 ? actsAt - at : Math.ceil(1e4 * (actsAt - at + lengthS)) / 1e4,
       plan,
-      ...(lengthS === 0 && times.length >= MIN_REPEATS && { next }),
       actsAt,
     })
-    const toRepeatedPoint: DistinctRequest['toRepeatedPoint'] = (way, rank) => {
-      const point = toPoint(way, rank, 0)
-      const lengthS = (MANY_TIMES * (untilS - fromS)) / times.length
-      const repeated = point.next && { plan: { ...next.plan, times: MANY_TIMES }, waitS: 2 * lengthS + 1 }
-      return { ...point, plan: { ...plan, times: MANY_TIMES }, ...(repeated && { next: repeated }) }
-    }
+    const toRepeatedPoint: DistinctRequest['toRepeatedPoint'] = (way, rank) => ({
+      ...toPoint(way, rank, 0),
+      plan: { ...plan, times: MANY_TIMES },
+    })
     return [
       {
         ...request,
