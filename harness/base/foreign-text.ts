@@ -41,6 +41,7 @@ export const mapStrings = <T>(data: T, change: (text: string) => string, depth =
   if (typeof data === 'string') return change(data) as T
   if (typeof data !== 'object' || data === null || depth > MAX_DEPTH) return data
   if (Array.isArray(data)) {
+    if (data.every((item) => typeof item === 'number')) return data
     const items = data.map((item) => mapStrings(item, change, depth + 1))
     return items.every((item, at) => Object.is(item, data[at])) ? data : (items as T)
   }

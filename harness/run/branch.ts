@@ -16,9 +16,19 @@ import { TestRun } from './test-run.ts'
 
 type BranchOptions = Pick<RunOptions, 'run' | 'catalog' | 'environment' | 'limits' | 'progress' | 'signal'>
 
-/** The checkers must see the values that they would read from a stored history. */
+const isPlainJson = (value: unknown): boolean =>
+  Array.isArray(value)
+    ? !value.includes(undefined) && value.every(isPlainJson)
+    : value === null || typeof value === 'string' || (Number.isFinite(value) && !Object.is(value, -0))
+
+/** The checkers must see the values that they would read from a stored history. Long lists seldom need a copy. */
 const asStored = (events: readonly HistoryEvent[]): History =>
-  History.from(JSON.parse(JSON.stringify(events.map((event) => ({ ...event, value: event.value ?? null })))))
+  History.from(
+    events.map(({ value = null, ...event }) => ({
+      ...event,
+      value: isPlainJson(value) ? value : JSON.parse(JSON.stringify(value) ?? 'null'),
+    })),
+  )
 
 /** Nobody can look into the history of a branch, so a missing verdict quotes the error that may explain it. */
 const withLastError = (verdict: VerdictRecord, events: readonly HistoryEvent[]): VerdictRecord => {

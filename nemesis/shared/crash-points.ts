@@ -28,6 +28,8 @@ const RANKS = [0, 0, 0, 0, 1, 1, 1, 1, 1, 1, 1, 1, 2, 2, 2, 2, 2, 2, 2, 2] as co
 const MAX_BACKING_STATES = 6
 /** Syncs that are closer than this belong to one operation, s. */
 const BURST_S = 0.05
+/** By this time, a sample has made about 50 calls; s. */
+const ENOUGH_DATA_S = 1.25
 /** How often a similar sync of one operation counts as a new place. */
 const MAX_REPEATS = 2
 /** A breakpoint that is set at a node's start must be reached within this time, s. */
@@ -113,13 +115,14 @@ const groupByPlace = <M extends Moment>(run: RecordedRun, moments: readonly M[])
 }
 
 /**
- * Picks one of several similar moments. The last operation has the most to lose. Among the replicas that sync it, the
- * first one comes before any of them has it on its disk. After a restart, the first moment is that of the recovery.
+ * Picks one of several similar moments. A later operation has more to lose, but each crash state repeats all before it.
+ * Among the replicas that sync it, the first one comes before any of them has it on its disk. After a restart, the first
+ * moment is that of the recovery.
  */
-const pickMoment = <M extends Moment>(run: RecordedRun, similar: readonly M[]): M =>
-  findLastBoot(run) === undefined
-    ? similar.findLast(({ at }, index) => at - (similar[index - 1]?.at ?? -Infinity) > BURST_S)!
-    : similar[0]!
+const pickMoment = <M extends Moment>(run: RecordedRun, similar: readonly M[]): M => {
+  const starts = similar.filter(({ at }, index) => at - (similar[index - 1]?.at ?? -Infinity) > BURST_S)
+  return (!findLastBoot(run) && starts.findLast(({ at }) => at <= run.fromS + ENOUGH_DATA_S)) || similar[0]!
+}
 
 /**
  * Lists the failures at one moment. All nodes with data lose power together, because the others would repair a single

@@ -112,12 +112,12 @@ const formatChoice = (changes: readonly UnsyncedChange[], { kept, torn }: Choice
   if (torn === undefined && positions.size === changes.length) return 'all'
   if (torn === undefined && positions.size === 0) return 'none'
   // A recording leaves out the oldest of many changes. They survive.
-  for (let older = 1; older < changes[0]!.position; older++) positions.add(older)
-  const sorted = [...positions].toSorted((a, b) => a - b)
-  const lasts = sorted.filter((position) => !positions.has(position + 1))
-  const ranges = sorted
-    .filter((position) => !positions.has(position - 1))
-    .map((first, index) => (first === lasts[index] ? `${first}` : `${first}-${lasts[index]}`))
+  const older = changes[0]!.position - 1
+  const spans: [first: number, last: number][] = older > 0 ? [[1, older]] : []
+  for (const position of [...positions].filter((one) => one > older).toSorted((a, b) => a - b))
+    if (spans.at(-1)?.[1] === position - 1) spans.at(-1)![1] = position
+    else spans.push([position, position])
+  const ranges = spans.map(([first, last]) => (first === last ? `${first}` : `${first}-${last}`))
   return [...ranges, ...(torn ? [`${torn.position} torn`] : [])].join(', ')
 }
 

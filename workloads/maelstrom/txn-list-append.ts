@@ -100,4 +100,10 @@ export const defineTransactionWorkload = (workload: Workload, read: z.ZodType): 
   })
 }
 
-export default defineTransactionWorkload(listAppend, nullableListSchema(z.number()))
+/** Lists get long, and `z.array` makes several objects for each element. Go encodes an empty list as null. */
+const numbers = z.custom((list) => list === null || (Array.isArray(list) && list.every(Number.isFinite)))
+
+export default defineTransactionWorkload(
+  listAppend,
+  numbers.transform((list) => list ?? []),
+)

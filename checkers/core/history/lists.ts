@@ -61,7 +61,10 @@ export class SharedPrefixLists {
 
   /** Returns the first `length` elements of the stored list number `spine`. */
   values(spine: number, length: number): unknown[] {
-    return Array.from(this.codes(spine, length), (code) => this.elements.value(code))
+    // `Array.from` with a function is several times slower.
+    const values = []
+    for (const code of this.codes(spine, length)) values.push(this.elements.value(code))
+    return values
   }
 
   /** Returns the length of the common prefix of `list` and the stored list number `spine`. */

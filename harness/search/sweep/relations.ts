@@ -59,14 +59,13 @@ export const MIN_RELATED_SCORE = 1
  */
 export const scoreRelation = (one: PlannedCall, other: PlannedCall): number => {
   if (one.key !== other.key && one.key !== undefined && other.key !== undefined) return 0
-  const [ours, theirs] = [listLeaves(one.value), listLeaves(other.value)]
-  const scores = ours.map(({ field, value }): number => {
-    const equal = theirs.filter((leaf) => leaf.value === value)
-    if (equal.length === 0) return 0
+  const theirs = listLeaves(other.value)
+  let score = isOrigin(one, other) || isOrigin(other, one) ? MIN_RELATED_SCORE : 0
+  if (one.key !== undefined && one.key === other.key) score += MIN_RELATED_SCORE
+  for (const { field, value } of listLeaves(one.value)) {
     // Small numbers are often equal by chance.
-    return typeof value === 'string' || equal.some((leaf) => leaf.field === field) ? MIN_RELATED_SCORE : 0.3
-  })
-  const origin = isOrigin(one, other) || isOrigin(other, one) ? MIN_RELATED_SCORE : 0
-  const base = one.key !== undefined && one.key === other.key ? MIN_RELATED_SCORE : 0
-  return scores.reduce((sum, score) => sum + score, base + origin)
+    const isSure = (leaf: Leaf) => leaf.value === value && (typeof value === 'string' || leaf.field === field)
+    if (theirs.some((leaf) => leaf.value === value)) score += theirs.some(isSure) ? MIN_RELATED_SCORE : 0.3
+  }
+  return score
 }

@@ -26,5 +26,7 @@ export const decodeMessage = (line: string): Message | string => {
   return typeof body === 'object' && body !== null ? { src, dest, body } : 'an object as "body"'
 }
 
-export const encodeMessage = (message: Message, id: number): string =>
-  `${JSON.stringify({ id, ...message }).replace(MARKED, '$1')}\n`
+export const encodeMessage = (message: Message, id: number): string => {
+  const text = JSON.stringify({ id, ...message })
+  return `${text.includes(EXACT) ? text.replace(MARKED, '$1') : text}\n`
+}
