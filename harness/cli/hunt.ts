@@ -8,7 +8,7 @@ import { recordHunt } from '../commands/ci/hunt-case.ts'
 import { JUnitFile } from '../commands/ci/junit-file.ts'
 import { describeHuntReport, executeHunt, type HuntReport } from '../commands/hunt.ts'
 import { minimizedRunToJson } from '../commands/minimized.ts'
-import { coverageToJson } from '../search/hunt/coverage.ts'
+import { coverageToJson } from '../search/loop/coverage.ts'
 import { defineCommand, printJson, splitLists } from './command.ts'
 import { createContext, executionOptions } from './execution.ts'
 import {

@@ -4,9 +4,9 @@ import { pluralize } from '../../results/report/text.ts'
 import { backends } from '../backends/index.ts'
 import type { RunResult } from '../executor/executor.ts'
 import { planRun } from '../run/plan.ts'
-import type { Coverage } from '../search/hunt/coverage.ts'
 import { drawRun, hasUserSchedule } from '../search/hunt/draw.ts'
-import { toBranchJob } from '../search/hunt/search.ts'
+import type { Coverage } from '../search/loop/coverage.ts'
+import { toBranchJob } from '../search/loop/search.ts'
 import type { OpenedHunt } from './open-hunt.ts'
 
 const ADVICE =

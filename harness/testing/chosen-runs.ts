@@ -2,7 +2,7 @@
 import type { RunRecord } from '../../results/run.ts'
 import type { RunResult } from '../executor/executor.ts'
 import type { Activity } from '../judge/activity.ts'
-import type { RunChooser } from '../search/hunt/search.ts'
+import type { RunChooser } from '../search/loop/search.ts'
 
 type Seen = Omit<Partial<RunResult>, 'activity'> & { readonly activity?: Partial<Activity> }
 

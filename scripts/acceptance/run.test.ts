@@ -162,7 +162,7 @@ test('the digest of the engine follows all code and dependencies, but no prose, 
   }
   const code = [
     'harness/backends/virtual-time/supervisor/scheduler/scheduler.c',
-    'harness/search/hunt/search.ts',
+    'harness/search/loop/search.ts',
     'tsconfig.json',
     'tsconfig.build.json',
     ...'bin checkers locks nemesis results scripts systems workloads'.split(' ').map((name) => `${name}/a.ts`),

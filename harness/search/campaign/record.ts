@@ -9,7 +9,7 @@ import type { RunInputs } from '../../executor/queue/inputs.ts'
 import { parseActiveFaults, parseMessageKind } from '../../judge/situations.ts'
 import { formatFaults } from '../../run/request.ts'
 import type { Hunt } from '../hunt/draw.ts'
-import { describeOutcomes } from '../hunt/search.ts'
+import { describeOutcomes } from '../loop/search.ts'
 
 /** A running campaign saves its record every second, so a record older than this means that it was killed; ms. */
 const SILENCE_MS = 10_000

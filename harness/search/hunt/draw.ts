@@ -148,7 +148,9 @@ const drawFaults = (
 const fitProcesses = ({ episodes }: Schedule, { members }: Topology, hunt: Hunt, { faults }: Catalog): Schedule => ({
   episodes: episodes
     .filter((one) => canInject(one, hunt.abilities ?? [], faults))
-    .map((one) => (members.length === 1 && faults.get(one.fault)!.acts === 'node' ? { ...one, for: one.for / 4 } : one)),
+    .map((one) =>
+      members.length === 1 && faults.get(one.fault)!.acts === 'node' ? { ...one, for: one.for / 4 } : one,
+    ),
 })
 
 export const canInject = (episode: PlannedEpisode, abilities: readonly string[], faults: ReadonlyMap<string, Fault>) =>

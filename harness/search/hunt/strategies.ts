@@ -5,13 +5,14 @@ import { omitUndefined } from '../../../results/defined.ts'
 import { MAX_SEED } from '../../../results/run-parameters.ts'
 import { backends, isQuick } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
+import { measureSweep } from '../loop/levels.ts'
+import type { RunChooser } from '../loop/search.ts'
 import { Sweep } from '../sweep/sweep.ts'
 import { ConfigurationSampler } from './configurations.ts'
 import { drawRun, type Hunt, hasPerformanceGoals, hasUserSchedule } from './draw.ts'
 import { Knowledge } from './knowledge.ts'
 import { RoundPlanner } from './rounds.ts'
 import { type ChosenRun, restorePasses, type Seeds, type Strategy, StrategyScheduler } from './scheduler.ts'
-import type { RunChooser } from './search.ts'
 import { findLightOptions, Variety } from './variety.ts'
 
 /** Bugs of replicas mostly need a failover. Those of an application or one server need a fault at the right place. */
@@ -111,10 +112,10 @@ const createLearningChooser = (hunt: Hunt, state: ChooserState, catalog: Catalog
   })
   return {
     next: () => limitWork(scheduler.next(), catalog),
-    hasEnded: () => canEnd && (sweep.hasEnded || knowledge.lacksData) && samples.isExhausted && !rounds.hasUntried,
+    hasEnded: () => canEnd && (sweep.hasEnded() || knowledge.lacksData) && samples.isExhausted && !rounds.hasUntried,
     summarize: () => ({
       strategies: scheduler.accounts,
-      sweep: sweep.measure(samples.lacksSamples),
+      sweep: measureSweep(sweep, samples.lacksSamples),
       learned: knowledge.describe(),
     }),
   }

@@ -5,7 +5,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { RunRecord } from '../../../results/run.ts'
 import type { PlannedCall } from '../../../results/schedule.ts'
-import { BRIEF_S, keepBriefFaultsBeforeCrash, keepOneBriefFault, MOST_EPISODES } from './brief-faults.ts'
 import type { CandidateGenerator, Minimizer, MinimizerPass, MinimizerStrategy } from './minimizer.ts'
 import {
   findProofCalls,
@@ -27,6 +26,8 @@ import { findCrashTime, type Violation } from './violation.ts'
  * differently.
  */
 const MAX_SEEDS = 16
+/** A run with at most this many episodes is small enough. */
+const MOST_EPISODES = 2
 const RACE_SEEDS = 8
 const NARROWING_ROUNDS = 5
 /** A narrower plan tends to show the violation sooner. So it is first tried in a run of this length, s. */
@@ -55,11 +56,9 @@ const MANY_CALLS = 128
  */
 const shortenEnd: MinimizerPass = async (minimizer) => {
   const { run, calls } = minimizer.best
-  // The brief faults of a series wait for their requests, so their planned times say little.
-  const lasting = run.schedule.episodes.filter(({ for: length }) => length > BRIEF_S)
   // With few faults, the later passes are faster, but they need a proof that points at some calls.
   const isUnguided = calls.length > MANY_CALLS && findProofCalls(minimizer.best).length === 0
-  if (lasting.length <= (isUnguided ? 0 : MOST_EPISODES)) return
+  if (run.schedule.episodes.length <= (isUnguided ? 0 : MOST_EPISODES)) return
   const tryEnd = (endS: number) => keepFirstOf(minimizer, [(found) => [truncateRun(found.run, endS)]], 0)
   let tooEarly = findProofCalls(minimizer.best).at(-1)?.at
   if (tooEarly !== undefined && (await tryEnd(tooEarly))) return
@@ -74,8 +73,6 @@ const shortenEnd: MinimizerPass = async (minimizer) => {
 
 const removeCallsAndFaults: MinimizerPass = async (minimizer) => {
   const steps = [
-    keepOneBriefFault,
-    keepBriefFaultsBeforeCrash,
     endAtCrash,
     keepProof(0),
     withoutFaults,

@@ -2,7 +2,9 @@
 import type { FaultPoint } from '../../plugin/recording.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
 import { findLeast } from '../hunt/variety.ts'
-import { LEVELS, type Level, type LevelCoverage } from './levels.ts'
+
+export const LEVELS = [1, 2, 3] as const
+export type Level = (typeof LEVELS)[number]
 
 /** What a run covers, if its fault takes effect. */
 export type CoverageGoal = Pick<FaultPoint, 'unit' | 'place' | 'way'>
@@ -20,25 +22,13 @@ export interface Task {
   start(): ChosenRun
 }
 
-/** What a search has covered of one unit, such as the kinds of requests. */
-export interface UnitCoverage {
-  readonly unit: string
-  /** The distinct places that runs have shown. */
-  readonly places: number
-  /** For each way to fail, the places at which it was tried. */
-  readonly tried: Readonly<Record<string, number>>
-  /** The pairs of a place and a way that no run has tried, or that had no verdict. */
-  readonly left: number
-}
-
 /** The second level can take hours, so one of this many runs looks ahead to the third. */
 const RUNS_PER_LOOK_AHEAD = 5
 
 export class SweepQueue {
   private readonly tasks = new Map<string, Task>()
   private readonly waiting = new Set<Task>()
-  /** For each task that is done, whether its fault could act. */
-  private readonly done = new Map<Task, boolean>()
+  private readonly done = new Map<Task, 'covered' | 'impossible'>()
   private readonly groupRanks = new Map<string, number>()
   private turns = 0
 
@@ -84,29 +74,15 @@ export class SweepQueue {
 
   /** @param couldAct false if the run has shown that the fault is impossible at its place */
   finish(task: Task, couldAct = true): void {
-    this.done.set(task, couldAct)
+    this.done.set(task, couldAct ? 'covered' : 'impossible')
   }
 
-  countLevel(level: Level): Pick<LevelCoverage, 'done' | 'waiting' | 'undecided'> {
-    const own = [...this.tasks.values()].filter((task) => task.level === level)
-    const done = own.filter((task) => this.done.has(task)).length
-    const waiting = own.filter((task) => this.waiting.has(task)).length
-    return { done, waiting, undecided: own.length - done - waiting }
-  }
-
-  measure(): readonly UnitCoverage[] {
-    const goals = new Map<string, CoverageGoal & { readonly isCovered: boolean }>()
-    for (const task of this.tasks.values())
-      if (this.done.get(task) !== false && !goals.get(toGoalKey(task.goal))?.isCovered)
-        goals.set(toGoalKey(task.goal), { ...task.goal, isCovered: this.done.has(task) })
-    const all = [...goals.values()]
-    return [...new Set(all.map(({ unit }) => unit))].map((unit) => {
-      const own = all.filter((goal) => goal.unit === unit)
-      const tried: Record<string, number> = {}
-      for (const { way = 'tried', isCovered } of own) if (isCovered) tried[way] = (tried[way] ?? 0) + 1
-      const places = new Set(own.map(({ place }) => place)).size
-      return { unit, places, tried, left: own.filter(({ isCovered }) => !isCovered).length }
-    })
+  /** A task is `undecided` if its fault has missed its place, or if its run has no verdict or is still under way. */
+  list() {
+    return [...this.tasks.values()].map((task) => ({
+      ...task,
+      state: this.waiting.has(task) ? 'waiting' : (this.done.get(task) ?? 'undecided'),
+    }))
   }
 }
 

@@ -8,7 +8,7 @@
  *    (`orders.ts`). Each such point is also held once while the whole sample goes on.
  * 4. If a fault reveals new points, such as those of a retry or a recovery, these get a second fault.
  *
- * Each run has a level (`levels.ts`). The scripts of an application share their runs (`packs.ts`).
+ * Each run has a level. The scripts of an application share their runs (`packs.ts`).
  *
  * The idea of one fault at each distinct request is that of Filibuster (Meiklejohn et al., "Service-Level Fault
  * Injection Testing", 2021). Unlike Filibuster, this needs no instrumented client library.
@@ -24,9 +24,8 @@ import { planRun } from '../../run/plan.ts'
 import { isBefore } from '../../run/schedule/times.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import type { Knowledge } from '../hunt/knowledge.ts'
-import { type SweepQueue, type Task, toGoalKey } from './agenda.ts'
+import { type Level, type SweepQueue, type Task, toGoalKey } from './agenda.ts'
 import { type CallSet, isOverwrite, SampledRun } from './call-sets.ts'
-import type { Level } from './levels.ts'
 import { holdUnderLoad, listRivalCallRaces } from './orders.ts'
 import { Packer } from './packs.ts'
 import type { Branch, NamedFaultPoint, Script } from './script.ts'

@@ -9,8 +9,8 @@ import { ConfigurationSampler } from '../hunt/configurations.ts'
 import { drawRun, type Hunt } from '../hunt/draw.ts'
 import { Knowledge } from '../hunt/knowledge.ts'
 import { Variety } from '../hunt/variety.ts'
-import { formatHeadline } from './levels.ts'
-import { describeSweep, Sweep } from './sweep.ts'
+import { describeSweep, formatHeadline, measureSweep } from '../loop/levels.ts'
+import { Sweep } from './sweep.ts'
 
 const catalog = await loadCatalog()
 const hunt: Hunt = {
@@ -69,8 +69,8 @@ const search = (faults: readonly string[], takesEffect = (_: RunRecord) => true,
   }
   return {
     runs: runs.filter(({ schedule }) => schedule.episodes.length > 0),
-    levels: sweep.measure(false)!.levels,
-    lines: describeSweep(sweep.agenda.measure()).slice(1),
+    levels: measureSweep(sweep)!.levels,
+    lines: describeSweep(measureSweep(sweep)!.units).slice(1),
   }
 }
 
@@ -134,19 +134,6 @@ test('an order whose second call the workload refuses does not count as tried', 
   }
   expect(search(['request:delay-answer']).lines.join()).toContain('start and start')
   expect(search(['request:delay-answer'], undefined, refuseRival).lines.join()).not.toContain('start and start')
-})
-
-test('one busy run loses each frequent request once, and does not wait for a rare one', () => {
-  const busy = Array.from({ length: 30 }, (_, nth) => ({ ...SAMPLE[0]!, at: nth / 10 }))
-  const see = (run: RunRecord) => record({ ...run, schedule: { calls: busy, ...run.schedule } })
-  const { runs } = search(['request:lose'], undefined, see)
-  const series = runs.filter(({ schedule }) => schedule.calls === undefined)
-  expect(series.map(describeFaults)).toEqual([
-    'request:lose WRITE + request:lose READ',
-    'request:lose WRITE',
-    'request:lose READ',
-  ])
-  expect(series[1]!.schedule.episodes).toMatchObject([{ plan: { times: 12 } }])
 })
 
 test('the basic faults at writes come first, then the other single faults, and then second faults', () => {

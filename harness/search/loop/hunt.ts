@@ -2,9 +2,9 @@
 import type { Reason } from '../../../results/outcome.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { CombinedConclusion } from '../../judge/conclusions.ts'
+import type { ChosenRun } from '../hunt/scheduler.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
 import { Coverage } from './coverage.ts'
-import type { ChosenRun } from './scheduler.ts'
 import { type RunChooser, Search, type SearchOptions } from './search.ts'
 
 export interface HuntOptions extends SearchOptions {

@@ -20,9 +20,9 @@ import {
   type RunResult,
 } from '../../executor/executor.ts'
 import { type CombinedConclusion, OutcomeTally } from '../../judge/conclusions.ts'
-import type { SweepCoverage } from '../sweep/sweep.ts'
-import { type Hunt, hasPerformanceGoals } from './draw.ts'
-import type { ChosenRun, StrategyAccount } from './scheduler.ts'
+import { type Hunt, hasPerformanceGoals } from '../hunt/draw.ts'
+import type { ChosenRun, StrategyAccount } from '../hunt/scheduler.ts'
+import type { SweepCoverage } from './levels.ts'
 
 /** Plans the runs of a search: see `strategies.ts`. */
 export interface RunChooser {

@@ -1,0 +1,152 @@
+/** Measures and describes what a systematic search has covered. */
+import { pluralize, printableLine } from '../../../results/report/text.ts'
+import { tally } from '../../../results/tally.ts'
+import { LEVELS, type Level, type SweepQueue, toGoalKey } from '../sweep/agenda.ts'
+import { WATCH_S } from '../sweep/explorer.ts'
+import type { Sweep } from '../sweep/sweep.ts'
+
+const LEVEL_NAMES = { 1: 'basic faults', 2: 'all single faults', 3: 'second faults' } as const
+
+export interface LevelCoverage {
+  readonly level: Level
+  readonly name: string
+  /** Whether all its cases are done, and those of the levels before it. */
+  readonly isComplete: boolean
+  /** A case is a fault at one place, or a run that looks for places. More can appear until the level is complete. */
+  readonly done: number
+  readonly waiting: number
+  /** The cases whose fault has missed its place, or whose run has no verdict. */
+  readonly undecided: number
+  /** How long one job would take for the waiting cases, at the pace so far. */
+  readonly leftMs: number
+}
+
+/** What the levels refer to. */
+export interface SweepScope {
+  /** The kinds of calls that have succeeded in a small run of their own, and the others of the samples. */
+  readonly calls: readonly string[]
+  readonly otherCalls: readonly string[]
+  /** The limits of the search, as phrases. */
+  readonly bounds: readonly string[]
+}
+
+/** What a search has covered of one unit, such as the kinds of requests. */
+export interface UnitCoverage {
+  readonly unit: string
+  /** The distinct places that runs have shown. */
+  readonly places: number
+  /** For each way to fail, the places at which it was tried. */
+  readonly tried: Readonly<Record<string, number>>
+  /** The pairs of a place and a way that no run has tried, or that had no verdict. */
+  readonly left: number
+}
+
+export interface SweepCoverage {
+  readonly units: readonly UnitCoverage[]
+  readonly levels: readonly LevelCoverage[]
+  readonly scope: SweepScope
+}
+
+type Tasks = ReturnType<SweepQueue['list']>
+
+/** Undefined if no sample has given anything to search. @param lacksSamples whether a sample is still missing */
+export const measureSweep = (sweep: Sweep, lacksSamples = false): SweepCoverage | undefined => {
+  if (sweep.calls.length === 0) return undefined
+  const tasks = sweep.agenda.list()
+  let isComplete = !lacksSamples
+  let caseMs = 0
+  const levels = LEVELS.map((level) => {
+    const count = (state: string) => tasks.filter((task) => task.level === level && task.state === state).length
+    const [done, waiting, undecided] = [count('covered') + count('impossible'), count('waiting'), count('undecided')]
+    isComplete &&= waiting + undecided === 0
+    if (done > 0) caseMs = sweep.tookMs[level] / done
+    const leftMs = Math.round(caseMs * waiting)
+    return { level, name: LEVEL_NAMES[level], isComplete, done, waiting, undecided, leftMs }
+  })
+  const units = measureUnits(tasks)
+  // A search that has found no place for a fault has shown nothing.
+  if (sweep.hasEnded() && units.every(({ unit }) => unit === 'set of calls')) return undefined
+  return { units, levels, scope: describeScope(sweep, units) }
+}
+
+const measureUnits = (tasks: Tasks): readonly UnitCoverage[] => {
+  const goals = new Map<string, Tasks[number]>()
+  for (const task of tasks)
+    if (task.state !== 'impossible' && goals.get(toGoalKey(task.goal))?.state !== 'covered')
+      goals.set(toGoalKey(task.goal), task)
+  return [...new Set([...goals.values()].map(({ goal }) => goal.unit))].map((unit) => {
+    const own = [...goals.values()].filter(({ goal }) => goal.unit === unit)
+    const ways = own.flatMap(({ goal, state }) => (state === 'covered' ? (goal.way ?? 'tried') : []))
+    const places = new Set(own.map(({ goal }) => goal.place)).size
+    return { unit, places, tried: Object.fromEntries(tally(ways)), left: own.length - ways.length }
+  })
+}
+
+const BOUNDS: Readonly<Record<string, string>> = {
+  'kind of request': `one request of each kind, within ${WATCH_S.usual} s of a call (${WATCH_S.longest} s while new kinds appear)`,
+  'crash state': 'one sync of each kind after the first start, with up to 20 of its crash states',
+}
+
+const describeScope = (sweep: Sweep, units: readonly UnitCoverage[]): SweepScope => {
+  const { faults, withoutFaults } = sweep.knowledge.hunt
+  const names = [...new Set(sweep.calls)].toSorted()
+  const calls = names.filter((name) => sweep.searchedCalls.has(name))
+  const bounds = [
+    pluralize(sweep.calls.length, 'sampled call'),
+    ...units.flatMap(({ unit }) => BOUNDS[unit] ?? []),
+    ...((faults ?? withoutFaults) ? [`only ${sweep.faults.join(', ')}`] : []),
+  ]
+  return { calls, otherCalls: names.filter((name) => !calls.includes(name)), bounds }
+}
+
+/**
+ * Says what a systematic search has covered, with one line for each unit.
+ * @example '  34 kinds of requests: 34 lost, 30 answered in vain; 12 cases left'
+ */
+export const describeSweep = (units: readonly UnitCoverage[]): readonly string[] =>
+  units.map(({ unit, places, tried, left }) => {
+    const [noun = '', ...rest] = unit.split(' of ')
+    const plurals = rest.map((one) => (/ |s$/.test(one) ? one : `${one}s`))
+    const name = [pluralize(places, noun), ...plurals].join(' of ')
+    const ways = Object.entries(tried).map(([way, count]) => `${count} ${way}`)
+    return `  ${name}: ${ways.join(', ') || 'none tried'}; ${left === 0 ? 'none left' : `${pluralize(left, 'case')} left`}`
+  })
+
+const nameLevel = ({ level, name }: LevelCoverage): string => `level ${level} (${name})`
+
+const formatEffort = (ms: number): string =>
+  ms < 90_000 ? `${Math.ceil(ms / 1000)} s` : `${Math.round(ms / 60_000)} min`
+
+const describeProgress = ({ isComplete, done, waiting, undecided, leftMs }: LevelCoverage): string => {
+  if (done + waiting + undecided === 0) return isComplete ? 'complete, no cases' : 'no cases so far'
+  if (isComplete) return `complete, ${pluralize(done, 'case')}`
+  return [
+    `${done} of ${pluralize(done + waiting + undecided, 'known case')}`,
+    ...(undecided > 0 ? [`${undecided} missed their place or had no verdict`] : []),
+    ...(waiting > 0 && leftMs > 0 ? [`the known rest takes one job about ${formatEffort(leftMs)}`] : []),
+  ].join('; ')
+}
+
+/** The first line of a hunt without a violation. There must be levels. */
+export const formatHeadline = (levels: readonly LevelCoverage[]): string => {
+  const last = levels.findLast(({ isComplete }) => isComplete)
+  if (last) return `no violation; the search is complete up to ${nameLevel(last)}`
+  return `no violation so far, but ${nameLevel(levels[0]!)} is incomplete: ${describeProgress(levels[0]!)}`
+}
+
+/** The end of a line of progress. */
+export const formatOpenLevel = (levels: readonly LevelCoverage[]): string => {
+  const open = levels.find(({ waiting }) => waiting > 0)
+  return open ? `; level ${open.level}: ${open.done} of ${open.done + open.waiting + open.undecided}` : ''
+}
+
+export const describeLevels = (levels: readonly LevelCoverage[], scope: SweepScope): readonly string[] => [
+  ...levels.map((one) => `  ${nameLevel(one)}: ${describeProgress(one)}`),
+  `  on the calls: ${printableLine(scope.calls.join(', ') || 'none', 500)}`,
+  ...(scope.otherCalls.length > 0
+    ? [
+        `  not on these, which have not succeeded in a small run so far: ${printableLine(scope.otherCalls.join(', '), 500)}`,
+      ]
+    : []),
+  `  bounds: ${scope.bounds.join('; ')}`,
+]
