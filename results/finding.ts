@@ -1,12 +1,11 @@
 /**
- * A finding: a minimized run that breaks a promise, kept so that anybody can replay it. Its folder,
- * `FINDINGS/SYSTEM/NAME/`, has `plan.json` (the specification and the anomaly), the files of the run that showed it
- * (`run.json`, `history.jsonl`, `verdict.json`), `hunt.json` (how it was found), and `containers.json` if a simulated
- * finding was also run in containers.
+ * A finding: a minimized run that breaks a promise, kept so that anybody can check it. It is one file,
+ * `FINDINGS/SYSTEM/NAME.json`. The finding of a seeded bug is a folder, as all were before: beside `plan.json`, it has the
+ * files of its run, `hunt.json` (how it was found), and `containers.json` if it was also run in containers.
  */
 
 import { existsSync, readdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { z } from 'zod'
 import { upgradeStoredRun } from './aliases.ts'
 import { machine } from './machine.ts'
@@ -33,10 +32,13 @@ const currentPlan = z.strictObject({
   version: z.literal(1),
   /** The version of schism that produced the finding. A seed gives the same run only in the same version. */
   schism: z.string(),
-  /**
-   * On virtual time: the machine on which the seed gives the recorded history. Elsewhere, a replay also tries other
-   * seeds.
-   */
+  /** Why the team lives with this bug for now. With it, the bug neither fails a job nor ends a hunt. */
+  known: z.string('expected a reason').trim().min(1, 'expected a reason').exactOptional(),
+  /** The faults to which its hunt was limited. A check of the finding keeps to them. */
+  hunted: z
+    .strictObject({ faults: z.array(z.string()).exactOptional(), withoutFaults: z.array(z.string()).exactOptional() })
+    .exactOptional(),
+  /** Only older findings name their machine. */
   exactOn: machine.exactOptional(),
   ...findingSpec.shape,
   /** The model that was promised, and the anomaly that breaks it. */
@@ -84,17 +86,42 @@ export const findingFiles = {
   plan: FINDING_PLAN_FILE,
   hunt: 'hunt.json',
   containers: 'containers.json',
+  /** Lies beside the findings of a reference system, and counts the runs of its correct build. */
+  correct: 'correct.json',
 } as const
 
 /** Whether this folder is a finding that was copied out of its store. */
 export const isSavedFinding = (folder: string): boolean =>
   existsSync(join(folder, findingFiles.plan)) && !existsSync(join(folder, files.logs))
 
-/** The sorted folders of all findings under a root, each `<system>/<name>`. Empty if the root does not exist. */
+/** The sorted paths of all findings in a folder and in its subfolders. Empty if the folder does not exist. */
 export const listFindings = (root: string): readonly string[] =>
-  listSubfolders(root)
-    .flatMap((system) => listSubfolders(join(root, system)).map((name) => join(root, system, name)))
-    .filter((folder) => existsSync(join(folder, findingFiles.plan)))
+  (existsSync(root) ? ['.', ...listSubfolders(root)] : [])
+    .flatMap((system) => readdirSync(join(root, system)).map((name) => join(root, system, name)))
+    .filter((path) => existsSync(locatePlan(path)) && !existsSync(join(path, '..', findingFiles.plan)))
+    .filter((path) => basename(path) !== findingFiles.correct)
+    .toSorted()
+
+/** @param finding a file or a folder */
+export const locatePlan = (finding: string): string =>
+  finding.endsWith('.json') ? finding : join(finding, findingFiles.plan)
+
+/** The folder of findings that commands use unless they are given another. */
+export const DEFAULT_FINDINGS = 'findings'
+
+/** What a hunt or a check has shown about a finding. */
+export const findingStatus = z.object({
+  state: z
+    .enum(['new', 'open', 'moved', 'other', 'known', 'fixed', 'gone', 'unknown'])
+    .describe(
+      '`open`: its exact plan shows it; `moved`: another run does; `other`: the search has met another violation; ' +
+        '`fixed`: a search of its calls has ended clean; `gone`: not seen, without such a proof',
+    ),
+  says: z.string().describe('what was found, or what was searched'),
+  file: z.string().exactOptional(),
+})
+export type FindingStatus = z.infer<typeof findingStatus>
+export type FindingState = FindingStatus['state']
 
 /** The sorted names of a folder's subfolders. Empty if the folder does not exist. */
 export const listSubfolders = (folder: string): readonly string[] =>

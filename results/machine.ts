@@ -35,7 +35,3 @@ export const compareMachines = (recorded: Machine, current: Machine): string | u
   if (changed.length === 0) return undefined
   return `recorded on ${describeMachine(recorded, changed)}, but replayed on ${describeMachine(current, changed)}`
 }
-
-/** Like `compareMachines`, but a record without a machine never counts as the same one. */
-export const describeOtherMachine = (recorded: Machine, current: Machine): string | undefined =>
-  describeMachine(recorded) === '' ? 'recorded on an unknown machine' : compareMachines(recorded, current)

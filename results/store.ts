@@ -41,10 +41,14 @@ export const DEFAULT_STORE = 'results/runs'
 /** Folders in a store that are not runs. */
 export const storeFolders = {
   campaigns: 'campaigns',
+  hunts: 'hunts',
   ci: 'ci',
   bisect: 'bisect',
   checks: 'checks',
 } as const
+
+/** Marks the folders in which hunts and campaigns keep their state. */
+export const HUNTS_MARK = '.schism-hunts'
 
 /** The names of a run's files. */
 export const files = {
@@ -117,13 +121,13 @@ export const listRuns = (store: string): readonly StoredRun[] => {
 }
 
 /**
- * Whether a path is something that schism wrote: a run's folder, the output of a CI run, or the link to the latest run.
+ * Whether a path is something that schism wrote: a run, the output of CI, the state of hunts, or the link to a run.
  * Images of tested systems are built without it.
  */
 export const isSchismOutput = (path: string): boolean => {
   const has = (name: string): boolean => existsSync(join(path, name))
   const isRun = has(files.run) && (has(files.history) || has(files.logs))
-  return isRun || has('.schism-ci') || has('ci.json')
+  return isRun || [HUNTS_MARK, '.schism-ci', 'ci.json'].some(has)
 }
 
 export const writeRun = (folder: string, run: RunRecord): void => writeJson(folder, files.run, run)

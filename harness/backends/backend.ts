@@ -147,7 +147,7 @@ export interface Backend extends BackendTraits {
     readonly shrinkMs: number
     readonly timeLimitS: number
   }
-  /** How many seeds are worth trying before a violation counts as gone: for a finding in CI, and before minimizing. */
+  /** How many seeds are worth trying before a violation counts as gone: for a finding, and before minimizing. */
   readonly seeds: { readonly finding: number; readonly shrink: number }
   /** Defaults that differ from those in `results/run-parameters.ts`. */
   defaults?(target: Target): Partial<RunParameters>

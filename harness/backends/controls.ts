@@ -12,6 +12,8 @@ export interface RunControls {
   readonly record?: (event: RecordedEvent, time: number) => void
   /** Gets what code the nodes have run, when the cluster is removed. Such a run takes the same steps as any other. */
   readonly onCode?: (code: ExecutedCodeInfo) => void
+  /** Gets a digest of the code and the settings of all nodes and clients, if there can be one. */
+  readonly onBuild?: (digest: string | undefined) => void
   /** After a warm start, a program's first restart continues a parked process, in place of starting one. */
   readonly usesSpares?: boolean
   /** The run is abandoned after this many system calls, apart from those that starting its nodes takes. */

@@ -9,7 +9,8 @@ import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
 import { withExecutors } from '../commands/execution.ts'
 import { type Bisection, type BisectionStep, bisect, concludeBisection } from '../search/campaign/bisect.ts'
-import { type Build, listCommits, listVersions, measureBuilds } from '../search/campaign/builds.ts'
+import { type Build, listCommits, listVersions, measureBuilds, searchBuilds } from '../search/campaign/builds.ts'
+import { whyNoProof } from '../search/guard/check.ts'
 import type { RecordedRun } from '../search/replay/recorded.ts'
 import { type Arguments, defineCommand, printJson, splitLists } from './command.ts'
 import { createContext } from './execution.ts'
@@ -51,9 +52,10 @@ export const bisectCommand = defineCommand({
   ],
   async run(args, signal) {
     const recorded = await openRecordedRun('bisect', args)
-    const { run: spec, anomaly } = recorded
+    const { run: spec, anomaly, finding } = recorded
     if (anomaly === undefined)
       throw new UsageError(`${recorded.folder}: this run has no violation; expected one that has, or a finding`)
+    const isSearched = finding !== undefined && whyNoProof(finding) === undefined
     const builds = await listBuilds(args, recorded)
     // These runs get their own folder, so that they do not change what `latest` refers to.
     const context = createContext(args, join(resolveStore(args), storeFolders.bisect), signal)
@@ -66,19 +68,13 @@ export const bisectCommand = defineCommand({
     }
     const session = { title: `schism bisect ${spec.system}`, runs: [spec] }
     const bisection = await withExecutors(context, session, ({ executor }) => {
-      const measure = measureBuilds({
-        spec,
-        anomaly,
-        build: args.build,
-        executor,
-        printLine,
-        signal,
-      })
+      const options = { spec, anomaly, build: args.build, executor, printLine, signal }
+      const measure = isSearched ? searchBuilds(finding, options) : measureBuilds(options)
       return bisect({ builds, measure, maxRuns: args.runs, report })
     }).catch((error: unknown) => {
       if (!signal.aborted) throw error
     })
-    const text = bisection && describeBisection(bisection, anomaly)
+    const text = bisection && describeBisection(bisection, anomaly, isSearched)
     const conclusion = bisection ? concludeBisection(bisection, text!) : deriveConclusion([INTERRUPTION])
     if (args.json) printJson({ ...conclusion, anomaly, steps, ...bisection })
     else if (text) console.log(text)
@@ -105,18 +101,18 @@ const listBuilds = async (args: Arguments<typeof options>, { found, run }: Recor
   )
 }
 
-const describeBisection = (bisection: Bisection<Build>, anomaly: string): string => {
+const describeBisection = (bisection: Bisection<Build>, anomaly: string, isSearched: boolean): string => {
   const [newest] = bisection.steps
   if (bisection.result === 'not-reproduced')
     return newest!.state === 'skipped'
       ? `the newest build, ${newest!.build.name}, cannot be tested`
-      : `the newest build, ${newest!.build.name}, does not show ${anomaly}; try more --runs`
+      : `the newest build, ${newest!.build.name}, does not show ${anomaly}${isSearched ? '' : '; try more --runs'}`
   if (bisection.result !== 'found') {
     const oldest = bisection.steps.findLast(({ state }) => state === 'bad')!
     return `the oldest build that could be tested, ${oldest.build.name}, already shows ${anomaly}`
   }
   const names = bisection.firstBad.map(({ name }) => name)
   const first = names.length === 1 ? names[0] : `one of ${names.join('; ')}`
-  const confidence = `${100 * (1 - ERROR_RATE)} % confidence`
+  const confidence = isSearched ? 'by a search of its calls' : `${100 * (1 - ERROR_RATE)} % confidence`
   return `the first build with ${anomaly} is ${first} (${confidence}); the last one without it is ${bisection.lastGood.name}`
 }

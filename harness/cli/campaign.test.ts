@@ -15,25 +15,22 @@ const cwd = createTestFolder()
 const schism = commandIn({ cwd })
 const readExample = (path: string): string => readFileSync(join(import.meta.dirname, '../../examples', path), 'utf8')
 
-test('a campaign counts one bug as one finding, and the next session closes it when the bug is gone', async () => {
+test('a campaign counts one bug as one finding, which ends no hunt once it is known', async () => {
   const play = async (...more: readonly string[]) => {
-    const options = ['-w', 'register', '-f', 'partition', '--nodes', '3', '--time-limit', '3']
-    const { exitCode, stdout, stderr } = await schism('hunt', 'raft', '--all', ...options, '--json', ...more)
+    const options = '-w register -f partition --nodes 3 --time-limit 3 -o bug=RA4 --jobs 1 --runs 8 --json'.split(' ')
+    const { exitCode, stdout } = await schism('hunt', 'raft', ...options, ...more)
     const document = JSON.parse(stdout)
     expect(jsonOutputSchemas.hunt!.parse(document)).toEqual(document)
-    return { exitCode, stderr, ...(document.campaign as CampaignRecord) }
+    return { exitCode, ...document }
   }
-  const first = await play('-o', 'bug=RA4', '--runs', '12', '--shrink-runs', '40', '--jobs', '1')
-  expect([first.exitCode, first.findings.length]).toEqual([1, 1])
-  expect(first.findings[0]!.count).toBeGreaterThan(3)
-  const second = await play('--runs', '2')
-  expect(second.stderr).toBe(
-    'schism: the configuration of campaign raft has changed (bug RA4 -> not set); it continues, and tests its open findings again',
-  )
-  expect(second.findings[0]!.says).toMatch(/^not seen in \d+ runs where .* used to fail: fixed with 99 % confidence$/)
-  expect(second.outcomes).toEqual({ ...first.outcomes, valid: first.outcomes.valid + 2 })
-  expect(second.exitCode).toBe(0)
-  expect((await schism('hunt', 'chain', '--campaign', 'raft')).exitCode).toBe(254)
+  const first = await play('--all', '--shrink-runs', '40', '--keep', 'findings')
+  const { findings } = first.campaign as CampaignRecord
+  expect([first.exitCode, findings.length]).toEqual([1, 1])
+  expect(findings[0]!.count).toBeGreaterThan(2)
+  writeFileSync(join(first.finding, 'plan.json'), JSON.stringify({ ...findings[0]!.plan, known: 'later' }))
+  // After a violation, the next hunt has the same seeds. After a valid hunt, it goes on.
+  expect(await play()).toMatchObject({ exitCode: 0, coverage: { knownRuns: findings[0]!.count } })
+  expect((await play()).trials[0].seed).toBe(9)
 })
 
 /**

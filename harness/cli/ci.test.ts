@@ -151,16 +151,16 @@ describe('the exit code of a matrix', () => {
 test('an entry may be a hunt, which fails with its minimized run', async () => {
   const store = { system: join(root, 'harness/testing/simulated-store.mjs'), faults: 'none', timeLimit: 1, rate: 50 }
   const hunts = [
-    { ...store, options: { mode: 'garbage' }, hunt: '5m' },
+    { ...store, options: { mode: 'garbage' }, hunt: '2s' },
     { ...store, hunt: '1s' },
   ]
   const config = configOf('hunts.json', { runs: hunts })
   const { exitCode, stdout } = await start(['ci', config, '--output', 'hunts', '--jobs', '1'])
   const [broken, valid] = recordIn('hunts').cases
-  expect(valid).toMatchObject({ name: 'hunt simulated-store no faults seed 1', place: 'runs.1', result: 'passed' })
+  expect(valid).toMatchObject({ name: 'hunt simulated-store no faults', place: 'runs.1', result: 'passed' })
   expect(broken).toMatchObject({ place: 'runs.0', result: 'violation' })
   expect(existsSync(join(folder, 'hunts', broken!.run!, 'report.html'))).toBe(true)
-  expect(stdout).toMatch(/that prove it.*regression test: npx schism shrink hunts.runs.\S+ --keep findings/s)
+  expect(stdout).toMatch(/that prove it.*new {2}hunts.new-findings.\S+json.*copy its file/s)
   expect(exitCode).toBe(1)
 })
 

@@ -9,6 +9,7 @@ import { JUnitFile } from '../commands/ci/junit-file.ts'
 import { describeHuntReport, executeHunt, type HuntReport } from '../commands/hunt.ts'
 import { minimizedRunToJson } from '../commands/minimized.ts'
 import { coverageToJson } from '../search/loop/coverage.ts'
+import type { Level } from '../search/sweep/agenda.ts'
 import { defineCommand, printJson, splitLists } from './command.ts'
 import { createContext, executionOptions } from './execution.ts'
 import {
@@ -40,7 +41,7 @@ const huntParameters = {
   timeLimitS: '10s in the simulation; otherwise 20s, or more if failovers are slow',
   quietTimeS: 'a few seconds, which are added to the time limit',
   operationTimeoutMs: '2s',
-  seed: '1; with --all, the next one of the campaign',
+  seed: 'where the last such hunt has stopped; with a seed, the hunt neither continues nor is remembered',
 }
 
 const options = {
@@ -48,7 +49,14 @@ const options = {
   ...plugInOptions,
   ...planOption,
   ...minimizeOptions,
-  runs: { ...runsOption, min: 0, summary: 'number of runs; on virtual time, most of them are small' },
+  runs: { ...runsOption, summary: 'number of runs; on virtual time, most of them are small' },
+  level: {
+    type: 'integer',
+    min: 1,
+    max: 3,
+    summary: 'end when the systematic search is through this level: 1 basic, 2 all single, 3 second faults',
+    group: 'search',
+  },
   'without-faults': {
     type: 'text',
     repeats: 'option',
@@ -57,19 +65,19 @@ const options = {
   },
   budget: {
     ...budgetOption,
-    usually: '60s; on virtual time and for programs 5m, in containers 10m; none if the number of runs is given',
+    usually: '60s; on virtual time and for programs 5m, in containers 10m; none with --runs or --level',
   },
   ...executionOptions,
   ...storeOption,
   seeds: seedsOption,
   all: {
     type: 'flag',
-    summary: 'go on after a violation, group them by cause, and notice when a cause of an earlier hunt is fixed',
+    summary: 'go on after a violation, and report each cause once',
     group: 'search',
   },
   campaign: {
     type: 'text',
-    summary: 'like --all, but keep the causes under this name',
+    summary: 'like --all, under this name in "schism serve"',
     usually: 'that of the system',
     group: 'search',
   },
@@ -80,7 +88,7 @@ export const huntCommand = defineCommand({
   positional: systemArgument,
   parameters: huntParameters,
   options,
-  common: ['budget', 'faults', 'workload', 'backend', 'seed', 'jobs', 'all', 'keep', 'compose', 'program'],
+  common: ['budget', 'level', 'faults', 'workload', 'backend', 'seed', 'all', 'keep', 'compose', 'program'],
   examples: [
     ['hunt raft --option bug=RA3 --budget 60s', 'a stale read, minimized to a few operations and faults'],
     ['hunt raft --seeds 1..1000', 'a thousand runs of the correct build'],
@@ -97,6 +105,8 @@ export const huntCommand = defineCommand({
       ...parseSystemRequest(args),
       runs: args.runs,
       seeds: args.seeds,
+      level: args.level as Level | undefined,
+      remembers: true,
       all: args.all,
       campaign: args.campaign,
       keep: args.keep,
@@ -120,7 +130,7 @@ const printDocument = ({ coverage, summary, minimized, campaign }: HuntReport): 
     reasons: summary.reasons,
     tookMs: Math.round(coverage.tookMs),
     ...(minimized && minimizedRunToJson(minimized)),
-    ...(campaign && { campaign: campaign.record }),
+    ...(campaign && { campaign: campaign.options.record }),
     coverage: coverageToJson(coverage),
     // Several strategies share seeds, so their runs stay in the order of their ends.
     trials:

@@ -90,7 +90,7 @@ describe('the run argument of a command', () => {
     await schism('test', ...program, '--rate', '100', '--time-limit', '2')
     const shrunk = await schism('shrink', 'latest', '--shrink-runs', '3', '--keep', 'kept', '--json')
     const { finding } = JSON.parse(shrunk.stdout)
-    expect(readFileSync(join(finding, 'plan.json'), 'utf8')).toContain('node.mjs lose-writes')
+    expect(readFileSync(finding, 'utf8')).toContain('node.mjs lose-writes')
     expect([shrunk.exitCode, (await schism('replay', finding)).exitCode]).toEqual([1, 1])
   })
 })

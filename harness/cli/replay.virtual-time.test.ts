@@ -1,6 +1,6 @@
 /** Exact replays of programs on virtual time, from the command line. */
 import { cpSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
-import { release, tmpdir } from 'node:os'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
@@ -65,32 +65,25 @@ test('a violation does not hide that another run has failed', async () => {
   expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/a run with seed 2 failed: .*n0/)])
 })
 
-test('on another machine, a replay searches near a finding instead of calling it fixed', async () => {
+test('if its seed misses the bug, a replay tries others, and does not call a long run fixed', async () => {
   // With about half of the seeds, each answer has its own ID.
   const distinct = `id='"\\1-\\3"'`
   const sometimes = `[ $(($(od -An -N1 -tu1 /dev/urandom) % 2)) = 0 ] || ${distinct}`
   const words = writeScript(sometimes).slice(0, -2)
   const hunt = '-f none --seeds 1..12 --shrink-runs 0 --jobs 1 --keep near --json'.split(' ')
   const { finding } = JSON.parse((await schism('hunt', ...words, ...hunt)).stdout)
-  const plan = JSON.parse(readFileSync(join(finding, 'plan.json'), 'utf8'))
-  expect(plan.exactOn).toMatchObject({ kernel: release(), node: process.version })
-  expect(plan.exactOn.path).toContain('/usr/bin')
+  const text = readFileSync(finding, 'utf8')
+  expect(text).not.toContain(cwd)
   const { results } = JSON.parse((await schism('replay', finding, '--seeds', '1..4', '--jobs', '1', '--json')).stdout)
   const seed = 1 + results.findIndex(({ outcome }: { outcome: string }) => outcome === 'valid')
-  const replay = (kernel: string) => {
-    const changed = { ...plan, seed, exactOn: { ...plan.exactOn, kernel } }
-    writeFileSync(join(finding, 'plan.json'), JSON.stringify(changed))
-    return schism('replay', finding, '--jobs', '1')
-  }
-
-  expect((await replay(release())).stdout).toContain('no longer reproduces')
-  const elsewhere = await replay('4.4.0')
-  expect(elsewhere.stdout).toMatch(/recorded on Linux 4\.4\.0, but .* but seed \d+ shows it/)
-  expect(elsewhere.exitCode).toBe(1)
+  writeFileSync(finding, JSON.stringify({ ...JSON.parse(text), seed }))
+  const living = await schism('replay', finding, '--jobs', '1')
+  expect(living.stdout).toMatch(/the bug is still there.*\nto update the finding: npx schism shrink/)
+  expect(living.exitCode).toBe(1)
   writeScript(distinct)
-  const fixed = await replay('4.4.0')
-  expect(fixed.stdout).toMatch(/24 of 24 seeds are valid here, which does not prove/)
-  expect(fixed.stdout).not.toContain('no longer reproduces')
+  const fixed = await schism('replay', finding, '--jobs', '1')
+  expect(fixed.stdout).toMatch(/not seen in 24 runs .* That is no proof, because it is not minimized/)
+  expect(fixed.exitCode).toBe(0)
 })
 
 test('a hunt says why it could not try its finding in real time', async () => {

@@ -54,7 +54,7 @@ export const minimizeOptions = {
   },
   keep: {
     type: 'text',
-    summary: 'also save the minimized run in this folder of findings',
+    summary: 'also save the minimized run in this folder of findings, or in place of this finding',
     group: 'search',
   },
 } as const satisfies CommandOptions
@@ -168,7 +168,7 @@ export const parseReadOptions = (args: ParsedOptionValues<typeof readOptions>): 
 export const planOption = {
   plan: {
     type: 'text',
-    summary: 'file with the schedule: handwritten, or of a run (run.json, executed.json) or a finding (plan.json)',
+    summary: 'file with the schedule: handwritten, or of a run (run.json, executed.json) or a finding',
     group: 'faults',
   },
 } as const satisfies CommandOptions

@@ -67,7 +67,7 @@ describe('the example GitHub workflows', () => {
 
   test('pin the versions of their actions', () => {
     for (const { uses } of [...steps, ...action.runs.steps])
-      if (uses !== undefined) expect(uses).toMatch(/^[\w-]+\/[\w-]+@(v\d+|main)$/)
+      if (uses !== undefined) expect(uses).toMatch(/^[\w-]+\/[\w/-]+@(v\d+|main)$/)
   })
 })
 

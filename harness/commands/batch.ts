@@ -1,5 +1,5 @@
 /** Shared by `test` and `replay`: executes a batch of runs and reports the worst one. */
-import { outcomes, type Reason } from '../../results/outcome.ts'
+import { outcomes, type Reason, VALID } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { describeViolationRate, type ViolationRate, withConfidenceInterval } from '../../results/violation-share.ts'
 import { monotonicMs } from '../base/clock.ts'
@@ -18,8 +18,8 @@ export interface Batch {
   readonly budgetMs: number | undefined
   /** True if all runs are deterministic copies of each other. A violation rate is then meaningless. */
   readonly isExact?: boolean
-  /** For a batch of one run: executes further runs if needed, and returns the result to report in its place. */
-  readonly followUp?: (result: RunResult, executor: Executor, context: CommandContext) => Promise<RunResult>
+  /** For a batch of one run: executes further runs if needed. Their review replaces that of the run. */
+  readonly followUp?: (result: RunResult, executor: Executor, context: CommandContext) => Promise<FollowUp | undefined>
   /** Examines all results, and adds output lines, JSON fields and reasons. */
   readonly review?: (results: readonly RunResult[]) => BatchReview
 }
@@ -28,6 +28,13 @@ export interface BatchReview {
   readonly lines: readonly string[]
   readonly json: object
   readonly reasons: readonly Reason[]
+}
+
+interface FollowUp extends BatchReview {
+  /** The run to report. */
+  readonly result: RunResult
+  /** Whether the batch is valid, even if that run has no verdict. */
+  readonly hasPassed: boolean
 }
 
 export interface BatchResult {
@@ -50,14 +57,16 @@ export const executeBatch = async (batch: Batch, context: CommandContext): Promi
   const { command, run, count } = batch
   const { signal } = context
   const session = { title: `schism ${command} ${run.system}`, runs: [run] }
-  const { results, share } = await withExecutors(context, session, (execution) => execute(batch, execution, context))
-  const { lines = [], json = {}, reasons = [] } = batch.review?.(results) ?? {}
+  const { results, share, followed } = await withExecutors(context, session, (execution) =>
+    execute(batch, execution, context),
+  )
+  const { lines = [], json = {}, reasons = [] } = followed ?? batch.review?.(results) ?? {}
   const message = `ran ${results.length} of ${count} runs${signal.aborted ? '' : ' before the time limit (--budget)'}`
   const missing: Reason[] =
     results.length < count && results.every((one) => one.run)
       ? [{ code: signal.aborted ? 'interrupted' : 'not-run', message }]
       : []
-  const verdicts = results.map(({ verdict }) => verdict)
+  const verdicts = results.map(({ verdict }) => (followed?.hasPassed ? { ...verdict, ...VALID } : verdict))
   const summary = concludeRuns(verdicts, run.expect, [...reasons, ...missing])
   const worst = outcomes.flatMap((one) => results.filter(({ verdict }) => verdict.outcome === one))[0]
   const repeated = count > 1 && !batch.isExact ? withConfidenceInterval(share) : undefined
@@ -66,7 +75,8 @@ export const executeBatch = async (batch: Batch, context: CommandContext): Promi
   const text =
     worst?.report &&
     [
-      worst.report.text,
+      // A plan that no longer applies says nothing.
+      ...(followed?.hasPassed && worst.verdict.outcome !== 'valid' ? [] : [worst.report.text]),
       ...(more.length > 0 ? ['', ...more] : []),
       ...(summary.expected === undefined ? [] : [summary.expected]),
     ].join('\n')
@@ -109,9 +119,7 @@ const execute = async (
     },
     signal,
   })
-  if (followUp !== undefined && ended.length === 1) {
-    const result = await followUp(ended[0]!, executor, context)
-    ended[0] = { ...result, seed: result.run?.seed ?? run.seed }
-  }
-  return { share, results: ended.sort((a, b) => a.seed - b.seed) }
+  const followed = ended.length === 1 ? await followUp?.(ended[0]!, executor, context) : undefined
+  if (followed) ended[0] = { ...followed.result, seed: followed.result.run?.seed ?? run.seed }
+  return { share, followed, results: ended.sort((a, b) => a.seed - b.seed) }
 }

@@ -5,13 +5,16 @@ import { deriveConclusion } from '../../results/outcome.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
+import type { Campaign } from '../search/campaign/campaign.ts'
 import type { Hunt } from '../search/hunt/draw.ts'
 import { createChooser } from '../search/hunt/strategies.ts'
 import { describeCounts, describeCoverage, describeHuntSaturation } from '../search/loop/coverage.ts'
 import { type HuntResult, runHunt } from '../search/loop/hunt.ts'
 import { formatHeadline, formatOpenLevel } from '../search/loop/levels.ts'
+import { HuntMemory } from '../search/memory/memory.ts'
+import { restrictToShard, type Shard } from '../search/memory/order.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
-import { type OpenedCampaign, openCampaign } from './campaign.ts'
+import { describeCauses, openCampaign } from './campaign.ts'
 import { doubtDurability } from './durability.ts'
 import type { CommandContext } from './execution.ts'
 import { describeMinimizedRun } from './minimized.ts'
@@ -25,8 +28,11 @@ export interface SingleHuntRequest extends HuntRequest {
   readonly seeds?: string | undefined
   /** Whether to continue after a violation. */
   readonly all?: boolean | undefined
-  /** The name under which the causes of violations are kept; default: that of the system. It implies `all`. */
+  /** The name under which `schism serve` shows the hunt; default: that of the system. It implies `all`. */
   readonly campaign?: string | undefined
+  /** Whether the hunt continues earlier ones. With a seed or an expected violation, it never does. */
+  readonly remembers?: boolean | undefined
+  readonly shard?: Shard | undefined
   /** Called after the request is validated, before the first run. */
   readonly onStart?: () => void
 }
@@ -34,7 +40,7 @@ export interface SingleHuntRequest extends HuntRequest {
 export interface HuntReport extends HuntResult {
   readonly hunt: Hunt
   readonly replicaAdvice: string | undefined
-  readonly campaign: OpenedCampaign | undefined
+  readonly campaign: Campaign | undefined
   /** The first minimized run. Undefined if there was no new violation, or if the minimized run could not be stored. */
   readonly minimized: MinimizedFinding | undefined
 }
@@ -47,35 +53,41 @@ export const executeHunt = async (request: SingleHuntRequest, context: CommandCo
     throw new UsageError(`--seeds: cannot be combined with --${request.runs ? 'runs' : 'seed'}`)
   const runs = seeds?.count ?? request.runs
   const goesOn = request.all || request.campaign !== undefined
-  if (runs === 0 && !goesOn) throw new UsageError('--runs 0: expected at least 1, or --all')
+  if (goesOn && request.keep?.endsWith('.json'))
+    throw new UsageError(`--keep ${request.keep}: expected a folder with --all`)
+  if (seeds && request.level) throw new UsageError('--seeds: cannot be combined with --level')
   if (!/^\w[\w.-]*$/.test(request.campaign ?? 'none'))
     throw new UsageError(`--campaign ${request.campaign}: expected letters, digits, ., - and _`)
   return withHunt({ ...request, runs }, context, async (opened) => {
-    const { hunt, catalog, printLine, replicaAdvice } = opened
-    const name = request.campaign ?? hunt.system
-    const campaign = goesOn ? openCampaign(opened, name, context.warn) : undefined
-    const state = campaign?.record ?? { nextSeed: 1 }
-    state.nextSeed = seed ?? state.nextSeed
+    const { hunt, catalog, known, level, printLine, replicaAdvice } = opened
+    const { shard } = request
+    const campaign = goesOn ? openCampaign(opened, request.campaign ?? hunt.system, context.warn) : undefined
     request.onStart?.()
+    const choosing = { level, isTimeLimitOpen: request.parameters.timeLimitS === undefined, hasFixedSeeds: !!seeds }
+    const excuses = JSON.stringify(known.map(({ rule, run }) => [rule, run.schedule]))
+    const remembers = request.remembers && (seed ?? seeds ?? expect) === undefined
+    const memory = remembers ? new HuntMemory({ ...opened, choosing, shard, excuses, warn: context.warn }) : undefined
+    const state = { nextSeed: seeds?.first ?? seed ?? 1 }
+    const chooser =
+      (await memory?.open()) ?? createChooser(hunt, state, catalog, { ...choosing, ...restrictToShard(shard) })
     let printedAt = monotonicMs()
-    const chooser = createChooser(hunt, seeds ? { nextSeed: seeds.first } : state, catalog, {
-      isTimeLimitOpen: request.parameters.timeLimitS === undefined,
-      hasFixedSeeds: seeds !== undefined,
-    })
     const hunted = await runHunt({
       ...opened,
       chooser,
-      campaign: campaign?.session,
+      campaign,
       expect,
+      isShard: shard !== undefined,
+      earlier: memory?.earlier,
       onProgress: (coverage) => {
-        if (campaign || monotonicMs() - printedAt < PROGRESS_MS) return
+        if (monotonicMs() - printedAt < PROGRESS_MS) return
         printedAt = monotonicMs()
         printLine(`${describeCounts(coverage)}${formatOpenLevel(chooser.summarize().sweep?.levels ?? [])}`)
       },
     })
-    hunted.coverage.addStarts(opened.trialCost)
+    for (const cost of [opened.trialCost, ...(memory?.costs ?? [])]) hunted.coverage.addStarts(cost)
     const summary = await examineValidHunt(hunted, opened)
-    const minimized = campaign ? campaign.minimized[0] : await minimizeFound(hunted, opened, context)
+    memory?.close(hunted.coverage.hasEnded && summary.outcome === 'valid')
+    const minimized = campaign ? [...campaign.findings.values()][0] : await minimizeFound(hunted, opened, context)
     return { ...hunted, summary, hunt, replicaAdvice, campaign, minimized }
   })
 }
@@ -120,16 +132,12 @@ const minimizeFound = async (
 export const describeHuntReport = ({ coverage, summary, minimized, replicaAdvice, campaign }: HuntReport): string =>
   [
     ...(summary.outcome === 'valid' && summary.expected === undefined && coverage.search.sweep
-      ? [chalk.bold(formatHeadline(coverage.search.sweep.levels))]
+      ? [chalk.bold(formatHeadline(coverage.search.sweep.levels, coverage.knownRuns > 0))]
       : []),
-    ...(summary.outcome === 'unknown' && !campaign && !minimized
-      ? [chalk.bold('no verdict; the reason is at the end')]
-      : []),
-    ...(campaign?.describe() ?? [
-      ...(minimized === undefined ? [] : [describeMinimizedRun(minimized)]),
-      describeCounts(coverage),
-    ]),
-    ...(coverage.runs.length > 0 ? describeCoverage(coverage) : []),
+    ...(summary.outcome === 'unknown' && !minimized ? [chalk.bold('no verdict; the reason is at the end')] : []),
+    ...(campaign ? describeCauses(campaign) : minimized ? [describeMinimizedRun(minimized)] : []),
+    describeCounts(coverage),
+    ...(coverage.runs.length + coverage.earlierRuns > 0 ? describeCoverage(coverage) : []),
     ...(summary.outcome === 'valid' && coverage.runs.length > 0 ? [describeHuntSaturation(coverage)] : []),
     ...(summary.outcome === 'valid' && replicaAdvice !== undefined ? [replicaAdvice] : []),
     ...summary.reasons.filter(({ code }) => code !== 'not-reproduced').map(({ message }) => chalk.yellow(message)),

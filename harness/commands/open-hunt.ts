@@ -1,6 +1,6 @@
 /** Plans the search of a hunt, opens its executor and sets up the minimizer. */
 
-import { resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import type { BackendName } from '../../results/backends.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { runParameters } from '../../results/run-parameters.ts'
@@ -23,7 +23,9 @@ import {
 } from '../run/request.ts'
 import { formatFault } from '../run/schedule/short-form.ts'
 import { hideOptions } from '../run/secret-options.ts'
-import { drawRun, type Hunt } from '../search/hunt/draw.ts'
+import type { PlannedFinding } from '../search/guard/check.ts'
+import { KnownFindings } from '../search/guard/known.ts'
+import { drawRun, type Hunt, hasUserSchedule } from '../search/hunt/draw.ts'
 import { createChooser } from '../search/hunt/strategies.ts'
 import { findAbilities } from '../search/loop/abilities.ts'
 import { type SearchOptions, toBranchJob } from '../search/loop/search.ts'
@@ -31,8 +33,10 @@ import type { SearchEffort } from '../search/minimize/finding.ts'
 import { type MinimizedFinding, minimize } from '../search/minimize/minimize.ts'
 import { generateSmallerRuns } from '../search/minimize/smaller-runs.ts'
 import type { Violation } from '../search/minimize/violation.ts'
+import type { Level } from '../search/sweep/agenda.ts'
 import type { ResolvedSystem } from '../targets/resolve.ts'
 import { type CommandContext, type Executors, withExecutors } from './execution.ts'
+import { loadKnownFindings, locateDefaultFindings } from './findings.ts'
 import { loadGivenSystem, type SystemRequest } from './system.ts'
 import { executeTrial, isScriptInEngine, shortenToTrial } from './trial.ts'
 
@@ -40,6 +44,9 @@ export interface OpenedHunt extends SearchOptions, Executors {
   readonly executor: Executors['executor']
   readonly hunt: Hunt
   readonly catalog: Catalog
+  /** The findings that are marked as known. */
+  readonly known: readonly PlannedFinding[]
+  readonly level: Level | undefined
   readonly store: string
   /** Suggests a second replica, if the user has declared only one. */
   readonly replicaAdvice: string | undefined
@@ -52,6 +59,8 @@ export interface OpenedHunt extends SearchOptions, Executors {
 export interface HuntRequest extends SystemRequest {
   /** The maximum number of runs. Default: as many as fit in the time budget. */
   readonly runs?: number | undefined
+  /** The hunt ends with this level of the systematic search, and by default has no time limit. */
+  readonly level?: Level | undefined
   /** The time limits of the search and of minimizing, ms; the defaults depend on the backend. */
   readonly budgetMs?: number | undefined
   readonly shrinkMs?: number | undefined
@@ -59,6 +68,8 @@ export interface HuntRequest extends SystemRequest {
   readonly shrinkRuns?: number | undefined
   /** Also save the minimized run to this findings folder. */
   readonly keep?: string | undefined
+  /** The folders with known findings. Default: `keep`, and `findings` beside the test file. */
+  readonly findings?: readonly string[] | undefined
   /** The faults that the hunt must not draw. */
   readonly withoutFaults?: readonly string[] | undefined
 }
@@ -75,7 +86,10 @@ export const withHunt = async <T>(
   const { catalog } = found
   const open = await specifyHunt(request, found, context)
   const backend = backends[open.backend]
-  const allMs = request.budgetMs ?? (maxRuns === undefined ? backend.hunt.budgetMs : Infinity)
+  const level = backend.recordsEvents && !hasUserSchedule(open) ? request.level : undefined
+  if (request.level !== level)
+    context.warn('levels need virtual time and no schedule of your own; hunting for a time instead')
+  const allMs = request.budgetMs ?? ((maxRuns ?? level) === undefined ? backend.hunt.budgetMs : Infinity)
   const session = { title: `schism hunt ${open.system}`, runs: [open] }
   return withExecutors(context, session, async (execution) => {
     const begun = monotonicMs()
@@ -84,6 +98,11 @@ export const withHunt = async <T>(
     const hunt = { ...open, ...omitUndefined({ abilities }) }
     // Generate one run and discard it, so that invalid settings throw before any run starts.
     drawRun(hunt, 1, catalog)
+    const {
+      findings = [locateDefaultFindings(hunt), ...(keep && !keep.endsWith('.json') ? [join(keep, hunt.system)] : [])],
+    } = request
+    const known = hunt.expect === undefined ? loadKnownFindings(findings, hunt, found) : []
+    const { excuse } = new KnownFindings(known, { ...context, ...execution, budgetMs: allMs })
     const demand = deriveRunRequirements(found, hunt)
     const trial = (await needsTrial(request, hunt, found, context))
       ? await executeTrial(planTrial(request, hunt, catalog), demand, execution.local, context)
@@ -98,6 +117,9 @@ export const withHunt = async <T>(
       hunt,
       backend: backend.name,
       catalog,
+      known,
+      excuse,
+      level,
       store,
       trialCost: trial?.cost,
       replicaAdvice: found.suggestReplicas?.(hunt.nodes!),
@@ -110,11 +132,15 @@ export const withHunt = async <T>(
         minimize(violation, {
           executor: isQuick(backend.name) ? execution.local : execution.executor,
           catalog,
+          excuse,
           limitMs,
           maxRuns: request.shrinkRuns,
           effort,
           similarRuns: generateSmallerRuns(hunt, violation.run, catalog),
           findings: keep && resolve(keep),
+          hunted: hunt.faults
+            ? { faults: [...hunt.faults] }
+            : hunt.withoutFaults && { withoutFaults: [...hunt.withoutFaults] },
           printLine,
           signal,
         }),

@@ -69,6 +69,7 @@ export const executeShrink = async (
       maxRuns: shrinkRuns,
       effort: { runs, tookMs: monotonicMs() - begun },
       findings: keep && resolve(keep),
+      hunted: recorded.finding?.hunted,
     })
     return { conclusion: VIOLATION, runs, minimized }
   })

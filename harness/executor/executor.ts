@@ -90,6 +90,8 @@ export interface Job {
   readonly isTraced?: boolean
   /** Under the supervisor: the result includes `recording`. */
   readonly isRecorded?: boolean
+  /** For a recorded run that keeps no files: the result includes `build`. */
+  readonly identifiesBuild?: boolean
   /** For a run of a search that also has `startsAnew`: see `RunControls`. */
   readonly coversNode?: boolean
   /** What to do when a violation is found during the run. Only the local executor supports this. */
@@ -109,6 +111,12 @@ export interface RunResult {
   /** Both are present for a run of a search under the supervisor. */
   readonly code?: ExecutedCodeInfo
   readonly cost?: RunCost
+  /** A digest of the tested code and of the machine. */
+  readonly build?: string
+  /** Set if a known finding explains the violations of the run. `verdict` then leaves them out. */
+  readonly isKnown?: true
+  /** Set if a branch of the same run had a violation, and nothing explains the difference. */
+  readonly isDoubted?: true
   /** For a recorded run: names the process that has executed it, and keeps its snapshots. */
   readonly runner?: string
   /** The schedule as it was executed. Present with `activity`, if there is a violation. */

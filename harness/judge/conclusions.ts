@@ -77,6 +77,11 @@ export class OutcomeTally {
     return outcomes.reduce((sum, outcome) => sum + this.counts[outcome], 0)
   }
 
+  /** The first error, and the first sign that something is wrong. Valid runs do not make up for these. */
+  get problems(): readonly Reason[] {
+    return [this.examples.error, this.suspicion].filter((one) => one !== undefined)
+  }
+
   /** @param name the run, for messages, such as `seed 7` */
   add({ outcome, reasons, anomalies, rules = [] }: Judged, name: string): void {
     this.rules = mergeRules([...this.rules, ...rules])
@@ -94,9 +99,9 @@ export class OutcomeTally {
    * @param voters the runs of which most must have a verdict; default: all
    */
   conclude(more: readonly Reason[], expect?: string, voters: OutcomeTally = this): CombinedConclusion {
-    const { examples, anomalies, suspicion } = this
+    const { examples, anomalies } = this
     const { counts, runs } = anomalies.size > 0 ? this : voters
-    const reasons = [...more, ...[examples.error, suspicion].filter((one) => one !== undefined)]
+    const reasons = [...more, ...this.problems]
     if (counts.valid + counts.violation <= counts.unknown) {
       const why = examples.unknown ? `; ${examples.unknown.message}` : ''
       const judged = counts.valid + counts.violation

@@ -59,6 +59,7 @@ export interface RecordedBoot {
 /** `trap`: a fault has met its request. `checkpoint`: the plan goes on after one of its checkpoints. */
 export interface RecordedMark {
   readonly type: 'trap' | 'checkpoint'
+  readonly request?: SentRequest
 }
 
 export type RecordedEvent =

@@ -11,6 +11,11 @@ import type { Test } from '../plugin/test.ts'
 /** Test runners would take a file named `*.test.ts` for their own. */
 const TEST_FILE = /\.schism\.[cm]?[jt]s$/
 
+export const isTestFile = (path: string): boolean => TEST_FILE.test(path)
+
+/** The test files of the working folder. */
+export const listTestFiles = (): readonly string[] => readdirSync('.').filter(isTestFile).toSorted()
+
 /** The name of a test's client in the catalog. */
 export const TEST_CLIENT = 'test'
 
@@ -23,9 +28,7 @@ export const DEFAULT_TEST_PARAMETERS = {
 
 /** Returns the test file in the working folder, if there is one. @throws UsageError if there are several */
 export const findTestFile = (): string | undefined => {
-  const found = readdirSync('.')
-    .filter((name) => TEST_FILE.test(name))
-    .toSorted()
+  const found = listTestFiles()
   if (found.length > 1) throw new UsageError(`found the tests ${found.join(', ')}; expected the name of one`)
   return found[0]
 }

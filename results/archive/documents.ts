@@ -8,7 +8,7 @@ import { z } from 'zod'
 import { branchesRecord } from '../branches.ts'
 import { campaignRecord } from '../campaign.ts'
 import { ciRecord } from '../ci/record.ts'
-import { findingPlan, huntRecord } from '../finding.ts'
+import { findingPlan, findingStatus, huntRecord } from '../finding.ts'
 import { outcomes } from '../outcome.ts'
 import { judgedRule } from '../rules.ts'
 import { runRecord } from '../run.ts'
@@ -101,7 +101,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
     ...conclusion,
     tookMs: z.number().describe('duration of the hunt'),
     ...minimized,
-    campaign: campaignRecord.exactOptional().describe('with --all: the causes of this and earlier hunts'),
+    campaign: campaignRecord.exactOptional().describe('with --all: the causes of the violations'),
     coverage: z.object({
       situations: count.describe(
         'distinct pairs of a message type (in containers: an outcome) and a set of active faults',
@@ -150,6 +150,8 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
         .exactOptional()
         .describe('the calls and the bounds to which the levels refer'),
       hasEnded: z.boolean().describe('whether the hunt had nothing left to try'),
+      earlierRuns: count.describe('runs of earlier hunts of the same build, which count towards the levels'),
+      knownRuns: count.describe('runs that count as valid, because known findings explain their violations'),
       assertions: z.record(z.string(), count).describe('assertion inside the system → number of runs that reached it'),
       functions: z
         .object({
@@ -289,9 +291,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
     results: z.array(verdictRecord).describe('one verdict per replay'),
     repeated: violationRateSchema.exactOptional().describe('with --runs or --seeds'),
     identical: count.exactOptional().describe('replays that gave the recorded history'),
-    nearbySeeds: count
-      .exactOptional()
-      .describe('seeds tried, if the recorded one missed the violation on another machine'),
+    finding: findingStatus.exactOptional().describe('if the recorded run had a violation, and its replay has none'),
     branches: branchesRecord.exactOptional().describe('with --branch'),
   }),
 }

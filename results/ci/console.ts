@@ -2,11 +2,13 @@
 import chalk from 'chalk'
 import { printableLine } from '../report/text.ts'
 import {
+  adviseOnFindings,
   describeCounts,
   describeRepeats,
   describeShard,
   describeSkippedCases,
   describeUntestedRules,
+  listFindingRows,
 } from './describe.ts'
 import { type CaseRecord, type CiRecord, sortWorstFirst } from './record.ts'
 
@@ -24,6 +26,12 @@ export const formatConsoleReport = (record: CiRecord): string => {
   const rest = bad.filter((one) => !detailed.includes(one) && one.result !== 'not-run')
   const left = rest.length - MAX_CASE_LINES
   const untested = describeUntestedRules(record).map((text) => printableLine(text, 500))
+  const findings = listFindingRows(record)
+    .slice(0, MAX_CASE_LINES)
+    .map(({ label, file, says }) => `${chalk.bold(label)}  ${printableLine(file, 300)}\n  ${printableLine(says, 600)}`)
+  const levels = record.cases.flatMap(({ name, levels }) =>
+    levels ? [printableLine(name), ...levels.map((line) => `  ${printableLine(line, 300)}`)] : [],
+  )
   const shard = describeShard(record)
   return [
     ...detailed.map(detailOf),
@@ -31,6 +39,7 @@ export const formatConsoleReport = (record: CiRecord): string => {
     ...(left > 0 ? [`and ${left} more`] : []),
     ...describeSkippedCases(record).map((text) => chalk.yellow(printableLine(text, MAX_SKIPPED_LENGTH))),
     ...(untested.length === 0 ? [] : [chalk.yellow(untested.join('\n'))]),
+    ...[findings, adviseOnFindings(record), levels].flatMap((lines) => (lines.length === 0 ? [] : lines.join('\n'))),
     ...record.problems.map(({ message }) => chalk.red(printableLine(message))),
     `${shard === '' ? '' : `${shard}: `}${describeCounts(record.cases)} in ${Math.round(record.tookMs / 1000)} s`,
   ].join('\n\n')

@@ -2,6 +2,7 @@
 
 import { appendTo } from '../../checkers/core/maps.ts'
 import { backendTraits } from '../backends.ts'
+import type { FindingState } from '../finding.ts'
 import { listRuleTexts } from '../report/rules.ts'
 import { pluralize } from '../report/text.ts'
 import { type CaseRecord, type CiRecord, countByResult } from './record.ts'
@@ -74,3 +75,31 @@ export const describeUntestedRules = ({ cases }: CiRecord): readonly string[] =>
     const rules = cases.flatMap((one) => (one.system === system ? (one.rules ?? []) : []))
     return listRuleTexts(rules, 'not-tested').map((text) => `not tested for ${system}: ${text}`)
   })
+
+const FINDING_LABELS: Readonly<Record<FindingState, string>> = {
+  new: 'new',
+  open: 'still there',
+  moved: 'still there',
+  other: 'another bug',
+  unknown: 'unknown',
+  known: 'known',
+  gone: 'not seen',
+  fixed: 'fixed',
+}
+
+/** The findings of all cases, worst first. */
+export const listFindingRows = ({ cases }: CiRecord) => {
+  const all = cases.flatMap(({ findings = [] }) => findings)
+  return Object.entries(FINDING_LABELS).flatMap(([wanted, label]) =>
+    all.filter(({ state }) => state === wanted).map(({ file = '', says }) => ({ label, file, says })),
+  )
+}
+
+/** Says what to do with new findings, if there are any. */
+export const adviseOnFindings = (record: CiRecord): readonly string[] =>
+  listFindingRows(record).some(({ label }) => label === 'new')
+    ? [
+        'To guard against a new finding, copy its file to findings/SYSTEM/ in your project. ' +
+          'To live with it for now, also add "known": "REASON" to the file.',
+      ]
+    : []

@@ -8,6 +8,7 @@ import { upgradeStoredRun } from '../aliases.ts'
 import { readJson } from '../archive/read-json.ts'
 import { reasonSchema } from '../archive/verdict.ts'
 import { backendNames } from '../backends.ts'
+import { findingStatus } from '../finding.ts'
 import { type Conclusion, deriveConclusion, exitCodeOf, hasReason, outcomes, type Reason, VALID } from '../outcome.ts'
 import { judgedRule } from '../rules.ts'
 import { violationRateSchema } from '../violation-share.ts'
@@ -23,6 +24,8 @@ export const ciFiles = {
   summary: 'summary.md',
   /** The subfolder in which the runs are stored. */
   runs: 'runs',
+  /** The subfolder that gets the findings of hunts. */
+  findings: 'new-findings',
 } as const
 
 /** The label of a case in reports. It follows from the outcome and its reasons: see `toCaseResult`. */
@@ -55,6 +58,8 @@ export const caseRecord = z.object({
   proofFaults: z.string().optional().describe('for a violation: faults that were active during its proof'),
   rules: z.array(judgedRule).readonly().optional().describe('each rule, and whether it was tested and held'),
   expected: z.string().optional().describe('expected violation, and whether it was found'),
+  findings: z.array(findingStatus).optional().describe('the finding that was checked, or those that a hunt has made'),
+  levels: z.array(z.string()).optional().describe('for a hunt: how far each level was searched'),
   detail: z.string().optional().describe('text report, if the test did not pass'),
   tookMs: z.number().nonnegative().describe('duration, including retries'),
   retried: z.array(z.string()).describe('infrastructure failures after which the test was retried'),

@@ -5,12 +5,14 @@
  */
 import { pluralize, printableLine } from '../report/text.ts'
 import {
+  adviseOnFindings,
   describeCounts,
   describeRepeats,
   describeShard,
   describeSkippedCases,
   describeUntestedRules,
   describeVerdict,
+  listFindingRows,
   truncateBytes,
 } from './describe.ts'
 import { type CaseRecord, type CiRecord, sortWorstFirst } from './record.ts'
@@ -25,6 +27,14 @@ export const formatMarkdownSummary = (record: CiRecord, bytes = MAX_SUMMARY_BYTE
   const bad = cases.filter(({ result }) => result !== 'passed' && result !== 'not-run')
   const passed = cases.filter(({ result }) => result === 'passed')
   const blocks = [
+    ...listFindingRows(record).map(
+      ({ label, file, says }, nth) =>
+        `${nth === 0 ? FINDINGS_TABLE : ''}| **${label}** | ${code(file)} | ${escapeMarkdown(says, 600)} |\n`,
+    ),
+    ...adviseOnFindings(record).map((text) => `\n${text}\n`),
+    ...record.cases.flatMap(({ name, levels }) =>
+      levels ? `\n**${escapeMarkdown(name)}**\n\n${levels.map((line) => `- ${escapeMarkdown(line)}\n`).join('')}` : [],
+    ),
     ...bad.map((one, at) => renderCase(one, at < MAX_DETAILED_CASES)),
     ...describeSkippedCases(record).map(
       (text) => `\n### ${resultLabels['not-run']}\n\n${escapeMarkdown(text, MAX_SKIPPED_LENGTH)}\n`,
@@ -96,6 +106,7 @@ const renderCase = (one: CaseRecord, isDetailed: boolean): string => {
   return `${rows.join('\n')}\n`
 }
 
+const FINDINGS_TABLE = '\n| finding | file | what was found |\n| --- | --- | --- |\n'
 const TABLE = '\n| passed | seed | took | what was found |\n| --- | --- | --- | --- |\n'
 
 const rowOf = ({ name, seed, tookMs, says, expected }: CaseRecord): string =>

@@ -28,17 +28,15 @@ export const describeHuntScores = (): string => {
     ]),
   ])
   const missed = tuning.filter((bug) => score(now, [bug]).found === 0).map(({ name }) => `\`${name}\``)
-  const earlier = read('before-levels.json')
-  const controls = earlier.hunts.filter(({ subject }) => bugs.some(({ control }) => control.name === subject))
+  const controls = now.hunts.filter(({ subject }) => bugs.some(({ control }) => control.name === subject))
   const runs = controls.reduce((sum, control) => sum + control.runs, 0)
-  const violations = pluralize(listControlViolations(earlier, bugs).length, 'violation')
+  const violations = pluralize(listControlViolations(now, bugs).length, 'violation')
   return [
     `Each hunt has ${now.capS} processor seconds, and a miss counts as that time. A bug counts once for each measured seed.`,
     '',
     ...formatTable(['bugs', `found (${now.commit})`, 'mean time', `found before (${old.commit})`, 'mean time'], rows),
     '',
-    `Before the search had levels, ${controls.length} controls had ${violations} in ${runs} runs.`,
-    `${pluralize(bugs.filter((bug) => score(now, [bug]).tried === 0).length, 'bug')} of ${bugs.length} still need a measurement.`,
+    `${controls.length} controls had ${violations} in ${runs} runs.`,
     `Of the measured bugs for tuning, no hunt has found ${missed.join(', ')}.`,
   ].join('\n')
 }

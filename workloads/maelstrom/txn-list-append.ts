@@ -14,13 +14,7 @@ import {
   type Workload,
 } from '../../harness/index.ts'
 import listAppend from '../list-append.ts'
-import {
-  createMaelstromClaim,
-  defineProgramClient,
-  defineProgramWorkload,
-  nullableListSchema,
-  withHints,
-} from './shared.ts'
+import { createMaelstromClaim, defineProgramClient, defineProgramWorkload, withHints } from './shared.ts'
 
 const also = {
   type: 'text',

@@ -34,7 +34,7 @@ export const dockerBackend: Backend = {
   deadline: { overheadMs: 30 * MINUTE_MS, speed: 1 / 2 },
   canKeepCluster: true,
   hunt: { budgetMs: 10 * MINUTE_MS, shrinkMs: 5 * MINUTE_MS, timeLimitS: 20 },
-  seeds: { finding: 1, shrink: 5 },
+  seeds: { finding: 3, shrink: 5 },
   listAbilities: () => ABILITIES,
   refuse: (demand) =>
     demand.target.source

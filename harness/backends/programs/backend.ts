@@ -15,7 +15,7 @@ export const programsBackend: Backend = {
   cost: { overheadMs: 5000, speed: 1 },
   deadline: { overheadMs: 5 * MINUTE_MS, speed: 1 / 2 },
   hunt: { budgetMs: 5 * MINUTE_MS, shrinkMs: 2 * MINUTE_MS, timeLimitS: 20 },
-  seeds: { finding: 1, shrink: 5 },
+  seeds: { finding: 3, shrink: 5 },
   listAbilities: () => ABILITIES,
   refuse: (demand) => {
     if (demand.target.program === undefined) return describeUnsupportedTarget(demand.target)

@@ -29,7 +29,7 @@ export const virtualTimeBackend: Backend = {
   cost: { overheadMs: 1000, speed: 5 },
   deadline: { overheadMs: 10 * MINUTE_MS, speed: 1 / 30 },
   hunt: { budgetMs: 5 * MINUTE_MS, shrinkMs: 2 * MINUTE_MS, timeLimitS: 20 },
-  seeds: { finding: 8, shrink: 5 },
+  seeds: { finding: 24, shrink: 5 },
   // Each operation stops a server about a hundred times, so a busy cluster is slower than real time.
   defaults: ({ program }) => (program ? {} : { rate: 50 }),
   listAbilities: listSupervisedAbilities,

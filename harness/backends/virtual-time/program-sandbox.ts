@@ -10,7 +10,7 @@ import { isFile } from '../../base/platform.ts'
 import type { Journal } from './journal.ts'
 import { chooseProgramVariables, type ProgramVariables } from './variables.ts'
 
-const PROJECT_FOLDER = '/schism/project'
+export const PROJECT_FOLDER = '/schism/project'
 const HOME_FOLDER = '/schism/home'
 export const DATA_FOLDER = '/schism/data'
 

@@ -9,6 +9,7 @@ import type { ProgramHost, ProgramListener, ProgramProcess } from '../shared/mae
 import { explainMissingCommand } from '../shared/maelstrom/interpreter.ts'
 import { createProgramCluster, type ProgramRun } from '../shared/maelstrom/processes.ts'
 import { SDK_VARIABLE } from '../shared/node/sdk-writer.ts'
+import { digestBuild } from './build-digest.ts'
 import { COVERAGE_SCRIPT, COVERAGE_SCRIPT_PATH, withCoverageScript } from './code/node-coverage.ts'
 import type { SupervisedDisks } from './disks.ts'
 import { type SupervisedRun, supervisedEnvironment, type World } from './environment.ts'
@@ -26,9 +27,11 @@ const INPUT_DELAY_NS = 100_000
 
 /** @throws EnvironmentError if this host cannot run the supervisor */
 export const supervisedProgramEnvironment = (program: ProgramRun, run: SupervisedRun): Promise<Environment> =>
-  supervisedEnvironment(run, (world, request) =>
-    createCluster(program, recallProgramSandbox(program.argv, run.journal), world, request),
-  )
+  supervisedEnvironment(run, (world, request) => {
+    const sandbox = recallProgramSandbox(program.argv, run.journal)
+    run.controls.onBuild?.(digestBuild([sandbox.argv, sandbox.env], [], sandbox))
+    return createCluster(program, sandbox, world, request)
+  })
 
 const locateInSandbox = (node: string): string => `${DATA_FOLDER}/${node}`
 

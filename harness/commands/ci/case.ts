@@ -12,7 +12,8 @@ import { backends, estimateMs } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import { formatFaults, type RunRequest } from '../../run/request.ts'
-import type { HuntRequest } from '../open-hunt.ts'
+import type { PlannedFinding } from '../../search/guard/check.ts'
+import type { SingleHuntRequest } from '../hunt.ts'
 import type { CiConfig } from './config.ts'
 
 export interface Case {
@@ -24,9 +25,9 @@ export interface Case {
   readonly run: RunRecord
   /** The case's faults, template or plan file, as shown in reports. */
   readonly faults: string
-  /** The stored finding that this case replays, if any. */
-  readonly finding?: FindingPlan
-  readonly hunt?: HuntRequest & { readonly budgetMs: number }
+  /** The stored finding that this case checks, if any. */
+  readonly finding?: PlannedFinding & { readonly plan: FindingPlan }
+  readonly hunt?: SingleHuntRequest
 }
 
 /** The usual duration of a case, ms. The last run of a hunt starts at the end of its budget. */
@@ -38,6 +39,9 @@ export interface CaseContext {
   readonly config: CiConfig
   readonly catalog: Catalog
   readonly hasEngine: boolean
+  readonly skipsOtherFindings?: boolean
+  /** The number of shards. A hunt becomes one case for each. */
+  readonly shards?: number | undefined
   /** Converts a path relative to the configuration file to one relative to the working directory. */
   readonly resolvePath: (path: string) => string
   /** Called with warnings before any case runs. */

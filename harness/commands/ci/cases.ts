@@ -1,11 +1,11 @@
 /** Creates the cases of a configuration, with unique names. Stored findings come first. */
 
 import { existsSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename } from 'node:path'
 import { resolveFaultAlias } from '../../../results/aliases.ts'
 import type { BackendName } from '../../../results/backends.ts'
 import { testsProgram } from '../../../results/backends.ts'
-import { type FindingPlan, findingFiles, listFindings } from '../../../results/finding.ts'
+import { type FindingPlan, listFindings, locatePlan } from '../../../results/finding.ts'
 import { formatReplayCommand } from '../../../results/replay-command.ts'
 import type { RunRecord, SystemSpec } from '../../../results/run.ts'
 import { tally } from '../../../results/tally.ts'
@@ -17,9 +17,9 @@ import { UsageError } from '../../base/errors.ts'
 import type { UserPlugInFiles } from '../../judge/input.ts'
 import { looksLikeFile } from '../../judge/user-file.ts'
 import { listFilesToLoad, mapFiles } from '../../run/own-files.ts'
-import { planRun } from '../../run/plan.ts'
 import { findingToRequest, listChangesSinceFinding, readFinding } from '../../run/request.ts'
 import { formatCode, isSubsetOfCode, listExternalCode, listTextOptions, privilegeWarning } from '../../run/trust.ts'
+import { planCalls, toPlannedFinding } from '../../search/guard/plan.ts'
 import { hasSeededBug } from '../../search/minimize/finding.ts'
 import { type ResolvedSystem, resolveSystem } from '../../targets/resolve.ts'
 import { type Case, type CaseContext, findBackendPreferences, withErrorPrefix } from './case.ts'
@@ -44,6 +44,9 @@ export const makeCases = async (context: CaseContext): Promise<readonly Case[]> 
   const found: Case[] = []
   for (const folder of listFindingFolders(context))
     await withErrorPrefix(`${source}: ${folder}`, async () => {
+      const system = readFinding(locatePlan(folder), { followsLinks: false })?.system
+      if (context.skipsOtherFindings && system && own.every(({ spec }) => spec.system !== system))
+        return context.warn(`${folder}: not checked, because this job does not test ${system}`)
       found.push(await makeFindingCase(folder, own, cases, context))
     })
   return withUniqueNames([...found, ...cases])
@@ -134,7 +137,7 @@ const makeFindingCase = async (
   entries: readonly Case[],
   context: CaseContext,
 ): Promise<Case> => {
-  const planFile = join(folder, findingFiles.plan)
+  const planFile = locatePlan(folder)
   const plan = readFinding(planFile, { followsLinks: false })
   if (plan === undefined) throw new UsageError('not a finding')
   const system =
@@ -151,7 +154,7 @@ const makeFindingCase = async (
   }
   const preferences = findBackendPreferences(system, await findOwnBackend(plan, entries), isSimulated, context)
   const wanted = await chooseBackend({ target: system }, preferences)
-  let run = planRun({ ...request, backend: wanted }, catalog)
+  let run = planCalls({ ...request, backend: wanted }, catalog)
   // A finding may need more than the configured backend offers, such as a trigger on messages. It must still be
   // replayed.
   const demand = toRunRequirements(run, system)
@@ -159,18 +162,17 @@ const makeFindingCase = async (
   if (refusal !== undefined) {
     const backend = await chooseBackend(demand, { prefersSimulation: () => isSimulated })
     context.warn(`${folder}: using --backend ${backend}: ${wanted} ${refusal}`)
-    run = planRun({ ...request, backend }, catalog)
+    run = planCalls({ ...request, backend }, catalog)
   }
   requireConfigured(run, entries, catalog)
+  const command = `${formatReplayCommand(folder)}${run.backend !== (plan.backend ?? 'sim') ? ` --backend ${run.backend}` : ''}`
+  run = { ...run, command }
   return {
-    name: `finding ${plan.system} ${basename(folder)}`,
+    name: `finding ${plan.system} ${basename(folder, '.json')}`,
     place: folder,
-    run: {
-      ...run,
-      command: `${formatReplayCommand(folder)}${run.backend !== (plan.backend ?? 'sim') ? ` --backend ${run.backend}` : ''}`,
-    },
+    run,
     faults: run.faults.join(',') || 'none',
-    finding: plan,
+    finding: { ...toPlannedFinding(plan, run, system), plan },
   }
 }
 

@@ -34,10 +34,10 @@ describe('a configuration', () => {
     const far = cases[1]!.run.seed
     expect(far).toBeGreaterThan(1e6)
     expect(cases.map(({ name, run }) => [name, run.command])).toEqual([
-      ['hunt raft no faults seed 1', 'npx schism hunt raft --seed 1 --faults none --budget 300s'],
-      [`hunt raft no faults seed ${far}`, `npx schism hunt raft --seed ${far} --faults none --budget 300s`],
-      ['hunt raft kill seed 1', 'npx schism hunt raft --faults kill --seed 1 --budget 300s'],
-      [`hunt raft kill seed ${far}`, `npx schism hunt raft --faults kill --seed ${far} --budget 300s`],
+      ['hunt raft no faults seed 1', 'npx schism hunt raft --seed 1 --faults none --budget 300s --all'],
+      [`hunt raft no faults seed ${far}`, `npx schism hunt raft --seed ${far} --faults none --budget 300s --all`],
+      ['hunt raft kill seed 1', 'npx schism hunt raft --faults kill --seed 1 --budget 300s --all'],
+      [`hunt raft kill seed ${far}`, `npx schism hunt raft --faults kill --seed ${far} --budget 300s --all`],
     ])
   })
 
@@ -192,7 +192,7 @@ describe('an invalid configuration', () => {
       { runs: [{ ...run, timeLimit: 'soon' }] },
       'runs.0.timeLimit: expected a duration from 1s to 1d, such as 30s or 5m',
     ],
-    [{ runs: [{ ...run, hunt: true }] }, /^runs\.0\.hunt: expected a duration/],
+    [{ runs: [{ ...run, hunt: true }] }, /^runs\.0\.hunt: expected a time/],
     [{ runs: [{ ...run, hunt: '1m', faults: 'partitoin' }] }, /runs\.0: unknown fault "partitoin"; did you mean/],
     [{ runs: [{ ...run, hunt: '1m', options: { bug: 'RA99' } }] }, /runs\.0: --option bug=RA99: expected none or/],
     [

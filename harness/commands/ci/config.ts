@@ -43,6 +43,16 @@ const budget = { type: 'duration', unit: 'ms', min: 1, max: 24 * 86_400_000, sum
 
 const duration = schemaFromParser((text) => parseOption(budget, text)) as z.ZodType<number, string | number>
 
+/** A time, or a level of the systematic search. */
+const huntLimit = schemaFromParser((text) => {
+  const [, level] = /^level[ -]?([123])$/.exec(text) ?? []
+  const time = parseOption(budget, text)
+  if (level) return { value: { level: Number(level) } }
+  return 'value' in time
+    ? { value: { budgetMs: time.value } }
+    : { problem: 'expected a time such as 10m, or "level 1", 2 or 3' }
+}) as z.ZodType<{ readonly level?: 1 | 2 | 3; readonly budgetMs?: number }, string | number>
+
 const whole = ({ min, max }: { readonly min: number; readonly max: number }) => z.number().int().min(min).max(max)
 
 const seed = whole({ min: 0, max: MAX_SEED })
@@ -117,8 +127,8 @@ const entryFields = {
   /** The number of seeds, starting at the first seed, or a list of seeds. */
   seeds: z.union([whole({ min: 1, max: 100_000 }), z.array(seed).min(1)]).optional(),
   options: plugInOptions.optional(),
-  /** Searches for this long, as `schism hunt --budget` does. The other fields then narrow the search. */
-  hunt: duration.optional(),
+  /** Hunts for a time such as `'10m'`, or to the end of `'level 1'`. The other fields then narrow the search. */
+  hunt: huntLimit.optional(),
 }
 
 const entry = z.strictObject(entryFields)
@@ -126,7 +136,7 @@ export type MatrixEntry = z.infer<typeof entry>
 
 const configFields = {
   runs: z.array(entry).default([]),
-  /** Folders of findings to replay first. */
+  /** Folders of findings to check first. Default: `findings`, if it exists. */
   findings: oneOrMore(z.string()).optional(),
   /** Time limit for all cases; default: none. */
   budget: duration.optional(),
@@ -158,6 +168,15 @@ export type CiOptions = z.input<typeof config>
  */
 export const readConfig = (source: string, found: unknown): CiConfig =>
   parseSettings(source, config, renameInEntries(found), (place) => (place[0] === 'runs' ? entryFields : configFields))
+
+/** Gives each hunt the limit of `--hunt`. @throws UsageError */
+export const withHuntLimit = (written: CiConfig, text: string | undefined): CiConfig => {
+  if (text === undefined) return written
+  const { data: hunt, error } = huntLimit.safeParse(text)
+  if (error) throw new UsageError(`--hunt ${text}: ${error.issues[0]!.message}`)
+  if (!written.runs.some((one) => one.hunt)) throw new UsageError('--hunt: found no entry with "hunt", expected one')
+  return { ...written, runs: written.runs.map((one) => (one.hunt ? { ...one, hunt } : one)) }
+}
 
 /** Lets entries keep the former name of `backend`. */
 const renameInEntries = (found: unknown): unknown => {

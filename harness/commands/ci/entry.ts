@@ -17,6 +17,7 @@ import {
   type RunRequest,
 } from '../../run/request.ts'
 import { drawRun } from '../../search/hunt/draw.ts'
+import type { Shard } from '../../search/memory/order.ts'
 import type { ResolvedSystem } from '../../targets/resolve.ts'
 import { specifyHunt } from '../open-hunt.ts'
 import { requireImageChoice } from '../system.ts'
@@ -68,28 +69,35 @@ const makeTests: MakeCases = async ({ entry, system, parameters: written, planFi
     const request = { ...first.request, seed }
     const run = seed === first.run.seed ? first.run : planRun(request, system.catalog)
     requireCompatibleBackend(toRunRequirements(run, system), run.backend)
-    return { name: nameCase(request, entry, run), run, faults: describeFaults(request) }
+    return { name: `${nameCase(request, entry, run)} seed ${seed}`, run, faults: describeFaults(request) }
   })
 }
 
 const makeHunts: MakeCases = async ({ entry, system, parameters, planFile }, context) => {
-  const { config, warn, signal = new AbortController().signal } = context
+  const { config, warn, shards = 1, signal = new AbortController().signal } = context
   const { userSystem, options = {}, plugIns } = entry
   const { asked } = findBackendPreferences(system, parameters.backend, true, context)
   const given = { ...parameters, ...omitUndefined({ backend: asked }) }
   // Nobody reads the run of an expected violation, so minimizing it would only take the time of other cases.
-  const limits = { budgetMs: entry.hunt!, ...(given.expect !== undefined && { shrinkRuns: 0 }) }
+  const limits = { ...entry.hunt, ...(given.expect === undefined ? { all: true } : { shrinkRuns: 0 }) }
   const common = { system: userSystem, parameters: given, options, planFile, plugIns, ...limits }
   requireImageChoice(common, system)
   const specified = await specifyHunt(common, system, { printLine: warn, signal })
   const example = drawRun(specified, 1, system.catalog)
-  return listSeeds(entry, config.seed).map((listed) => {
-    const seed = Array.isArray(entry.seeds) ? listed : spreadSeed(listed)
-    const hunt = { ...common, parameters: { ...given, seed } }
-    const run = { ...example, seed, command: formatHuntCommand(specified, hunt) }
-    const named = { ...run, faults: ['any fault'], ...given, ...omitUndefined({ planFile }) }
-    return { name: `hunt ${nameCase(named, entry, run)}`, run, faults: describeFaults(named), hunt }
-  })
+  const named = { ...example, faults: ['any fault'], ...given, ...omitUndefined({ planFile }) }
+  const findings = config.findings?.map(context.resolvePath) ?? []
+  const toCase = (seed?: number, shard?: Shard) => {
+    const hunt = { ...common, findings, shard, remembers: true, parameters: { ...given, ...omitUndefined({ seed }) } }
+    const run = { ...example, seed: seed ?? 1, command: formatHuntCommand(specified, hunt) }
+    const parts = [nameCase(named, entry, run), seed !== undefined && `seed ${seed}`, shard && `part ${shard.index}`]
+    return { name: `hunt ${parts.filter(Boolean).join(' ')}`, run, faults: describeFaults(named), hunt }
+  }
+  if (entry.seeds !== undefined)
+    return listSeeds(entry, config.seed).map((seed) => toCase(Array.isArray(entry.seeds) ? seed : spreadSeed(seed)))
+  const seed = config.seed === 1 ? undefined : spreadSeed(config.seed)
+  // A part of a hunt may miss the violation that the whole is expected to find.
+  if (shards === 1 || given.expect !== undefined) return [toCase(seed)]
+  return Array.from({ length: shards }, (_, nth) => toCase(seed, { index: nth + 1, of: shards }))
 }
 
 /** A hunt takes one seed after the other, so hunts that began at neighbouring seeds would share nearly all runs. */
@@ -111,7 +119,7 @@ const listSeeds = ({ seeds = 1 }: MatrixEntry, first: number): readonly number[]
 
 /** Names a case by the parameters in which the cases of its entry differ. */
 const nameCase = (request: RunRequest, entry: MatrixEntry, run: RunRecord): string => {
-  const { system, workload, nodes, template, planFile, seed } = request
+  const { system, workload, nodes, template, planFile } = request
   const named = ['workload', 'template', 'faults', 'backend', 'nodes', 'expect', 'seed']
   const listed = parameterNames.flatMap((name) => {
     const values = name === 'seed' ? [] : (entry[toConfigName(name)] ?? [])
@@ -128,7 +136,6 @@ const nameCase = (request: RunRequest, entry: MatrixEntry, run: RunRecord): stri
       ([name, value]) => `${name}=${hasReference(run.options[name] ?? '') ? run.options[name] : value}`,
     ),
     entry.backend === undefined ? '' : request.backend,
-    `seed ${seed}`,
   ]
   return parts.filter((part) => part !== '').join(' ')
 }

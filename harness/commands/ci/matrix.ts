@@ -11,10 +11,10 @@ import { computeDigest } from '../../base/digest.ts'
 import { version } from '../../base/version.ts'
 import type { Executor } from '../../executor/executor.ts'
 import type { Progress } from '../../run/progress.ts'
+import type { Shard } from '../../search/memory/order.ts'
 import type { Case } from './case.ts'
 import type { CiConfig } from './config.ts'
 import { type RunnerOptions, runCases } from './runner.ts'
-import type { Shard } from './shard.ts'
 import { TimeBudget } from './time-budget.ts'
 
 export interface MatrixOptions extends Pick<RunnerOptions, 'hunt' | 'folder' | 'signal'> {

@@ -1,38 +1,58 @@
-/**
- * Executes one case. A finding is also tried with further seeds, because after a code change its own seed may no longer
- * reproduce it.
- */
-
-import { INTERRUPTION } from '../../../results/outcome.ts'
-import { backends } from '../../backends/index.ts'
-import { type Executor, failedResult, type Job, type RunResult } from '../../executor/executor.ts'
-import { hasSeededBug } from '../../search/minimize/finding.ts'
-import { findNearbySeed, needsNearbySearch, SEEDS_ON_OTHER_MACHINE } from '../../search/replay/nearby.ts'
+/** Executes one case that is no hunt: a run, or the check of a finding. */
+import type { FindingStatus } from '../../../results/finding.ts'
+import { deriveConclusion, VALID } from '../../../results/outcome.ts'
+import type { RunResult } from '../../executor/executor.ts'
+import { type CombinedConclusion, concludeRuns } from '../../judge/conclusions.ts'
+import { type CheckOptions, checkFinding, type FindingCheck } from '../../search/guard/check.ts'
+import { executeExactPlan, type KnownFindings } from '../../search/guard/known.ts'
+import { findViolation } from '../../search/minimize/violation.ts'
+import { adviseUpdate } from '../findings.ts'
 import type { Case } from './case.ts'
-import { compareWithFinding, concludeCase } from './case-record.ts'
 
-export const runCase = async (
-  one: Case,
-  executor: Pick<Executor, 'run' | 'backlog'>,
-  signal: AbortSignal,
-): Promise<RunResult> => {
-  const { run, finding } = one
-  const job: Job = { spec: run, isPlanned: true, keep: 'unless-valid', command: run.command }
-  const own = await executor.run(job, signal)
-  if (finding === undefined) return own
-  // A seeded bug must show its anomalies and no others. In a correct build, any violation counts.
-  const isShown = (result: RunResult): boolean =>
-    result.verdict.outcome === 'violation' && (!hasSeededBug(finding) || concludeCase(one, result).outcome === 'valid')
-  if (!needsNearbySearch({ own, isShown })) return own
-  const seeds = countSeeds(one, own)
-  const seed = await findNearbySeed({ run, own, seeds, isShown, executor, signal })
-  // A search that was cut short does not show that the bug is gone.
-  if (seed === undefined) return signal.aborted ? failedResult(job, INTERRUPTION, own.tookMs) : own
-  return executor.run({ spec: { ...run, seed }, keep: 'unless-valid' }, signal)
+export interface CaseOutcome {
+  readonly result: RunResult
+  readonly summary: CombinedConclusion
+  readonly finding?: FindingStatus
 }
 
-/** On a deterministic backend, any change to the code moves the schedule of a seed. In real time, one run must do. */
-const countSeeds = (one: Case, own: RunResult): number => {
-  const { finding } = backends[one.run.backend].seeds
-  return compareWithFinding(one, own) === undefined ? finding : SEEDS_ON_OTHER_MACHINE
+export const runCase = async (one: Case, known: KnownFindings, options: CheckOptions): Promise<CaseOutcome> => {
+  const { run, finding } = one
+  const conclude = ({ verdict }: RunResult) => concludeRuns([verdict], run.expect)
+  if (finding === undefined) {
+    const job = { spec: run, isPlanned: true, keep: 'unless-valid', command: run.command } as const
+    // Only the result of a search has what tells causes apart.
+    const mayBeKnown = run.expect === undefined && known.has(run.system)
+    const result = await options.executor.run(
+      { ...job, ...(mayBeKnown && { isSearch: true, startsAnew: true }) },
+      options.signal,
+    )
+    const violation = mayBeKnown && findViolation(result)
+    const isKnown = violation && (await known.excuse(violation))
+    return { result, summary: isKnown ? { ...VALID, expected: 'it shows only known findings' } : conclude(result) }
+  }
+  if (finding.plan.known !== undefined) return describeCheck(one, await known.check(finding))
+  const exact = await executeExactPlan(finding, options)
+  if (run.expect === undefined)
+    return describeCheck(one, await checkFinding(finding, exact, { ...options, excuse: known.excuse }))
+  // A seeded bug must show its anomalies, and no others.
+  const excuse: CheckOptions['excuse'] = async ({ result }) => conclude(result).outcome !== 'valid'
+  const { result, reasons } = await checkFinding(finding, exact, { ...options, excuse })
+  return { result, summary: concludeRuns([result.verdict], run.expect, reasons) }
+}
+
+const describeCheck = ({ finding, place: file }: Case, check: FindingCheck): CaseOutcome => {
+  const { state, result, reasons } = check
+  const { known } = finding!.plan
+  const update = adviseUpdate(check, file)
+  if (known !== undefined && (state === 'open' || state === 'moved')) {
+    const says = [known, ...update].join('; ')
+    return { result, summary: { ...VALID, expected: `known: ${known}` }, finding: { state: 'known', says, file } }
+  }
+  const hasPassed = state === 'fixed' || state === 'gone'
+  const unmark = hasPassed && known ? ['remove "known" from the file, so that the job fails if the bug returns'] : []
+  const summary = {
+    ...deriveConclusion(reasons, !hasPassed && state !== 'unknown'),
+    ...(hasPassed && { expected: check.says }),
+  }
+  return { result, summary, finding: { state, says: [check.says, ...update, ...unmark].join('; '), file } }
 }

@@ -1,6 +1,5 @@
 /** Which cases are retried, repeated or left out. The executor is a stub with scripted results. */
 import { describe, expect, test } from 'vitest'
-import type { FindingPlan } from '../../../results/finding.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import type { Job, RunResult } from '../../executor/executor.ts'
 import type { Case } from './case.ts'
@@ -88,27 +87,6 @@ describe('a violation', () => {
     expect(none.records).toMatchObject([{ result: 'error', code: 2 }])
     const other = await run([makeCase('a', { expect: 'lost' })], () => makeResult('violation'))
     expect(other.records).toMatchObject([{ result: 'violation', code: 1 }])
-  })
-})
-
-describe('a finding of a fixed bug', () => {
-  const finding = { options: {}, violates: { anomaly: 'stale-read' } } as FindingPlan
-  const simulated = [makeCase('a', { backend: 'sim' }, { finding })]
-
-  test('is reported as "no longer reproduces" if its run is valid', async () => {
-    const { records } = await run(simulated, () => makeResult('valid'))
-    expect(records).toMatchObject([{ code: 0, expected: 'no longer reproduces' }])
-  })
-
-  test('is unknown if its run has no verdict', async () => {
-    const { records } = await run(simulated, () => makeResult('vacuous'))
-    expect(records).toMatchObject([{ result: 'unknown', code: 2 }])
-    expect(records[0]!.expected).toBeUndefined()
-  })
-
-  test('fails with the first later seed that shows a violation', async () => {
-    const shows = ({ spec }: Job) => makeResult(spec.seed >= 30 ? 'violation' : 'valid')
-    expect((await run(simulated, shows, once)).records).toMatchObject([{ code: 1, seed: 30 }])
   })
 })
 

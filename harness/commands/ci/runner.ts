@@ -13,21 +13,23 @@ import { monotonicMs } from '../../base/clock.ts'
 import { runConcurrently } from '../../base/promises.ts'
 import { describeResult, type Executor, failedResult, type RunResult } from '../../executor/executor.ts'
 import { measureReproduction, repeatJob } from '../../executor/reproduction.ts'
-import type { HuntReport } from '../hunt.ts'
-import type { HuntRequest } from '../open-hunt.ts'
+import { KnownFindings } from '../../search/guard/known.ts'
+import type { HuntReport, SingleHuntRequest } from '../hunt.ts'
 import type { Case } from './case.ts'
 import { recordCase, recordCaseNotRun } from './case-record.ts'
 import type { CiConfig } from './config.ts'
 import { recordHunt } from './hunt-case.ts'
-import { runCase } from './run-case.ts'
+import { type CaseOutcome, runCase } from './run-case.ts'
 import type { TimeBudget } from './time-budget.ts'
 
 export interface RunnerOptions {
   readonly cases: readonly Case[]
+  /** The cases of all shards. Their known findings hold for each shard. */
+  readonly all?: readonly Case[]
   readonly config: Pick<CiConfig, 'retries' | 'again'>
   readonly executor: Pick<Executor, 'run' | 'backlog'>
   /** Executes a hunt, which chooses its own backend and so opens its own executor. */
-  readonly hunt: (request: HuntRequest, signal: AbortSignal) => Promise<HuntReport>
+  readonly hunt: (request: SingleHuntRequest, signal: AbortSignal) => Promise<HuntReport>
   readonly timeBudget: TimeBudget
   /** Aborts when the user interrupts the run. */
   readonly signal: AbortSignal
@@ -39,7 +41,9 @@ export interface RunnerOptions {
 /** Returns one record per case, in the order of the cases. */
 export const runCases = async (running: RunnerOptions): Promise<readonly CaseRecord[]> => {
   const ending = AbortSignal.any([running.signal, running.timeBudget.end])
-  const all = running.cases.map((one) => new Attempts(one, running, ending))
+  const marked = (running.all ?? running.cases).flatMap(({ finding }) => (finding?.plan.known ? finding : []))
+  const known = new KnownFindings(marked, { ...running, signal: ending })
+  const all = running.cases.map((one) => new Attempts(one, running, ending, known))
   await inBatches(all, running, (one) => one.run())
   running.timeBudget.endRequiredCases()
   await inBatches(all, running, (one) => one.repeat())
@@ -62,17 +66,19 @@ const inBatches = async (
 
 /**
  * Groups consecutive cases by backend. The groups run one at a time, because simulations would take CPU time from
- * containers. A hunt uses all jobs, so it is a group of its own.
+ * containers. A search uses all jobs, so it is a group of its own.
  */
 const groupByCluster = (all: readonly Attempts[]): readonly (readonly Attempts[])[] => {
   const batches: Attempts[][] = []
   for (const one of all) {
     const first = batches.at(-1)?.[0]?.one
-    if (first?.run.backend === one.one.run.backend && !first.hunt && !one.one.hunt) batches.at(-1)!.push(one)
+    if (first?.run.backend === one.one.run.backend && !isSearch(first) && !isSearch(one.one)) batches.at(-1)!.push(one)
     else batches.push([one])
   }
   return batches
 }
+
+const isSearch = ({ hunt, finding, run }: Case): boolean => hunt !== undefined || (!!finding && !isQuick(run.backend))
 
 /** One case with its retries and repetitions. */
 class Attempts {
@@ -84,6 +90,7 @@ class Attempts {
     readonly one: Case,
     private readonly running: RunnerOptions,
     private readonly ending: AbortSignal,
+    private readonly known: KnownFindings,
   ) {}
 
   async run(): Promise<void> {
@@ -97,7 +104,7 @@ class Attempts {
   async repeat(): Promise<void> {
     const { one, record, last } = this
     const { executor, config, timeBudget, printLine } = this.running
-    if (record?.outcome !== 'violation' || last?.run === undefined) return
+    if (record?.outcome !== 'violation' || last?.run === undefined || isSearch(one)) return
     const share = await measureReproduction({
       executor,
       jobs: repeatJob({ spec: last.run, keep: 'never' }, config.again),
@@ -121,7 +128,7 @@ class Attempts {
   }
 
   /** A hunt is not retried, because it goes on by itself after a run that has failed. */
-  private async runHunt(request: HuntRequest): Promise<CaseRecord> {
+  private async runHunt(request: SingleHuntRequest): Promise<CaseRecord> {
     const { name, place } = this.one
     const { hunt, printLine, folder, signal } = this.running
     printLine(`starts     ${name}`)
@@ -141,22 +148,28 @@ class Attempts {
     if (!isQuick(one.run.backend)) printLine(`starts     ${one.name}`)
     const retried: string[] = []
     let tookMs = 0
-    let result: RunResult
+    let ended: CaseOutcome
     for (;;) {
-      result = await runCase(one, executor, this.ending)
-      tookMs += result.tookMs
+      const begun = monotonicMs()
+      ended = await runCase(one, this.known, { executor, printLine, signal: this.ending })
+      const { result } = ended
+      tookMs += isSearch(one) ? monotonicMs() - begun : result.tookMs
       if (!this.mayRetry(result, retried.length)) break
       retried.push(describeResult(result))
       printLine(`retry      ${one.name}: ${retried.at(-1)}`)
     }
-    const { verdict } = result
-    if (hasReason(verdict, 'not-run')) return this.recordIfRefused() ?? this.leftOut('not run:', 'was over')
+    const { result, summary, finding } = ended
+    if (hasReason(result.verdict, 'not-run')) return this.recordIfRefused() ?? this.leftOut('not run:', 'was over')
     const durations = { tookMs: Math.round(tookMs), retried }
-    if (verdict.outcome === 'interrupted' && !signal.aborted)
+    if (summary.outcome === 'interrupted' && !signal.aborted)
       return { ...this.leftOut('stopped:', 'was over'), ...durations }
-    timeBudget.recordDuration(one, tookMs)
+    timeBudget.recordDuration(one, one.finding ? result.tookMs : tookMs)
     this.last = result
-    return { ...recordCase(one, result, folder), ...durations }
+    return {
+      ...recordCase(one, result, folder, summary),
+      ...durations,
+      ...(finding && { findings: [finding], says: finding.says }),
+    }
   }
 
   /**

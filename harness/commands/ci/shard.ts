@@ -10,11 +10,10 @@
  * Costs O(n log n + n × shards) for n cases. By the estimates, no shard takes longer than 4/3 of the optimum (Graham
  * 1969).
  */
-import type { CiRecord } from '../../../results/ci/record.ts'
-import { UsageError } from '../../base/errors.ts'
-import { type Case, estimateCaseMs } from './case.ts'
 
-export type Shard = NonNullable<CiRecord['shard']>
+import { UsageError } from '../../base/errors.ts'
+import type { Shard } from '../../search/memory/order.ts'
+import { type Case, estimateCaseMs } from './case.ts'
 
 /** Parses a shard such as `2/3`. @throws UsageError */
 export const parseShard = (text: string): Shard => {
@@ -30,7 +29,7 @@ export const selectShard = (cases: readonly Case[], { index, of }: Shard): reado
   const parts = new Map<Case, number>()
   // The sort is stable, so cases of equal length keep the order of the matrix.
   for (const one of cases.toSorted((a, b) => estimateCaseMs(b) - estimateCaseMs(a))) {
-    const least = loads.indexOf(Math.min(...loads))
+    const least = one.hunt?.shard ? one.hunt.shard.index - 1 : loads.indexOf(Math.min(...loads))
     loads[least]! += estimateCaseMs(one)
     parts.set(one, least + 1)
   }

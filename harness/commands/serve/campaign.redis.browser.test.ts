@@ -42,7 +42,7 @@ test('shows workers, findings and coverage live', async () => {
   await page.waitForSelector('#workers-raft :text("<b>one</b>")')
   await page.waitForSelector('.trying li')
   await page.click('.finding summary')
-  expect(await page.innerText('.finding')).toMatch(/^open F1 [\s\S]* UTC found: /)
+  expect(await page.innerText('.finding')).toMatch(/^F1 .* found by /)
   expect(await page.innerText('.curves')).toMatch(/\d+ situations; the last new one after/)
   const report = await page.request.get(url.origin + (await page.getAttribute('.finding a', 'href')))
   expect([report.status(), complaints]).toEqual([200, []])

@@ -6,7 +6,7 @@ import { countRuns, isCampaignRunning } from '../../search/campaign/record.ts'
 export interface CampaignOverview extends Omit<CampaignRecord, 'situations' | 'findings'> {
   readonly runs: number
   readonly situations: number
-  readonly findings: readonly (Omit<CampaignRecord['findings'][0], 'plan' | 'failedRuns'> & {
+  readonly findings: readonly (Omit<CampaignRecord['findings'][0], 'plan'> & {
     readonly summary: string
   })[]
 }
@@ -27,7 +27,7 @@ const showCampaign = (record: CampaignRecord): CampaignOverview => {
     runs: countRuns(record),
     situations: situations.length,
     ...(!isRunning && { trying: [], workers: [] }),
-    findings: findings.map(({ plan, failedRuns: _, ...one }) => ({
+    findings: findings.map(({ plan, ...one }) => ({
       ...one,
       summary: plan.violates.summary,
     })),

@@ -33,7 +33,7 @@ export interface Result {
 /** A minimized violation that `replay` executes again. */
 export interface Finding {
   /**
-   * The absolute path of the finding's folder. It is under `keep` if that option was given, and in the store otherwise.
+   * The absolute path of the finding: with `keep` its file there (a folder for a seeded bug), or else its run's folder.
    */
   readonly folder: string
   /** The type of the anomaly, such as `lost`. */

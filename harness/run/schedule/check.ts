@@ -16,6 +16,9 @@ import { containsPlaceholder, EVENT_NODE, EVENT_PEER, fillEventNodes, fillLastTa
 import { belongsTo, describeUnknownTarget } from './targets.ts'
 import { earliestStarts, findAwaitedEpisode, isBefore, roundSeconds, startsWhenPreviousEnds } from './times.ts'
 
+/** A plan names a node or a service that the cluster lacks. */
+export class UnknownTarget extends UsageError {}
+
 export interface ScheduleContext {
   /** All faults by name. */
   readonly faults: ReadonlyMap<string, Fault>
@@ -89,7 +92,7 @@ export const checkPlan = (
   const parsed = fault.schema.safeParse(plan)
   if (!parsed.success) throw new UsageErrors(formatIssues(parsed.error, [where, 'plan']))
   const [stranger] = fault.unknownNodes(parsed.data, topology)
-  if (stranger !== undefined) throw new UsageError(`${where}.plan: ${describeUnknownTarget(stranger, topology)}`)
+  if (stranger !== undefined) throw new UnknownTarget(`${where}.plan: ${describeUnknownTarget(stranger, topology)}`)
   const refusal = fault.refuses?.(parsed.data, topology)
   if (refusal !== undefined) throw new UsageError(`${where}.plan: ${refusal}`)
   return parsed.data

@@ -5,6 +5,8 @@
  * is bad after one violation, and good after more clean runs than that rate can explain (`results/sequential-test.ts`).
  * A build whose runs give no verdict is skipped, and the search tries the nearest other build.
  *
+ * If the calls of the finding can be searched (`../guard/check.ts`), that search decides for each build instead.
+ *
  * Example: of builds 0 to 7, build 5 introduced a bug that shows in every run. Build 7 fails 5 of 5 runs. Build 3 is
  * good after 6 clean runs, build 5 is bad after one run, and build 4 is good. So the answer is 5.
  *
@@ -30,6 +32,8 @@ import type { Reproduction } from '../../executor/reproduction.ts'
 export interface BuildMeasurement extends ViolationCount {
   /** Why the most recent inconclusive run got no verdict. */
   readonly reason?: Reason | undefined
+  /** Set if a search of the finding's calls has decided, and no rate is needed. It says what that has shown. */
+  readonly searched?: string
 }
 
 export interface BisectOptions<Build> {
@@ -72,12 +76,21 @@ export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bise
   // Each step could call a bad build good, so the error rate is divided among the steps (Bonferroni correction).
   const errorRate = ERROR_RATE / (1 + Math.ceil(Math.log2(builds.length)))
   let rate: ViolationCount | undefined
+  const note = (step: BisectionStep<Build>): BisectionStep<Build>['state'] => {
+    steps.push(step)
+    report(step)
+    return step.state
+  }
   const test = async (place: number): Promise<BisectionStep<Build>['state']> => {
     const build = builds[place]!
     const limit = rate
       ? { violations: 1, runs: countRunsNeeded(rate, errorRate) }
       : { violations: VIOLATIONS_FOR_RATE, runs: maxRuns }
-    const { violations, runs, reason } = await options.measure(build, (soFar) => isEnough(soFar, limit))
+    const { violations, runs, reason, searched } = await options.measure(build, (soFar) => isEnough(soFar, limit))
+    if (searched !== undefined) {
+      const state = violations > 0 ? 'bad' : reason ? 'skipped' : 'good'
+      return note({ build, state, runs, says: searched, ...(reason && { reason }) })
+    }
     // A build counts as good only after enough runs that had a verdict.
     const state = violations > 0 ? 'bad' : runs >= limit.runs ? 'good' : 'skipped'
     const absence = rate ? describeNotReproduced(runs, rate) : `not seen in ${runs} runs`
@@ -90,15 +103,7 @@ export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bise
     // Update the estimated rate with every bad build, because older builds may reproduce the finding less often.
     if (violations > 0) rate = { violations: violations + (rate?.violations ?? 0), runs: runs + (rate?.runs ?? 0) }
     const cost = steps.length === 0 && rate ? `; a good build will need ${countRunsNeeded(rate, errorRate)} runs` : ''
-    steps.push({
-      build,
-      state,
-      runs,
-      says: says + cost,
-      ...(state === 'skipped' && reason && { reason }),
-    })
-    report(steps.at(-1)!)
-    return state
+    return note({ build, state, runs, says: says + cost, ...(state === 'skipped' && reason && { reason }) })
   }
   let [good, bad] = [-1, builds.length - 1]
   if ((await test(bad)) !== 'bad') return { steps, result: 'not-reproduced' }

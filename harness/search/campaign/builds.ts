@@ -14,6 +14,8 @@ import { git } from '../../executor/checkout.ts'
 import { describeResult, type Executor, type Job } from '../../executor/executor.ts'
 import { measureReproduction, reproduces, withSeeds } from '../../executor/reproduction.ts'
 import type { System } from '../../plugin/system.ts'
+import { breaksRule, type CheckOptions, checkFinding, type PlannedFinding } from '../guard/check.ts'
+import { executeExactPlan } from '../guard/known.ts'
 import type { BisectOptions } from './bisect.ts'
 
 export interface Build {
@@ -72,7 +74,8 @@ export const measureBuilds =
     let reason: Reason | undefined
     const share = await measureReproduction({
       executor,
-      jobs: withSeeds(await makeJob(build, options), Number.POSITIVE_INFINITY),
+      // The finding's own seed is more likely to reproduce it, and would inflate the measured rate.
+      jobs: withSeeds(await makeJob(build, options), Number.POSITIVE_INFINITY, randomInt(MAX_SEED)),
       anomaly,
       isEnough,
       signal,
@@ -89,9 +92,34 @@ export const measureBuilds =
     return { ...share, reason }
   }
 
+/** The same for a finding whose calls can be searched. Other bugs of a build do not end its search. */
+export const searchBuilds =
+  (finding: PlannedFinding, options: BuildOptions): BisectOptions<Build>['measure'] =>
+  async (build) => {
+    const executor: CheckOptions['executor'] = {
+      backlog: (backend) => options.executor.backlog(backend),
+      run: async (job, signal) => {
+        const { spec, commit } = await makeJob(build, { ...options, spec: job.spec })
+        return options.executor.run({ ...job, isPlanned: false, spec, ...omitUndefined({ commit }) }, signal)
+      },
+    }
+    const checking: CheckOptions = {
+      ...options,
+      executor,
+      excuse: async ({ result }) => !breaksRule(result, finding.rule),
+    }
+    const { state, says, runs, reasons } = await checkFinding(
+      finding,
+      await executeExactPlan(finding, checking),
+      checking,
+    )
+    options.signal.throwIfAborted()
+    const violations = Number(state === 'open' || state === 'moved')
+    return { violations, runs, searched: says.replace(/^fixed: /, ''), reason: violations ? undefined : reasons[0] }
+  }
+
 const makeJob = async ({ version, image, commit }: Build, options: BuildOptions): Promise<Job> => {
-  // Use a random seed: the finding's own seed is more likely to reproduce it, and would inflate the measured rate.
-  const spec = { ...options.spec, seed: randomInt(MAX_SEED) }
+  const { spec } = options
   const keep = 'unless-valid'
   if (commit !== undefined)
     return {

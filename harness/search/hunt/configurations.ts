@@ -16,7 +16,7 @@ import { conditions } from './conditions.ts'
 import { drawRun } from './draw.ts'
 import type { Knowledge } from './knowledge.ts'
 import type { ChosenRun, Seeds } from './scheduler.ts'
-import { type Configuration, findLeast, findLightOptions, type Variety } from './variety.ts'
+import { type Configuration, findLightOptions, type Variety } from './variety.ts'
 
 const RATE = 40
 const SAMPLE = { calls: 120, clients: 5 }
@@ -31,8 +31,8 @@ export class ConfigurationSampler {
   /** Whether the last configuration has had all conditions, so that only other seeds are left. */
   isExhausted = false
   private runs = 0
-  /** The samples that are under way, or have failed. */
-  private openSamples = 0
+  private runningSamples = 0
+  private hasFailedSample = false
   /** The samples that this session still lacks. Each has only the options that it must have. */
   private readonly wanted: Configuration[]
   private readonly seenRules = new Set<string>()
@@ -52,13 +52,16 @@ export class ConfigurationSampler {
     ]
   }
 
-  /** Whether a sample is left that no session has had. */
   get isUrgent(): boolean {
-    return this.wanted.some((one) => this.variety.count(nameSample(one)) === 0)
+    return this.wanted.length > 0
+  }
+
+  get hasSampled(): boolean {
+    return this.wanted.length + this.runningSamples === 0
   }
 
   get lacksSamples(): boolean {
-    return this.wanted.length + this.openSamples > 0
+    return !this.hasSampled || this.hasFailedSample
   }
 
   next(): ChosenRun | string {
@@ -68,16 +71,14 @@ export class ConfigurationSampler {
     this.isExhausted ||= isPlain && this.wanted.length === 0
     if (isPlain && this.wanted.length === 0) return 'the program has neither threads nor files'
     const isFirst = this.wanted.length > 0
-    this.openSamples += Number(isFirst)
+    this.runningSamples += Number(isFirst)
     const run = isFirst ? this.planSample() : this.planWithCondition()
     return { run, isSmall: true, learn: (result) => this.learn(run, result, isFirst) }
   }
 
   private planSample(): RunRecord {
     const { wanted, variety, seeds } = this
-    const sample = findLeast(wanted, (one) => variety.count(nameSample(one)))
-    wanted.splice(wanted.indexOf(sample), 1)
-    variety.add([nameSample(sample)])
+    const sample = wanted.shift()!
     // The same draws give all workloads the same settings of the servers, and so the same snapshot.
     const options = variety.takeOptions(sample.workload, random(seeds.shared), sample.options)
     this.planned.add(`${nameSample({ ...sample, options })} none`)
@@ -115,8 +116,9 @@ export class ConfigurationSampler {
   }
 
   private learn(run: RunRecord, { verdict, recording }: RunResult, isFirst: boolean): void {
-    if (isFirst && verdict.valid !== false && recording?.calls.some(({ outcome }) => outcome === 'ok'))
-      this.openSamples--
+    const hasWorked = verdict.valid !== false && recording?.calls.some(({ outcome }) => outcome === 'ok')
+    this.runningSamples -= Number(isFirst)
+    this.hasFailedSample ||= isFirst && !hasWorked
     const { workload, nodes } = run
     const isAtMidnight = run.startDate?.includes('T') && run.startDate !== this.knowledge.hunt.startDate
     if (verdict.valid === false) this.variety.add(this.variety.listPairs(run), VIOLATION_TRIES)

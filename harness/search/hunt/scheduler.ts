@@ -70,7 +70,7 @@ export class StrategyScheduler {
 
   /**
    * @param strategies at least one of them must always have a run. Of equals, the earlier one goes first
-   * @param passes the work of each strategy, divided by its share. It is updated in place, so a campaign can save it
+   * @param passes the work of each strategy, divided by its share. It is updated in place, so a hunt can save it
    * @param onResult gets each result, after its strategy
    */
   constructor(

@@ -136,14 +136,6 @@ test('short runs slow the disks that were synced, pause the threads that were se
   expect(runs.map(({ startDate }) => startDate)).toContain('2030-01-01T23:59:50Z')
 })
 
-test('short sessions of a campaign sample other workloads, and then go on to faults', () => {
-  const state = { nextSeed: 1 }
-  const runs = seeds.slice(0, 5).flatMap(() => chooseRuns(createChooser(onVirtualTime, state, catalog), 2))
-  const workloads = supportedWorkloads(etcd, catalog)
-  expect(new Set(runs.slice(0, workloads.length).map(({ workload }) => workload))).toEqual(new Set(workloads))
-  expect(runs.at(-1)!.faults).not.toEqual([])
-})
-
 test('only full runs are held to a performance goal', () => {
   const runs = chooseRuns(open({ ...onVirtualTime, workload: 'set', nodes: 3, expectAvailability: 0.9 }), 3)
   expect(runs.map(({ expectAvailability }) => expectAvailability)).toEqual([undefined, undefined, 0.9])

@@ -1,12 +1,13 @@
 /** The strategies of a hunt, and their shares of the work. `docs/concepts/hunts.md` explains them. */
 import { testsProgram } from '../../../results/backends.ts'
-import { type CampaignRecord, GUIDE_MEMORY_LENGTH } from '../../../results/campaign.ts'
 import { omitUndefined } from '../../../results/defined.ts'
+import { type ChooserState, GUIDE_MEMORY_LENGTH } from '../../../results/hunt-memory.ts'
 import { MAX_SEED } from '../../../results/run-parameters.ts'
 import { backends, isQuick } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { measureSweep } from '../loop/levels.ts'
 import type { RunChooser } from '../loop/search.ts'
+import type { Level, SweepPolicy } from '../sweep/agenda.ts'
 import { Sweep } from '../sweep/sweep.ts'
 import { ConfigurationSampler } from './configurations.ts'
 import { drawRun, type Hunt, hasPerformanceGoals, hasUserSchedule } from './draw.ts'
@@ -24,36 +25,43 @@ const SHARES = {
 /** If a hunt can end, the systematic search gets these shares while a level is open. */
 const LEVEL_SHARES = { 1: 100, 2: 20, 3: 8 }
 
-/** Where a chooser continues. A hunt starts with only a seed; a campaign saves this state between its sessions. */
-export type ChooserState = Pick<CampaignRecord, 'nextSeed' | 'guide'>
-
 export interface ChooserOptions {
   /** Whether runs may have another length than `hunt.timeLimitS`, because the user has set no time limit. */
   readonly isTimeLimitOpen?: boolean
   /** Whether each run must depend on its seed alone. */
   readonly hasFixedSeeds?: boolean
+  /** The hunt ends with this level of the systematic search. */
+  readonly level?: Level | undefined
+  readonly policy?: SweepPolicy
+  /** All shards have the same samples, whatever each remembers. The offset moves their other seeds. */
+  readonly seedOffset?: number
+  readonly sampleSeed?: number
 }
 
-const takeSeed = (state: ChooserState): number => state.nextSeed++ % (MAX_SEED + 1)
+const takeSeed = (state: ChooserState, offset = 0): number => (state.nextSeed++ + offset) % (MAX_SEED + 1)
 
 /**
- * Creates the chooser of a hunt or a campaign.
+ * Creates the chooser of a hunt.
  * @param state is updated in place. A simulation needs only the seed
  */
 export const createChooser = (
   hunt: Hunt,
   state: ChooserState,
   catalog: Catalog,
-  { isTimeLimitOpen = false, hasFixedSeeds = false }: ChooserOptions = {},
+  options: ChooserOptions = {},
 ): RunChooser => {
-  const fixed = hasFixedSeeds
+  const fixed = options.hasFixedSeeds
     ? 'with --seeds, each run depends on its seed alone'
     : hasUserSchedule(hunt) && 'you have said when or where the faults act'
-  if (!fixed && !isQuick(hunt.backend)) return createLearningChooser(hunt, state, catalog, isTimeLimitOpen)
+  if (!fixed && !isQuick(hunt.backend)) return createLearningChooser(hunt, state, catalog, options)
   const others = Object.keys(SHARES.other)
   const scheduler = new StrategyScheduler([
     ...(fixed && !isQuick(hunt.backend) ? others.map((name) => ({ name, share: () => 1, next: () => fixed })) : []),
-    { name: 'random', share: () => 1, next: () => ({ run: drawRun(hunt, takeSeed(state), catalog) }) },
+    {
+      name: 'random',
+      share: () => 1,
+      next: () => ({ run: drawRun(hunt, takeSeed(state, options.seedOffset), catalog) }),
+    },
   ])
   const next = () => limitWork(scheduler.next(), catalog)
   return { next, summarize: () => ({ strategies: scheduler.accounts, learned: [] }) }
@@ -69,15 +77,26 @@ const limitWork = ({ run, ...chosen }: ChosenRun, catalog: Catalog): ChosenRun =
   return { ...chosen, run: { ...run, schedule: { maxSystemCalls, ...run.schedule } } }
 }
 
-const createLearningChooser = (hunt: Hunt, state: ChooserState, catalog: Catalog, isOpen: boolean): RunChooser => {
+const createLearningChooser = (
+  hunt: Hunt,
+  state: ChooserState,
+  catalog: Catalog,
+  options: ChooserOptions,
+): RunChooser => {
+  const { isTimeLimitOpen = false, level, policy, seedOffset, sampleSeed } = options
   const { tried = {}, failoversS = [], passes: saved = {} } = state.guide ?? {}
   const passes = restorePasses(saved)
-  const seeds: Seeds = { shared: takeSeed(state), takeNew: () => takeSeed(state) }
+  const seeds: Seeds = { shared: takeSeed(state, seedOffset), takeNew: () => takeSeed(state, seedOffset) }
   const knowledge = new Knowledge(hunt, catalog, [...failoversS])
   const variety = new Variety(hunt, catalog, new Map(Object.entries(tried)))
-  const sweep = new Sweep(knowledge)
-  const samples = new ConfigurationSampler(knowledge, variety, seeds, sweep.explore.bind(sweep))
-  const rounds = new RoundPlanner(knowledge, variety, seeds, isOpen && !hasPerformanceGoals(hunt))
+  const sweep = new Sweep(knowledge, policy)
+  const samples = new ConfigurationSampler(
+    knowledge,
+    variety,
+    { ...seeds, shared: sampleSeed ?? seeds.shared },
+    sweep.explore.bind(sweep),
+  )
+  const rounds = new RoundPlanner(knowledge, variety, seeds, isTimeLimitOpen && !hasPerformanceGoals(hunt))
   const drawRandom = (): ChosenRun | string => {
     if (rounds.isPossible) return 'it only stands in for rounds'
     const usual = { nodes: variety.sizes[0]!, workload: variety.takeWorkload('random run of') }
@@ -98,7 +117,7 @@ const createLearningChooser = (hunt: Hunt, state: ChooserState, catalog: Catalog
     },
     {
       name: 'systematic',
-      share: () => (canEnd ? levelShares[sweep.agenda.level ?? 3] : shares.systematic),
+      share: () => (canEnd || level ? levelShares[sweep.agenda.level ?? 3] : shares.systematic),
       next: () => sweep.next(),
     },
     { name: 'rounds', share: () => shares.rounds, isLate, next: () => rounds.next() },
@@ -112,7 +131,10 @@ const createLearningChooser = (hunt: Hunt, state: ChooserState, catalog: Catalog
   })
   return {
     next: () => limitWork(scheduler.next(), catalog),
-    hasEnded: () => canEnd && (sweep.hasEnded() || knowledge.lacksData) && samples.isExhausted && !rounds.hasUntried,
+    hasEnded: () =>
+      level
+        ? samples.hasSampled && (sweep.hasEnded(level) || sweep.calls.length === 0)
+        : canEnd && (sweep.hasEnded() || knowledge.lacksData) && samples.isExhausted && !rounds.hasUntried,
     summarize: () => ({
       strategies: scheduler.accounts,
       sweep: measureSweep(sweep, samples.lacksSamples),

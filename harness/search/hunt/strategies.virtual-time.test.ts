@@ -15,11 +15,15 @@ const hunt = (more: string) => {
 
 test('with --runs, a hunt searches systematically from a snapshot, and more runs only extend it', async () => {
   const [short, long] = await Promise.all(
-    [4, 7].map(async (runs) => JSON.parse((await hunt(`--runs ${runs} --json`)).stdout)),
+    [4, 7].map(async (runs) => JSON.parse((await hunt(`--runs ${runs} --seed 1 --json`)).stdout)),
   )
   expect(long.trials.slice(0, 4)).toEqual(short.trials)
   const branches = long.trials.filter(({ strategy }: { strategy: string }) => strategy === 'systematic')
   expect(branches).toMatchObject(Array(6).fill({ cost: { boots: 0, restores: 1 } }))
+  // Without a seed, the second hunt continues the first.
+  await hunt('--runs 4')
+  const { coverage } = JSON.parse((await hunt('--runs 3 --json')).stdout)
+  expect(coverage).toMatchObject({ earlierRuns: 4, systematic: long.coverage.systematic })
 })
 
 test('the summary says why a strategy had no run', async () => {

@@ -42,6 +42,9 @@ export class Coverage {
   readonly unknown = new Map<string, { count: number; readonly example: string }>()
   /** Why snapshots have failed, with the number of runs. */
   readonly snapshotProblems = new Map<string, number>()
+  /** The runs of earlier hunts of the same build, and the runs of all these hunts that a known finding explains. */
+  earlierRuns = 0
+  knownRuns = 0
   /** Whether the hunt had nothing left to try. */
   hasEnded = false
   /** The number of the last run that reached a new situation. */
@@ -65,7 +68,14 @@ export class Coverage {
     if (this.situations.size > before) this.lastNew = this.runs.length
     this.functions.add(run, result.code, this.situations.size - before)
     this.addStarts(cost)
+    this.knownRuns += Number(result.isKnown === true)
     this.tookMs = tookMs
+  }
+
+  addEarlier({ run }: ChosenRun, { verdict, isKnown }: RunResult): void {
+    this.earlierRuns++
+    this.knownRuns += Number(isKnown === true)
+    if (verdict.outcome === 'unknown') this.addUnknown(run, verdict.reasons)
   }
 
   addStarts(cost: RunResult['cost']): void {
@@ -75,7 +85,9 @@ export class Coverage {
     if (problem !== undefined) this.snapshotProblems.set(problem, (this.snapshotProblems.get(problem) ?? 0) + 1)
   }
 
-  private addUnknown({ seed }: RunRecord, reasons: readonly Reason[]): void {
+  private addUnknown({ seed, schedule }: RunRecord, reasons: readonly Reason[]): void {
+    // The run without calls only records the background traffic.
+    if (schedule.calls?.length === 0 && schedule.episodes.length === 0) return
     const { code, message } = reasons.find(isSuspicious) ?? reasons[0]!
     const known = this.unknown.get(code) ?? { count: 0, example: `seed ${seed}: ${message}` }
     this.unknown.set(code, { ...known, count: known.count + 1 })
@@ -85,7 +97,7 @@ export class Coverage {
 const NO_ACTIVITY: Activity = { operations: 0, faults: {}, together: {}, situations: [], calls: [] }
 
 /** Formats the totals of a hunt in one line. */
-export const describeCounts = ({ runs, tookMs }: Coverage): string => {
+export const describeCounts = ({ runs, tookMs, earlierRuns, knownRuns }: Coverage): string => {
   const counts = Object.fromEntries(
     outcomes.map((wanted) => [wanted, runs.filter(({ outcome }) => outcome === wanted).length]),
   ) as Record<Outcome, number>
@@ -96,7 +108,11 @@ export const describeCounts = ({ runs, tookMs }: Coverage): string => {
     simulatedS === 0
       ? ''
       : `, ${Math.round(simulatedS)} simulated seconds (${Math.round((simulatedS * 1000) / tookMs)} times real time)`
-  return `${pluralize(runs.length, 'run')} (${rate} a minute)${simulated}: ${describeOutcomes(counts)}`
+  return [
+    `${pluralize(runs.length, 'run')} (${rate} a minute)${simulated}: ${describeOutcomes(counts)}`,
+    ...(earlierRuns > 0 ? [`${earlierRuns} more in earlier hunts of this build`] : []),
+    ...(knownRuns > 0 ? [`${knownRuns} showed only known findings`] : []),
+  ].join('; ')
 }
 
 /** Describes the coverage of the runs. */
@@ -163,7 +179,8 @@ const RECENT_SHARE = 1 / 3
 
 /** Says whether a hunt without a violation is likely to gain from more time. */
 export const describeHuntSaturation = ({ runs, lastNew, search, hasEnded }: Coverage): string => {
-  if (hasEnded) return 'the hunt has ended, because nothing is left to try; another --seed samples other calls'
+  if (hasEnded)
+    return 'the hunt has ended, because nothing is left to try; the next one, or another --seed, samples other calls'
   const left = search.sweep?.levels.reduce((sum, { waiting }) => sum + waiting, 0) ?? 0
   const stale = runs.length - lastNew
   const reasons = [
@@ -220,6 +237,8 @@ export const coverageToJson = (coverage: Coverage): object => {
     strategies,
     ...starts,
     hasEnded: coverage.hasEnded,
+    earlierRuns: coverage.earlierRuns,
+    knownRuns: coverage.knownRuns,
     ...(sweep && { systematic: sweep.units, levels: sweep.levels, scope: sweep.scope }),
     assertions: Object.fromEntries(assertions),
     functions: functions.toJson(),

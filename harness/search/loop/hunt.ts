@@ -1,16 +1,24 @@
-/** A hunt is a search that remembers every run, and stops at the first violation unless it is part of a campaign. */
+/** A hunt is a search that sums up its runs, and stops at the first violation unless it is part of a campaign. */
 import type { Reason } from '../../../results/outcome.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { CombinedConclusion } from '../../judge/conclusions.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
+import type { EarlierRun } from '../memory/run-log.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
+import type { Level } from '../sweep/agenda.ts'
 import { Coverage } from './coverage.ts'
 import { type RunChooser, Search, type SearchOptions } from './search.ts'
 
 export interface HuntOptions extends SearchOptions {
   readonly chooser: RunChooser
   /** Executes the runs to the end of the budget, and returns its own reasons why the hunt is not valid. */
-  readonly campaign?: { readonly search: Search; run(chooser: RunChooser): Promise<readonly Reason[]> } | undefined
+  readonly campaign?: { run(search: Search, chooser: RunChooser): Promise<readonly Reason[]> } | undefined
+  /** The runs of earlier hunts of the same build. They count towards the outcome. */
+  readonly earlier?: readonly EarlierRun[] | undefined
+  /** The hunt has no verdict if it does not get through this level. */
+  readonly level?: Level | undefined
+  /** A shard may get none of the faults. */
+  readonly isShard?: boolean
   readonly expect?: string | undefined
   /** Called after each run. */
   readonly onProgress?: (coverage: Coverage) => void
@@ -25,9 +33,14 @@ export interface HuntResult {
 
 /** Executes runs until the first violation or the end of the budget. @throws UsageError if a run cannot be planned */
 export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
-  const { chooser, campaign, maxRuns, expect, onProgress } = options
-  const search = campaign?.search ?? new Search(options)
+  const { chooser, campaign, maxRuns, level, expect, onProgress } = options
+  const search = new Search(options)
   const coverage = new Coverage()
+  for (const [chosen, result] of options.earlier ?? []) {
+    search.count(chosen, result)
+    coverage.addEarlier(chosen, result)
+  }
+  coverage.rules = search.tally.rules
   let violation: Violation | undefined
   const count = (chosen: ChosenRun, result: RunResult): void => {
     coverage.add(chosen, result, search.tookMs)
@@ -48,12 +61,22 @@ export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
       return { ...chosen, learn }
     },
   }
-  const more = campaign ? await campaign.run(watched) : await search.run(watched).then(() => [])
-  coverage.hasEnded = chooser.hasEnded?.() ?? false
+  const more = campaign ? await campaign.run(search, watched) : await search.run(watched).then(() => [])
+  const hasEnded = chooser.hasEnded?.() ?? false
+  coverage.hasEnded = hasEnded && level === undefined
   coverage.search = chooser.summarize()
   const runs = coverage.runs.length
   const message = `ran ${runs} of ${maxRuns} runs before the time limit (--budget)`
   const isCutShort = runs < maxRuns && Number.isFinite(maxRuns) && search.leftMs <= 0
   const unfinished: Reason[] = isCutShort ? [{ code: 'not-run', message }] : []
+  const why = level && search.tally.counts.violation === 0 && doubtLevel(level, hasEnded, coverage, options)
+  if (why) unfinished.push({ code: 'too-few-verdicts', message: `level ${level} was not searched to its end: ${why}` })
   return { coverage, violation, summary: search.conclude([...more, ...unfinished], expect) }
+}
+
+const doubtLevel = (level: Level, hasEnded: boolean, { search: { sweep } }: Coverage, { isShard }: HuntOptions) => {
+  if (!hasEnded) return 'the hunt ended first'
+  if (sweep === undefined) return !isShard && 'no sample has shown a place for a fault; hunt for a time instead'
+  const isVain = sweep.levels.slice(0, level).some(({ done, undecided }) => undecided > done)
+  return isVain && 'most of its faults missed their place or had no verdict'
 }

@@ -99,15 +99,19 @@ const describeScope = (sweep: Sweep, units: readonly UnitCoverage[]): SweepScope
   return { calls, otherCalls: names.filter((name) => !calls.includes(name)), bounds }
 }
 
+/** @example '34 kinds of requests' */
+export const countPlaces = ({ unit, places }: Pick<UnitCoverage, 'unit' | 'places'>): string => {
+  const [noun = '', ...rest] = unit.split(' of ')
+  return [pluralize(places, noun), ...rest.map((one) => (/ |s$/.test(one) ? one : `${one}s`))].join(' of ')
+}
+
 /**
  * Says what a systematic search has covered, with one line for each unit.
  * @example '  34 kinds of requests: 34 lost, 30 answered in vain; 12 cases left'
  */
 export const describeSweep = (units: readonly UnitCoverage[]): readonly string[] =>
   units.map(({ unit, places, tried, left }) => {
-    const [noun = '', ...rest] = unit.split(' of ')
-    const plurals = rest.map((one) => (/ |s$/.test(one) ? one : `${one}s`))
-    const name = [pluralize(places, noun), ...plurals].join(' of ')
+    const name = countPlaces({ unit, places })
     const ways = Object.entries(tried).map(([way, count]) => `${count} ${way}`)
     return `  ${name}: ${ways.join(', ') || 'none tried'}; ${left === 0 ? 'none left' : `${pluralize(left, 'case')} left`}`
   })
@@ -128,10 +132,11 @@ const describeProgress = ({ isComplete, done, waiting, undecided, leftMs }: Leve
 }
 
 /** The first line of a hunt without a violation. There must be levels. */
-export const formatHeadline = (levels: readonly LevelCoverage[]): string => {
+export const formatHeadline = (levels: readonly LevelCoverage[], hasKnown = false): string => {
+  const none = hasKnown ? 'no new violation' : 'no violation'
   const last = levels.findLast(({ isComplete }) => isComplete)
-  if (last) return `no violation; the search is complete up to ${nameLevel(last)}`
-  return `no violation so far, but ${nameLevel(levels[0]!)} is incomplete: ${describeProgress(levels[0]!)}`
+  if (last) return `${none}; the search is complete up to ${nameLevel(last)}`
+  return `${none} so far, but ${nameLevel(levels[0]!)} is incomplete: ${describeProgress(levels[0]!)}`
 }
 
 /** The end of a line of progress. */
@@ -140,8 +145,10 @@ export const formatOpenLevel = (levels: readonly LevelCoverage[]): string => {
   return open ? `; level ${open.level}: ${open.done} of ${open.done + open.waiting + open.undecided}` : ''
 }
 
+export const describeLevel = (one: LevelCoverage): string => `${nameLevel(one)}: ${describeProgress(one)}`
+
 export const describeLevels = (levels: readonly LevelCoverage[], scope: SweepScope): readonly string[] => [
-  ...levels.map((one) => `  ${nameLevel(one)}: ${describeProgress(one)}`),
+  ...levels.map((one) => `  ${describeLevel(one)}`),
   `  on the calls: ${printableLine(scope.calls.join(', ') || 'none', 500)}`,
   ...(scope.otherCalls.length > 0
     ? [

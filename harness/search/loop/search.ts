@@ -1,11 +1,11 @@
 /**
- * The search loop that hunts and campaigns share: a chooser plans runs, the executor runs several at a time, and the
+ * The search loop of hunts and of the check of a finding: a chooser plans runs, the executor runs several at a time, and the
  * results are counted until the time or run budget is used up.
  */
 import { rmSync } from 'node:fs'
 import type { BackendName } from '../../../results/backends.ts'
 import { omitUndefined } from '../../../results/defined.ts'
-import { hasReason, INTERRUPTION, type Reason } from '../../../results/outcome.ts'
+import { deriveConclusion, hasReason, INTERRUPTION, outcomeOfReason, type Reason } from '../../../results/outcome.ts'
 import { pluralize } from '../../../results/report/text.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { backends, isQuick } from '../../backends/index.ts'
@@ -22,13 +22,16 @@ import {
 import { type CombinedConclusion, OutcomeTally } from '../../judge/conclusions.ts'
 import { type Hunt, hasPerformanceGoals } from '../hunt/draw.ts'
 import type { ChosenRun, StrategyAccount } from '../hunt/scheduler.ts'
+import { findViolation, type Violation } from '../minimize/violation.ts'
 import type { SweepCoverage } from './levels.ts'
 
-/** Plans the runs of a search: see `strategies.ts`. */
+/** Plans the runs of a search: see `../hunt/strategies.ts`. */
 export interface RunChooser {
   next(): ChosenRun
   /** Whether nothing is left to try. */
   hasEnded?(): boolean
+  /** The number of runs that have ended and wait in `learn`, without using a core. */
+  countWaiting?(): number
   summarize(): SearchSummary
 }
 
@@ -49,16 +52,10 @@ export interface SearchOptions {
   readonly budgetMs: number
   /** The maximum number of runs that the chooser plans. */
   readonly maxRuns: number
+  /** Whether a known finding explains a violation. Such a run counts as valid, and leaves no files. */
+  readonly excuse?: ((violation: Violation) => Promise<boolean>) | undefined
   readonly printLine: (line: string) => void
   readonly signal: AbortSignal
-}
-
-/** Work that shares the loop with new runs, such as the repetitions of a campaign's findings. */
-export interface InterleavedWork {
-  /** Starts one task; undefined if there is none, or if a new run should go first. */
-  start(hasRunsLeft: boolean): Promise<void> | undefined
-  /** The number of tasks that are waiting, and so do not use a core. */
-  countWaiting(): number
 }
 
 /** The search stops after this many errors in a row, because the next run would probably fail too. */
@@ -77,8 +74,18 @@ export const toBranchJob = (run: RunRecord, isSmall: boolean): Job => ({
   isRecorded: true,
 })
 
+/** Turns a violation that a known finding explains into a valid run without files. */
+export const applyExcuse = async (result: RunResult, excuse: SearchOptions['excuse']): Promise<RunResult> => {
+  const violation = findViolation(result)
+  if (violation === undefined || !(await excuse?.(violation))) return result
+  const { folder, report: _, verdict, ...rest } = result
+  if (folder !== undefined) rmSync(folder, { recursive: true, force: true })
+  const conclusion = deriveConclusion(verdict.reasons.filter((one) => outcomeOfReason(one) !== 'unknown'))
+  const rules = verdict.rules?.filter(({ status }) => status !== 'undecided') ?? []
+  return { ...rest, isKnown: true, verdict: { ...verdict, ...conclusion, valid: true, anomalies: [], rules } }
+}
+
 export class Search {
-  /** Counts the outcomes of all runs, including repetitions of findings. */
   readonly tally = new OutcomeTally()
   /** Counts all but the small runs. Those are many, and must not outvote the others. */
   private readonly fullRuns = new OutcomeTally()
@@ -102,15 +109,19 @@ export class Search {
     return this.options.budgetMs - this.tookMs
   }
 
-  /** Executes the chooser's runs until the budget is used up. Errors from `chooser` and `other` propagate. */
-  async run(chooser: RunChooser, other?: InterleavedWork): Promise<void> {
+  /** Executes the chooser's runs until the budget is used up. Errors from `chooser` propagate. */
+  async run(chooser: Omit<RunChooser, 'summarize'>): Promise<void> {
     const { executor, backend, maxRuns, signal } = this.options
+    const running = new Set<Promise<void>>()
     await runConcurrently(
-      () => executor.backlog(backend) + (other?.countWaiting() ?? 0),
+      () => executor.backlog(backend) + (chooser.countWaiting?.() ?? 0),
       () => {
-        if (this.isStopped || this.leftMs <= 0 || signal.aborted) return undefined
-        const hasRunsLeft = this.started < maxRuns && !chooser.hasEnded?.()
-        return other?.start(hasRunsLeft) ?? (hasRunsLeft ? this.runNext(chooser) : undefined)
+        if (this.isStopped || this.leftMs <= 0 || signal.aborted || this.started >= maxRuns) return undefined
+        // A run that is under way may still show new places.
+        if (chooser.hasEnded?.()) return running.size > 0 ? Promise.race(running) : undefined
+        const run: Promise<void> = this.runNext(chooser).finally(() => running.delete(run))
+        running.add(run)
+        return run
       },
     )
   }
@@ -128,9 +139,25 @@ export class Search {
     const name = `seed ${run.seed}`
     if (isSlow) printLine(`${name}: ${describeRun(run)}`)
     const mayBranch = strategy !== undefined && backends[run.backend].recordsEvents
-    const result = await (isSmall || mayBranch ? this.executeBranch(chosen) : executor.run(toFreshJob(run), signal))
+    const result = await this.excuse(
+      await (isSmall || mayBranch ? this.executeBranch(chosen) : executor.run(toFreshJob(run), signal)),
+    )
     const { verdict } = result
     if (verdict.outcome === 'interrupted' || hasReason(verdict, 'not-run')) return undefined
+    this.count(chosen, result)
+    if (isSlow) printLine(`${name}: ${describeOutcome(result)}`)
+    this.errors = verdict.outcome === 'error' ? this.errors + 1 : 0
+    if (this.errors === MAX_ERRORS) {
+      printLine(`${MAX_ERRORS} runs in a row have failed; stopping`)
+      this.stop()
+    }
+    return result
+  }
+
+  /** Counts a run towards the outcome. */
+  count({ run, isSmall }: ChosenRun, result: RunResult): void {
+    const { verdict } = result
+    const name = `seed ${run.seed}`
     // The run without calls only records the background traffic, and has nothing to judge.
     const isIdle = isSmall && run.schedule.calls?.length === 0 && run.schedule.episodes.length === 0
     if (!isIdle || verdict.outcome !== 'unknown') this.tally.add(verdict, name)
@@ -140,13 +167,12 @@ export class Search {
     // In a store that syncs everything, only a crash at a sync can lose unsynced data.
     const effective = result.activity?.effectiveEpisodes?.map((nth) => run.schedule.episodes[nth]?.plan) ?? []
     if (effective.some((plan) => Object(plan).keeps)) this.effectiveFaults.add('lose-unsynced')
-    if (isSlow) printLine(`${name}: ${describeOutcome(result)}`)
-    this.errors = verdict.outcome === 'error' ? this.errors + 1 : 0
-    if (this.errors === MAX_ERRORS) {
-      printLine(`${MAX_ERRORS} runs in a row have failed; stopping`)
-      this.stop()
-    }
-    return result
+  }
+
+  /** What keeps the search from being valid, however many of its runs are. */
+  listProblems(): readonly Reason[] {
+    const interruption = this.options.signal.aborted ? [INTERRUPTION] : []
+    return [...interruption, ...(this.doubt ? [this.doubt] : []), ...this.tally.problems]
   }
 
   /** Computes the outcome of the search. @param more additional reasons that make the outcome not valid */
@@ -159,20 +185,29 @@ export class Search {
   /** A branch may continue from a snapshot. A violation or an error counts only if a run from the start has it too. */
   private async executeBranch({ run, isSmall = false, listParts }: ChosenRun): Promise<RunResult> {
     const { executor, printLine, signal } = this.options
-    const result = await executor.run(toBranchJob(run, isSmall), signal)
+    const branched = await executor.run(toBranchJob(run, isSmall), signal)
+    // A packed run may have several causes, and its parts tell them apart.
+    const result = listParts ? branched : await this.excuse(branched)
     const isFromStart = !isSmall && result.cost?.restores === 0
     if (isFromStart || !['violation', 'error'].includes(result.verdict.outcome)) return result
     if (result.folder !== undefined) rmSync(result.folder, { recursive: true, force: true })
     const part = await this.findViolatingPart(listParts?.(result) ?? [])
     const replay = part ?? (await executor.run(toFreshJob(run), signal))
+    const recorded = { ...replay, ...omitUndefined({ recording: result.recording }) }
     if (result.verdict.valid === false && replay.verdict.valid !== false) {
       const message = `a branch has a violation (${describeResult(result)}), but its replay is ${replay.verdict.outcome}`
       printLine(message)
       // A valid replay of a few calls shows that the snapshot was to blame. Otherwise the question stays open.
       const isExcused = isSmall && replay.verdict.outcome === 'valid' && result.cost?.restores !== 0
-      if (!isExcused) this.doubt ??= { code: 'too-few-verdicts', message }
+      if (isExcused) return recorded
+      this.doubt ??= { code: 'too-few-verdicts', message }
+      return { ...recorded, isDoubted: true }
     }
-    return { ...replay, ...omitUndefined({ recording: result.recording }) }
+    return recorded
+  }
+
+  private excuse(result: RunResult): Promise<RunResult> {
+    return applyExcuse(result, this.options.excuse)
   }
 
   /** Returns the first violation that one of these runs has, both as a branch and from the start. */
@@ -202,7 +237,7 @@ export class Search {
     return [{ code: 'fault-without-effect', message }]
   }
 
-  private async runNext(chooser: RunChooser): Promise<void> {
+  private async runNext(chooser: Pick<RunChooser, 'next'>): Promise<void> {
     this.started++
     const chosen = chooser.next()
     const result = await this.execute(chosen)

@@ -80,57 +80,6 @@ test('cuts off the end of a long run with one fault if only a final read shows t
   expect(smallest.run.schedule.calls).toHaveLength(60)
 })
 
-test.each([
-  ['a proof', { ops: [40] }, 5, [40]],
-  ['a blocking request', { ops: [47] }, 2, [37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47]],
-  ['a crash', { ops: [], time: 3.36e9 }, 1, [38, 39, 40, 41, 42, 43, 44, 45, 46, 47]],
-])(
-  'finds the one fault of a series that %s needs, without running the series again',
-  async (_, anomaly, maxRuns, values) => {
-    const calls = Array.from({ length: 100 }, (_, value) => ({
-      at: value / 20,
-      thread: 0,
-      f: 'write',
-      key: 0,
-      value,
-    }))
-    const series = Array.from({ length: 40 }, (_, nth) => ({
-      at: nth / 10,
-      for: 0.001,
-      fault: 'request:lose-answer',
-      plan: { request: `request ${nth}` },
-    }))
-    const toViolation = (run: RunRecord) => {
-      const executed = run.schedule.episodes.map((planned) => ({
-        at: planned.at,
-        installMs: 60,
-        planned,
-        evidence: { held: true },
-      }))
-      const numbered = run.schedule.calls!.map((call) => ({ ...call, index: call.value }))
-      return {
-        run,
-        calls: numbered,
-        executed: { executed },
-        anomaly,
-        result: { activity: { mainStartNs: 1e9 } },
-      } as unknown as Violation
-    }
-    const shows = ({ schedule: { episodes, calls } }: RunRecord) =>
-      calls!.length >= values.length && episodes.length === 1 && Object(episodes[0]!.plan).request === 'request 23'
-    const found = toViolation(withEpisodes(withCalls(planned, calls), series))
-    const { smallest } = await minimizeWith(exactStrategy, found, {
-      catalog,
-      maxRuns,
-      show: (one) => (shows(one) ? toViolation(one) : undefined),
-    })
-    expect(smallest.run.schedule).toMatchObject({
-      calls: values.map((value) => ({ value })),
-      episodes: [{ plan: { request: 'request 23' } }],
-    })
-  },
-)
-
 /** Five writes a second for 20 s. */
 const steadyWrites = Array.from({ length: 100 }, (_, value) => ({
   at: value / 5,

@@ -1,19 +1,24 @@
-/** Stores a minimized run as a finding: a folder from which the run can be replayed. */
+/** Stores a minimized run as a finding: a file from which it can be checked. */
 
-import { cpSync, mkdirSync } from 'node:fs'
-import { join } from 'node:path'
-import { backendTraits } from '../../../results/backends.ts'
+import { cpSync, existsSync, mkdirSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { basename, dirname, isAbsolute, join } from 'node:path'
+import { omitUndefined } from '../../../results/defined.ts'
 import { type FindingPlan, findingFiles, findingSpec, type HuntRecord } from '../../../results/finding.ts'
-import { machine } from '../../../results/machine.ts'
+import { INVARIANT_PREFIX } from '../../../results/outcome.ts'
+import { relativePath } from '../../../results/platform.ts'
 import { formatReplayCommand } from '../../../results/replay-command.ts'
 import { PASSING_LOG } from '../../../results/report/message-lines.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../../../results/run.ts'
 import { files, withFileError, writeAtomically, writeRun, writeVerdict } from '../../../results/store.ts'
+import { mapPaths } from '../../../results/user-system.ts'
+import { computeDigest } from '../../base/digest.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import { version } from '../../base/version.ts'
 import { describeResult, type Executor, type RunResult } from '../../executor/executor.ts'
 import { judgeRun } from '../../judge/judge.ts'
 import { DEFAULT_CHECK_LIMITS } from '../../judge/limits.ts'
+import { readFinding } from '../../run/request.ts'
 import { measureRunSize } from './size.ts'
 import type { Violation } from './violation.ts'
 
@@ -43,6 +48,7 @@ interface StoreOptions {
   readonly executor: Executor
   readonly effort: SearchEffort
   readonly findings?: string | undefined
+  readonly hunted?: FindingPlan['hunted'] | undefined
 }
 
 /**
@@ -52,7 +58,7 @@ interface StoreOptions {
  */
 export const storeFinding = async (
   { first, smallest, shrinkMs, passingLog }: Minimized,
-  { executor, effort, findings }: StoreOptions,
+  { executor, effort, findings, hunted }: StoreOptions,
 ): Promise<Finding> => {
   const result =
     smallest.result.folder === undefined
@@ -61,7 +67,7 @@ export const storeFinding = async (
   const { run, verdict, folder, report } = result
   if (!run || !folder || !report || verdict.outcome !== 'violation')
     throw new EnvironmentError(`the minimized run could not be stored: ${describeResult(result)}`)
-  const plan = makeFinding(run, smallest.anomaly, verdict)
+  const plan = { ...makeFinding(run, smallest.anomaly, verdict), ...omitUndefined({ hunted }) }
   const record: HuntRecord = {
     version: 1,
     runs: effort.runs,
@@ -77,9 +83,39 @@ export const storeFinding = async (
   const compared = passingLog === undefined ? report : await addPassingLog(folder, verdict, passingLog)
   const finding = { run, verdict, folder, report: compared, plan, record }
   if (findings === undefined) return finding
-  const savedTo = join(findings, plan.system, findingFolderName(plan))
-  copyFinding(finding, savedTo)
+  const savedTo = findings.endsWith('.json') ? findings : join(findings, plan.system, nameFinding(plan))
+  if (savedTo.endsWith('.json')) writeFinding(plan, savedTo)
+  else copyFinding(finding, savedTo)
   return { ...finding, savedTo }
+}
+
+/** Writes a finding for version control, without the paths of this host. An update of a known bug stays known. */
+const writeFinding = (plan: FindingPlan, path: string): void => {
+  const old = existsSync(path) ? readFinding(path) : undefined
+  const nameRule = ({ system, violates }: FindingPlan) => `${system} ${violates.checker} ${violates.anomaly}`
+  const { known, hunted } = { ...(old && nameRule(old) === nameRule(plan) && old), ...plan }
+  const { userSystem, workloadFile, plugIns, violates } = plan
+  const summary = violates.summary.replaceAll(`${process.cwd()}/`, '').replaceAll(`${homedir()}/`, '~/')
+  const own = {
+    userSystem: userSystem && mapPaths(userSystem, toSharedPath),
+    workloadFile: workloadFile && toSharedPath(workloadFile),
+  }
+  const changes = omitUndefined({ ...own, plugIns: plugIns?.map(toSharedPath), known, hunted })
+  withFileError(path, 'cannot be written', () => mkdirSync(dirname(path), { recursive: true }))
+  writeAtomically(
+    dirname(path),
+    basename(path),
+    formatPlan({ ...plan, ...changes, violates: { ...violates, summary } }),
+  )
+}
+
+/** These are the same on other hosts. */
+const SYSTEM_PATH = /^\/(usr|bin|sbin|etc|dev)\//
+
+const toSharedPath = (word: string): string => {
+  if (!isAbsolute(word) || SYSTEM_PATH.test(word)) return word
+  const path = relativePath(process.cwd(), word)
+  return `./${path.startsWith('../..') ? basename(word) : path}`
 }
 
 /** Saves the log, and writes the reports again, so that they show where the two runs part. */
@@ -101,7 +137,6 @@ export const makeFinding = (
   return {
     version: 1,
     schism: version,
-    ...(backendTraits[run.backend].dependsOnMachine && { exactOn: machine.parse(run.environment) }),
     ...spec,
     violates: { ...violates, ...(others.length > 0 && { others }) },
     schedule,
@@ -111,26 +146,30 @@ export const makeFinding = (
 /** Whether the finding is from a build with a seeded bug, and not from a correct build that was fixed later. */
 export const hasSeededBug = ({ options }: FindingPlan): boolean => options.bug !== undefined && options.bug !== 'none'
 
-/** The folder name of a finding: the seeded bug, or its workload, anomaly and seed. */
-export const findingFolderName = (plan: FindingPlan): string =>
-  hasSeededBug(plan) ? plan.options.bug! : `${plan.workload}-${plan.violates.anomaly}-${plan.seed}`
+/** The folder of a seeded bug, or else a file such as `each-order-is-charged-once-3fa2.json`. */
+const nameFinding = (plan: FindingPlan): string => {
+  if (hasSeededBug(plan)) return plan.options.bug!
+  const { checker, anomaly } = plan.violates
+  const rule = checker.startsWith(INVARIANT_PREFIX)
+    ? checker.slice(INVARIANT_PREFIX.length)
+    : `${plan.workload} ${anomaly}`
+  const words = rule.slice(0, 60).match(/[\p{L}\d]+/gu) ?? []
+  return `${[...words, computeDigest(JSON.stringify([plan.seed, plan.schedule])).slice(0, 4)].join('-')}.json`
+}
 
-/** Formats JSON with one episode or call per line, so that it is easy to read and edit. */
-export const formatPlan = ({ schedule, ...around }: FindingPlan): string => {
+/** Formats JSON with the broken rule first and one episode or call per line, so that it is easy to read and edit. */
+export const formatPlan = ({ known, violates, schedule, ...around }: FindingPlan): string => {
   const lists = Object.entries(schedule).map(([name, value]) =>
     Array.isArray(value) && value.length > 0
       ? `    "${name}": [\n${value.map((one) => `      ${JSON.stringify(one)}`).join(',\n')}\n    ]`
       : `    "${name}": ${JSON.stringify(value)}`,
   )
-  const before = JSON.stringify(around, null, 2).slice(0, -2)
+  const before = JSON.stringify({ known, violates, ...around }, null, 2).slice(0, -2)
   return `${before},\n  "schedule": {\n${lists.join(',\n')}\n  }\n}\n`
 }
 
 /** Copies a finding's files from its run's folder, leaving out this host's paths. @throws StoreError */
-export const copyFinding = (
-  { folder, run, verdict }: Pick<Finding, 'folder' | 'run' | 'verdict'>,
-  to: string,
-): void => {
+const copyFinding = ({ folder, run, verdict }: Pick<Finding, 'folder' | 'run' | 'verdict'>, to: string): void => {
   withFileError(to, 'cannot be written', () => {
     mkdirSync(to, { recursive: true })
     for (const name of [findingFiles.plan, findingFiles.hunt, files.history]) cpSync(join(folder, name), join(to, name))

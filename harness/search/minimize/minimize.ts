@@ -20,6 +20,7 @@ import {
 import { measureReproduction, repeatJob, reproduces } from '../../executor/reproduction.ts'
 import { checkSchedule } from '../../run/schedule/check.ts'
 import { buildRunTopology } from '../../run/schedule/topology.ts'
+import { applyExcuse, type SearchOptions } from '../loop/search.ts'
 import { type Confirmation, confirmFinding } from './confirmation.ts'
 import { exactStrategy } from './exact-passes.ts'
 import { checkReplayDeterminism, type DeterminismResult } from './exactness.ts'
@@ -43,14 +44,18 @@ export interface MinimizeOptions {
   readonly effort: SearchEffort
   /** Other runs that may show the same anomaly and be easier to minimize; may be endless. */
   readonly similarRuns?: Iterable<RunRecord> | undefined
-  /** A folder of findings to which to add this one. */
+  /** A folder of findings to which to add this one, or the file of a finding that it replaces. */
   readonly findings?: string | undefined
+  readonly hunted?: Finding['plan']['hunted'] | undefined
+  /** Keeps a new bug from shrinking into a known one. */
+  readonly excuse?: SearchOptions['excuse']
   readonly printLine: (line: string) => void
   /** Stops the minimizer. The smallest run so far is still stored. */
   readonly signal: AbortSignal
 }
 
 export interface MinimizedFinding extends Finding {
+  readonly smallest: Violation
   /** The number of candidate runs that were executed. */
   readonly candidates: number
   /** Whether it has faults without which it was not run to a reliable result. */
@@ -132,6 +137,7 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
   if (isLate && !isCheap) printLine(`minimizing ran out of time; to continue: schism shrink ${finding.folder}`)
   return {
     ...finding,
+    smallest,
     candidates: candidates.count,
     mayHaveNeedlessFaults: !isCheap && !minimizer.needsAllFaults && smallest.run.schedule.episodes.length > 0,
     ...(checked && { exactness }),
@@ -164,7 +170,7 @@ export class ExecutorCandidateRunner implements CandidateRunner {
 
   constructor(
     private readonly anomaly: string,
-    private readonly options: Pick<MinimizeOptions, 'executor' | 'catalog' | 'printLine' | 'signal'>,
+    private readonly options: Pick<MinimizeOptions, 'executor' | 'catalog' | 'excuse' | 'printLine' | 'signal'>,
   ) {}
 
   get hasFailed(): boolean {
@@ -172,7 +178,7 @@ export class ExecutorCandidateRunner implements CandidateRunner {
   }
 
   async execute(...[runs, isEnough, onResult]: Parameters<CandidateRunner['execute']>): Promise<void> {
-    const { executor, signal } = this.options
+    const { executor, excuse, signal } = this.options
     const { anomaly } = this
     const jobs = function* (): Generator<Job> {
       for (const run of runs)
@@ -181,7 +187,10 @@ export class ExecutorCandidateRunner implements CandidateRunner {
           : makeSearchJob(run)
     }
     await measureReproduction({
-      executor,
+      executor: {
+        backlog: (backend) => executor.backlog(backend),
+        run: async (job) => applyExcuse(await executor.run(job, signal), excuse),
+      },
       jobs: jobs(),
       anomaly,
       isEnough: () => isEnough() || this.hasFailed,

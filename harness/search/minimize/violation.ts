@@ -29,3 +29,10 @@ export const findViolation = (result: RunResult, type?: string): Violation | und
 /** The time of an anomaly that no call proves, such as a crash; s from the start of the main phase. */
 export const findCrashTime = ({ anomaly: { time, ops }, result }: Violation): number | undefined =>
   time === undefined || ops.length > 0 ? undefined : (time - (result.activity?.mainStartNs ?? 0)) / 1e9
+
+/** The same run with only some of its anomalies. */
+export const keepAnomalies = (violation: Violation, anomalies: readonly FoundAnomaly[]): Violation => ({
+  ...violation,
+  anomaly: anomalies[0]!,
+  result: { ...violation.result, verdict: { ...violation.result.verdict, anomalies } },
+})

@@ -1,11 +1,12 @@
 /** Turns a stored run, a finding or a known bug into a specification, so that it can be executed again. */
 
 import { existsSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { readStoredRun } from '../../../results/archive/stored.ts'
 import type { BackendName } from '../../../results/backends.ts'
 import { omitUndefined } from '../../../results/defined.ts'
+import { type FindingPlan, findingFiles } from '../../../results/finding.ts'
 import { buildKnownBugSpec, type KnownBug } from '../../../results/known-bug.ts'
 import type { Machine } from '../../../results/machine.ts'
 import { readRun } from '../../../results/read-run.ts'
@@ -15,10 +16,12 @@ import type { UserSystem } from '../../../results/user-system.ts'
 import { chooseBackend, requireCompatibleBackend, toRunRequirements } from '../../backends/choose.ts'
 import { UsageError } from '../../base/errors.ts'
 import { looksLikeFile } from '../../judge/user-file.ts'
-import { planRun, resolveWorkloadName } from '../../run/plan.ts'
+import { resolveWorkloadName } from '../../run/plan.ts'
 import { findingToRequest, listChangesSinceFinding, type RunRequest, readFinding } from '../../run/request.ts'
 import { type CodeSpec, hasTrustedVariables, listExternalCode, listTextOptions, requireTrust } from '../../run/trust.ts'
 import { loadSystem, type ResolvedSystem } from '../../targets/resolve.ts'
+import type { PlannedFinding } from '../guard/check.ts'
+import { planCalls, toPlannedFinding } from '../guard/plan.ts'
 import type { FoundRun } from './find-run.ts'
 
 /** Settings that the user overrides for the replay. */
@@ -60,6 +63,10 @@ export interface RecordedRun {
   readonly folder?: string
   /** The type of the recorded run's anomaly; absent if that run had no violation. */
   readonly anomaly?: string
+  /** What to look for if the run no longer shows that anomaly. Absent for a control. */
+  readonly finding?: PlannedFinding
+  /** The file, if the run is a finding in a file of its own. */
+  readonly file?: string
   /**
    * The machine on which the run had its violation. It has no fields if that is unknown, and is absent for a control.
    */
@@ -102,7 +109,7 @@ export const loadRecordedRun = async (
   requireTrust(source.place, texts, {})
   // Early findings name no backend.
   const backend = request.backend ?? (await chooseBackend({ target: found }, { prefersSimulation: () => true }))
-  const run = planRun(
+  const run = planCalls(
     {
       ...request,
       ...omitUndefined(parameters),
@@ -116,16 +123,22 @@ export const loadRecordedRun = async (
   const backends = listExternalCode(run).filter(({ kind }) => kind === 'backend')
   requireTrust(source.place, backends, { backend: asked }, named.command)
   requireCompatibleBackend(toRunRequirements(run, found), run.backend)
+  const { anomaly, plan } = source
+  const episodes = run.faults.length > 0 ? run.schedule.episodes : (request.schedule?.episodes ?? [])
+  const bare =
+    anomaly === undefined || isControl ? undefined : { run, target: found, rule: { type: anomaly }, episodes }
+  const file = plan && basename(source.place) !== findingFiles.plan ? source.place : undefined
   return {
     found,
     run,
+    ...omitUndefined({ finding: plan ? toPlannedFinding(plan, run, found) : bare, file }),
     backend,
     isChanged:
       run.backend !== backend ||
       !isDeepStrictEqual(listExternalCode(run), listExternalCode({ ...recorded, ...source.code })) ||
       Object.keys({ ...omitUndefined(parameters), ...options }).length > 0,
     ...('folder' in stored && { folder: stored.folder }),
-    ...omitUndefined({ anomaly: source.anomaly, machine: source.machine }),
+    ...omitUndefined({ anomaly, machine: source.machine }),
     differences: [...(source.findDifferences?.(found) ?? []), ...noteIgnoredVariables(source.code, chosen)],
   }
 }
@@ -162,6 +175,7 @@ interface Source {
   /** The code that needs trust. A known bug has none, because it comes with schism. */
   readonly code: CodeSpec & SystemSpec
   readonly anomaly: string | undefined
+  readonly plan?: FindingPlan
   readonly machine: Machine | undefined
   specify(found: ResolvedSystem): RunRequest
   findDifferences?(found: ResolvedSystem): readonly string[]
@@ -197,6 +211,7 @@ const readFolder = ({ folder, planFile }: Extract<FoundRun, { folder: string }>)
     place: planFile!,
     code: { ...plan, ...omitUndefined({ variables }) },
     anomaly: plan.violates.anomaly,
+    plan,
     machine: plan.exactOn ?? environment ?? {},
     specify: (found) => ({
       ...findingToRequest(planFor(found), found.catalog),

@@ -18,8 +18,17 @@ export interface Task {
   /** Its groups of similar tasks. Once it is taken, it adds this much to the ranks of the others in each group. */
   readonly groups: readonly (readonly [name: string, step: number])[]
   readonly goal: CoverageGoal
+  /** Absent if the run only looks for places. `isBackground`: the place also exists without any call. */
+  readonly fault?: { readonly name: string; readonly isBackground: boolean; readonly isUnderLoad: boolean }
   /** Plans its run. That may take further tasks along. */
   start(): ChosenRun
+}
+
+/** Narrows and orders a search from outside: for a shard, for a hunt that remembers, or for the check of a finding. */
+export interface SweepPolicy {
+  /** Returns what to add to the rank of a task, or undefined to leave the task out. */
+  weigh(task: Task): number | undefined
+  onDone?(task: Task): void
 }
 
 /** The second level can take hours, so one of this many runs looks ahead to the third. */
@@ -28,9 +37,12 @@ const RUNS_PER_LOOK_AHEAD = 5
 export class SweepQueue {
   private readonly tasks = new Map<string, Task>()
   private readonly waiting = new Set<Task>()
+  private readonly weights = new Map<Task, number>()
   private readonly done = new Map<Task, 'covered' | 'impossible'>()
   private readonly groupRanks = new Map<string, number>()
   private turns = 0
+
+  constructor(private readonly policy: SweepPolicy = { weigh: () => 0 }) {}
 
   /** The lowest level that has a waiting task. */
   get level(): Level | undefined {
@@ -41,7 +53,9 @@ export class SweepQueue {
   add(key: string, task: Task): void {
     const known = this.tasks.get(key)
     const isMoreUrgent = known && (task.level - known.level || task.rank - known.rank) < 0
-    if (known && !(isMoreUrgent && this.waiting.delete(known))) return
+    const weight = known && !isMoreUrgent ? undefined : this.policy.weigh(task)
+    if (weight === undefined || (known && !this.waiting.delete(known))) return
+    this.weights.set(task, weight)
     this.tasks.set(key, task)
     this.waiting.add(task)
   }
@@ -60,8 +74,8 @@ export class SweepQueue {
     const { waiting, groupRanks } = this
     const wanted = [...waiting].filter(isWanted)
     if (wanted.length === 0) return undefined
-    const task = findLeast(wanted, ({ rank, groups }) =>
-      groups.reduce((sum, [name]) => sum + (groupRanks.get(name) ?? 0), rank),
+    const task = findLeast(wanted, (one) =>
+      one.groups.reduce((sum, [name]) => sum + (groupRanks.get(name) ?? 0), one.rank + this.weights.get(one)!),
     )
     waiting.delete(task)
     for (const [name, step] of task.groups) groupRanks.set(name, (groupRanks.get(name) ?? 0) + step)
@@ -75,6 +89,7 @@ export class SweepQueue {
   /** @param couldAct false if the run has shown that the fault is impossible at its place */
   finish(task: Task, couldAct = true): void {
     this.done.set(task, couldAct ? 'covered' : 'impossible')
+    this.policy.onDone?.(task)
   }
 
   /** A task is `undecided` if its fault has missed its place, or if its run has no verdict or is still under way. */

@@ -26,7 +26,7 @@ import { buildTopology } from '../../run/schedule/topology.ts'
 import type { Knowledge } from '../hunt/knowledge.ts'
 import { type Level, type SweepQueue, type Task, toGoalKey } from './agenda.ts'
 import { type CallSet, isOverwrite, SampledRun } from './call-sets.ts'
-import { holdUnderLoad, listRivalCallRaces } from './orders.ts'
+import { holdUnderLoad, listRestartRaces, listRivalCallRaces } from './orders.ts'
 import { Packer } from './packs.ts'
 import type { Branch, NamedFaultPoint, Script } from './script.ts'
 import { findEndOfFaults, toEpisode, toSchedule, toScript } from './script.ts'
@@ -76,6 +76,8 @@ export interface ExplorerOptions {
   readonly nth: number
   /** The level of its basic faults. Only the first sample of a workload belongs to the first one. */
   readonly level: Level
+  /** The calls of a finding, in place of chosen sets. Each of them then gets all its places. */
+  readonly sets?: readonly CallSet[] | undefined
 }
 
 /** A run that adds no fault, and only records the points of its script. */
@@ -128,17 +130,18 @@ export class Explorer {
 
   /** @returns whether the sample gives anything to search */
   begin(): boolean {
-    const { sample, recording, level } = this.options
+    const { sample, recording, level, sets } = this.options
     // Faults prove nothing about a system that does not work without them.
     if (!recording.calls.some(({ outcome }) => outcome === 'ok')) return false
     // The files of a replica that never syncs may be mere logs. It promises no restart.
     const hasData = recording.events.some((one) => one.type === 'sync' || (this.isStore && Object(one).changes?.length))
     if (testsProgram(sample) && !hasData) return false
     const calls = this.calls.map((call) => toPlannedCall(call, call.at))
-    const script: Script = { calls, after: [], episodes: [], fromS: this.isStore ? 0 : WARM_UP_S, isBusy: true }
+    const start = { fromS: this.isStore || sets ? 0 : WARM_UP_S, ...(sets && ({ isCold: true } as const)) }
+    const script: Script = { calls, after: [], episodes: [], isBusy: true, ...start }
     const idle = { calls: [], after: [], episodes: [], fromS: 0 }
     if (!this.isStore) this.addProbe({ script: idle, level, rank: -0.02, untilS: WATCH_S.longest })
-    for (const set of this.sample.chooseSets()) this.addSet(set)
+    for (const set of sets ?? this.sample.chooseSets()) this.addSet(set)
     this.addProbe({ script, level, rank: 0.1, untilS: sample.timeLimitS })
     return true
   }
@@ -200,6 +203,9 @@ export class Explorer {
       if (point.pairRank === undefined) continue
       const races = set ? listRivalCallRaces(set, script, point, isBackground, this.sample) : []
       for (const race of races) this.addBranch(race, place)
+      if (set && !isBackground && this.options.knowledge.mayPlace('kill'))
+        for (const race of listRestartRaces(script, point, this.topology))
+          this.addBranch(race, { ...place, rank: rank + PENALTY.secondFault })
       if (script.isBusy && script.episodes.length === 0)
         this.addBranch(holdUnderLoad(script, point, recording.calls), place)
     }
@@ -220,7 +226,7 @@ export class Explorer {
       fault === point.fault && isBefore(at, from + length)
     if (before.episodes.some(overlaps)) return
     const script = { ...before, episodes: [...before.episodes, toEpisode(point)], fromS: actsAt }
-    const isCrashState = this.isStore && point.isBasic && point.pairRank === undefined
+    const isCrashState = this.isStore && !this.options.sets && point.isBasic && point.pairRank === undefined
     const tried = isCrashState ? endAtFault(script) : script
     const branch = {
       goal: point,
@@ -230,10 +236,7 @@ export class Explorer {
     }
     this.addBranch(branch, place, (seen) => this.followUp(script, seen, rank))
     if (isCrashState && probe.level === 1 && this.options.faults.includes('lose-unsynced'))
-      this.addBranch(writeAfterRecovery(branch, this.reserve, this.options.sample), {
-        ...place,
-        probe: { ...probe, level: 3 },
-      })
+      this.addBranch(writeAfterRecovery(branch, this.reserve, this.options.sample), place)
   }
 
   /** Probes a run again if its fault has revealed new places. Its main phase has ended too early for a second fault. */
@@ -265,9 +268,11 @@ export class Explorer {
     const { needs, deadlineMs } = knowledge.catalog.faults.get(point.fault)!
     // A crash state needs the exact files of its probe, and a fault with a deadline of its own may take minutes.
     const isMovable = (needs.includes('requests') || point.pairRank !== undefined) && !deadlineMs
-    const isPacked = isMovable && probe.set !== undefined && !script.isCold
-    const level = probe.level === 1 && !isBasic ? 2 : probe.level
+    const isPacked = isMovable && probe.set !== undefined && !script.isCold && script.episodes.length === 1
+    const level = script.episodes.length > 1 ? 3 : probe.level === 1 && !isBasic ? 2 : probe.level
     const calls = `${nth} ${goal.unit} ${script.isBusy ?? script.calls.map(({ f }) => f)}`
+    const isBackground = this.background.has(point.place)
+    const scope = this.options.sets && !isBackground && `${probe.set?.call.f} after ${probe.set?.before.at(-1)?.f}`
     const task: Task = {
       configuration: nth,
       level,
@@ -280,9 +285,10 @@ export class Explorer {
         ...(this.packer && !isPacked ? [[`alone at level ${level}`, STEP.alone] as const] : []),
       ],
       goal,
+      fault: { name: point.fault, isBackground, isUnderLoad: script.isBusy === true },
       start: () => this.packer?.pack(task) ?? { run: this.plan(toSchedule(script, findEndOfFaults(script))), learn },
     }
-    agenda.add(`${nth} ${toGoalKey(goal)}`, task)
+    agenda.add(`${nth} ${scope} ${toGoalKey(goal)}`, task)
     if (isPacked) this.packer?.add(task, { script, point, probed, learn: onValid })
   }
 

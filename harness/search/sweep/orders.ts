@@ -1,6 +1,7 @@
 /** The runs in which other calls go on while one stands at a point. */
 import { type PlannedEpisode, toPlannedCall } from '../../../results/schedule.ts'
 import type { RecordedOperation } from '../../plugin/recording.ts'
+import type { Topology } from '../../plugin/topology.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import type { CallSet, SampledRun } from './call-sets.ts'
 import { isRepeat } from './relations.ts'
@@ -56,13 +57,30 @@ export const listRivalCallRaces = (
       const second = isRepeat(set.call, rival) ? 'the same call' : rival.f
       const place = [first, second, point.fault, point.place, isLong].join('\n')
       const calls = [...script.calls, toPlannedCall(rival, startS)]
+      const after = script.after.filter((one) => one !== rival || sample.isRead(rival) || isRepeat(set.call, rival))
       const penalty = (isRelated ? 0 : PENALTY.unrelatedRival) + (sample.isRead(rival) ? PENALTY.readingRival : 0)
       return {
         goal: { unit: ORDER, place, way: `${first} and ${second}` },
-        script: { ...script, calls, episodes: [holdFor(point, holdS)] },
+        script: { ...script, calls, after, episodes: [holdFor(point, holdS)] },
         isBasic: point.isBasic && rival.f === set.call.f && !isLong && !isBackground,
         rank: pairRank + penalty + (isLong && !isOfTimer ? PENALTY.longHold : 0),
       }
     }),
   )
+}
+
+/**
+ * Restarts the last node of each service meanwhile, so that its recovery or cleanup meets work that is half done. A
+ * service that others depend on is left out, because its restart would only fail the call.
+ */
+export const listRestartRaces = (script: Script, point: NamedFaultPoint, topology: Topology): readonly Branch[] => {
+  const { at, actsAt = at, pairRank: rank = 0 } = point
+  const nodes = new Map(topology.members.map(({ name, role, service = role }) => [service, name]))
+  for (const { to } of topology.dependencies ?? []) nodes.delete(to)
+  return [...nodes].map(([service, node]) => {
+    const kill = { at: roundToTenthMs(actsAt + RIVAL_S.early), for: 0.1, fault: 'kill', plan: { targets: [node] } }
+    const place = [service, point.fault, point.place].join('\n')
+    const goal = { unit: 'order of a call and a restart', place, way: `with a restart of ${service}` }
+    return { goal, script: { ...script, episodes: [holdFor(point, HOLD_S.long), kill] }, rank }
+  })
 }

@@ -64,12 +64,12 @@ test.each([
 ])('if the second script %s', (_, second, done) => {
   const { agenda, finish } = packTwo()
   void finish([USUAL, ...second])
-  expect(agenda.countLevel(1)).toEqual({ done, waiting: 2 - done, undecided: 0 })
+  expect(agenda.list().map(({ state }) => state)).toEqual(['covered', done === 2 ? 'covered' : 'waiting'])
 })
 
 test('after a run without a verdict, each script runs alone', () => {
   const { agenda, packer, finish } = packTwo()
   void finish([USUAL, USUAL], 'unknown')
-  expect(agenda.countLevel(1).waiting).toBe(2)
+  expect(agenda.list().map(({ state }) => state)).toEqual(['waiting', 'waiting'])
   expect(packer.pack(agenda.takeNext()!)).toBeUndefined()
 })

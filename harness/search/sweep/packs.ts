@@ -158,12 +158,13 @@ export class Packer {
     }
   }
 
-  private learn(tasks: readonly Task[], { verdict, recording, activity }: RunResult): void {
+  private learn(tasks: readonly Task[], { verdict, recording, activity, isKnown }: RunResult): void {
+    const isClean = verdict.outcome === 'valid' && !isKnown
     const starts = recording ? listStarts(recording) : []
     for (const [nth, task] of tasks.entries()) {
       const packed = this.scripts.get(task)!
       const isReached = nth === 0 || nth < starts.length
-      const seen = isReached && verdict.outcome === 'valid' && cutRecording(recording!, starts[nth]!, starts[nth + 1])
+      const seen = isReached && isClean && cutRecording(recording!, starts[nth]!, starts[nth + 1])
       // Nothing has come before the first script.
       if (
         seen &&

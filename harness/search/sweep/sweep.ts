@@ -8,8 +8,8 @@ import type { RunResult } from '../../executor/executor.ts'
 import type { Recording } from '../../plugin/recording.ts'
 import type { Knowledge } from '../hunt/knowledge.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
-import { type Level, SweepQueue, type Task } from './agenda.ts'
-import { Explorer } from './explorer.ts'
+import { type Level, type SweepPolicy, SweepQueue, type Task } from './agenda.ts'
+import { Explorer, type ExplorerOptions } from './explorer.ts'
 
 const MAX_CONFIGURATIONS = 12
 
@@ -17,7 +17,7 @@ const nameConfiguration = ({ workload, nodes, options }: RunRecord): string =>
   JSON.stringify([workload, nodes, options])
 
 export class Sweep {
-  readonly agenda = new SweepQueue()
+  readonly agenda: SweepQueue
   readonly faults: readonly string[]
   private readonly configurations = new Map<string, number>()
   /** For each runner, the configurations that it has started. */
@@ -30,7 +30,11 @@ export class Sweep {
   readonly tookMs = { 1: 0, 2: 0, 3: 0 }
   private readonly running = new Set<Task>()
 
-  constructor(readonly knowledge: Knowledge) {
+  constructor(
+    readonly knowledge: Knowledge,
+    policy?: SweepPolicy,
+  ) {
+    this.agenda = new SweepQueue(policy)
     const { faults } = knowledge.catalog
     this.faults = [...faults.keys()].filter((name) => faults.get(name)!.listPoints && knowledge.mayPlace(name))
   }
@@ -42,12 +46,12 @@ export class Sweep {
   }
 
   /** Adds the runs that follow from a run without faults. @param isBasic whether the first level must cover it */
-  explore(sample: RunRecord, recording: Recording, isBasic: boolean): void {
+  explore(sample: RunRecord, recording: Recording, isBasic: boolean, sets?: ExplorerOptions['sets']): void {
     const { knowledge, agenda, faults, configurations, searchedCalls } = this
     const name = nameConfiguration(sample)
     const nth = configurations.size
     if (faults.length === 0 || configurations.has(name) || (nth >= MAX_CONFIGURATIONS && !isBasic)) return
-    const options = { sample, recording, faults, knowledge, agenda, searchedCalls, nth }
+    const options = { sample, recording, faults, knowledge, agenda, searchedCalls, nth, sets }
     if (!new Explorer({ ...options, level: isBasic ? 1 : 2 }).begin()) return
     configurations.set(name, nth)
     if (isBasic || nth === 0) this.calls.push(...recording.calls.map(({ f }) => f))

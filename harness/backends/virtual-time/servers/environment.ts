@@ -12,6 +12,7 @@ import { withSdkOutput } from '../../shared/assertions/sdk-records.ts'
 import { describeEngine, openEngine } from '../../shared/engine/engine.ts'
 import type { Scheduler } from '../../shared/simulated/scheduler.ts'
 import { readVersions } from '../../shared/versions.ts'
+import { digestBuild } from '../build-digest.ts'
 import { COVERAGE_SCRIPT, COVERAGE_SCRIPT_PATH, withCoverageScript } from '../code/node-coverage.ts'
 import { type SupervisedRun, supervisedEnvironment } from '../environment.ts'
 import { isInJobContainer } from '../in-engine/controller.ts'
@@ -53,6 +54,8 @@ export const serverEnvironment = async (
     for (const { packages } of request.system.drivers ?? []) drivers.add(await installNpmPackages(packages, request))
     const jails = await planJails(request)
     const ownNodes = isUsersOwn ? listOwnNodes(request, jails) : []
+    const mounts = jails.flatMap(({ spec }) => spec.settings?.binds?.map(({ from }) => from) ?? [])
+    run.controls.onBuild?.(digestBuild([jails, program, sandbox?.env], mounts, sandbox))
     plan = {
       program: { ...program, drivers: [...drivers], sandbox },
       seed,

@@ -50,7 +50,7 @@ export class SupervisedRequests implements Requests {
       ...omitUndefined({ protocol: findProtocol(start) }),
     })
     supervisor.listen('trapped', ({ id, packet, ...request }, time) => {
-      record?.({ type: 'trap' }, time)
+      record?.({ type: 'trap', request: describe(request) }, time)
       clock.after(time - clock.now(), () => this.waiting.get(id)?.([describe(request), packet]))
     })
     if (record === undefined) return

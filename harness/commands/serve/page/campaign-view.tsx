@@ -38,7 +38,7 @@ const Campaign = ({ campaign }: { readonly campaign: CampaignOverview }) => {
         <strong>{formatNumber(campaign.runs)}</strong> runs in {formatDuration(campaign.tookMs)},{' '}
         <strong>{formatNumber(campaign.runsAnHour)}</strong> runs per hour: {formatNumber(outcomes.valid)} valid,{' '}
         {formatNumber(outcomes.violation)} violations, {formatNumber(outcomes.unknown)} unknown,{' '}
-        {formatNumber(outcomes.error)} failed. {formatNumber(campaign.repeats)} further runs repeated findings.
+        {formatNumber(outcomes.error)} failed.
       </p>
       <h2>Findings by cause</h2>
       {findings.length === 0 ? <p>None so far.</p> : null}
@@ -77,19 +77,17 @@ const Campaign = ({ campaign }: { readonly campaign: CampaignOverview }) => {
 }
 
 const Finding = ({ finding }: { readonly finding: CampaignOverview['findings'][0] }) => {
-  const { id, state, anomalies, faults, count, says, summary, run, history } = finding
+  const { id, anomalies, faults, count, summary, run } = finding
   return (
     <details class="finding">
       <summary>
-        <span class={`outcome ${state === 'open' ? 'violation' : 'valid'}`}>{state}</span> {id}{' '}
-        <strong>{anomalies.join(', ')}</strong> with {faults.join(', ') || 'no fault'}, found by{' '}
-        {pluralize(count, 'run')}: {says}
+        <span class="outcome violation">{id}</span> <strong>{anomalies.join(', ')}</strong> with{' '}
+        {faults.join(', ') || 'no fault'}, found by {pluralize(count, 'run')}
       </summary>
       <p>
         {summary} (<a href={`/runs/${encodeURIComponent(run)}/report`}>report</a>,{' '}
         <a href={`#/run/${encodeURIComponent(run)}`}>files</a>)
       </p>
-      <LineList class="events" texts={history.map((one) => `${showTime(one.at)} ${one.event}: ${one.says}`)} />
     </details>
   )
 }

@@ -1,0 +1,292 @@
+/**
+ * Checks whether the present code still has the bug of a finding. `replay`, `ci` and `bisect` share this.
+ *
+ * A finding is its calls and its broken rule. Its exact plan is only the quickest way to show it, and stops working with
+ * a longer timeout or a new log line. So if that plan passes, the calls are recorded again and searched: each request,
+ * each way to fail, each order. Only a search that ends clean earns the word "fixed". Where none can end, variants of the
+ * plan and a short hunt give evidence instead.
+ */
+import type { FindingPlan, FindingState } from '../../../results/finding.ts'
+import { isSuspicious, listErrorReasons, type Reason } from '../../../results/outcome.ts'
+import { pluralize } from '../../../results/report/text.ts'
+import type { RunRecord } from '../../../results/run.ts'
+import type { PlannedEpisode } from '../../../results/schedule.ts'
+import { backends } from '../../backends/index.ts'
+import { monotonicMs } from '../../base/clock.ts'
+import { describeResult, type RunResult } from '../../executor/executor.ts'
+import type { ResolvedSystem } from '../../targets/resolve.ts'
+import type { Hunt } from '../hunt/draw.ts'
+import { isReplicated, Knowledge } from '../hunt/knowledge.ts'
+import type { ChosenRun } from '../hunt/scheduler.ts'
+import { createChooser } from '../hunt/strategies.ts'
+import { countPlaces, formatOpenLevel, measureSweep, type SweepCoverage } from '../loop/levels.ts'
+import { type RunChooser, Search, type SearchOptions } from '../loop/search.ts'
+import { hasValidSchedule } from '../minimize/minimize.ts'
+import { findViolation, type Violation } from '../minimize/violation.ts'
+import type { Task } from '../sweep/agenda.ts'
+import { WATCH_S } from '../sweep/explorer.ts'
+import { Sweep } from '../sweep/sweep.ts'
+import { type BrokenRule, isSameRule, SLOWING_FAULTS } from './causes.ts'
+import { isRigid, listCallSets, listVariants, stretch, toHunt } from './variants.ts'
+
+/** A finding, planned for the present code. */
+export interface PlannedFinding {
+  readonly run: RunRecord
+  readonly target: ResolvedSystem
+  /** A known bug names no checker. */
+  readonly rule: Partial<BrokenRule> & Pick<BrokenRule, 'type'>
+  readonly summary?: string
+  /** The types of the other anomalies that its run had. */
+  readonly others?: readonly string[] | undefined
+  /** Those of the finding. `run` lacks them if they name a node that no longer exists. */
+  readonly episodes: readonly PlannedEpisode[]
+  readonly hunted?: FindingPlan['hunted'] | undefined
+}
+
+export interface CheckOptions extends Pick<SearchOptions, 'executor' | 'excuse' | 'printLine' | 'signal'> {
+  readonly budgetMs?: number | undefined
+}
+
+export interface FindingCheck {
+  readonly state: Exclude<FindingState, 'new' | 'known'>
+  /** What was found, or what was searched. */
+  readonly says: string
+  /** The run with the violation, or else that of the exact plan. */
+  readonly result: RunResult
+  readonly violation?: Violation | undefined
+  /** Why the state is `unknown`. */
+  readonly reasons: readonly Reason[]
+  readonly runs: number
+}
+
+const MAX_CALLS = 10
+const HUNT_RUNS = 40
+const PROGRESS_MS = 5000
+/** The search holds a request for at most 40 s. These factors outlast longer timeouts, too. */
+const STRETCHES = [3, 50]
+/** The finding's own fault comes first, because a living bug most likely still needs it. */
+const RANK_OF_OTHER_FAULTS = 100
+
+export const breaksRule = ({ verdict }: RunResult, rule: PlannedFinding['rule']): boolean =>
+  verdict.anomalies.some((one) => isSameRule(one, { checker: one.checker, ...rule }))
+
+const whyNoSearch = ({ run, target }: PlannedFinding): string | undefined => {
+  const { calls } = run.schedule
+  if (!backends[run.backend].recordsEvents) return `no search can end in ${backends[run.backend].label}`
+  if (isReplicated(toHunt(run), target.system)) return 'no search of the elections of replicas can end'
+  if (calls === undefined || calls.length > MAX_CALLS) return `it is not minimized to ${MAX_CALLS} calls`
+  return isRigid(run, target.catalog) ? 'its calls cannot be varied' : undefined
+}
+
+/** Says why no search of single faults could show that this finding is fixed. Undefined if one can. */
+export const whyNoProof = (finding: PlannedFinding): string | undefined => {
+  const { run, episodes, target } = finding
+  const isSearched = (fault: string) => target.catalog.faults.get(fault)?.listPoints || SLOWING_FAULTS.includes(fault)
+  const other = episodes.find(({ fault }) => !isSearched(fault))
+  const threads = new Set(run.schedule.calls?.map(({ thread }) => thread))
+  const reasons = [
+    whyNoSearch(finding),
+    other && `the fault ${other.fault} can act at any instant`,
+    (episodes.length > 1 || Object(episodes[0]?.plan).times) && 'it needs several faults',
+    run.startDate?.includes('T') && 'it depends on the time of day',
+    episodes.length === 0 && threads.size > 1 && 'its calls may race between two instructions',
+  ]
+  return reasons.find(Boolean)
+}
+
+/** @param exact the result of `finding.run` */
+export const checkFinding = async (
+  finding: PlannedFinding,
+  exact: RunResult,
+  options: CheckOptions,
+): Promise<FindingCheck> => {
+  const { outcome, reasons } = exact.verdict
+  const violation = findViolation(exact)
+  const alone = { says: describeResult(exact), result: exact, reasons, runs: 1 }
+  if (breaksRule(exact, finding.rule)) return { ...alone, state: 'open', violation }
+  if (outcome === 'violation' && !(violation && (await options.excuse?.(violation))))
+    return { ...alone, state: 'other', violation }
+  const hasFailed = listErrorReasons(exact.verdict).some(({ code }) => code !== 'fault-failed')
+  if (hasFailed || outcome === 'interrupted' || reasons.some(isSuspicious)) return { ...alone, state: 'unknown' }
+  return new FindingSearch(finding, exact, options).run()
+}
+
+class FindingSearch {
+  private readonly search: Search
+  private readonly hunt: Hunt
+  private readonly plan: RunRecord
+  private found: RunResult | undefined
+  /** What has been searched, as phrases. */
+  private readonly covered: string[] = []
+  private readonly reasons: Reason[] = []
+  /** Why the search does not prove a fix. */
+  private doubt: string | undefined
+  /** The valid runs in which a fault has acted. */
+  private faultedRuns = 0
+  private printedAt = monotonicMs()
+
+  constructor(
+    private readonly finding: PlannedFinding,
+    private readonly exact: RunResult,
+    private readonly options: CheckOptions,
+  ) {
+    const { run, target, hunted, rule } = finding
+    const { budgetMs = Infinity } = options
+    const excuse = async (violation: Violation): Promise<boolean> => {
+      const isKnown = (await options.excuse?.(violation)) === true
+      if (isKnown && breaksRule(violation.result, rule)) this.doubt ??= 'a known finding of its rule may hide it'
+      return isKnown
+    }
+    this.search = new Search({ ...options, excuse, backend: run.backend, budgetMs, maxRuns: Infinity })
+    // The system need not survive the faults that its test or the finding's hunt has left out.
+    const { faults } = { ...target.parameters?.({}), ...hunted }
+    const abilities = backends[run.backend].listAbilities(target)
+    this.hunt = { ...toHunt(run), ...hunted, abilities, ...(faults && { faults: [...faults, ...run.faults] }) }
+    this.plan = { ...run, lenientFaults: true }
+    this.doubt = whyNoProof(finding)
+  }
+
+  async run(): Promise<FindingCheck> {
+    const { finding, plan } = this
+    const { catalog } = finding.target
+    this.options.printLine(`the exact plan does not show ${finding.rule.type}; looking for other ways`)
+    if (this.exact.verdict.outcome === 'valid') this.search.count({ run: plan }, this.exact)
+    this.faultedRuns += Number(this.exact.verdict.outcome === 'valid' && plan.faults.length > 0)
+    const isProvable = this.doubt === undefined
+    if (!isProvable) await this.tryVariants()
+    const hasSearched = whyNoSearch(finding) === undefined && (await this.searchCalls())
+    if (isProvable && this.doubt !== undefined) await this.tryVariants()
+    const longer = isProvable && plan.faults.length > 0 ? STRETCHES.map((factor) => stretch(plan, factor)) : []
+    await this.executeAll(longer.filter((run) => hasValidSchedule(run, catalog)))
+    if (!hasSearched && backends[plan.backend].isDeterministic && !isRigid(plan, catalog)) await this.huntBriefly()
+    return this.found ? this.reportViolation(this.found) : this.reportAbsence()
+  }
+
+  private async tryVariants(): Promise<void> {
+    const results = await this.executeAll(listVariants(this.plan, this.finding.target.catalog))
+    const valid = [this.exact, ...results].filter(({ verdict }) => verdict.outcome === 'valid').length
+    // The one-sided Clopper-Pearson bound for no event in so many trials.
+    const percent = Math.ceil(100 * (1 - 0.05 ** (1 / valid)))
+    const bound = `with 95 % confidence, at most ${percent} % of such runs show it`
+    if (valid > 0) this.covered.push(`${pluralize(valid, 'run')} of its plan and variants (${bound})`)
+  }
+
+  /** Returns whether the calls had any place for a fault. */
+  private async searchCalls(): Promise<boolean> {
+    const { plan, hunt, finding } = this
+    const { calls = [], start = 'idle' } = plan.schedule
+    const timeLimitS = Math.ceil((calls.at(-1)?.at ?? 0) + WATCH_S.usual)
+    const sample = { ...plan, faults: [], timeLimitS, schedule: { start, episodes: [], calls } }
+    const recording = (await this.executeAll([sample]))[0]?.recording
+    const sent = recording?.calls.filter(({ outcome, at, endS }) => outcome !== 'fail' || endS > at) ?? []
+    const unsent = calls.find(({ f }) => sent.every((call) => call.f !== f))
+    if (recording && unsent)
+      this.reasons.push({ code: 'undecided', message: `its call ${unsent.f} can no longer be made; edit the finding` })
+    const sweep = new Sweep(new Knowledge(hunt, finding.target.catalog), { weigh: (task) => this.weigh(task) })
+    if (sent.length > 0 && sent.every(({ outcome }) => outcome !== 'ok'))
+      this.reasons.push({ code: 'undecided', message: 'none of its calls succeeds any more, even without a fault' })
+    if (recording && !unsent) sweep.explore(sample, recording, true, listCallSets(recording.calls))
+    await this.execute({
+      hasEnded: () => sweep.agenda.level === undefined,
+      next: () => {
+        this.printProgress(sweep)
+        return sweep.next() as ChosenRun
+      },
+    })
+    const coverage = measureSweep(sweep)
+    if (coverage) this.noteCoverage(coverage)
+    else this.doubt ??= 'its calls have no place for a fault'
+    return coverage !== undefined
+  }
+
+  /** Each call gets each fault. Background work and the finding's own timing get only the finding's faults. */
+  private weigh({ level, fault }: Task): number | undefined {
+    const isOwn = this.finding.episodes.some((one) => one.fault === fault?.name)
+    if (level === 3) return undefined
+    if (fault === undefined || isOwn) return 0
+    return fault.isBackground || fault.isUnderLoad ? undefined : RANK_OF_OTHER_FAULTS
+  }
+
+  private noteCoverage({ levels, units, scope }: SweepCoverage): void {
+    const faulted = units.filter(({ unit }) => unit !== 'set of calls')
+    const done = faulted.flatMap(({ tried }) => Object.values(tried)).reduce((sum, count) => sum + count, 0)
+    const open = levels.reduce((sum, { undecided }) => sum + undecided, 0)
+    const calls = [...scope.calls, ...scope.otherCalls].join(', ')
+    this.covered.push(`${pluralize(done, 'single fault')} on ${calls} (${faulted.map(countPlaces).join(', ')})`)
+    if (open > done) this.reasons.push({ code: 'too-few-verdicts', message: 'most of its faults have no verdict' })
+    if (open > 0) this.doubt ??= `${pluralize(open, 'fault')} missed their place or had no verdict`
+    if (scope.otherCalls.length > 0) this.doubt ??= `${scope.otherCalls.join(', ')} never succeeded`
+  }
+
+  private async huntBriefly(): Promise<void> {
+    const { episodes, target } = this.finding
+    const hunt = { ...this.hunt, faults: [...new Set(episodes.map(({ fault }) => fault))] }
+    const chooser = createChooser(hunt, { nextSeed: this.plan.seed }, target.catalog, { isTimeLimitOpen: true })
+    let runs = 0
+    // A full run on virtual time costs as much as several small ones.
+    const next = (): ChosenRun => {
+      const chosen = chooser.next()
+      runs += chosen.isSmall || !backends[hunt.backend].runsProcesses ? 1 : 4
+      return chosen
+    }
+    const { length } = await this.execute({ next, hasEnded: () => runs >= HUNT_RUNS || chooser.hasEnded?.() === true })
+    this.covered.push(`a hunt of ${pluralize(length, 'run')} with its faults`)
+  }
+
+  private executeAll(runs: readonly RunRecord[]): Promise<readonly RunResult[]> {
+    const waiting = runs.map((run) => ({ run, isSmall: backends[run.backend].recordsEvents === true }))
+    return this.execute({ next: () => waiting.shift()!, hasEnded: () => waiting.length === 0 })
+  }
+
+  /** Executes nothing once a violation is found. Only the first result keeps its recording, to save memory. */
+  private async execute(chooser: Required<Pick<RunChooser, 'next' | 'hasEnded'>>): Promise<readonly RunResult[]> {
+    const results: RunResult[] = []
+    const next = (): ChosenRun => {
+      const chosen = chooser.next()
+      const learn = (result: RunResult) => {
+        results.push(results.length === 0 ? result : { verdict: result.verdict, tookMs: result.tookMs })
+        if (result.verdict.outcome === 'violation') this.found ??= result
+        if (result.verdict.outcome === 'valid' && result.activity?.effectiveEpisodes?.length) this.faultedRuns++
+        if (this.found) this.search.stop()
+        return chosen.learn?.(result)
+      }
+      return { ...chosen, learn }
+    }
+    await this.search.run({ ...chooser, next })
+    if (!chooser.hasEnded()) this.reasons[0] ??= { code: 'not-run', message: 'the search for it did not end' }
+    return results
+  }
+
+  private printProgress(sweep: Sweep): void {
+    if (monotonicMs() - this.printedAt < PROGRESS_MS) return
+    this.printedAt = monotonicMs()
+    this.options.printLine(`searching its calls${formatOpenLevel(measureSweep(sweep)?.levels ?? [])}`)
+  }
+
+  private async reportViolation(found: RunResult): Promise<FindingCheck> {
+    const { executor, signal } = this.options
+    // A run of a search has no report of its traffic, and a simulated one has no files.
+    const isExact = backends[this.plan.backend].isDeterministic
+    const stored = isExact ? await executor.run({ spec: found.run!, keep: 'always' }, signal) : found
+    const result = stored.verdict.outcome === 'violation' ? stored : found
+    const state = breaksRule(found, this.finding.rule) ? 'moved' : 'other'
+    const what = state === 'moved' ? 'the bug is still there' : 'there is another violation'
+    const says = `its exact plan no longer shows it, but ${what}: ${describeResult(result)}`
+    return { state, says, result, violation: findViolation(found), reasons: [], runs: this.search.tally.runs }
+  }
+
+  private reportAbsence(): FindingCheck {
+    const { search, exact, doubt, finding } = this
+    const { counts, examples, runs } = search.tally
+    const why = examples.unknown?.message ?? describeResult(exact)
+    const vain: Reason = { code: 'too-few-verdicts', message: `no run with a verdict has tested it; ${why}` }
+    const isTested = this.faultedRuns > 0 || (counts.valid > 0 && finding.episodes.length === 0)
+    const reasons = [...search.listProblems(), ...this.reasons, ...(isTested ? [] : [vain])]
+    const common = { result: exact, reasons, runs }
+    const covered = this.covered.join(', and ')
+    if (reasons[0])
+      return { ...common, state: 'unknown', says: `cannot tell whether it is fixed: ${reasons[0].message}` }
+    if (doubt === undefined) return { ...common, state: 'fixed', says: `fixed: the code survives all ${covered}` }
+    return { ...common, state: 'gone', says: `not seen in ${covered}. That is no proof, because ${doubt}` }
+  }
+}

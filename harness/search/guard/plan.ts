@@ -1,0 +1,35 @@
+/** Plans the run of a finding for code that may have changed since. */
+
+import { resolveFaultAlias } from '../../../results/aliases.ts'
+import type { FindingPlan } from '../../../results/finding.ts'
+import type { RunRecord } from '../../../results/run.ts'
+import type { Catalog } from '../../base/catalog.ts'
+import { planRun } from '../../run/plan.ts'
+import type { RunRequest } from '../../run/request.ts'
+import { UnknownTarget } from '../../run/schedule/check.ts'
+import type { ResolvedSystem } from '../../targets/resolve.ts'
+import type { PlannedFinding } from './check.ts'
+
+/** If the faults name a service that the user has renamed or removed, the run has only the calls. @throws UsageError */
+export const planCalls = (request: RunRequest, catalog: Catalog): RunRecord => {
+  try {
+    return planRun(request, catalog)
+  } catch (error) {
+    const { schedule, userSystem } = request
+    if (!(error instanceof UnknownTarget) || userSystem === undefined || schedule?.calls === undefined) throw error
+    return planRun({ ...request, schedule: { ...schedule, episodes: [] } }, catalog)
+  }
+}
+
+export const toPlannedFinding = (plan: FindingPlan, run: RunRecord, target: ResolvedSystem): PlannedFinding => ({
+  run,
+  target,
+  rule: { checker: plan.violates.checker, type: plan.violates.anomaly },
+  episodes: plan.schedule.episodes.map((one) => ({
+    ...one,
+    fault: resolveFaultAlias(one.fault, target.catalog.faults),
+  })),
+  summary: plan.violates.summary,
+  others: plan.violates.others,
+  hunted: plan.hunted,
+})

@@ -1,0 +1,88 @@
+/** The runs with which a finding is looked for when its exact plan no longer shows it. */
+import { type RunRecord, runSpec } from '../../../results/run.ts'
+import { MAX_SEED } from '../../../results/run-parameters.ts'
+import type { PlannedEpisode } from '../../../results/schedule.ts'
+import { backends } from '../../backends/index.ts'
+import type { Catalog } from '../../base/catalog.ts'
+import type { RecordedOperation } from '../../plugin/recording.ts'
+import { type Hunt, hasPerformanceGoals } from '../hunt/draw.ts'
+import { hasValidSchedule } from '../minimize/minimize.ts'
+import { findSetupCalls, roundToTenthMs } from '../minimize/reductions.ts'
+import type { CallSet } from '../sweep/call-sets.ts'
+import { isOrigin } from '../sweep/relations.ts'
+
+/** No variant is stretched beyond this length, and the seeds of a long run together last about so long; s. */
+const MAX_LENGTH_S = 240
+const MIN_VARIANTS = 2
+/** How long the workload goes on beyond the finding's own length, s. */
+const MORE_LOAD_S = 6
+
+/** Multiplies all times, so that a fault outlasts a timeout that has grown. The order of the events stays. */
+export const stretch = (run: RunRecord, wanted: number): RunRecord => {
+  const factor = Math.min(wanted, Math.max(1, MAX_LENGTH_S / run.timeLimitS))
+  const scale = (s: number): number => roundToTenthMs(s * factor)
+  const { episodes, calls, quiet: _, maxSystemCalls: __, ...schedule } = run.schedule
+  return {
+    ...run,
+    timeLimitS: Math.ceil(run.timeLimitS * factor),
+    schedule: {
+      ...schedule,
+      episodes: episodes.map((one) => ({ ...one, for: scale(one.for), ...(one.at && { at: scale(one.at) }) })),
+      ...(calls && { calls: calls.map((call) => ({ ...call, at: scale(call.at) })) }),
+    },
+  }
+}
+
+/** The same faults under the whole workload. A repeated fault acts ten times as often, because a pool may have grown. */
+const addLoad = ({ schedule: { calls: _, ...schedule }, ...run }: RunRecord): RunRecord => {
+  const repeat = (episode: PlannedEpisode): PlannedEpisode => {
+    const plan = Object(episode.plan)
+    return plan.times ? { ...episode, plan: { ...plan, times: Math.min(1000, 10 * plan.times) } } : episode
+  }
+  const episodes = schedule.episodes.map(repeat)
+  return { ...run, timeLimitS: run.timeLimitS + MORE_LOAD_S, schedule: { ...schedule, episodes } }
+}
+
+/** Whether other calls and times would test something else than the finding does. */
+export const isRigid = (run: RunRecord, { workloads }: Catalog): boolean =>
+  hasPerformanceGoals(run) || workloads.get(run.workload)!.needsPlan === true
+
+/** The plan with other seeds. Every other run also has other times or more calls. */
+export const listVariants = (run: RunRecord, catalog: Catalog): readonly RunRecord[] => {
+  const { seeds, isDeterministic, runsProcesses } = backends[run.backend]
+  const affordable = runsProcesses ? Math.max(MIN_VARIANTS, Math.floor(MAX_LENGTH_S / run.timeLimitS)) : Infinity
+  const changed = run.schedule.calls ? [addLoad(run), stretch(run, 2), addLoad(stretch(run, 3)), stretch(run, 4)] : []
+  const possible = changed.filter((one) => isDeterministic && !isRigid(run, catalog) && hasValidSchedule(one, catalog))
+  return Array.from({ length: Math.min(seeds.finding - 1, affordable) }, (_, nth) => ({
+    ...((nth % 2 === 1 && possible[(nth >> 1) % possible.length]) || run),
+    seed: (run.seed + nth + 1) % (MAX_SEED + 1),
+  }))
+}
+
+/** A hunt of the same system, workload and options. */
+export const toHunt = (run: RunRecord): Hunt => {
+  const drawn = { seed: true, schedule: true, rate: true, concurrency: true, placement: true } as const
+  const planning = { faults: true, template: true, faultIntervalS: true, quietTimeS: true } as const
+  const kept = runSpec.omit({ ...drawn, ...planning, lenientFaults: true, title: true, expect: true }).parse(run)
+  return { ...kept, timeLimitS: backends[run.backend].hunt.timeLimitS }
+}
+
+/**
+ * Puts each call under test in turn, between all the others. Each later call of another client is a rival. Two
+ * neighbours that could have begun in the other order also do so.
+ */
+export const listCallSets = (calls: readonly RecordedOperation[]): readonly CallSet[] => {
+  const setUp = calls.length > 0 && calls[0]!.choices === undefined ? findSetupCalls(calls) : []
+  const toSet = (order: readonly RecordedOperation[], nth: number): CallSet => {
+    const [call, after] = [order[nth]!, order.slice(nth + 1)]
+    const mayRace = (other: RecordedOperation) =>
+      other.thread !== call.thread && !order.slice(nth).some((one) => isOrigin(one, other)) && !setUp.includes(call)
+    const rivals = after.filter(mayRace).map((rival) => ({ call: rival, isRelated: true }))
+    return { readyS: 0, before: order.slice(0, nth), call, rivals, after, rank: 0 }
+  }
+  return calls.flatMap((call, nth) => {
+    const [set, next] = [toSet(calls, nth), calls[nth + 1]]
+    const maySwap = next !== undefined && next.f !== call.f && set.rivals[0]?.call === next
+    return maySwap ? [set, toSet(calls.with(nth, next).with(nth + 1, call), nth)] : [set]
+  })
+}
