@@ -2,16 +2,22 @@ name: schism
 description: Test replicated systems for consistency violations. Needs no credentials.
 inputs:
   config:
-    description: Configuration file. Defaults to the file schism.config.ts, .mts, .js, .mjs or .json.
+    description: Configuration file or test file. Defaults to schism.config.ts, .mts, .js, .mjs or .json, or else to each test file.
     default: ''
+  hunt:
+    description: How far each hunt goes, such as 2h or level-2. Defaults to the value in the configuration file, or to level-1.
+    default: ''
+  cache:
+    description: Name of the cache with what the hunts have covered. If empty, each job begins anew. Jobs of a matrix other than shards need one each.
+    default: schism
   budget:
     description: Time limit for all tests, such as 10m. Defaults to the value in the configuration file.
     default: ''
   shard:
-    description: Run only this part of the tests, such as 1/3. Defaults to all.
+    description: Run only this part of the tests and hunts, such as 1/3. Defaults to all.
     default: ''
   seed:
-    description: First seed of entries that give only a number of seeds. Defaults to the value in the configuration file.
+    description: First seed of entries that give only a number of seeds. With it, hunts use no cache. Defaults to the value in the configuration file.
     default: ''
   backend:
     description: docker, sim, virtual-time or auto, for entries that do not say it. Defaults to the value in the configuration file.
@@ -41,12 +47,23 @@ runs:
       shell: bash
       working-directory: ${{ github.action_path }}
       run: npm ci --include=dev --ignore-scripts --no-audit --no-fund && npm run build
-    - name: Run the matrix
+    # A job without a cache of its own takes that of any other, such as last night's, for the order of its search.
+    - name: Restore what the hunts have covered
+      if: inputs.cache != '' && inputs.merge == ''
+      uses: actions/cache/restore@v4
+      with:
+        path: ${{ inputs.output }}/runs/hunts
+        key: ${{ inputs.cache }}-${{ github.job }}-${{ inputs.shard }}-${{ github.run_id }}-${{ github.run_attempt }}
+        restore-keys: |
+          ${{ inputs.cache }}-${{ github.job }}-${{ inputs.shard }}-
+          ${{ inputs.cache }}-
+    - name: Check the findings and hunt
       id: run
       shell: bash
       env:
         SCHISM: ${{ github.action_path }}/bin/schism.mjs
         CONFIG: ${{ inputs.config }}
+        HUNT: ${{ inputs.hunt }}
         BUDGET: ${{ inputs.budget }}
         SHARD: ${{ inputs.shard }}
         SEED: ${{ inputs.seed }}
@@ -59,6 +76,7 @@ runs:
           words=(merge "$MERGE")
         else
           words=(ci)
+          [ -z "$HUNT" ] || words+=(--hunt "$HUNT")
           [ -z "$BUDGET" ] || words+=(--budget "$BUDGET")
           [ -z "$SHARD" ] || words+=(--shard "$SHARD")
           [ -z "$SEED" ] || words+=(--seed "$SEED")
@@ -69,10 +87,18 @@ runs:
         node "$SCHISM" "${words[@]}" --output "$OUTPUT" || code=$?
         echo "code=$code" >> "$GITHUB_OUTPUT"
         exit "$code"
+    - name: Save what the hunts have covered
+      if: always() && inputs.cache != '' && inputs.merge == ''
+      uses: actions/cache/save@v4
+      with:
+        path: ${{ inputs.output }}/runs/hunts
+        key: ${{ inputs.cache }}-${{ github.job }}-${{ inputs.shard }}-${{ github.run_id }}-${{ github.run_attempt }}
     - name: Keep reports and runs
       if: always() && inputs.artifact != ''
       uses: actions/upload-artifact@v4
       with:
         name: ${{ inputs.artifact }}
-        path: ${{ inputs.output }}
+        path: |
+          ${{ inputs.output }}
+          !${{ inputs.output }}/runs/hunts
         if-no-files-found: ignore

@@ -22,12 +22,18 @@ variables:
     - git clone --depth 1 --branch "$SCHISM_VERSION" "$SCHISM_SOURCE" /tmp/schism
     - (cd /tmp/schism && npm ci --no-audit --no-fund && npm run build)
 
-# The whole matrix in one job.
+# All findings, tests and hunts in one job. The cache has what the hunts have covered.
 .schism:
   extends: .schism-build
   script:
     - bash /tmp/schism/scripts/install-docker.sh || echo 'no containers here'
     - node /tmp/schism/bin/schism.mjs ci $SCHISM_OPTIONS
+  cache:
+    key: schism-job-$CI_JOB_NAME_SLUG
+    fallback_keys: [schism-shard-1]
+    when: always
+    paths:
+      - results/runs/ci/runs/hunts
   artifacts:
     when: always
     expire_in: 30 days
@@ -41,7 +47,14 @@ variables:
   extends: .schism-build
   script:
     - bash /tmp/schism/scripts/install-docker.sh || echo 'no containers here'
-    - node /tmp/schism/bin/schism.mjs ci $SCHISM_OPTIONS --shard "$CI_NODE_INDEX/$CI_NODE_TOTAL" --output "shards/$CI_NODE_INDEX"
+    - node /tmp/schism/bin/schism.mjs ci $SCHISM_OPTIONS --shard "$CI_NODE_INDEX/$CI_NODE_TOTAL"
+  after_script:
+    - mkdir -p shards && cp -r results/runs/ci "shards/$CI_NODE_INDEX"
+  cache:
+    key: schism-shard-$CI_NODE_INDEX
+    when: always
+    paths:
+      - results/runs/ci/runs/hunts
   artifacts:
     when: always
     expire_in: 30 days

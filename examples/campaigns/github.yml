@@ -36,17 +36,17 @@ jobs:
         with:
           node-version: 20
       - run: npm ci
-      # Restore last night's campaign state, so that the campaign continues where it stopped.
+      # Restore what last night's hunt has covered, so that this one continues.
       - uses: actions/cache/restore@v4
         with:
-          path: results/runs/campaigns
+          path: results/runs/hunts
           key: campaign-${{ github.run_id }}
           restore-keys: campaign-
       - run: npx schism hunt ./my-system.ts --all --queue "$SCHISM_QUEUE" --budget 170m
       - if: always()
         uses: actions/cache/save@v4
         with:
-          path: results/runs/campaigns
+          path: results/runs/hunts
           key: campaign-${{ github.run_id }}
       - if: always()
         uses: actions/upload-artifact@v4
