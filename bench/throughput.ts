@@ -29,7 +29,7 @@ const ladybug: Project = {
 
 const huntStore = (command: string) => ['--program', command, '--workload', 'txn-list-append', '--nodes', '1']
 
-/** `own` and `old` end the two hunts. A sample of SQLite has about 190 crash states, and other faults follow them. */
+/** `own` and `old` end the two hunts. The first level of SQLite has its crash states. */
 const subjects: readonly (Subject & { readonly units: RegExp; readonly own?: string; readonly old?: string })[] = [
   { name: 'shop', project: shop, argv: ['shop.schism.js'], units: /request|order|sync|crash/ },
   {
@@ -37,17 +37,17 @@ const subjects: readonly (Subject & { readonly units: RegExp; readonly own?: str
     project: sqlite,
     argv: huntStore('/usr/bin/python3 store.py'),
     units: /crash/,
-    own: '--runs=190',
+    own: '--level=1',
     old: '--budget=60s',
   },
-  // Its fifth crash state shows a bug. The time for confirming and repeating its violations counts too.
+  // Its fifth crash state shows a bug. The time for confirming its violations counts too.
   {
     name: 'ladybug',
     project: ladybug,
     argv: huntStore('node store.mjs'),
     units: /crash/,
-    own: '--all --budget=3m',
-    old: '--budget=3m',
+    own: '--all --budget=2m',
+    old: '--budget=2m',
   },
 ]
 
@@ -61,6 +61,7 @@ const summarize = ({ document, usedS, outcome }: Execution, units: RegExp) => {
   return {
     outcome,
     'processor s': Math.round(usedS),
+    places: own.reduce((all, { places }) => all + places, 0),
     cases,
     'cases a minute': Math.round((600 * cases) / usedS) / 10,
     'faults a minute': Math.round((600 * faults) / usedS) / 10,
@@ -92,6 +93,9 @@ try {
       `${subject.name}: ${ratio('cases a minute')} times the cases, ${ratio('faults a minute')} times the faults`,
     )
   }
+} catch (error) {
+  if (!interruption.signal.aborted) throw error
+  process.exitCode = 130
 } finally {
   for (const bench of benches) bench.remove()
 }

@@ -7,6 +7,8 @@ export interface Project {
   /** The folder to copy, from the root of the repository. */
   readonly source: string
   install(folder: string): Promise<void>
+  /** Compiles it again after a change. */
+  rebuild?(folder: string): Promise<void>
 }
 
 /** The arguments of a command of schism, and where it runs. */

@@ -24,23 +24,29 @@ const INSERTIONS = [
   ['log.go', 'isUpToDate(lasti, term uint64) bool {', 'if Bug == "vote-by-length" { term = l.lastTerm() }'],
 ] as const
 
+const GO_PATH = 'debian/usr/share/gocode'
+
+const rebuild = async (cwd: string): Promise<void> => {
+  const env = { GOPATH: join(cwd, GO_PATH), GO111MODULE: 'off', CGO_ENABLED: '0' }
+  await execa('go', ['build', '-trimpath', '-o', 'server', 'node.go', 'storage.go'], { cwd, env })
+}
+
 const project: Project = {
   name: 'raft',
   source: 'corpus/benchmark/raft',
+  rebuild,
   async install(folder) {
     const cwd = join(folder, 'debian')
     mkdirSync(cwd)
     await execa('apt-get', ['download', ...PACKAGES], { cwd })
     for (const file of readdirSync(cwd)) await execa('dpkg', ['--extract', file, '.'], { cwd })
-    const GOPATH = join(cwd, 'usr/share/gocode')
     for (const [name, anchor, added] of INSERTIONS) {
-      const file = join(GOPATH, 'src/go.etcd.io/etcd/raft', name)
+      const file = join(folder, GO_PATH, 'src/go.etcd.io/etcd/raft', name)
       const text = readFileSync(file, 'utf8')
       if (!text.includes(anchor)) throw new Error(`${name} lacks "${anchor}"; expected etcd 3.4.23 of Debian 12`)
       writeFileSync(file, text.replace(anchor, `${anchor}${added}`))
     }
-    const env = { GOPATH, GO111MODULE: 'off', CGO_ENABLED: '0' }
-    await execa('go', ['build', '-trimpath', '-o', 'server', 'node.go', 'storage.go'], { cwd: folder, env })
+    await rebuild(folder)
   },
 }
 

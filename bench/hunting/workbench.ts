@@ -6,6 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { execa } from 'execa'
 import { pathInPackage } from '../../harness/base/version.ts'
 import type { LevelCoverage, UnitCoverage } from '../../harness/search/loop/levels.ts'
+import type { FindingStatus } from '../../results/finding.ts'
 import { files, listRuns } from '../../results/store.ts'
 import type { Command, Finding, Project } from './bug.ts'
 import { ProcessorTime } from './processor-time.ts'
@@ -25,6 +26,8 @@ export interface Sighting extends Finding {
 
 /** Older builds lack the optional fields. */
 export interface HuntDocument {
+  /** The file of a hunt's finding, or what a replay has found out about it. */
+  readonly finding?: string | FindingStatus
   readonly trials: readonly { readonly strategy?: string; readonly cost?: { readonly boots: number } }[]
   readonly coverage: {
     readonly hasEnded?: boolean
@@ -144,7 +147,8 @@ export class Workbench {
     rmSync(this.folder, { recursive: true, force: true })
   }
 
-  private install(project: Project): Promise<string> {
+  /** Returns the folder of the project. */
+  install(project: Project): Promise<string> {
     if (!this.installed.has(project)) {
       const folder = join(this.folder, project.name)
       cpSync(pathInPackage(project.source), folder, { recursive: true })
