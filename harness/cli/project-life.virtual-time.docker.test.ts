@@ -1,6 +1,6 @@
 /** The life of a project that uses the GitHub action, with the packed package and no configuration. */
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { execa } from 'execa'
 import { beforeAll, expect, test } from 'vitest'
 import { parse } from 'yaml'
@@ -76,7 +76,7 @@ beforeAll(async () => {
   const pack = ['pack', '--ignore-scripts', '--json', '--pack-destination', outside]
   const [{ filename }] = JSON.parse((await execa('npm', pack, { cwd: pathInPackage('.') })).stdout)
   await execa('tar', ['-xf', join(outside, filename), '--strip-components=1', '-C', installed])
-  symlinkSync(pathInPackage('node_modules'), join(installed, 'node_modules'))
+  symlinkSync(resolve(pathInPackage('node_modules')), join(installed, 'node_modules'))
 })
 
 const action = parse(readFileSync(pathInPackage('action.yml'), 'utf8'))

@@ -1,8 +1,9 @@
 /** Follows the tutorial and the recipes for applications, each in a new folder. */
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
+import { listFindings } from '../../../results/finding.ts'
 import { readGuide, runGuideStep } from '../../testing/guide.ts'
 import { installShop } from '../../testing/shop.ts'
 
@@ -38,6 +39,10 @@ test(
     expect(page).toContain('the runs part here')
     expect(existsSync(join(run, 'logs/traffic.pcap'))).toBe(true)
     await runGuideStep({ text: 'npx schism replay findings/*/*   # exit code 1: duplicated' }, at)
+    // With all faults, the check of the fix takes several minutes. `npm run bench -- guards` does that.
+    const [finding = ''] = listFindings(join(at, 'findings'))
+    const hunted = { faults: ['request:lose-answer'] }
+    writeFileSync(finding, JSON.stringify({ ...JSON.parse(readFileSync(finding, 'utf8')), hunted }))
     for (const step of steps.slice(fix)) at = await runGuideStep(step, at)
   },
   TIMEOUT_MS,

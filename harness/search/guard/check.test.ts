@@ -7,7 +7,9 @@ import { checkFinding, type PlannedFinding } from './check.ts'
 import { executeExactPlan, KnownFindings } from './known.ts'
 
 const findAt = (request: string, more = {}): PlannedFinding => {
-  const episodes = [{ at: 0.05, for: 0.1, fault: 'request:lose-answer', plan: { request, ...more } }]
+  const episodes = [
+    { at: 0.05, for: 0.1, fault: 'request:lose-answer', plan: { from: 'worker', to: 'postgres', request, ...more } },
+  ]
   const schedule = { episodes, calls: [CALL] }
   const run = planRun({ ...drawRun(hunt, 1, target.catalog), timeLimitS: 1, schedule }, target.catalog)
   return { run, target, episodes, rule: { checker: 'once', type: 'duplicated' } }
@@ -29,6 +31,7 @@ test.each<[string, Partial<Code>, string]>([
   ['its plan shows it', { repeats: { 'request:lose-answer CHARGE': 'CHARGE' } }, 'open'],
   ['it needs another fault at another request', { repeats: { 'request:kill UPDATE': 'CHARGE' } }, 'moved'],
   ['its request is renamed', { requests: ['PAY'], repeats: { 'request:lose-answer PAY': 'PAY' } }, 'moved'],
+  ['its handling fails too', { repeats: { 'request:lose-answer CHARGE + request:lose UPDATE': 'CHARGE' } }, 'moved'],
   ['no fault shows it', {}, 'fixed'],
   ['a fix renames its request', { requests: ['PAY'] }, 'fixed'],
   ['one fault has no verdict', { doubt: atKill('vacuous')! }, 'gone'],

@@ -66,6 +66,7 @@ const PROGRESS_MS = 5000
 const STRETCHES = [3, 50]
 /** The finding's own fault comes first, because a living bug most likely still needs it. */
 const RANK_OF_OTHER_FAULTS = 100
+const SECOND_FAULTS = ['request:lose', 'request:lose-answer', 'request:error', 'request:kill']
 
 export const breaksRule = ({ verdict }: RunResult, rule: PlannedFinding['rule']): boolean =>
   verdict.anomalies.some((one) => isSameRule(one, { checker: one.checker, ...rule }))
@@ -199,18 +200,34 @@ class FindingSearch {
     return coverage !== undefined
   }
 
-  /** Each call gets each fault. Background work and the finding's own timing get only the finding's faults. */
-  private weigh({ level, fault }: Task): number | undefined {
-    const isOwn = this.finding.episodes.some((one) => one.fault === fault?.name)
-    if (level === 3) return undefined
-    if (fault === undefined || isOwn) return 0
-    return fault.isBackground || fault.isUnderLoad ? undefined : RANK_OF_OTHER_FAULTS
+  /** Each call gets each fault. Background work, first uses and the finding's own timing get only its own fault. */
+  private weigh({ level, kind, episodes }: Task): number | undefined {
+    if (level === 3) return this.failsHandling(episodes) ? RANK_OF_OTHER_FAULTS : undefined
+    if (kind === 'probe' || this.finding.episodes.some(({ fault }) => fault === episodes[0]!.fault)) return 0
+    return kind === 'aside' ? undefined : RANK_OF_OTHER_FAULTS
+  }
+
+  /**
+   * A wrong fix often answers the finding's fault with a retry or an undo, which can fail too. So that fault is followed
+   * by a second one on its link. If its request no longer exists, each request of the link fails together with its retry.
+   */
+  private failsHandling([first, second]: readonly PlannedEpisode[]): boolean {
+    const [one, other] = [Object(first!.plan), Object((second ?? first)!.plan)]
+    if (one.times || other.times || (second && !SECOND_FAULTS.includes(second.fault))) return false
+    return this.finding.episodes.some(({ fault, plan }, nth) => {
+      const { from, to, request } = Object(plan)
+      const isOnLink = request && [one, other].every((end) => end.from === from && end.to === to)
+      const hasHit = this.exact.activity?.effectiveEpisodes?.includes(nth) ?? this.exact.verdict.outcome === 'valid'
+      return (
+        fault === first!.fault && isOnLink && (hasHit ? one.request.startsWith(request) : one.request === other.request)
+      )
+    })
   }
 
   private noteCoverage({ levels, units, scope }: SweepCoverage): void {
     const faulted = units.filter(({ unit }) => unit !== 'set of calls')
     const done = faulted.flatMap(({ tried }) => Object.values(tried)).reduce((sum, count) => sum + count, 0)
-    const open = levels.reduce((sum, { undecided }) => sum + undecided, 0)
+    const open = levels.slice(0, 2).reduce((sum, { undecided }) => sum + undecided, 0)
     const calls = [...scope.calls, ...scope.otherCalls].join(', ')
     this.covered.push(`${pluralize(done, 'single fault')} on ${calls} (${faulted.map(countPlaces).join(', ')})`)
     if (open > done) this.reasons.push({ code: 'too-few-verdicts', message: 'most of its faults have no verdict' })
@@ -220,7 +237,9 @@ class FindingSearch {
 
   private async huntBriefly(): Promise<void> {
     const { episodes, target } = this.finding
-    const hunt = { ...this.hunt, faults: [...new Set(episodes.map(({ fault }) => fault))] }
+    // Slow links make calls overlap, wherever their race now lies.
+    const slowing = new Knowledge(this.hunt, target.catalog).mayPlace('slow') ? ['slow'] : []
+    const hunt = { ...this.hunt, faults: [...new Set([...episodes.map(({ fault }) => fault), ...slowing])] }
     const chooser = createChooser(hunt, { nextSeed: this.plan.seed }, target.catalog, { isTimeLimitOpen: true })
     let runs = 0
     // A full run on virtual time costs as much as several small ones.

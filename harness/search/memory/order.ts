@@ -19,9 +19,10 @@ export const orderByAge = (order: HuntOrder): SweepPolicy => {
   const before = { ...order.tried }
   const findAge = (task: Task): number => (namePlace(task) in before ? 1 + (before[nameCase(task)] ?? 0) : 0)
   return {
-    weigh: (task) => (task.fault ? RANK_PER_GENERATION * findAge(task) : 0),
+    weigh: (task) => (task.kind === 'probe' ? 0 : RANK_PER_GENERATION * findAge(task)),
     onDone(task) {
-      for (const name of task.fault ? [namePlace(task), nameCase(task)] : []) order.tried[name] = order.generation
+      for (const name of task.kind === 'probe' ? [] : [namePlace(task), nameCase(task)])
+        order.tried[name] = order.generation
     },
   }
 }
@@ -38,7 +39,7 @@ export const restrictToShard = (
   policy: SweepPolicy = { weigh: () => 0 },
 ): Pick<ChooserOptions, 'policy' | 'seedOffset' | 'sampleSeed'> => {
   const isOwn = (task: Task): boolean =>
-    !task.fault || task.level === 3 || Number.parseInt(nameCase(task).slice(0, 8), 16) % of === index - 1
+    task.kind === 'probe' || task.level === 3 || Number.parseInt(nameCase(task).slice(0, 8), 16) % of === index - 1
   return {
     policy: { ...policy, weigh: (task) => (isOwn(task) ? policy.weigh(task) : undefined) },
     seedOffset: (index - 1) * SEEDS_PER_SHARD,

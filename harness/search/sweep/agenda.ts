@@ -1,4 +1,5 @@
 /** The runs that a systematic search has yet to make, and what it has covered. */
+import type { PlannedEpisode } from '../../../results/schedule.ts'
 import type { FaultPoint } from '../../plugin/recording.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
 import { findLeast } from '../hunt/variety.ts'
@@ -18,8 +19,9 @@ export interface Task {
   /** Its groups of similar tasks. Once it is taken, it adds this much to the ranks of the others in each group. */
   readonly groups: readonly (readonly [name: string, step: number])[]
   readonly goal: CoverageGoal
-  /** Absent if the run only looks for places. `isBackground`: the place also exists without any call. */
-  readonly fault?: { readonly name: string; readonly isBackground: boolean; readonly isUnderLoad: boolean }
+  readonly episodes: readonly PlannedEpisode[]
+  /** A `probe` adds no fault. An `aside` is a fault in background work, in the whole sample or in a first use. */
+  readonly kind: 'probe' | 'fault' | 'aside'
   /** Plans its run. That may take further tasks along. */
   start(): ChosenRun
 }

@@ -173,6 +173,8 @@ export class Explorer {
       groups: [[`probe after ${script.episodes.length} faults`, STEP.probe]],
       // The points of a run are unknown until it is recorded, so the summary counts these runs too.
       goal: { unit: 'set of calls', place: JSON.stringify([nth, script, untilS]), way: 'recorded' },
+      episodes: script.episodes,
+      kind: 'probe',
       start: () => ({ run: this.plan(toSchedule(script, untilS)), learn }),
     }
     agenda.add(task.goal.place, task)
@@ -243,7 +245,8 @@ export class Explorer {
   private followUp(script: Script, recording: Recording, rank: number): void {
     if (script.episodes.length === MAX_FAULTS) return
     const fresh = this.listPoints(recording, script, Infinity).filter(({ place }) => !this.known.has(place))
-    if (fresh.length === 0) return
+    // The check of a finding also lets a plain retry fail.
+    if (fresh.length === 0 && !this.options.sets) return
     for (const { place } of fresh) this.known.add(place)
     const endS = findEndOfFaults(script)
     const lastS = Math.max(endS, ...fresh.map(({ at, actsAt = at }) => actsAt))
@@ -272,7 +275,8 @@ export class Explorer {
     const level = script.episodes.length > 1 ? 3 : probe.level === 1 && !isBasic ? 2 : probe.level
     const calls = `${nth} ${goal.unit} ${script.isBusy ?? script.calls.map(({ f }) => f)}`
     const isBackground = this.background.has(point.place)
-    const scope = this.options.sets && !isBackground && `${probe.set?.call.f} after ${probe.set?.before.at(-1)?.f}`
+    const isAside = isBackground || script.isBusy || (script.isCold && probe.level > 1)
+    const scope = this.options.sets && !isBackground && `${probe.set?.call.f} ${script.episodes.length}`
     const task: Task = {
       configuration: nth,
       level,
@@ -285,7 +289,8 @@ export class Explorer {
         ...(this.packer && !isPacked ? [[`alone at level ${level}`, STEP.alone] as const] : []),
       ],
       goal,
-      fault: { name: point.fault, isBackground, isUnderLoad: script.isBusy === true },
+      episodes: script.episodes,
+      kind: isAside ? 'aside' : 'fault',
       start: () => this.packer?.pack(task) ?? { run: this.plan(toSchedule(script, findEndOfFaults(script))), learn },
     }
     agenda.add(`${nth} ${scope} ${toGoalKey(goal)}`, task)
