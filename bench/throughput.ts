@@ -40,14 +40,14 @@ const subjects: readonly (Subject & { readonly units: RegExp; readonly own?: str
     own: '--level=1',
     old: '--budget=60s',
   },
-  // Its fifth crash state shows a bug. The time for confirming its violations counts too.
+  // Its fifth crash state shows a bug, so both hunts go on after violations. The time for confirming them counts too.
   {
     name: 'ladybug',
     project: ladybug,
     argv: huntStore('node store.mjs'),
     units: /crash/,
-    own: '--all --budget=2m',
-    old: '--budget=2m',
+    own: '--all --level=1',
+    old: '--all --budget=3m',
   },
 ]
 

@@ -17,6 +17,7 @@ export class RunRecorder {
   private isInMainPhase = false
   /** When the main phase began, ns. */
   private start = 0
+  private probeS: number | undefined
 
   /** @param threads the number of client threads */
   constructor(private readonly threads: number) {}
@@ -50,12 +51,18 @@ export class RunRecorder {
     })
     const events = needed.map(({ event, time }) => ({ ...event, at: this.toSeconds(time) }))
     const byTime = (a: { at: number }, b: { at: number }): number => a.at - b.at
-    return { startS: this.start / 1e9, events: events.sort(byTime), calls: this.calls.sort(byTime) }
+    return {
+      startS: this.start / 1e9,
+      ...omitUndefined({ probeS: this.probeS }),
+      events: events.sort(byTime),
+      calls: this.calls.sort(byTime),
+    }
   }
 
   private noteObservation({ value, time }: HistoryEvent): void {
     const seen = value as Observation | undefined
     if (seen?.kind === 'choices') this.choices.set(seen.operation, seen.choices)
+    if (seen?.kind === 'choices' && this.start > 0 && !this.isInMainPhase) this.probeS ??= this.toSeconds(time)
     if (seen?.kind === 'checkpoint') this.record({ type: 'checkpoint' }, time)
     if (seen?.kind !== 'phase') return
     this.isInMainPhase = seen.phase === 'main'

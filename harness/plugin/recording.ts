@@ -85,6 +85,8 @@ export interface RecordedOperation extends PlannedCall {
 export interface Recording {
   /** How long the cluster took to start, s. */
   readonly startS?: number
+  /** When the end of the run began to call the actions of a test file again, s. */
+  readonly probeS?: number
   /** In the order of their starts. */
   readonly calls: readonly RecordedOperation[]
   /** In the order of their times. */

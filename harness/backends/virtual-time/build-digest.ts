@@ -15,6 +15,8 @@ const MAX_FILES = 200_000
 const MAX_READ_BYTES = 64e6
 /** Installing a package changes an entry this deep, as in `lib/python3.11/site-packages/NAME`. */
 const PACKAGE_DEPTH = 3
+/** A variable may name a whole runtime, as in `$PYENV_ROOT/versions/3.11/lib/python3.11/site-packages`. */
+const GIVEN_DEPTH = 5
 
 const isStore = (folder: string): boolean =>
   [HUNTS_MARK, '.schism-ci', join(storeFolders.hunts, HUNTS_MARK)].some((mark) => existsSync(join(folder, mark)))
@@ -67,14 +69,21 @@ const digestTrees = (roots: readonly string[], { packages, maxDepth }: Walk = {}
  */
 const digestSandbox = ({ argv, variables, mounts }: ProgramSandbox): string => {
   const project = mounts.find(([, target]) => target === PROJECT_FOLDER)![0]
-  if (argv.length === 0) return digestTrees([project], { packages: 'skip' })
+  if (argv.join('') === '') return digestTrees([project], { packages: 'skip' })
   const { PATH = '', HOME = '' } = process.env
   const given = [...argv, ...variables.passed.flatMap((name) => process.env[name]!.split(delimiter))]
   const commands = [...PATH.split(delimiter), '/usr/local/bin', join(HOME, '.local/bin')].filter(isAbsolute)
   const installed = commands.flatMap((folder) => [folder, join(folder, '../lib')])
-  const own = digestTrees([project, ...given.filter(isAbsolute)], { packages: 'time' })
-  return own + digestTrees(installed, { maxDepth: PACKAGE_DEPTH })
+  const own = digestTrees([project], { packages: 'time' })
+  return (
+    own +
+    digestTrees(given.filter(isAbsolute), { maxDepth: GIVEN_DEPTH }) +
+    digestTrees(installed, { maxDepth: PACKAGE_DEPTH })
+  )
 }
+
+/** The runs of one command share their sandbox. */
+const sandboxDigests = new WeakMap<ProgramSandbox, string>()
 
 /**
  * @param plan has the images, the settings and the bundled code
@@ -84,7 +93,9 @@ const digestSandbox = ({ argv, variables, mounts }: ProgramSandbox): string => {
 export const digestBuild = (plan: object, mounts: readonly string[], sandbox?: ProgramSandbox): string | undefined => {
   let digest: string | undefined
   collectErrorMessages(() => {
-    digest = computeDigest(JSON.stringify(plan), digestTrees(mounts), sandbox ? digestSandbox(sandbox) : '')
+    const ofSandbox = sandbox ? (sandboxDigests.get(sandbox) ?? digestSandbox(sandbox)) : ''
+    if (sandbox) sandboxDigests.set(sandbox, ofSandbox)
+    digest = computeDigest(JSON.stringify(plan), digestTrees(mounts), ofSandbox)
   })
   return digest
 }

@@ -86,7 +86,14 @@ export class Campaign {
       this.waiting--
       this.trying.delete(chosen)
     }
-    return { ...chosen, learn }
+    return { ...chosen, learn, ...(chosen.strategy === 'systematic' && { isRepeat: (one) => this.isRepeat(one) }) }
+  }
+
+  private async isRepeat(result: RunResult): Promise<boolean> {
+    const violation = findViolation(result)
+    if (violation === undefined) return false
+    for (const anomaly of result.verdict.anomalies) if (!(await this.findCause({ ...violation, anomaly }))) return false
+    return true
   }
 
   private async classify(violation: Violation, search: Search): Promise<void> {

@@ -122,7 +122,8 @@ export class Causes {
   private async countWrites(run: RunRecord) {
     const { executor, signal } = this.context
     const { recording, verdict } = await executor.run(toBranchJob(run, true), signal)
-    const events = recording?.events.filter(({ at }) => at >= 0) ?? []
+    // The final probe makes other calls after faults than without them.
+    const events = recording?.events.filter(({ at }) => at >= 0 && at < (recording.probeS ?? Infinity)) ?? []
     const findGroup = (node: string): string => {
       const member = run.members.find(({ name }) => name === node)
       return member?.service ?? member?.role ?? node

@@ -17,6 +17,8 @@ export interface ChosenRun {
   readonly strategy?: string
   /** Gets a result with a violation. Returns simpler runs, of which the first that has one too becomes the finding. */
   listParts?(result: RunResult): readonly RunRecord[]
+  /** Whether the violation of its branch has a cause that is already reported. It then needs no replay. */
+  isRepeat?(result: RunResult): Promise<boolean>
   learn?(result: RunResult): void | Promise<void>
 }
 

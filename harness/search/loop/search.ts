@@ -183,13 +183,14 @@ export class Search {
   }
 
   /** A branch may continue from a snapshot. A violation or an error counts only if a run from the start has it too. */
-  private async executeBranch({ run, isSmall = false, listParts }: ChosenRun): Promise<RunResult> {
+  private async executeBranch({ run, isSmall = false, listParts, isRepeat }: ChosenRun): Promise<RunResult> {
     const { executor, printLine, signal } = this.options
     const branched = await executor.run(toBranchJob(run, isSmall), signal)
     // A packed run may have several causes, and its parts tell them apart.
     const result = listParts ? branched : await this.excuse(branched)
     const isFromStart = !isSmall && result.cost?.restores === 0
     if (isFromStart || !['violation', 'error'].includes(result.verdict.outcome)) return result
+    if (!listParts && (await isRepeat?.(result))) return result
     if (result.folder !== undefined) rmSync(result.folder, { recursive: true, force: true })
     const part = await this.findViolatingPart(listParts?.(result) ?? [])
     const replay = part ?? (await executor.run(toFreshJob(run), signal))
