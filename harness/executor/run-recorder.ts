@@ -17,7 +17,7 @@ export class RunRecorder {
   private isInMainPhase = false
   /** When the main phase began, ns. */
   private start = 0
-  private probeS: number | undefined
+  private lastCall = 0
 
   /** @param threads the number of client threads */
   constructor(private readonly threads: number) {}
@@ -35,6 +35,7 @@ export class RunRecorder {
       handleEvent: (event) => {
         if (event.process === 'nemesis') this.noteObservation(event)
         else if (this.isInMainPhase) this.noteCall(event.process, event)
+        if (event.process !== 'nemesis') this.lastCall = event.time
         progress.handleEvent(event)
       },
     }
@@ -53,7 +54,7 @@ export class RunRecorder {
     const byTime = (a: { at: number }, b: { at: number }): number => a.at - b.at
     return {
       startS: this.start / 1e9,
-      ...omitUndefined({ probeS: this.probeS }),
+      endS: this.toSeconds(this.lastCall),
       events: events.sort(byTime),
       calls: this.calls.sort(byTime),
     }
@@ -62,7 +63,6 @@ export class RunRecorder {
   private noteObservation({ value, time }: HistoryEvent): void {
     const seen = value as Observation | undefined
     if (seen?.kind === 'choices') this.choices.set(seen.operation, seen.choices)
-    if (seen?.kind === 'choices' && this.start > 0 && !this.isInMainPhase) this.probeS ??= this.toSeconds(time)
     if (seen?.kind === 'checkpoint') this.record({ type: 'checkpoint' }, time)
     if (seen?.kind !== 'phase') return
     this.isInMainPhase = seen.phase === 'main'

@@ -85,8 +85,8 @@ export interface RecordedOperation extends PlannedCall {
 export interface Recording {
   /** How long the cluster took to start, s. */
   readonly startS?: number
-  /** When the end of the run began to call the actions of a test file again, s. */
-  readonly probeS?: number
+  /** When the last call of the history ended, s. Later requests belong to the probe at the end of the run. */
+  readonly endS?: number
   /** In the order of their starts. */
   readonly calls: readonly RecordedOperation[]
   /** In the order of their times. */

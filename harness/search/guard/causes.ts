@@ -112,9 +112,10 @@ export class Causes {
     const { verdict, hit, counts } = await this.countWrites(run)
     if (verdict.outcome !== 'violation') return []
     const { calls = [] } = run.schedule
-    const usual = (await this.countWrites(withoutFaults(run))).counts
+    // The two runs differ in length, so requests that go on while the system settles say nothing.
+    const { counts: usual, late } = await this.countWrites(withoutFaults(run))
     const changed = [...usual].filter(
-      ([kind, times]) => times <= MAX_COUNT + 2 * calls.length && counts.get(kind) !== times,
+      ([kind, times]) => times <= MAX_COUNT + 2 * calls.length && !late.includes(kind) && counts.get(kind) !== times,
     )
     return [...hit, ...changed.map(([kind]) => kind)]
   }
@@ -123,7 +124,8 @@ export class Causes {
     const { executor, signal } = this.context
     const { recording, verdict } = await executor.run(toBranchJob(run, true), signal)
     // The final probe makes other calls after faults than without them.
-    const events = recording?.events.filter(({ at }) => at >= 0 && at < (recording.probeS ?? Infinity)) ?? []
+    const { endS = Infinity } = recording ?? {}
+    const events = recording?.events.filter(({ at }) => at >= 0 && at <= endS) ?? []
     const findGroup = (node: string): string => {
       const member = run.members.find(({ name }) => name === node)
       return member?.service ?? member?.role ?? node
@@ -134,6 +136,7 @@ export class Causes {
       verdict,
       hit: events.flatMap((one) => (one.type === 'trap' && one.request ? name(one.request) : [])),
       counts: tally(writes.map(name)),
+      late: writes.filter(({ at }) => at > (run.timeLimitS + endS) / 2).map(name),
     }
   }
 
