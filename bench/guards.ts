@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- guards [NAME …]`: hunts bugs of the benchmark, applies each edit of `corpus/benchmark/edits/NAME/`,
- * and checks the finding as `replay` and `ci` do. It fails if an edit that leaves the bug is called fixed, or if the real
- * fix does not pass. It needs root and Docker.
+ * and checks the finding as `replay` and `ci` do. It fails if an edit that leaves the bug is called fixed, or if the
+ * real fix does not pass. It needs root and Docker.
  *
  *   --findings FOLDER  keep the findings there; a second call does not hunt them again
  *   --edits A,B        only these edits

@@ -1,7 +1,7 @@
 /**
  * A finding: a minimized run that breaks a promise, kept so that anybody can check it. It is one file,
- * `FINDINGS/SYSTEM/NAME.json`. The finding of a seeded bug is a folder, as all were before: beside `plan.json`, it has the
- * files of its run, `hunt.json` (how it was found), and `containers.json` if it was also run in containers.
+ * `FINDINGS/SYSTEM/NAME.json`. The finding of a seeded bug is a folder, as all were before: beside `plan.json`, it has
+ * the files of its run, `hunt.json` (how it was found), and `containers.json` if it was also run in containers.
  */
 
 import { existsSync, readdirSync } from 'node:fs'

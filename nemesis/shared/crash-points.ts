@@ -116,8 +116,8 @@ const groupByPlace = <M extends Moment>(run: RecordedRun, moments: readonly M[])
 
 /**
  * Picks one of several similar moments. A later operation has more to lose, but each crash state repeats all before it.
- * Among the replicas that sync it, the first one comes before any of them has it on its disk. After a restart, the first
- * moment is that of the recovery.
+ * Among the replicas that sync it, the first one comes before any of them has it on its disk. After a restart, the
+ * first moment is that of the recovery.
  */
 const pickMoment = <M extends Moment>(run: RecordedRun, similar: readonly M[]): M => {
   const starts = similar.filter(({ at }, index) => at - (similar[index - 1]?.at ?? -Infinity) > BURST_S)

@@ -31,7 +31,8 @@ test.each(SHOP_SEEDED_BUGS.slice(0, -1))(
     expect(output, all).toMatch(new RegExp(`^VIOLATION \\S+ broke the invariant "${invariant}"`))
     expect(output).toContain('exact: 2 of 2')
     expect(output, all).toMatch(/what happened .* api → db #\d+/)
-    // The sample may already show a mistake without any fault, and so may a later run, with slow links or after a delay.
+    // The sample may already show a mistake without any fault, and so may a later run, with slow links or after a
+    // delay.
     expect(output, all).toMatch(
       /; no faults broken |; faults: slow|the last one before, request:delay|the request "\w.*" from (api|worker) to \w+/,
     )

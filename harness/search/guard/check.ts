@@ -1,10 +1,10 @@
 /**
  * Checks whether the present code still has the bug of a finding. `replay`, `ci` and `bisect` share this.
  *
- * A finding is its calls and its broken rule. Its exact plan is only the quickest way to show it, and stops working with
- * a longer timeout or a new log line. So if that plan passes, the calls are recorded again and searched: each request,
- * each way to fail, each order. Only a search that ends clean earns the word "fixed". Where none can end, variants of the
- * plan and a short hunt give evidence instead.
+ * A finding is its calls and its broken rule. Its exact plan is only the quickest way to show it, and stops working
+ * with a longer timeout or a new log line. So if that plan passes, the calls are recorded again and searched: each
+ * request, each way to fail, each order. Only a search that ends clean earns the word "fixed". Where none can end,
+ * variants of the plan and a short hunt give evidence instead.
  */
 import type { FindingPlan, FindingState } from '../../../results/finding.ts'
 import { isSuspicious, listErrorReasons, type Reason } from '../../../results/outcome.ts'
@@ -208,8 +208,9 @@ class FindingSearch {
   }
 
   /**
-   * A wrong fix often answers the finding's fault with a retry or an undo, which can fail too. So that fault is followed
-   * by a second one on its link. If its request no longer exists, each request of the link fails together with its retry.
+   * A wrong fix often answers the finding's fault with a retry or an undo, which can fail too. So that fault is
+   * followed by a second one on its link. If its request no longer exists, each request of the link fails together with
+   * its retry.
    */
   private failsHandling([first, second]: readonly PlannedEpisode[]): boolean {
     const [one, other] = [Object(first!.plan), Object((second ?? first)!.plan)]

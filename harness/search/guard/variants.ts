@@ -33,7 +33,9 @@ export const stretch = (run: RunRecord, wanted: number): RunRecord => {
   }
 }
 
-/** The same faults under the whole workload. A repeated fault acts ten times as often, because a pool may have grown. */
+/**
+ * The same faults under the whole workload. A repeated fault acts ten times as often, because a pool may have grown.
+ */
 const addLoad = ({ schedule: { calls: _, ...schedule }, ...run }: RunRecord): RunRecord => {
   const repeat = (episode: PlannedEpisode): PlannedEpisode => {
     const plan = Object(episode.plan)

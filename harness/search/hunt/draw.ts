@@ -144,7 +144,9 @@ const drawFaults = (
   return { schedule: aimed || generateHuntSchedule(request), lenientFaults: true }
 }
 
-/** Drops the episodes that this host cannot inject. Outages of a lone node get shorter, because it then does nothing. */
+/**
+ * Drops the episodes that this host cannot inject. Outages of a lone node get shorter, because it then does nothing.
+ */
 const fitProcesses = ({ episodes }: Schedule, { members }: Topology, hunt: Hunt, { faults }: Catalog): Schedule => ({
   episodes: episodes
     .filter((one) => canInject(one, hunt.abilities ?? [], faults))

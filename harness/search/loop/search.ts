@@ -1,6 +1,6 @@
 /**
- * The search loop of hunts and of the check of a finding: a chooser plans runs, the executor runs several at a time, and the
- * results are counted until the time or run budget is used up.
+ * The search loop of hunts and of the check of a finding: a chooser plans runs, the executor runs several at a time,
+ * and the results are counted until the time or run budget is used up.
  */
 import { rmSync } from 'node:fs'
 import type { BackendName } from '../../../results/backends.ts'

@@ -1,6 +1,7 @@
 /**
- * What a hunt remembers, in `results/runs/hunts/`. On virtual time, the next hunt of the same build continues where this
- * one has stopped (`run-log.ts`). For any other build, the old results only set the order (`order.ts`) and the seeds.
+ * What a hunt remembers, in `results/runs/hunts/`. On virtual time, the next hunt of the same build continues where
+ * this one has stopped (`run-log.ts`). For any other build, the old results only set the order (`order.ts`) and the
+ * seeds.
  *
  * Nothing is remembered from the first run on that shows a problem. So the next hunt meets that problem again.
  */
