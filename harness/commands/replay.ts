@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { omitUndefined } from '../../results/defined.ts'
+import { DEFAULT_FINDINGS } from '../../results/finding.ts'
 import { compareMachines } from '../../results/machine.ts'
 import { outcomeOfReason, type Reason } from '../../results/outcome.ts'
 import { files } from '../../results/store.ts'
@@ -57,7 +58,8 @@ const lookFurther =
   async (exact, executor, context) => {
     if (exact.verdict.outcome === 'violation') return undefined
     const options = { ...context, executor, budgetMs }
-    const folders = file && basename(dirname(resolve(file))) === finding.run.system ? [dirname(file)] : []
+    const folders =
+      file && [finding.run.system, DEFAULT_FINDINGS].includes(basename(dirname(resolve(file)))) ? [dirname(file)] : []
     const others = loadKnownFindings(folders, finding.run, finding.target).filter(
       ({ path }) => resolve(path) !== resolve(file!),
     )

@@ -5,6 +5,7 @@ import { backendTraits } from '../backends.ts'
 import type { FindingState } from '../finding.ts'
 import { listRuleTexts } from '../report/rules.ts'
 import { pluralize } from '../report/text.ts'
+import { tally } from '../tally.ts'
 import { type CaseRecord, type CiRecord, countByResult } from './record.ts'
 
 /**
@@ -12,12 +13,16 @@ import { type CaseRecord, type CiRecord, countByResult } from './record.ts'
  */
 export const describeCounts = (cases: readonly CaseRecord[]): string => {
   const counts = countByResult(cases)
+  const states = tally(cases.flatMap(({ findings = [] }) => findings.map(({ state }) => state)))
+  const marked = (['known', 'fixed'] as const).flatMap((state) =>
+    states.has(state) ? pluralize(states.get(state)!, `${state} bug`) : [],
+  )
   const parts = [
     counts.violation > 0 ? pluralize(counts.violation, 'violation') : '',
     counts.error > 0 ? pluralize(counts.error, 'error') : '',
     counts.unknown > 0 ? `${counts.unknown} unknown` : '',
     counts['not-run'] > 0 ? `${counts['not-run']} not run` : '',
-    `${counts.passed} passed`,
+    `${counts.passed} passed${marked.length > 0 ? ` (${marked.join(', ')})` : ''}`,
   ]
   return parts.filter((part) => part !== '').join(', ')
 }
@@ -91,7 +96,9 @@ const FINDING_LABELS: Readonly<Record<FindingState, string>> = {
 export const listFindingRows = ({ cases }: CiRecord) => {
   const all = cases.flatMap(({ findings = [] }) => findings)
   return Object.entries(FINDING_LABELS).flatMap(([wanted, label]) =>
-    all.filter(({ state }) => state === wanted).map(({ file = '', says }) => ({ label, file, says })),
+    all
+      .filter(({ state }) => state === wanted)
+      .map(({ file = '', says }) => ({ label, file, says: says.replace(/^fixed: /, '') })),
   )
 }
 
@@ -99,7 +106,7 @@ export const listFindingRows = ({ cases }: CiRecord) => {
 export const adviseOnFindings = (record: CiRecord): readonly string[] =>
   listFindingRows(record).some(({ label }) => label === 'new')
     ? [
-        'To guard against a new finding, copy its file to findings/SYSTEM/ in your project. ' +
-          'To live with it for now, also add "known": "REASON" to the file.',
+        'To guard against a new finding, copy its file to the folder "findings" of your project.',
+        'To live with it for now, also add "known": "REASON" to the file.',
       ]
     : []

@@ -50,7 +50,7 @@ const huntLimit = schemaFromParser((text) => {
   if (level) return { value: { level: Number(level) } }
   return 'value' in time
     ? { value: { budgetMs: time.value } }
-    : { problem: 'expected a time such as 10m, or "level 1", 2 or 3' }
+    : { problem: 'expected a time such as 10m, or level-1, level-2 or level-3' }
 }) as z.ZodType<{ readonly level?: 1 | 2 | 3; readonly budgetMs?: number }, string | number>
 
 const whole = ({ min, max }: { readonly min: number; readonly max: number }) => z.number().int().min(min).max(max)
@@ -127,7 +127,7 @@ const entryFields = {
   /** The number of seeds, starting at the first seed, or a list of seeds. */
   seeds: z.union([whole({ min: 1, max: 100_000 }), z.array(seed).min(1)]).optional(),
   options: plugInOptions.optional(),
-  /** Hunts for a time such as `'10m'`, or to the end of `'level 1'`. The other fields then narrow the search. */
+  /** Hunts for a time such as `'10m'`, or to the end of `'level-1'`. The other fields then narrow the search. */
   hunt: huntLimit.optional(),
 }
 

@@ -11,6 +11,7 @@ import { pluralize } from '../../../results/report/text.ts'
 import { formatParameters } from '../../../results/run-parameters.ts'
 import { formatSystem } from '../../../results/user-system.ts'
 import { formatPlugIns } from '../../run/own-files.ts'
+import { describeViolation } from '../../search/guard/check.ts'
 import type { Hunt } from '../../search/hunt/draw.ts'
 import { describeCounts } from '../../search/loop/coverage.ts'
 import { describeLevel } from '../../search/loop/levels.ts'
@@ -38,10 +39,10 @@ export const recordHunt = (request: SingleHuntRequest, report: HuntReport, folde
     const record = recordCase({ ...identity, run: minimized.run }, { ...minimized, tookMs }, folder, summary)
     if (record.detail === undefined) return { ...record, ...identity }
     const all = campaign ? [...campaign.findings.values()] : [minimized]
-    const findings = all.map(({ report, savedTo, folder }) => ({
+    const findings = all.map((one) => ({
       state: 'new' as const,
-      says: [report.says, report.proofFaults].filter(Boolean).join('; '),
-      file: relativePath(process.cwd(), savedTo ?? join(folder, findingFiles.plan)),
+      says: describeViolation({ ...one, tookMs }),
+      file: relativePath(process.cwd(), one.savedTo ?? join(one.folder, findingFiles.plan)),
     }))
     const reports = all.map(({ report }) => stripVTControlCharacters(report.text))
     const detail = [...reports, `found in ${pluralize(runs.length, 'run')} of ${place}`].join('\n\n')

@@ -45,7 +45,7 @@ const describeCheck = ({ finding, place: file }: Case, check: FindingCheck): Cas
   const { known } = finding!.plan
   const update = adviseUpdate(check, file)
   if (known !== undefined && (state === 'open' || state === 'moved')) {
-    const says = [known, ...update].join('; ')
+    const says = [known, ...(state === 'moved' ? [check.says] : []), ...update].join('; ')
     return { result, summary: { ...VALID, expected: `known: ${known}` }, finding: { state: 'known', says, file } }
   }
   const hasPassed = state === 'fixed' || state === 'gone'

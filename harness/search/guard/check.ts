@@ -71,6 +71,15 @@ const SECOND_FAULTS = ['request:lose', 'request:lose-answer', 'request:error', '
 export const breaksRule = ({ verdict }: RunResult, rule: PlannedFinding['rule']): boolean =>
   verdict.anomalies.some((one) => isSameRule(one, { checker: one.checker, ...rule }))
 
+/** @example 'shop broke the invariant "…": duplicated with request:lose-answer at "POST charges HTTP"' */
+export const describeViolation = (result: RunResult): string => {
+  const faults = result.run?.schedule.episodes.map(({ fault, plan }) => {
+    const words = Object(plan).request?.split(' ').slice(0, 3).join(' ')
+    return words ? `${fault} at "${words}"` : fault
+  })
+  return `${describeResult(result)}: ${result.verdict.anomalies[0]?.type} with ${[...new Set(faults)].join(', ') || 'no fault'}`
+}
+
 const whyNoSearch = ({ run, target }: PlannedFinding): string | undefined => {
   const { calls } = run.schedule
   if (!backends[run.backend].recordsEvents) return `no search can end in ${backends[run.backend].label}`
@@ -291,7 +300,7 @@ class FindingSearch {
     const result = stored.verdict.outcome === 'violation' ? stored : found
     const state = breaksRule(found, this.finding.rule) ? 'moved' : 'other'
     const what = state === 'moved' ? 'the bug is still there' : 'there is another violation'
-    const says = `its exact plan no longer shows it, but ${what}: ${describeResult(result)}`
+    const says = `its exact plan no longer shows it, but ${what}: ${describeViolation(result)}`
     return { state, says, result, violation: findViolation(found), reasons: [], runs: this.search.tally.runs }
   }
 

@@ -3,10 +3,17 @@
  * violations that have the cause of that run (`causes.ts`). So a finding that is fixed explains nothing.
  */
 import type { FoundAnomaly } from '../../../results/run.ts'
-import { describeResult, makeSearchJob, type RunResult } from '../../executor/executor.ts'
+import { makeSearchJob, type RunResult } from '../../executor/executor.ts'
 import { keepAnomalies, type Violation } from '../minimize/violation.ts'
 import { Causes, isSameRule, nameCrash, SLOWING_FAULTS } from './causes.ts'
-import { breaksRule, type CheckOptions, checkFinding, type FindingCheck, type PlannedFinding } from './check.ts'
+import {
+  breaksRule,
+  type CheckOptions,
+  checkFinding,
+  describeViolation,
+  type FindingCheck,
+  type PlannedFinding,
+} from './check.ts'
 
 export const executeExactPlan = ({ run }: PlannedFinding, { executor, signal }: CheckOptions): Promise<RunResult> =>
   executor.run({ ...makeSearchJob(run), keep: 'unless-valid', startsAnew: true, command: run.command }, signal)
@@ -78,7 +85,7 @@ export class KnownFindings {
         ? anomalies.length > 0 && !(await this.explain(keepAnomalies(violation, anomalies), others))
         : anomalies.length === result.verdict.anomalies.length
     if (!hasOthers && (state === 'open' || (await this.isSameBug(finding, exact, violation)))) return check
-    const what = hasOthers ? anomalies[0]!.summary : describeResult(result)
+    const what = hasOthers ? anomalies[0]!.summary : describeViolation(result)
     return { ...check, state: 'other', says: `its calls show a bug that is not the known one: ${what}` }
   }
 

@@ -113,7 +113,9 @@ export class HuntMemory {
     }
     const { order, startDate, build } = log.header
     if ((await this.identify(order, startDate)).build !== build) {
-      this.options.printLine('the build has changed: new requests come first, and then those tried longest ago')
+      this.options.printLine(
+        'the build or the findings have changed: new requests come first, then those tried longest ago',
+      )
       return false
     }
     const earlier = this.read('runs', () => log.replay(this.begin(order, startDate)))
