@@ -41,7 +41,7 @@ const huntParameters = {
   timeLimitS: '10s in the simulation; otherwise 20s, or more if failovers are slow',
   quietTimeS: 'a few seconds, which are added to the time limit',
   operationTimeoutMs: '2s',
-  seed: 'where the last such hunt has stopped; with a seed, the hunt neither continues nor is remembered',
+  seed: 'the last such hunt goes on',
 }
 
 const options = {
@@ -54,7 +54,7 @@ const options = {
     type: 'integer',
     min: 1,
     max: 3,
-    summary: 'end when the systematic search is through this level: 1 basic, 2 all single, 3 second faults',
+    summary: 'end with this level: 1 basic faults, 2 all single faults, 3 second faults',
     group: 'search',
   },
   'without-faults': {

@@ -54,7 +54,7 @@ export const minimizeOptions = {
   },
   keep: {
     type: 'text',
-    summary: 'also save the minimized run in this folder of findings, or in place of this finding',
+    summary: 'also save the minimized run in this folder of findings, or as this .json file',
     group: 'search',
   },
 } as const satisfies CommandOptions

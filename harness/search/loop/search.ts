@@ -171,14 +171,17 @@ export class Search {
 
   /** What keeps the search from being valid, however many of its runs are. */
   listProblems(): readonly Reason[] {
+    return [...this.listOwnReasons(), ...this.tally.problems]
+  }
+
+  private listOwnReasons(): readonly Reason[] {
     const interruption = this.options.signal.aborted ? [INTERRUPTION] : []
-    return [...interruption, ...(this.doubt ? [this.doubt] : []), ...this.tally.problems]
+    return [...interruption, ...(this.doubt ? [this.doubt] : [])]
   }
 
   /** Computes the outcome of the search. @param more additional reasons that make the outcome not valid */
   conclude(more: readonly Reason[], expect: string | undefined): CombinedConclusion {
-    const interruption = this.options.signal.aborted ? [INTERRUPTION] : []
-    const reasons = [...interruption, ...more, ...(this.doubt ? [this.doubt] : []), ...this.findIdleFaults()]
+    const reasons = [...more, ...this.listOwnReasons(), ...this.findIdleFaults()]
     return this.tally.conclude(reasons, expect, this.fullRuns.runs > 0 ? this.fullRuns : undefined)
   }
 
