@@ -11,6 +11,7 @@ import postgres from '../../systems/sql/postgres/index.ts'
 import loseUnsynced from './lose-unsynced.ts'
 
 const ADDS = 200
+const ATTEMPTS = 4
 const neverAborted = new AbortController().signal
 const signal = () => AbortSignal.timeout(10_000)
 
@@ -51,10 +52,16 @@ const countSurvivingAdds = async (
   return counts
 }
 
-/** The journal of these disks commits only every five minutes, so the kernel cannot save the last adds by chance. */
+/**
+ * The kernel may write unsynced data at any time, and does so when other processes fill its cache or call `sync`. So a
+ * power failure can lose nothing by chance. One that never loses anything still fails all attempts.
+ */
 const losesAdds = async (...test: Parameters<typeof countSurvivingAdds>): Promise<boolean> => {
-  const { acknowledged, kept } = await countSurvivingAdds(...test)
-  return kept < acknowledged
+  for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+    const { acknowledged, kept } = await countSurvivingAdds(...test)
+    if (kept < acknowledged) return true
+  }
+  return false
 }
 
 const defaults = (system: System): OptionValues =>
