@@ -10,7 +10,6 @@ const MAX_FAILOVER_S = 1e9
 
 const guide = z.object({
   tried: z.record(z.string(), count).describe('how often each workload, option and round has been tried'),
-  passes: z.record(z.string(), z.number()).describe('strategy → its work, divided by its share'),
   failoversS: z.array(z.number().max(MAX_FAILOVER_S)).max(GUIDE_MEMORY_LENGTH).describe('the last failover times'),
 })
 

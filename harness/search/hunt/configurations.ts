@@ -9,9 +9,9 @@ import type { RunRecord } from '../../../results/run.ts'
 import { backends } from '../../backends/index.ts'
 import { random } from '../../base/random.ts'
 import type { RunResult } from '../../executor/executor.ts'
-import type { Recording } from '../../plugin/recording.ts'
 import { planRun } from '../../run/plan.ts'
 import { RESERVE_S } from '../sweep/stores.ts'
+import type { Sweep } from '../sweep/sweep.ts'
 import { conditions } from './conditions.ts'
 import { drawRun } from './draw.ts'
 import type { Knowledge } from './knowledge.ts'
@@ -38,12 +38,12 @@ export class ConfigurationSampler {
   private readonly seenRules = new Set<string>()
   private readonly planned = new Set<string>()
 
-  /** @param onSample gets each valid run without faults, and whether it is one of the first step */
+  /** @param sweep gets each valid run without faults */
   constructor(
     private readonly knowledge: Knowledge,
     private readonly variety: Variety,
     private readonly seeds: Seeds,
-    private readonly onSample: (sample: RunRecord, recording: Recording, isFirst: boolean) => void,
+    private readonly sweep: Pick<Sweep, 'explore'>,
   ) {
     const { workloads, sizes } = variety
     this.wanted = [
@@ -122,7 +122,7 @@ export class ConfigurationSampler {
     const { workload, nodes } = run
     const isAtMidnight = run.startDate?.includes('T') && run.startDate !== this.knowledge.hunt.startDate
     if (verdict.valid === false) this.variety.add(this.variety.listPairs(run), VIOLATION_TRIES)
-    else if (recording && run.faults.length === 0 && !isAtMidnight) this.onSample(run, recording, isFirst)
+    else if (recording && run.faults.length === 0 && !isAtMidnight) this.sweep.explore(run, recording, isFirst)
     if (run.faults.length === 0) this.variety.vainWorkloads[verdict.valid === 'unknown' ? 'add' : 'delete'](workload)
     if (verdict.valid === 'unknown') return
     const isOpen = (name: string) => name in run.options && !(name in this.knowledge.hunt.options)

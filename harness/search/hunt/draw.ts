@@ -25,9 +25,8 @@ import { planRun } from '../../run/plan.ts'
 import type { ParsedParameters } from '../../run/request.ts'
 import { generateSchedule, hasPossiblePlan } from '../../run/schedule/generate.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
-import { pickWeighted } from './aimed-schedules.ts'
-import { generateEventSchedule } from './event-schedules.ts'
-import { generateHuntSchedule } from './schedules.ts'
+import { pickWeighted } from './patterns.ts'
+import { generateEventSchedule, generateHuntSchedule } from './schedules.ts'
 
 /** What all runs of a hunt share. `faults` lists the faults to draw from; absent: all possible faults. */
 export interface Hunt
@@ -144,16 +143,12 @@ const drawFaults = (
   return { schedule: aimed || generateHuntSchedule(request), lenientFaults: true }
 }
 
-/**
- * Drops the episodes that this host cannot inject. Outages of a lone node get shorter, because it then does nothing.
- */
-const fitProcesses = ({ episodes }: Schedule, { members }: Topology, hunt: Hunt, { faults }: Catalog): Schedule => ({
-  episodes: episodes
-    .filter((one) => canInject(one, hunt.abilities ?? [], faults))
-    .map((one) =>
-      members.length === 1 && faults.get(one.fault)!.acts === 'node' ? { ...one, for: one.for / 4 } : one,
-    ),
-})
+/** Drops what this host cannot inject. Outages of a lone node get shorter, because it then does nothing. */
+const fitProcesses = ({ episodes }: Schedule, { members }: Topology, hunt: Hunt, { faults }: Catalog): Schedule => {
+  const isOutage = ({ fault }: PlannedEpisode) => members.length === 1 && faults.get(fault)!.acts === 'node'
+  const possible = episodes.filter((one) => canInject(one, hunt.abilities ?? [], faults))
+  return { episodes: possible.map((one) => (isOutage(one) ? { ...one, for: one.for / 4 } : one)) }
+}
 
 export const canInject = (episode: PlannedEpisode, abilities: readonly string[], faults: ReadonlyMap<string, Fault>) =>
   listRequiredAbilities({ episodes: [episode] }, faults)[episode.fault]!.every((need) => abilities.includes(need))

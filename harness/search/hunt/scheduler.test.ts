@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { RunRecord } from '../../../results/run.ts'
 import type { RunResult } from '../../executor/executor.ts'
-import { restorePasses, type Strategy, StrategyScheduler } from './scheduler.ts'
+import { type Strategy, StrategyScheduler } from './scheduler.ts'
 
 /** The workload of its runs is its name. */
 const define = (name: string, share: number, hasRun = () => true): Strategy => ({
@@ -41,11 +41,6 @@ test('a strategy that had no run says why, and does not make up for its turns la
   expect([play(scheduler, 9), scheduler.accounts[0]!.refusal]).toEqual(['bbbbbbbbb', 'not yet'])
   hasRun = true
   expect([play(scheduler, 6), scheduler.accounts[0]!.refusal]).toEqual(['aababa', undefined])
-})
-
-test.each([-1e300, 1e300])('a saved pass of %d starves no strategy', (a) => {
-  const scheduler = new StrategyScheduler([define('a', 1), define('b', 1)], restorePasses({ a, b: 1e300 }))
-  expect(play(scheduler, 4)).toBe('abab')
 })
 
 test('a late strategy waits as if it had had a run', () => {

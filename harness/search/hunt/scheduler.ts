@@ -54,36 +54,29 @@ export interface StrategyAccount {
  * The unit of work is a system call on virtual time. A run counts as this much until it has ended, and for good on a
  * backend that counts nothing.
  */
-export const USUAL_WORK = { small: 5000, full: 40_000 }
+const USUAL_WORK = { small: 5000, full: 40_000 }
 /** Planning and checking a run cost about as much as this many system calls. */
 const OVERHEAD = 2000
 
-/** Takes over the passes of an earlier session. They are untrusted, so none may be far ahead of the others. */
-export const restorePasses = (saved: Readonly<Record<string, number>>): Record<string, number> => {
-  const least = Object.values(saved).reduce((a, b) => Math.min(a, b), Infinity)
-  return Object.fromEntries(
-    Object.entries(saved).map(([name, pass]) => [name, Math.min(pass - least, USUAL_WORK.full)]),
-  )
-}
+/** `pass` is the work of a strategy, divided by its share. */
+type Entry = { readonly strategy: Strategy; readonly account: StrategyAccount; pass: number }
 
 export class StrategyScheduler {
   private runningSmall = 0
-  private readonly entries: readonly { readonly strategy: Strategy; readonly account: StrategyAccount }[]
+  private readonly entries: readonly Entry[]
 
   /**
    * @param strategies at least one of them must always have a run. Of equals, the earlier one goes first
-   * @param passes the work of each strategy, divided by its share. It is updated in place, so a hunt can save it
    * @param onResult gets each result, after its strategy
    */
   constructor(
     strategies: readonly Strategy[],
-    private readonly passes: Record<string, number> = {},
     private readonly onResult?: (run: RunRecord, result: RunResult) => void,
   ) {
-    for (const { name, share, isLate } of strategies) passes[name] ??= isLate ? USUAL_WORK.full / share() : 0
     this.entries = strategies.map((strategy) => ({
       strategy,
       account: { name: strategy.name, runs: 0, violations: 0, work: 0, tookMs: 0 },
+      pass: strategy.isLate ? USUAL_WORK.full / strategy.share() : 0,
     }))
   }
 
@@ -92,34 +85,32 @@ export class StrategyScheduler {
   }
 
   next(): ChosenRun {
-    const { entries, passes } = this
-    const rank = ({ name, share }: Strategy): number => (share() === Infinity ? -1 : passes[name]!)
-    const queue = entries.toSorted((a, b) => rank(a.strategy) - rank(b.strategy))
+    const rank = ({ strategy, pass }: Entry): number => (strategy.share() === Infinity ? -1 : pass)
+    const queue = this.entries.toSorted((a, b) => rank(a) - rank(b))
     // A strategy may step in once a later one has had no run, so each is asked twice.
-    for (const [place, { strategy, account }] of [...queue, ...queue].entries()) {
-      const share = strategy.share()
-      const chosen = strategy.next()
-      account.refusal = typeof chosen === 'string' ? chosen : undefined
+    for (const [place, entry] of [...queue, ...queue].entries()) {
+      const share = entry.strategy.share()
+      const chosen = entry.strategy.next()
+      entry.account.refusal = typeof chosen === 'string' ? chosen : undefined
       if (typeof chosen === 'string') continue
       // A strategy must not save up its unused turns, or it would later keep the others waiting. But it may only be
       // waiting for the recording of a small run.
-      if (this.runningSmall === 0)
-        for (const idle of queue.slice(0, place)) passes[idle.strategy.name] = passes[strategy.name]!
-      return this.charge(chosen, share, account)
+      if (this.runningSmall === 0) for (const idle of queue.slice(0, place)) idle.pass = entry.pass
+      return this.charge(chosen, share, entry)
     }
     throw new Error('no strategy has a run')
   }
 
-  private charge(chosen: ChosenRun, share: number, account: StrategyAccount): ChosenRun {
-    const { name } = account
+  private charge(chosen: ChosenRun, share: number, entry: Entry): ChosenRun {
+    const { account } = entry
     // Without this advance, one strategy would get all the jobs that start at the same time.
     const advance = USUAL_WORK[chosen.isSmall ? 'small' : 'full']
-    this.passes[name]! += advance / share
+    entry.pass += advance / share
     if (chosen.isSmall) this.runningSmall++
     const learn = (result: RunResult) => {
       if (chosen.isSmall) this.runningSmall--
       const work = result.cost === undefined ? advance : OVERHEAD + result.cost.systemCalls
-      this.passes[name]! += (work - advance) / share
+      entry.pass += (work - advance) / share
       account.runs++
       account.violations += Number(result.verdict.outcome === 'violation')
       account.work += work
@@ -127,6 +118,6 @@ export class StrategyScheduler {
       void chosen.learn?.(result)
       this.onResult?.(chosen.run, result)
     }
-    return { ...chosen, strategy: name, learn }
+    return { ...chosen, strategy: account.name, learn }
   }
 }

@@ -1,36 +1,20 @@
-/**
- * Draws overlapping faults for hunts in the simulation. There are four kinds:
- *
- * - storm: short faults of several kinds overlap and follow each other, so that they hit during recovery.
- * - strikes: two or more faults hit one node, then the next node.
- * - relays: one minority after another is unavailable, so the quorum keeps changing.
- * - flickers: a node's links fail repeatedly, too briefly for a timeout.
- */
+/** The schedules of hunts in the simulation: a pattern of faults, a background fault, and faults aimed at messages. */
 import type { Json } from '../../../checkers/shared/fault-events.ts'
-import type { PlannedEpisode, Schedule } from '../../../results/schedule.ts'
-import type { Fault } from '../../plugin/fault.ts'
+import type { MessageTrigger, PlannedEpisode, Schedule } from '../../../results/schedule.ts'
 import type { Random } from '../../plugin/random.ts'
+import { EVENT_NODE, EVENT_PEER } from '../../run/schedule/aim.ts'
 import { limitEpisodeCounts } from '../../run/schedule/generate.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
-import * as aimed from './aimed-schedules.ts'
+import { drawLogUniform, drawPattern, type PatternRequest, POWER_FAILURE } from './patterns.ts'
 
-export interface HuntScheduleRequest extends aimed.SameTargetScheduleRequest {
-  readonly kind: keyof typeof overlapping
-}
-
-export const generateHuntSchedule = (request: HuntScheduleRequest): Schedule => {
-  const disorder = withoutRefused(drawBackgroundFault(request), request).episodes
+export const generateHuntSchedule = (request: PatternRequest): Schedule => {
+  const isAllowed = ({ fault, plan }: PlannedEpisode) => !request.faults.get(fault)!.refuses?.(plan, request.topology)
+  const keepAllowed = (episodes: readonly PlannedEpisode[]) =>
+    limitEpisodeCounts({ episodes: episodes.filter(isAllowed) }, request).episodes
+  const disorder = keepAllowed(drawBackgroundFault(request))
   // The evidence of a fault could not be told from that of a similar one in the background.
   const faults = new Map([...request.faults].filter(([name]) => disorder.length === 0 || !(name in BACKGROUND_FAULTS)))
-  const { episodes } = withoutRefused(overlapping[request.kind]({ ...request, faults }).episodes, request)
-  return { episodes: [...disorder, ...episodes] }
-}
-
-/** Leaves out episodes that this cluster does not allow, such as a partition of a single node. */
-const withoutRefused = (episodes: readonly PlannedEpisode[], request: HuntScheduleRequest): Schedule => {
-  const isAllowed = ({ fault, plan }: PlannedEpisode): boolean =>
-    request.faults.get(fault)!.refuses?.(plan, request.topology) === undefined
-  return limitEpisodeCounts({ episodes: episodes.filter(isAllowed) }, request)
+  return { episodes: [...disorder, ...keepAllowed(drawPattern({ ...request, faults }))] }
 }
 
 /** Mild faults: on all links, or on one node's disk, so that it persists data later than the others. */
@@ -51,7 +35,7 @@ const BACKGROUND_FAULTS: Readonly<Record<string, (random: Random) => Json>> = {
  * Gives half of the runs a background fault that lasts throughout: messages are delayed, reordered or lost, or one disk
  * is slow. Many bugs appear only if a delay coincides with another fault.
  */
-const drawBackgroundFault = ({ faults, timeLimitS, random }: HuntScheduleRequest): readonly PlannedEpisode[] => {
+const drawBackgroundFault = ({ faults, timeLimitS, random }: PatternRequest): readonly PlannedEpisode[] => {
   const chance = random.fork('disorder')
   const names = Object.keys(BACKGROUND_FAULTS).filter((name) => faults.has(name))
   if (names.length === 0 || chance.int(0, 1) === 0) return []
@@ -59,51 +43,79 @@ const drawBackgroundFault = ({ faults, timeLimitS, random }: HuntScheduleRequest
   return [{ at: 0, for: timeLimitS, fault, plan: BACKGROUND_FAULTS[fault]!(chance) }]
 }
 
-/** Number of different faults in a storm. */
-const KINDS = { from: 2, to: 4 }
-/** The lengths of its faults, and of the pauses between them. */
-const STORM_S = { from: 0.03, to: 2.5 }
+/** The faults that can be aimed, each as often as it is to be drawn. */
+const AIMED_FAULTS = [...Array<string>(6).fill(POWER_FAILURE), ...Array<string>(3).fill('partition'), 'pause', 'kill']
 
-/** Chooses some of the faults. */
-const drawFaults = ({ faults, areFaultsEven }: HuntScheduleRequest, chance: Random): ReadonlyMap<string, Fault> => {
-  const left = new Map(faults)
-  const weigh = (name: string): number => (areFaultsEven ? 1 : (faults.get(name)!.weight ?? 1))
-  const some = new Map<string, Fault>()
-  for (let kinds = chance.int(KINDS.from, KINDS.to); kinds > 0 && left.size > 0; kinds--) {
-    const name = aimed.pickWeighted([...left.keys()], weigh, chance)
-    some.set(name, left.get(name)!)
-    left.delete(name)
-  }
-  return some
-}
+/** The faults that can take the other end of the message away. Healing a kill would also restart the first node. */
+const PEER_FAULTS = ['pause', 'partition']
 
-/** Generates many short faults. They overlap unless they act on the same thing: links, disks, clocks or nodes. */
-const drawStorm = (request: HuntScheduleRequest): Schedule => {
-  const { topology, timeLimitS, random } = request
-  const faults = drawFaults(request, random.fork('kinds'))
-  const groups = new Map<string, string[]>()
-  for (const [name, { acts = 'node' }] of faults) groups.set(acts, [...(groups.get(acts) ?? []), name])
-  const episodes = [...groups].flatMap(([group, names]) => {
-    const chance = random.fork(group)
-    const counts = new Map<string, number>()
-    const draw = (): number => roundSeconds(aimed.drawLogUniform(STORM_S, chance))
-    const some: PlannedEpisode[] = []
-    for (let at = draw(), length = draw(); at + length <= timeLimitS; length = draw()) {
-      const fault = chance.pick(names)
-      const nth = counts.get(fault) ?? 0
-      counts.set(fault, nth + 1)
-      const plan = faults.get(fault)!.plan(topology, chance.fork(`${fault}/${nth}`), nth)
-      some.push({ at, for: length, fault, plan })
-      at = roundSeconds(at + length + draw())
-    }
-    return some
+/** How long an episode waits for its event, s. */
+const WINDOW_S = { from: 1, to: 2.5 }
+/** How long the fault then lasts, s. The peer stays away longer, so that the others must go on without it. */
+const LASTS_S = { [EVENT_NODE]: { from: 0.02, to: 1.2 }, [EVENT_PEER]: { from: 0.4, to: 2 } }
+
+/** An episode waits for at most this many matching messages. Small numbers are more likely. */
+const MAX_NTH = 8
+
+/**
+ * Some bugs need a fault within one sync, or between two messages of an election. So timed faults cause elections and
+ * recoveries, and aimed faults wait for their rare messages. Undefined if none of the request's faults can be aimed.
+ */
+export const generateEventSchedule = (request: PatternRequest): Schedule | undefined => {
+  const { faults, topology, timeLimitS } = request
+  const chance = request.random.fork('events')
+  const possible = AIMED_FAULTS.filter((name) => faults.has(name))
+  if (possible.length === 0 || topology.members.length < 2) return undefined
+  const fault = chance.pick(possible)
+  const others = PEER_FAULTS.filter((name) => name !== fault && faults.has(name))
+  const peerFault = others.length > 0 && chance.int(1, 3) > 1 ? chance.pick(others) : undefined
+  // Two episodes of one fault cannot overlap, so the timed schedule does without the aimed faults.
+  const rest = new Map([...faults].filter(([name]) => name !== fault && name !== peerFault))
+  // Relays cause the most elections among nodes whose data differ.
+  const kind = chance.pick([request.kind, 'relays'] as const)
+  const timed = generateHuntSchedule({ ...request, kind, faults: rest }).episodes
+  // Without a timed fault, a run in which no event happens would have tested nothing.
+  if (timed.length === 0) return undefined
+  const selector = drawSelector(fault === POWER_FAILURE, chance)
+  const aimed = drawWindows(timed, timeLimitS, chance).flatMap((window): PlannedEpisode[] => {
+    const nth = Math.floor(drawLogUniform({ from: 1, to: MAX_NTH + 1 }, chance))
+    const aim = { ...selector, ...(nth > 1 && { nth }) }
+    const hit = (name: string, target: keyof typeof LASTS_S): PlannedEpisode => ({
+      ...window,
+      aim,
+      lasts: roundSeconds(drawLogUniform(LASTS_S[target], chance)),
+      fault: name,
+      plan: drawPlan(name, target, chance),
+    })
+    return [hit(fault, EVENT_NODE), ...(peerFault ? [hit(peerFault, EVENT_PEER)] : [])]
   })
-  return { episodes: episodes.sort((a, b) => a.at! - b.at!) }
+  return { episodes: [...timed, ...aimed].toSorted((a, b) => a.at! - b.at!) }
 }
 
-const overlapping = {
-  storm: drawStorm,
-  strikes: aimed.generateDegradeAndStopSchedule,
-  relays: aimed.generateQuorumShiftSchedule,
-  flickers: aimed.generateLinkFlapSchedule,
+/** A power failure matters only with unsynced writes. Any other fault on a common message is like a timed one. */
+const drawSelector = (needsWrites: boolean, chance: Random): MessageTrigger => {
+  if (!needsWrites) return { on: chance.pick(['send', 'receive'] as const), rare: true }
+  const on = chance.pick(['send', 'receive', 'receive'] as const)
+  return { on, unsynced: true, ...(chance.int(1, 4) > 1 && { rare: true as const }) }
+}
+
+/** With `hold`, the message that is under way arrives late. With `mute`, it is lost. */
+const drawPlan = (fault: string, targets: string, chance: Random): Json => {
+  if (fault !== 'partition') return { targets }
+  const ways = [{ hold: true }, { hold: true }, {}, { shape: chance.pick(['mute', 'deaf']) }]
+  return { shape: 'isolate', targets, ...chance.pick<object>(ways) }
+}
+
+/** Draws spans of time that do not overlap. Most of them begin when a timed fault begins or ends. */
+const drawWindows = (timed: readonly PlannedEpisode[], timeLimitS: number, chance: Random) => {
+  const edges = timed.flatMap((one) => [one.at!, one.at! + one.for]).toSorted((a, b) => a - b)
+  const windows = []
+  for (let free = 0; ; ) {
+    const edge = chance.int(1, 4) > 1 ? edges.find((time) => time >= free) : undefined
+    const at = roundSeconds(edge ?? free)
+    const length = roundSeconds(Math.min(drawLogUniform(WINDOW_S, chance), timeLimitS - at))
+    if (length < WINDOW_S.from / 2) return windows
+    windows.push({ at, for: length })
+    free = at + length
+  }
 }

@@ -13,7 +13,7 @@ import { ConfigurationSampler } from './configurations.ts'
 import { drawRun, type Hunt, hasPerformanceGoals, hasUserSchedule } from './draw.ts'
 import { Knowledge } from './knowledge.ts'
 import { RoundPlanner } from './rounds.ts'
-import { type ChosenRun, restorePasses, type Seeds, type Strategy, StrategyScheduler } from './scheduler.ts'
+import { type ChosenRun, type Seeds, type Strategy, StrategyScheduler } from './scheduler.ts'
 import { findLightOptions, Variety } from './variety.ts'
 
 /** Bugs of replicas mostly need a failover. Those of an application or one server need a fault at the right place. */
@@ -38,35 +38,6 @@ export interface ChooserOptions {
   readonly sampleSeed?: number
 }
 
-const takeSeed = (state: ChooserState, offset = 0): number => (state.nextSeed++ + offset) % (MAX_SEED + 1)
-
-/**
- * Creates the chooser of a hunt.
- * @param state is updated in place. A simulation needs only the seed
- */
-export const createChooser = (
-  hunt: Hunt,
-  state: ChooserState,
-  catalog: Catalog,
-  options: ChooserOptions = {},
-): RunChooser => {
-  const fixed = options.hasFixedSeeds
-    ? 'with --seeds, each run depends on its seed alone'
-    : hasUserSchedule(hunt) && 'you have said when or where the faults act'
-  if (!fixed && !isQuick(hunt.backend)) return createLearningChooser(hunt, state, catalog, options)
-  const others = Object.keys(SHARES.other)
-  const scheduler = new StrategyScheduler([
-    ...(fixed && !isQuick(hunt.backend) ? others.map((name) => ({ name, share: () => 1, next: () => fixed })) : []),
-    {
-      name: 'random',
-      share: () => 1,
-      next: () => ({ run: drawRun(hunt, takeSeed(state, options.seedOffset), catalog) }),
-    },
-  ])
-  const next = () => limitWork(scheduler.next(), catalog)
-  return { next, summarize: () => ({ strategies: scheduler.accounts, learned: [] }) }
-}
-
 /** An ordinary run takes less than a tenth of its limit. One that spins must not use up the budget of the hunt. */
 const limitWork = ({ run, ...chosen }: ChosenRun, catalog: Catalog): ChosenRun => {
   if (!backends[run.backend].recordsEvents) return { run, ...chosen }
@@ -77,31 +48,39 @@ const limitWork = ({ run, ...chosen }: ChosenRun, catalog: Catalog): ChosenRun =
   return { ...chosen, run: { ...run, schedule: { maxSystemCalls, ...run.schedule } } }
 }
 
-const createLearningChooser = (
+/** Draws each run from its seed alone. @param refusal why the other strategies have no runs */
+const createRandomChooser = (hunt: Hunt, takeSeed: () => number, catalog: Catalog, refusal?: string): RunChooser => {
+  const scheduler = new StrategyScheduler([
+    ...(refusal ? Object.keys(SHARES.other).map((name) => ({ name, share: () => 1, next: () => refusal })) : []),
+    { name: 'random', share: () => 1, next: () => limitWork({ run: drawRun(hunt, takeSeed(), catalog) }, catalog) },
+  ])
+  return { next: () => scheduler.next(), summarize: () => ({ strategies: scheduler.accounts, learned: [] }) }
+}
+
+/** Creates the chooser of a hunt. @param state is updated in place. A simulation needs only the seed */
+export const createChooser = (
   hunt: Hunt,
   state: ChooserState,
   catalog: Catalog,
-  options: ChooserOptions,
+  { isTimeLimitOpen = false, hasFixedSeeds, level, policy, seedOffset = 0, sampleSeed }: ChooserOptions = {},
 ): RunChooser => {
-  const { isTimeLimitOpen = false, level, policy, seedOffset, sampleSeed } = options
-  const { tried = {}, failoversS = [], passes: saved = {} } = state.guide ?? {}
-  const passes = restorePasses(saved)
-  const seeds: Seeds = { shared: takeSeed(state, seedOffset), takeNew: () => takeSeed(state, seedOffset) }
+  const takeNew = (): number => (state.nextSeed++ + seedOffset) % (MAX_SEED + 1)
+  const onlyRandom = (refusal?: string) => createRandomChooser(hunt, takeNew, catalog, refusal)
+  if (isQuick(hunt.backend)) return onlyRandom()
+  if (hasFixedSeeds) return onlyRandom('with --seeds, each run depends on its seed alone')
+  if (hasUserSchedule(hunt)) return onlyRandom('you have said when or where the faults act')
+  const { tried = {}, failoversS = [] } = state.guide ?? {}
+  const seeds: Seeds = { shared: takeNew(), takeNew }
   const knowledge = new Knowledge(hunt, catalog, [...failoversS])
   const variety = new Variety(hunt, catalog, new Map(Object.entries(tried)))
   const sweep = new Sweep(knowledge, policy)
-  const samples = new ConfigurationSampler(
-    knowledge,
-    variety,
-    { ...seeds, shared: sampleSeed ?? seeds.shared },
-    sweep.explore.bind(sweep),
-  )
+  const samples = new ConfigurationSampler(knowledge, variety, { takeNew, shared: sampleSeed ?? seeds.shared }, sweep)
   const rounds = new RoundPlanner(knowledge, variety, seeds, isTimeLimitOpen && !hasPerformanceGoals(hunt))
   const drawRandom = (): ChosenRun | string => {
     if (rounds.isPossible) return 'it only stands in for rounds'
     const usual = { nodes: variety.sizes[0]!, workload: variety.takeWorkload('random run of') }
     const { rate } = backends[hunt.backend].recordsEvents ? { rate: 30, ...hunt } : hunt
-    return { run: drawRun({ ...knowledge.hunt, ...usual, ...omitUndefined({ rate }) }, seeds.takeNew(), catalog) }
+    return { run: drawRun({ ...knowledge.hunt, ...usual, ...omitUndefined({ rate }) }, takeNew(), catalog) }
   }
   const shares = SHARES[knowledge.isReplicated ? 'replicated' : 'other']
   // With replicas or several workloads, there is always another order of events or another option to try.
@@ -123,11 +102,11 @@ const createLearningChooser = (
     { name: 'rounds', share: () => shares.rounds, isLate, next: () => rounds.next() },
     { name: 'random', share: () => shares.rounds, isLate: true, next: drawRandom },
   ]
-  const scheduler = new StrategyScheduler(strategies, passes, (run, result) => {
+  const scheduler = new StrategyScheduler(strategies, (run, result) => {
     knowledge.learn(run, result)
     sweep.noteRunner(run, result)
     const failoversS = knowledge.failoversS.slice(-GUIDE_MEMORY_LENGTH)
-    state.guide = { tried: Object.fromEntries(variety.tried), failoversS, passes }
+    state.guide = { tried: Object.fromEntries(variety.tried), failoversS }
   })
   return {
     next: () => limitWork(scheduler.next(), catalog),

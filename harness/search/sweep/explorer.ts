@@ -228,17 +228,12 @@ export class Explorer {
       fault === point.fault && isBefore(at, from + length)
     if (before.episodes.some(overlaps)) return
     const script = { ...before, episodes: [...before.episodes, toEpisode(point)], fromS: actsAt }
-    const isCrashState = this.isStore && !this.options.sets && point.isBasic && point.pairRank === undefined
-    const tried = isCrashState ? endAtFault(script) : script
-    const branch = {
-      goal: point,
-      script: tried,
-      rank: point.rank,
-      isBasic: point.isBasic && point.pairRank === undefined,
-    }
+    const isBasic = point.isBasic && point.pairRank === undefined
+    const isCrashState = this.isStore && !this.options.sets && isBasic
+    const branch = { goal: point, script: isCrashState ? endAtFault(script) : script, rank: point.rank, isBasic }
     this.addBranch(branch, place, (seen) => this.followUp(script, seen, rank))
     if (isCrashState && probe.level === 1 && this.options.faults.includes('lose-unsynced'))
-      this.addBranch(writeAfterRecovery(branch, this.reserve, this.options.sample), place)
+      this.addBranch(writeAfterRecovery(branch, this.reserve, this.options.sample.operationTimeoutMs), place)
   }
 
   /** Probes a run again if its fault has revealed new places. Its main phase has ended too early for a second fault. */
@@ -250,12 +245,8 @@ export class Explorer {
     for (const { place } of fresh) this.known.add(place)
     const endS = findEndOfFaults(script)
     const lastS = Math.max(endS, ...fresh.map(({ at, actsAt = at }) => actsAt))
-    this.addProbe({
-      script,
-      level: 3,
-      rank: rank + PENALTY.secondFault,
-      untilS: Math.min(lastS, endS + WATCH_S.longest) + 1,
-    })
+    const untilS = Math.min(lastS, endS + WATCH_S.longest) + 1
+    this.addProbe({ script, level: 3, rank: rank + PENALTY.secondFault, untilS })
   }
 
   private addBranch(branch: Branch, place: Place, onValid: (seen: Recording) => void = () => {}): void {

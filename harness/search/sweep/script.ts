@@ -6,7 +6,7 @@ import type { CoverageGoal } from './agenda.ts'
 import type { CallSet } from './call-sets.ts'
 
 /** The time between two calls that must not overlap, s. It is added to their durations in the sample. */
-const GAP_S = 0.05
+export const GAP_S = 0.05
 /** The time in which a system may react to a fault, before clients look at the result; s. */
 export const REACTION_S = 0.2
 

@@ -1,14 +1,12 @@
 /** The two runs that each crash state of a storage engine gets. */
-import type { RunRecord } from '../../../results/run.ts'
 import { type PlannedCall, toPlannedCall } from '../../../results/schedule.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
-import { type Branch, findEndOfFaults, type Script } from './script.ts'
+import { type Branch, findEndOfFaults, GAP_S, type Script } from './script.ts'
 
-/** The calls of a sample in this last time are kept for after a recovery, because values must not repeat; s. */
+/** The calls of a store's sample in this last time follow its recovery, because values must not repeat; s. */
 export const RESERVE_S = 0.4
-const GAP_S = 0.05
 
-/** The final reads must follow the power failure before any write does, which could hide a loss. */
+/** A store's final reads must follow the power failure before any write does, which could hide a loss. */
 export const endAtFault = (script: Script): Script => ({
   ...script,
   calls: script.calls.filter(({ at }) => at <= script.fromS),
@@ -19,21 +17,13 @@ export const endAtFault = (script: Script): Script => ({
  * Writes after the recovery, and cuts the power again. A log that keeps its torn end puts these writes behind it, where
  * the next recovery does not look.
  */
-export const writeAfterRecovery = (
-  { goal, script }: Branch,
-  reserve: readonly PlannedCall[],
-  run: RunRecord,
-): Branch => {
+export const writeAfterRecovery = ({ goal, script }: Branch, reserve: readonly PlannedCall[], timeoutMs: number) => {
   // The clients whose calls were cut off must be free again.
-  const startS = findEndOfFaults(script) + run.operationTimeoutMs / 1000
+  const startS = findEndOfFaults(script) + timeoutMs / 1000
   const findTime = (nth: number): number => roundToTenthMs(startS + nth * GAP_S)
   const calls = [...script.calls, ...reserve.map((call, nth) => toPlannedCall(call, findTime(nth)))]
-  const failure = {
-    at: findTime(reserve.length),
-    for: 0.1,
-    fault: 'lose-unsynced',
-    plan: { targets: 'all', keeps: {} },
-  }
+  const plan = { targets: 'all', keeps: {} }
+  const failure = { at: findTime(reserve.length), for: 0.1, fault: 'lose-unsynced', plan }
   return {
     goal: { unit: 'recovered state', place: goal.place, way: 'with more writes and another power failure' },
     script: { ...script, calls, episodes: [...script.episodes, failure] },

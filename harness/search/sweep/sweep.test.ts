@@ -58,7 +58,7 @@ const search = (faults: readonly string[], takesEffect = (_: RunRecord) => true,
   const knowledge = new Knowledge({ ...hunt, faults }, catalog)
   const sweep = new Sweep(knowledge)
   const seeds = { shared: 1, takeNew: () => 2 }
-  const samples = new ConfigurationSampler(knowledge, new Variety(hunt, catalog), seeds, sweep.explore.bind(sweep))
+  const samples = new ConfigurationSampler(knowledge, new Variety(hunt, catalog), seeds, sweep)
   const runs: RunRecord[] = []
   for (let chosen = samples.next(); typeof chosen !== 'string'; chosen = sweep.next()) {
     const { run, learn } = chosen

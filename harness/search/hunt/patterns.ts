@@ -1,14 +1,15 @@
-/** Random fault schedules in which several faults are aimed at the same node or quorum. */
-
+/** The patterns of overlapping faults for hunts in the simulation. */
+import { appendTo } from '../../../checkers/core/maps.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
-import type { PlannedEpisode, Schedule } from '../../../results/schedule.ts'
+import type { PlannedEpisode } from '../../../results/schedule.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import type { ScheduleRequest } from '../../run/schedule/generate.ts'
 import { minorityOf, retarget } from '../../run/schedule/targets.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
 
-export interface SameTargetScheduleRequest extends ScheduleRequest {
+export interface PatternRequest extends ScheduleRequest {
+  readonly kind: keyof typeof PATTERNS
   /** Whether faults are chosen uniformly. Otherwise those that have found the most bugs are likelier. */
   readonly areFaultsEven: boolean
 }
@@ -21,8 +22,11 @@ export const drawLogUniform = ({ from, to }: Span, chance: Random): number => fr
 export const pickWeighted = <T>(items: readonly T[], weigh: (item: T) => number, chance: Random): T =>
   chance.pick(items.flatMap((item) => Array<T>(weigh(item)).fill(item)))
 
+const pickFault = (names: readonly string[], { faults, areFaultsEven }: PatternRequest, chance: Random): string =>
+  pickWeighted(names, (name) => (areFaultsEven ? 1 : (faults.get(name)!.weight ?? 1)), chance)
+
 const STALL = 'disk-stall'
-const POWER_FAILURE = 'lose-unsynced'
+export const POWER_FAILURE = 'lose-unsynced'
 
 /** Builds a schedule from episodes that target chosen nodes. */
 class ScheduleBuilder {
@@ -33,14 +37,11 @@ class ScheduleBuilder {
   private readonly degradingFaults: readonly (readonly string[])[]
 
   constructor(
-    private readonly request: SameTargetScheduleRequest,
+    private readonly request: PatternRequest,
     private readonly chance: Random,
   ) {
-    const { faults } = request
-    const namesOf = (...wanted: readonly string[]): readonly string[] =>
-      [...faults].flatMap(([name, { acts = 'node' }]) =>
-        wanted.includes(name === STALL ? 'disk' : acts) ? [name] : [],
-      )
+    const findPart = (name: string): string => (name === STALL ? 'disk' : (request.faults.get(name)!.acts ?? 'node'))
+    const namesOf = (...parts: string[]) => [...request.faults.keys()].filter((name) => parts.includes(findPart(name)))
     this.stopFaults = namesOf('node')
     const groups = [namesOf('links'), namesOf('disk'), namesOf('clock', 'resources')]
     this.degradingFaults = groups.filter(({ length }) => length > 0)
@@ -68,10 +69,9 @@ class ScheduleBuilder {
 
   /** Adds one of these faults with a random plan. */
   add(some: readonly string[], from: number, lengthS: number, victims: Json, isEven = false): void {
-    const { faults, topology, areFaultsEven } = this.request
+    const { faults, topology } = this.request
     if (some.length === 0) return
-    const weightOf = (name: string): number => (isEven || areFaultsEven ? 1 : (faults.get(name)!.weight ?? 1))
-    const fault = pickWeighted(some, weightOf, this.chance)
+    const fault = isEven ? this.chance.pick(some) : pickFault(some, this.request, this.chance)
     const { plan, refuses, needs } = faults.get(fault)!
     // Choose among the fault's first few plans, which are the most typical.
     const nth = this.chance.int(0, 5)
@@ -81,17 +81,14 @@ class ScheduleBuilder {
     const isPossible = refuses?.(aimed, topology) === undefined
     this.addPlanned(fault, from, lengthS, isPossible ? aimed : drawn)
   }
-
-  get schedule(): Schedule {
-    return { episodes: this.episodes.toSorted((a, b) => a.at! - b.at!) }
-  }
 }
+
+type Pattern = (builder: ScheduleBuilder, request: PatternRequest, chance: Random) => void
 
 /** How long a node is degraded, how long it is stopped, and the gaps between faults; s. */
 const DEGRADED_S = { from: 0.2, to: 2 }
 const STOP_S = { from: 0.03, to: 0.6 }
 const GAP_S = { from: 0.03, to: 1 }
-
 const MAX_STOPS = 3
 
 /**
@@ -100,10 +97,7 @@ const MAX_STOPS = 3
  *
  * Many bugs appear only if a node fails while it is ahead of the others or behind them.
  */
-export const generateDegradeAndStopSchedule = (request: SameTargetScheduleRequest): Schedule => {
-  const { topology, timeLimitS, random } = request
-  const chance = random.fork('strikes')
-  const builder = new ScheduleBuilder(request, chance)
+const strikes: Pattern = (builder, { topology, timeLimitS }, chance) => {
   const drawNode = (): Json => [chance.pick(topology.members).name]
   const drawVictim = (): Json => (topology.hasPrimaries && chance.int(0, 1) === 0 ? 'primary' : drawNode())
   for (let at = drawLogUniform(GAP_S, chance); at < timeLimitS; at += drawLogUniform(GAP_S, chance)) {
@@ -118,7 +112,6 @@ export const generateDegradeAndStopSchedule = (request: SameTargetScheduleReques
     }
     at = Math.max(at + degradedS, next)
   }
-  return builder.schedule
 }
 
 /** How long a minority is unavailable, and how near its return another node stops; s. */
@@ -132,10 +125,7 @@ const AROUND_S = 0.3
  * For example, n1 is isolated while n2 and n3 acknowledge a write. Then n1 returns, n3 is isolated, and n2 loses power.
  * If n2 had not synced the write, the new quorum of n1 and n2 does not have it.
  */
-export const generateQuorumShiftSchedule = (request: SameTargetScheduleRequest): Schedule => {
-  const { faults, topology, timeLimitS, random } = request
-  const chance = random.fork('relays')
-  const builder = new ScheduleBuilder(request, chance)
+const relays: Pattern = (builder, { faults, topology, timeLimitS }, chance) => {
   const ways = ['partition', 'pause', 'kill'].filter((name) => faults.has(name))
   const names = drawReplicas(topology, chance)
   let away: readonly string[] = []
@@ -157,10 +147,9 @@ export const generateQuorumShiftSchedule = (request: SameTargetScheduleRequest):
     if (chance.int(1, 3) > 1) builder.add(stopFaults, around, drawLogUniform(STOP_S, chance), crossing)
     at += awayS + (chance.int(0, 1) === 0 ? 0 : drawLogUniform(GAP_S, chance))
   }
-  return builder.schedule
 }
 
-/** How long `generateLinkFlapSchedule` keeps a node's links down, and then up; s. */
+/** How long `flickers` keeps a node's links down, and then up; s. */
 const FLICKER_S = { from: 0.03, to: 0.15 }
 const MAX_FLICKERS = 4
 
@@ -169,10 +158,7 @@ const MAX_FLICKERS = 4
  * its messages are lost while later ones arrive. Often the node then stops before it can resend them. In some rounds
  * all nodes restart first, so that the links fail while they reconnect.
  */
-export const generateLinkFlapSchedule = (request: SameTargetScheduleRequest): Schedule => {
-  const { faults, topology, timeLimitS, random } = request
-  const chance = random.fork('flickers')
-  const builder = new ScheduleBuilder(request, chance)
+const flickers: Pattern = (builder, { faults, topology, timeLimitS }, chance) => {
   const addFlicker = (at: number, lengthS: number, targets: Json): void => {
     if (faults.has('loss') && chance.int(0, 1) === 0)
       builder.addPlanned('loss', at, lengthS, { links: { of: targets }, percent: 60 })
@@ -197,7 +183,6 @@ export const generateLinkFlapSchedule = (request: SameTargetScheduleRequest): Sc
     builder.add(builder.stopFaults, at, stopS, victim)
     at += stopS
   }
-  return builder.schedule
 }
 
 /** Chooses the nodes to treat as replicas: all nodes, or those of one role that has at least three. */
@@ -206,4 +191,38 @@ const drawReplicas = ({ members }: Topology, chance: Random): readonly string[] 
   const groups = roles.map((role) => members.filter((member) => member.role === role))
   const large = groups.filter(({ length }) => length > 2)
   return chance.pick([members, ...large]).map(({ name }) => name)
+}
+
+/** The number of different faults in a storm; and their lengths and pauses, s. */
+const STORM = { kinds: { from: 2, to: 4 }, lengthS: { from: 0.03, to: 2.5 } }
+
+/** Many short faults hit during recovery. They overlap unless they act on the same: links, disks, clocks or nodes. */
+const storm: Pattern = ({ episodes }, request) => {
+  const { faults, topology, timeLimitS, random } = request
+  const [left, groups, kinds] = [new Set(faults.keys()), new Map<string, string[]>(), random.fork('kinds')]
+  for (let count = kinds.int(STORM.kinds.from, STORM.kinds.to); count > 0 && left.size > 0; count--) {
+    const name = pickFault([...left], request, kinds)
+    left.delete(name)
+    appendTo(groups, faults.get(name)!.acts ?? 'node', name)
+  }
+  for (const [group, names] of groups) {
+    const chance = random.fork(group)
+    const draw = (): number => roundSeconds(drawLogUniform(STORM.lengthS, chance))
+    for (let at = draw(), length = draw(); at + length <= timeLimitS; length = draw()) {
+      const fault = chance.pick(names)
+      const nth = episodes.filter((one) => one.fault === fault).length
+      const plan = faults.get(fault)!.plan(topology, chance.fork(`${fault}/${nth}`), nth)
+      episodes.push({ at, for: length, fault, plan })
+      at = roundSeconds(at + length + draw())
+    }
+  }
+}
+
+const PATTERNS = { storm, strikes, relays, flickers }
+
+export const drawPattern = (request: PatternRequest): readonly PlannedEpisode[] => {
+  const chance = request.random.fork(request.kind)
+  const builder = new ScheduleBuilder(request, chance)
+  PATTERNS[request.kind](builder, request, chance)
+  return builder.episodes.toSorted((a, b) => a.at! - b.at!)
 }
