@@ -180,6 +180,8 @@ export const schedule = z.strictObject({
    * If it does not, the main phase ends there.
    */
   checkpoints: z.array(z.number().positive()).exactOptional(),
+  /** For a plan with `calls`: its clock stops during each of them, so that none overlaps another. */
+  inTurn: z.literal(true).exactOptional(),
   /** On virtual time, the run ends after this many system calls, beyond those that ten starts of its cluster take. */
   maxSystemCalls: count.exactOptional(),
   episodes: z.array(plannedEpisode),

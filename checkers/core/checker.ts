@@ -63,6 +63,10 @@ export const suspiciousCodes = [
   'shared-state',
   /** A check or a model would accept any answer. */
   'check-cannot-fail',
+  /** Runs of the same calls without faults differ in more than noise, so they cannot judge a disturbed one. */
+  'references-disagree',
+  /** Such a run is missing, or has not reached its end. */
+  'no-reference',
 ] as const
 
 /** Machine-readable reasons for an `unknown` verdict. Programs should test these codes instead of parsing `reason`. */

@@ -260,6 +260,10 @@ export type Observation =
       readonly working: readonly string[]
       readonly finished?: readonly string[]
     }
+  /** What the calls of a visit have given one at a time (`data-types/invariants/visits/references.ts`). */
+  | { readonly kind: 'reference'; readonly request: unknown; readonly result: unknown }
+  /** A node has looked up a name or connected to an address, and neither a service nor the test answers for it. */
+  | { readonly kind: 'unknown-host'; readonly node: string; readonly host: string }
   /** The parts of the user's deployment that schism does not run. */
   | { readonly kind: 'omitted'; readonly parts: readonly string[] }
   /** A job of the deployment has a schedule. With `ended`, one of its runs has just ended. */

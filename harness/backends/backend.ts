@@ -34,6 +34,9 @@ export interface SystemSource {
   readonly protocol?: string
   /** The file of a user's test, which has that protocol. */
   readonly test?: string
+  /** The hosts that this test answers for. */
+  readonly outsideHosts?: readonly string[]
+  readonly isVisit?: boolean
   /** What follows the protocol's name in `--client`, such as the command of `stdio`. */
   readonly command?: string
 }

@@ -1,6 +1,7 @@
 /** On virtual time, the same run without its faults shows whether they have stopped an action or ended a service. */
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { History } from '../../checkers/core/history/history.ts'
 import { findPhaseStart } from '../../checkers/run/phases.ts'
 import { listFinishedJobs } from '../../checkers/run/repeated-jobs.ts'
 import { listWorkingActions } from '../../checkers/run/stopped-actions.ts'
@@ -10,6 +11,7 @@ import { hasReason } from '../../results/outcome.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import { files } from '../../results/store.ts'
 import { loadHistory } from '../judge/input.ts'
+import { toLastEvents } from '../run/branch.ts'
 import { assignRunId } from '../run/plan.ts'
 
 /** Whether the same run without its faults can decide a verdict. */
@@ -42,10 +44,13 @@ export const recordControl = async (folder: string, controlFolder: string): Prom
   const { history: control } = await loadHistory({ path: controlFolder })
   const working = listWorkingActions(control)
   if (working === undefined) return false
+  return appendObservations(folder, async () => [{ kind: 'control', working, finished: listFinishedJobs(control) }])
+}
+
+/** Adds to the history in a folder. @returns whether there was anything to add */
+export const appendObservations = async (folder: string, observe: (history: History) => Promise<Observation[]>) => {
   const { history } = await loadHistory({ path: folder })
-  const { index, time } = history.event(history.length - 1)
-  const value: Observation = { kind: 'control', working, finished: listFinishedJobs(control) }
-  const event = { index: index + 1, time, type: 'info', process: 'nemesis', f: 'observe', value }
-  appendFileSync(join(folder, files.history), `${JSON.stringify(event)}\n`)
-  return true
+  const events = toLastEvents(history, await observe(history))
+  appendFileSync(join(folder, files.history), events.map((event) => `${JSON.stringify(event)}\n`).join(''))
+  return events.length > 0
 }

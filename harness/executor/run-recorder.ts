@@ -83,6 +83,7 @@ export class RunRecorder {
       ...omitUndefined({ choices }),
       endS: this.toSeconds(event.time),
       outcome: event.type,
+      ...omitUndefined({ uses: Object(event.value).$uses }),
     })
     // A later input may repeat a secret of this result.
     if (choices) this.masker.mask(event.value)

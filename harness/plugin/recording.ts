@@ -80,6 +80,8 @@ export interface RecordedOperation extends PlannedCall {
   /** When it ended, s. */
   readonly endS: number
   readonly outcome: 'ok' | 'fail' | 'info'
+  /** For a step of a visit: the steps whose results it needs. */
+  readonly uses?: readonly string[]
 }
 
 export interface Recording {

@@ -5,6 +5,9 @@ import type { ComposeSystem } from '../../results/user-system.ts'
 import type { Protocol } from './protocol.ts'
 import type { Workload } from './workload.ts'
 
+/** The call with which a reference moves the counters of the databases ahead. */
+export const SHIFT_COUNTERS = '$shift-counters'
+
 /** A workload that brings its own system and client. */
 export interface Test extends Workload {
   /** Its paths are relative to the test's file. */
@@ -13,5 +16,6 @@ export interface Test extends Workload {
   readonly parameters: Partial<RunParameters>
   readonly options: { readonly settle: OptionDeclaration & { type: 'duration'; default: number } }
   readonly hasOwnSettleTime: boolean
+  readonly outsideHosts: readonly string[]
   readonly protocol: Protocol
 }

@@ -1,6 +1,7 @@
 /** Workloads: what clients do in a run, and which checkers judge the history. */
 import type { Checker } from '../../checkers/core/checker.ts'
 import type { Call, HistoryEvent, Key } from '../../checkers/core/history/history.ts'
+import type { AtomicSettings } from '../../checkers/data-types/invariants/visits/atomic.ts'
 import type { CallChoices, Observation } from '../../checkers/shared/fault-events.ts'
 import type { Client, OpenClient } from './client.ts'
 import type { DataType } from './data-types.ts'
@@ -64,6 +65,8 @@ export interface Plan<C extends Call = Call> {
    * mask.
    */
   listSentTexts?(): readonly string[]
+  /** Present if references judge the run: the same calls, one at a time and without faults. */
+  readonly visit?: AtomicSettings
   /** Returns what the history should record when all calls have ended. */
   conclude?(): Promise<readonly Observation[]>
   /** The checkers, keyed by their names in the verdict. */
@@ -118,6 +121,8 @@ export interface Workload<
   drawOptions?(claim: Claim<Promised>, random: Random): OptionTexts
   /** Set if the workload generates no calls, so that they must come from a plan file (`--plan`). */
   readonly needsPlan?: true
+  /** Set if its calls are a few steps in order, so that only the systematic search has runs for it. */
+  readonly isVisit?: true
   /** The user's file that it was loaded from; schism sets it. */
   readonly file?: string
   plan(context: PlanContext<O, NoInfer<L>>): Plan<C>

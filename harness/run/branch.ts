@@ -1,5 +1,6 @@
 /** A branch of a search on virtual time. It takes the steps of any other run, but writes no files. */
 import { History, type HistoryEvent } from '../../checkers/core/history/history.ts'
+import type { Observation } from '../../checkers/shared/fault-events.ts'
 import { INTERRUPTION, type Reason } from '../../results/outcome.ts'
 import type { VerdictRecord } from '../../results/run.ts'
 import { classifyError } from '../base/classify-error.ts'
@@ -38,8 +39,8 @@ const withLastError = (verdict: VerdictRecord, events: readonly HistoryEvent[]):
   return { ...verdict, reasons: [{ ...first, message: `${first.message}; the last error: ${error}` }, ...others] }
 }
 
-/** Executes and judges a run. Never throws because of the tested system. */
-export const runBranch = ({ run, catalog, environment, limits, progress, signal }: BranchOptions) =>
+/** Executes a run. Never throws because of the tested system. */
+export const executeBranch = ({ run, catalog, environment, progress, signal }: BranchOptions) =>
   withUncaughtErrors(async (uncaught) => {
     const log = new MemoryLog()
     const problems: Reason[] = []
@@ -59,12 +60,29 @@ export const runBranch = ({ run, catalog, environment, limits, progress, signal 
     const { assertions } = testRun
     await testRun.removeCluster().catch((error) => problems.push(classifyError(error, 'infrastructure')))
     const reasons = [...(signal.aborted ? [INTERRUPTION] : []), ...problems, ...(await uncaught.takeReasons())]
-    const history = asStored(log.events)
-    const verdict = withReasons(withLastError(judgeInMemory(run, catalog, history, limits), log.events), reasons)
-    const activity = measureActivity({ run, verdict, assertions }, history, listSituations(history, [], assertions))
-    return {
-      verdict,
-      activity: { ...activity, failoversS: run.members.length > 1 ? measureFailovers(history) : [] },
-      ...(verdict.valid === false && { run, executed: testRun.executedSchedule() }),
-    }
+    const { events } = log
+    return { events, history: asStored(events), reasons, assertions, executed: testRun.executedSchedule() }
   })
+
+/** Returns the events that append these observations to a history. */
+export const toLastEvents = (history: History, observations: readonly Observation[]): readonly HistoryEvent[] =>
+  observations.map((value, nth) => {
+    const { index, time } = history.event(history.length - 1)
+    return { index: index + 1 + nth, time, type: 'info', process: 'nemesis', f: 'observe', value }
+  })
+
+/** Executes and judges a run. @param observe returns what other runs add to its history */
+export const runBranch = async (options: BranchOptions, observe: (history: History) => Promise<Observation[]>) => {
+  const { run, catalog, limits, signal } = options
+  const { events, history: own, reasons, assertions, executed } = await executeBranch(options)
+  const more = toLastEvents(own, await observe(own))
+  if (signal.aborted && !reasons.includes(INTERRUPTION)) reasons.unshift(INTERRUPTION)
+  const history = more.length > 0 ? asStored([...events, ...more]) : own
+  const verdict = withReasons(withLastError(judgeInMemory(run, catalog, history, limits), events), reasons)
+  const activity = measureActivity({ run, verdict, assertions }, history, listSituations(history, [], assertions))
+  return {
+    verdict,
+    activity: { ...activity, failoversS: run.members.length > 1 ? measureFailovers(history) : [] },
+    ...(verdict.valid === false && { run, executed }),
+  }
+}

@@ -41,7 +41,7 @@ export interface ClientsContext {
 export const runClients = async (context: ClientsContext): Promise<Generator | undefined> => {
   const { calls } = context.run.schedule
   if (calls === undefined) return runWorkload(context)
-  await runScript(context)
+  await (context.run.schedule.inTurn ? runInTurn : runScript)(context)
   return undefined
 }
 
@@ -65,6 +65,7 @@ const runWorkload = async (context: ClientsContext): Promise<Generator> => {
     await sleep(clock, seconds(run.timeLimitS), signal)
     return plan.generator
   }
+  if (plan.visit) return interpreter.run(plan.generator, signal)
   const until = clock.now() + seconds(run.timeLimitS)
   const chance = stream(random(run.seed).fork('rate').seed)
   const paced = staggerInBursts(seconds(1 / run.rate), chance, plan.generator)
@@ -161,6 +162,15 @@ const runSection = ({ run, plan, clock, interpreter, signal }: ClientsContext, f
   const steps = calls.map(({ at, thread, ...call }) => ({ at: Math.round(seconds(at - fromS)), thread, call }))
   const until = clock.now() + seconds(run.timeLimitS - fromS)
   return interpreter.run(withReplayedChoices(script(steps), plan), signal, { until })
+}
+
+const runInTurn = async ({ run, plan, interpreter, signal }: ClientsContext): Promise<void> => {
+  let lastS = 0
+  for (const { at, thread, ...call } of run.schedule.calls!) {
+    const step = { at: Math.round(seconds(at - lastS)), thread, call }
+    await interpreter.run(withReplayedChoices(script([step]), plan), signal)
+    lastS = at
+  }
 }
 
 const runScript = async (context: ClientsContext): Promise<void> => {

@@ -85,6 +85,8 @@ const observations: readonly Observation[] = [
     actions: [{ action: 'read', replica: 'n1', attempts: 9, successes: 0, failure: 'no' }],
   },
   { kind: 'control', working: ['read'] },
+  { kind: 'reference', request: { calls: [], variant: 'plain' }, result: 'it was not run' },
+  { kind: 'unknown-host', node: 'n1', host: 'mail.test' },
   { kind: 'omitted', parts: ['post_start of web'] },
   { kind: 'scheduled-job', node: 'send', ended: { hasSucceeded: true, upMs: 1 } },
   { kind: 'protocol-error', node: 'n1', message: 'printed a text' },

@@ -6,13 +6,14 @@ import type { Model } from '../../core/model.ts'
 import { onlyIfBroken, situationFromStat, withRules } from '../../core/rule.ts'
 import { readActionProbe } from '../../run/stopped-actions.ts'
 import { makeVerdict, type UnknownReason } from '../../shared/define-checker.ts'
-import { readEpisodes } from '../../shared/fault-events.ts'
+import { findObservations, readEpisodes } from '../../shared/fault-events.ts'
 import { formatTime } from '../../shared/format.ts'
 import { linearizable } from '../../strong-consistency/linearizable/index.ts'
 import {
   asInvariant,
   explainNoAnswer,
   findFailedAssertion,
+  LISTS,
   listOperations,
   quoteValue,
   rewriteHistory,
@@ -87,7 +88,9 @@ export const createActionsChecker = ({ actions, writers }: Pick<InvariantContext
       const reason = explainUntested(action, calls, writers.includes(action))
       return reason === undefined ? undefined : ({ code: 'too-few-operations', reason } as const)
     })
-    return makeVerdict(anomalies, [explainEarlyErrors(history, actions), ...reasons], {}, undefined)
+    const notes = findObservations(history, 'unknown-host').map(({ host }) => `${LISTS.hosts}: ${host}`)
+    const verdict = makeVerdict(anomalies, [explainEarlyErrors(history, actions), ...reasons], {}, undefined)
+    return notes.length > 0 ? { ...verdict, notes } : verdict
   })
 
 const countOverlaps = (calls: readonly Operation[]): number => {

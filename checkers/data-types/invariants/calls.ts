@@ -26,6 +26,14 @@ export const findFailedAssertion = (value: unknown): string | undefined => Objec
 /** The only field of the answer to a query whose own code has thrown a `TypeError`. It holds the message. */
 export const QUERY_MISTAKE = '$mistake'
 
+/** The notes of the form `TITLE: a, b`. A hunt merges those of its runs. */
+export const LISTS = {
+  hosts: 'hosts that were called, and that are neither a service nor in "outside"',
+  masked: 'masked, because they vary without faults',
+  renamed: 'renamed as IDs',
+  allowed: 'broken, but allowed',
+} as const
+
 export const toActionCall = ({ invoke, completion, outcome }: Operation): ActionCall => {
   const call = { action: invoke.f, input: invoke.value }
   if (outcome === 'fail') return { ...call, outcome: 'refused' }

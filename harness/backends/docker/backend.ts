@@ -36,10 +36,12 @@ export const dockerBackend: Backend = {
   hunt: { budgetMs: 10 * MINUTE_MS, shrinkMs: 5 * MINUTE_MS, timeLimitS: 20 },
   seeds: { finding: 3, shrink: 5 },
   listAbilities: () => ABILITIES,
-  refuse: (demand) =>
-    demand.target.source
-      ? whyFaultsUnsupported(demand, ABILITIES, 'log lines')
-      : describeUnsupportedTarget(demand.target),
+  refuse: (demand) => {
+    const { source } = demand.target
+    if (source?.isVisit) return 'cannot repeat a visit from a snapshot'
+    if (source?.outsideHosts?.length) return 'cannot answer for outside hosts'
+    return source ? whyFaultsUnsupported(demand, ABILITIES, 'log lines') : describeUnsupportedTarget(demand.target)
+  },
   probe,
   probeAbilities: probe,
   examine: async (context) => (await import('./examine.ts')).examineEngine(context),

@@ -148,6 +148,7 @@ export const EVENTS = {
   request: { number: 'integer', ...REQUEST },
   answer: { number: 'integer', words: 'text' },
   trapped: { id: 'integer', ...REQUEST, packet: 'bytes' },
+  unknown_host: { node: 'integer', host: 'text' },
   crash: TREE,
   exit: { ...TREE, code: 'integer' },
   sync: { node: 'integer', call: 'text', file: 'text', changes: 'bytes' },

@@ -5,6 +5,7 @@ import { formatDidYouMean } from '../../base/suggestion.ts'
 import type { Endpoint } from '../../plugin/members.ts'
 import type { Target } from '../../plugin/protocol.ts'
 import type { Random } from '../../plugin/random.ts'
+import type { OutsideHosts } from './outside.ts'
 import { createRouter, type Route } from './router.ts'
 import type { App, RequestHeaders } from './types.ts'
 
@@ -15,7 +16,10 @@ export interface CallContext extends Pick<App, 'signal' | 'setup' | 'client'> {
   readonly random: Random
   readonly headers: RequestHeaders
   /** Absent unless the test keeps cookies. */
-  readonly jar?: CookieJar | undefined
+  readonly findJar?: ((user: string) => CookieJar) | undefined
+  readonly outside?: Pick<OutsideHosts, 'listReceived'>
+  /** In a visit, a redirect after a write is an answer like any other, because the references show what it means. */
+  readonly isVisit?: boolean
   /** Called when the test asks for an address, which only a driver needs. */
   onAddress(): void
 }
@@ -25,6 +29,9 @@ const INDEFINITE_STATUS = [408, 499]
 /** An outage may cause these refusals too: a session or a route is gone, or a limit is reached. */
 const OUTAGE_STATUS = [401, 403, 404, 429]
 const MAX_QUOTE = 200
+
+export const isRefusal = (status: number): boolean =>
+  status >= 400 && status < 500 && !INDEFINITE_STATUS.includes(status)
 
 const isSafe = (method: string): boolean => /^(GET|HEAD|OPTIONS)$/i.test(method)
 
@@ -68,6 +75,9 @@ export class AppCall {
   readonly app: App
   /** The steps so far that may have changed something. A refusal is certain only if there was no other. */
   private writes = 0
+  httpWrites = 0
+  /** The status of its write, or else of its last request. */
+  status: number | undefined
   /** The requests that have not ended. */
   pending = 0
   /** Whether a request has failed, or has got an error of the server. */
@@ -77,22 +87,32 @@ export class AppCall {
   private readonly methods = new WeakMap<Response, string>()
 
   constructor(private readonly context: CallContext) {
+    this.app = this.createApp('')
+  }
+
+  private createApp(user: string): App {
+    const { context } = this
     const { random, signal, setup, client } = context
     const send =
       (method: string) =>
       <T>(url: string, body?: unknown, headers?: RequestHeaders) =>
-        this.track(this.request(method, url, body, headers)) as Promise<T>
+        this.track(this.request(user, method, url, body, headers)) as Promise<T>
     const useClient = (): unknown => {
       this.writes++
       return client
     }
-    this.app = {
+    return {
+      as: (other) => {
+        if (context.findJar === undefined) throw new BrokenClient('app.as needs a visit, or cookies: true')
+        return this.createApp(other)
+      },
+      received: (host) => context.outside!.listReceived(host),
       get: (url, headers) => send('GET')(url, undefined, headers),
       post: send('POST'),
       put: send('PUT'),
       patch: send('PATCH'),
       delete: send('DELETE'),
-      fetch: (url, init) => this.track(this.fetch(String(url), init)),
+      fetch: (url, init) => this.track(this.fetch(user, String(url), init)),
       address: (service, port) => {
         // A driver may change anything.
         this.writes++
@@ -117,11 +137,11 @@ export class AppCall {
     const method = this.methods.get(response)
     const text = await response.text()
     if (ok) return parseBody(text, headers.get('content-type'))
+    if (this.context.isVisit && status < 400) return { location: headers.get('location') }
     if (status === 404 && method === 'GET') return null
     const request = `${method ?? 'the request for'} ${url && new URL(url).pathname}`
     const answer = `${request}: ${status} ${text.slice(0, MAX_QUOTE).replaceAll(/\s+/g, ' ')}`.trim()
-    const isRefusal = status >= 400 && status < 500 && !INDEFINITE_STATUS.includes(status)
-    if (!isRefusal || redirected || !this.isOnlyWrite(method)) throw new Error(answer)
+    if (!isRefusal(status) || redirected || !this.isOnlyWrite(method)) throw new Error(answer)
     const refusal = new Refused(answer)
     if (!OUTAGE_STATUS.includes(status)) this.objection = refusal
     throw refusal
@@ -143,10 +163,10 @@ export class AppCall {
     return this.writes <= (method === undefined || !isSafe(method) ? 1 : 0)
   }
 
-  private async request(method: string, url: string, body: unknown, given: RequestHeaders = {}) {
+  private async request(user: string, method: string, url: string, body: unknown, given: RequestHeaders = {}) {
     const headers = new Headers()
     for (const [name, value] of Object.entries(given)) headers.set(name, String(value))
-    const response = await this.fetch(url, {
+    const response = await this.fetch(user, url, {
       method,
       headers,
       body: encodeBody(body, headers),
@@ -160,10 +180,13 @@ export class AppCall {
     return this.readResponse(response)
   }
 
-  private async fetch(url: string, init: RequestInit = {}): Promise<Response> {
+  private async fetch(user: string, url: string, init: RequestInit = {}): Promise<Response> {
     const method = (init.method ?? 'GET').toUpperCase()
     const { parsed, endpoint } = this.resolve(url)
     if (!isSafe(method)) this.writes++
+    const setsStatus = !isSafe(method) || this.httpWrites === 0
+    this.httpWrites += Number(!isSafe(method))
+    if (setsStatus) this.status = undefined
     const signal = AbortSignal.any([this.context.signal, ...(init.signal ? [init.signal] : [])])
     const headers = new Headers(init.headers)
     for (const [name, value] of Object.entries(this.context.headers))
@@ -176,9 +199,11 @@ export class AppCall {
             endpoint: this.findEndpoint(origin.hostname, Number(origin.port) || undefined),
             host: origin.host,
           }
-    const dispatcher = createRouter(findRoute, this.context.jar)
-    const response = await fetch(parsed, { ...init, headers, signal, dispatcher })
+    const dispatcher = createRouter(findRoute, this.context.findJar?.(user))
+    const redirect = this.context.isVisit && !isSafe(method) ? 'manual' : 'follow'
+    const response = await fetch(parsed, { redirect, ...init, headers, signal, dispatcher })
     this.methods.set(response, method)
+    if (setsStatus) this.status = response.status
     this.mayHaveFailed ||= response.status >= 500 || INDEFINITE_STATUS.includes(response.status)
     return response
   }

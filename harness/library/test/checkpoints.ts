@@ -12,7 +12,7 @@ import type { Checkpoint } from '../../plugin/workload.ts'
 import type { ProbedSource } from './action-probe.ts'
 import { type Asked, listQueries } from './final-queries.ts'
 import type { Journal } from './journal.ts'
-import type { TestDefinition } from './types.ts'
+import type { TestWithActions } from './types.ts'
 
 /** The calls of a plan have lower IDs. */
 const FIRST_ID = 20_000
@@ -21,7 +21,7 @@ const MAX_ATTEMPTS = 8
 const PAUSE_MS = 20
 
 interface Settings {
-  readonly test: TestDefinition
+  readonly test: TestWithActions
   readonly actions: readonly ProbedSource[]
   /** Thread n calls the nth of these. */
   readonly servers: readonly string[]

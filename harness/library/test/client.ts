@@ -2,17 +2,23 @@
 
 import { isPlainObject } from '../../../checkers/core/js-values.ts'
 import { FAILED_ASSERTION, QUERY_MISTAKE, quoteValue } from '../../../checkers/data-types/invariants/calls.ts'
+import type { StepInput } from '../../../checkers/data-types/invariants/visits/orders.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import { BrokenClient, codedMessageOf, collectErrorMessages, DefiniteError, messageOf } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
 import { describeErrorLocation, describeErrorOrigin } from '../../base/source-places.ts'
 import type { Client } from '../../plugin/client.ts'
 import type { Protocol, Target } from '../../plugin/protocol.ts'
+import { SHIFT_COUNTERS } from '../../plugin/test.ts'
 import { noClient } from '../../targets/no-client.ts'
-import { AppCall, type CallContext } from './app.ts'
+import type { AppCall, CallContext } from './app.ts'
 import { describeAssertion, isAssertionError, isLanguageError } from './checks.ts'
+import { OutsideHosts } from './outside.ts'
+import { isMistake, perform, requireJson } from './perform.ts'
 import { type SilentCall, watchQuery } from './silent-queries.ts'
-import type { App, TestDefinition } from './types.ts'
+import type { App, TestWithActions } from './types.ts'
+import { shiftCounters } from './visit/counters.ts'
+import { openJars, VisitSteps } from './visit/steps.ts'
 
 /** The data type of a test's calls. Each test defines their form. */
 export const ACTIONS = 'action'
@@ -47,59 +53,6 @@ const describeDoubtfulError = (error: unknown): DoubtfulError => {
   return { $thrown: codedMessageOf(error), origin }
 }
 
-/** Converts a value to JSON, as the history stores it. @throws if it has a cycle */
-export const toJson = (value: unknown): Json =>
-  JSON.parse(
-    JSON.stringify(value, (_, part: unknown) => {
-      if (part instanceof Set) return [...part]
-      if (part instanceof Map) return Object.fromEntries(part)
-      // JSON would turn NaN into null, which may look like a right answer.
-      const isOdd = typeof part === 'bigint' || (typeof part === 'number' && !Number.isFinite(part))
-      return isOdd ? String(part) : part
-    }) ?? 'null',
-  )
-
-/** Other type errors may come from an answer that the system has got wrong. */
-const isMistake = (error: unknown): error is Error =>
-  error instanceof ReferenceError ||
-  error instanceof BrokenClient ||
-  (error instanceof TypeError &&
-    /^(app\.\w+(\(\.\.\.\)\.\w+)?|\S*( value\))?\.json) is not a function/.test(error.message))
-
-const explainTypeError = ({ message }: Error, isPending: boolean): string => {
-  if (isPending) return '; expected an await before it'
-  if (message.includes('.json is')) return '; app.get and app.post return the parsed body'
-  return /^app\.(get|post|put|patch|delete|fetch) is/.test(message) ? '; expected the arguments (app, input)' : ''
-}
-
-/** Runs a function of the test. `place` names it in errors. */
-const perform = async <T>(place: string, context: CallContext, work: (app: App, call: AppCall) => T) => {
-  const call = new AppCall(context)
-  try {
-    const result = await work(call.app, call)
-    if (call.pending > 0)
-      throw new BrokenClient('it returned while a request was under way; expected an await for each')
-    return result instanceof Response ? await call.readResponse(result) : result
-  } catch (error) {
-    if (isMistake(error)) {
-      const hint = error instanceof TypeError ? explainTypeError(error, call.pending > 0) : ''
-      throw new BrokenClient(`${place}: ${error.message}${describeErrorLocation(error)}${hint}`)
-    }
-    // `fetch` says only "fetch failed".
-    if (!(error instanceof TypeError)) throw error
-    const cause = error.cause === undefined ? '' : `: ${messageOf(error.cause)}`
-    throw new Error(`${error.message}${cause}${describeErrorLocation(error)}`)
-  }
-}
-
-const requireJson = (place: string, result: unknown): Json => {
-  try {
-    return toJson(result)
-  } catch (error) {
-    throw new BrokenClient(`${place}: expected a result that is JSON: ${messageOf(error)}`)
-  }
-}
-
 /** `connect` may return one connection, or several in a plain object or a list. */
 const listConnections = (client: unknown): readonly Record<string, unknown>[] => {
   const isGroup = Array.isArray(client) || isPlainObject(Object(client))
@@ -114,7 +67,9 @@ const disconnect = async (connection: Record<string, unknown>): Promise<void> =>
 }
 
 /** What all clients of a run share. */
-type RunState = { readonly seed: number; readonly setup: Json; readonly cookies?: string }
+type RunState = { readonly seed: number; readonly setup: Json; readonly cookies?: Record<string, string> }
+
+const loadJar = async () => (await import('tough-cookie')).CookieJar
 
 class TestClients {
   private opened = 0
@@ -126,7 +81,12 @@ class TestClients {
     this.hasDrivers = true
   }
 
-  constructor(private readonly test: TestDefinition) {}
+  private readonly outside: OutsideHosts
+  private steps: VisitSteps | undefined
+
+  constructor(private readonly test: TestWithActions) {
+    this.outside = new OutsideHosts(test.outside ?? {})
+  }
 
   async ready(target: Target, signal: AbortSignal): Promise<void> {
     await noClient.ready(target, signal)
@@ -140,15 +100,16 @@ class TestClients {
     this.opened = 0
     this.explicit.clear()
     const either = AbortSignal.any([signal, AbortSignal.timeout(SETUP_MS)])
-    const jar = await this.openJar()
-    const context = { ...this.describeHook(target, either, seed), jar }
+    const jars = await this.openJars()
+    const context = { ...this.describeHook(target, either, seed), findJar: jars?.find }
     const result = await perform('setup', context, (app) => this.test.setup?.(app)).catch((error: unknown) => {
       throw error instanceof DefiniteError && 'value' in error ? new Error(`${error.value}`) : error
     })
+    if (this.test.visit) this.steps = new VisitSteps(this.test, await loadJar(), jars!.save())
     return {
       seed,
       setup: requireJson('setup', result),
-      ...(jar && { cookies: JSON.stringify(jar) }),
+      ...(jars && { cookies: Object.fromEntries(jars.save()) }),
     }
   }
 
@@ -161,7 +122,8 @@ class TestClients {
     const headers = typeof given === 'function' ? given(setup) : given
     const shared = {
       headers,
-      jar: await this.openJar(cookies),
+      findJar: (await this.openJars(cookies))?.find,
+      outside: this.outside,
       target,
       clientNumber,
       random: stream,
@@ -181,6 +143,8 @@ class TestClients {
   }
 
   private async invoke(name: string, input: unknown, context: CallContext): Promise<Json> {
+    this.outside.throwMistake()
+    if (name === SHIFT_COUNTERS) return shiftCounters(context.target)
     const { actions, invariants = {} } = this.test
     const isAction = Object.hasOwn(actions, name)
     const action = isAction ? actions[name] : invariants[name]?.query
@@ -216,6 +180,10 @@ class TestClients {
       // A final query names the replica that it asks.
       const node = isAction ? undefined : context.target.cluster?.nodes.find((one) => one.name === input)
       const aimed = node ? { ...context, target: { ...context.target, node } } : context
+      // The replica and the random values of a visit must not depend on how many clients have failed before.
+      const steady = this.steps && { ...aimed, clientNumber: 0, random: random(0).fork(name) }
+      if (steady && isAction) return (await this.steps!.callStep(name, input as StepInput, steady)) as Json
+      if (steady && invariants[name]!.comparison) return (await this.steps!.readAll(steady)) as Json
       const answer = await perform(`"${name}"`, aimed, isAction ? work : ask)
       if (Object(answer).$thrown !== undefined) return answer as DoubtfulError
       if (silent) return { $answer: true, verdicts: {}, silent }
@@ -253,11 +221,9 @@ class TestClients {
     return Object.keys(verdicts).length > 0 ? { $answer: answer, verdicts } : answer
   }
 
-  /** @param saved the cookies that the jar begins with */
-  private async openJar(saved?: string) {
-    if (this.test.cookies !== true) return undefined
-    const { CookieJar } = await import('tough-cookie')
-    return saved === undefined ? new CookieJar() : CookieJar.deserializeSync(saved)
+  /** @param saved the cookies that each user begins with */
+  private async openJars(saved: Record<string, string> = {}) {
+    return this.test.cookies || this.test.visit ? openJars(await loadJar(), new Map(Object.entries(saved))) : undefined
   }
 
   private describeHook(target: Target, signal: AbortSignal, seed: number): CallContext {
@@ -266,6 +232,8 @@ class TestClients {
       headers,
       target,
       signal,
+      outside: this.outside,
+      isVisit: this.test.visit !== undefined,
       clientNumber: 0,
       random: random(seed),
       setup: null,
@@ -275,7 +243,7 @@ class TestClients {
   }
 }
 
-export const createTestProtocol = (test: TestDefinition): Protocol => {
+export const createTestProtocol = (test: TestWithActions): Protocol => {
   const clients = new TestClients(test)
   return {
     summary: 'the actions of a test file',

@@ -12,7 +12,7 @@ import { UsageError } from '../../base/errors.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'
 import type { Test } from '../../plugin/test.ts'
 import { ACTIONS, createTestProtocol } from './client.ts'
-import type { TestDefinition } from './types.ts'
+import type { TestDefinition, TestWithActions } from './types.ts'
 import { listWriters, planTest } from './workload.ts'
 
 const LISTS = ['services', 'clientServices', 'jobs', 'envFiles', 'allowCapabilities', 'allowMounts'] as const
@@ -25,7 +25,7 @@ const PARAMETERS = {
   operationTimeout: 'operationTimeoutMs',
 } as const
 const FIELDS = [
-  ...['compose', 'name', 'actions', 'invariants', 'headers', 'cookies', 'settle'],
+  ...['compose', 'name', 'visit', 'reads', 'outside', 'actions', 'invariants', 'headers', 'cookies', 'settle'],
   ...LISTS,
   ...HOOKS,
   ...Object.keys(PARAMETERS),
@@ -62,11 +62,37 @@ const checkFields = (test: TestDefinition): void => {
   for (const field of LISTS) expect(isTexts(test[field] ?? []), field, 'a list of names', test[field])
   for (const hook of HOOKS)
     expect(['function', 'undefined'].includes(typeof test[hook]), hook, 'a function', test[hook])
+  if (test.outside !== undefined) checkFunctions('outside', test.outside)
   const { name = 'name' } = test
   expect(/^[a-z0-9][a-z0-9_-]*$/.test(name), 'name', 'lowercase letters, digits, - and _', name)
 }
 
-const checkActions = ({ actions }: TestDefinition): void => {
+const checkFunctions = (field: string, found: unknown): void => {
+  expect(isRecord(found) && Object.keys(found).length > 0, field, 'functions by their names', found)
+  for (const [name, one] of Object.entries(Object(found))) {
+    expect(typeof one === 'function', `${field}.${name}`, 'a function', one)
+    if (field === 'outside')
+      expect(/^[a-z\d.-]*[a-z][a-z\d-]*$/.test(name), field, 'a host such as api.stripe.com', name)
+    // JavaScript would sort numbers to the front.
+    else expect(/^\p{L}[^.:]*$/u.test(name), field, 'a name that begins with a letter, without . and :', name)
+  }
+}
+
+/** Turns the steps of a visit into actions. The client runs the steps themselves. */
+const withActions = (test: TestDefinition): TestWithActions => {
+  const { visit, reads, actions, invariants } = test
+  const comparisons = Object.values(invariants ?? {}).filter((one) => one?.comparison).length
+  if ((visit ?? reads) === undefined && comparisons === 0) return test as TestWithActions
+  for (const field of ['visit', 'reads'] as const) checkFunctions(field, test[field])
+  if (actions !== undefined) throw new UsageError('found a visit and actions; expected a test file for each')
+  expect(comparisons === 1, 'invariants', "one such as { 'calls are atomic': atomic() } for the visit", comparisons)
+  for (const [name, one] of Object.entries(invariants!))
+    expect(!one?.actions?.length, `invariant "${name}"`, 'a query, because a visit has no actions', one?.actions)
+  const action = { input: () => null, run: () => null }
+  return { ...test, actions: Object.fromEntries(Object.keys(visit!).map((name) => [name, action])) }
+}
+
+const checkActions = ({ actions }: TestWithActions): void => {
   expect(isRecord(actions) && Object.keys(actions).length > 0, 'actions', 'at least one', actions)
   for (const [name, action] of Object.entries(actions)) {
     if (typeof action === 'function') continue
@@ -79,7 +105,7 @@ const checkActions = ({ actions }: TestDefinition): void => {
   }
 }
 
-const checkInvariants = ({ actions, invariants = {} }: TestDefinition): void => {
+const checkInvariants = ({ actions, invariants = {} }: TestWithActions): void => {
   expect(isRecord(invariants), 'invariants', 'invariants by their names', invariants)
   for (const [name, invariant] of Object.entries(invariants)) {
     const place = `invariant "${name}"`
@@ -131,8 +157,9 @@ const readParameters = (test: TestDefinition): Partial<RunParameters> =>
 export const defineTest = <Inputs, Setup = unknown, Client = unknown>(
   definition: TestDefinition<Inputs, Setup, Client>,
 ): Test => {
-  const test = definition as unknown as TestDefinition
-  for (const check of [checkFields, checkActions, checkInvariants]) check(test)
+  checkFields(definition as unknown as TestDefinition)
+  const test = withActions(definition as unknown as TestDefinition)
+  for (const check of [checkActions, checkInvariants]) check(test)
   const { compose, name, actions, invariants = {}, settle } = test
   const settleMs = settle && requireValue('settle', parseOption(settleOption, String(settle)))
   const writers = listWriters(test)
@@ -143,6 +170,8 @@ export const defineTest = <Inputs, Setup = unknown, Client = unknown>(
     safe: [...Object.keys(actions).filter((f) => !writers.includes(f)), ...Object.keys(invariants)],
     promises: { invariants: ['invariants'] },
     options: { settle: { ...settleOption, default: settleMs || settleOption.default } },
+    ...(test.visit && { isVisit: true }),
+    outsideHosts: Object.keys(test.outside ?? {}),
     hasOwnSettleTime: settle !== undefined,
     plan: ({ random, options, servers = [] }) => planTest(test, random, Number(options.settle), servers),
     services: { compose: [compose].flat(), ...omitUndefined({ ...lists, name }) },

@@ -6,7 +6,7 @@ import { milliseconds } from '../../base/clock.ts'
 import type { Generator } from '../../plugin/generator.ts'
 import { later, once, sequence } from '../../run/generators/index.ts'
 import type { Journal } from './journal.ts'
-import type { Invariant, TestDefinition } from './types.ts'
+import type { Invariant, TestWithActions } from './types.ts'
 
 /** A system that still makes progress gets this many settling times. */
 const MAX_SETTLING_TIMES = 10
@@ -27,7 +27,7 @@ export interface Asked {
 
 /** @param servers the replicas that clients call. If there are several, each gets every query */
 export const listQueries = (
-  test: TestDefinition,
+  test: TestWithActions,
   answers: readonly Operation[],
   servers: readonly string[],
 ): readonly Asked[] =>
@@ -88,7 +88,7 @@ const choosePauseMs = (asked: readonly Asked[], settleMs: number): number => {
 
 /** Asks the queries in rounds. A round begins when the one before has ended. */
 export const generateFinalQueries = (
-  test: TestDefinition,
+  test: TestWithActions,
   journal: Journal,
   settleMs: number,
   servers: readonly string[],

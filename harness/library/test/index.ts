@@ -19,8 +19,12 @@ export type {
   Duration,
   InputContext,
   Invariant,
+  OutsideHost,
   Query,
+  ReceivedRequest,
   RequestHeaders,
   Send,
+  Step,
   TestDefinition,
 } from './types.ts'
+export { type AtomicOptions, atomic } from './visit/atomic.ts'

@@ -16,7 +16,7 @@ import { omitUndefined } from '../../../results/defined.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import { deriveFromInt, random } from '../../base/random.ts'
 import type { Random } from '../../plugin/random.ts'
-import { toJson } from './client.ts'
+import { toJson } from './perform.ts'
 import type { InputContext } from './types.ts'
 
 export interface InputSource {

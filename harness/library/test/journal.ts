@@ -11,7 +11,7 @@ import type { Client } from '../../plugin/client.ts'
 import type { CheckedAnswer, DoubtfulError } from './client.ts'
 import { Inputs } from './inputs.ts'
 import { canFail, type SilentCall } from './silent-queries.ts'
-import type { TestDefinition } from './types.ts'
+import type { TestWithActions } from './types.ts'
 
 interface MadeCall {
   readonly call: Call
@@ -47,7 +47,7 @@ export class Journal {
   /** For each query: the first and the latest call in which it has returned nothing. */
   private readonly silences = new Map<string, readonly SilentCall[]>()
 
-  constructor(private readonly test: TestDefinition) {}
+  constructor(private readonly test: TestWithActions) {}
 
   /** Notes that a call begins, and returns its choices. */
   begin(call: Call, invoke: HistoryEvent): CallChoices | undefined {

@@ -3,6 +3,7 @@ import type { Checker } from '../../../checkers/core/checker.ts'
 import type { Operation } from '../../../checkers/core/history/history.ts'
 import type { ActionCall } from '../../../checkers/data-types/invariants/calls.ts'
 import type { Condition, InvariantContext } from '../../../checkers/data-types/invariants/conditions.ts'
+import type { AtomicSettings } from '../../../checkers/data-types/invariants/visits/atomic.ts'
 import type { TimedObservation } from '../../../checkers/shared/fault-events.ts'
 import type { Endpoint } from '../../plugin/members.ts'
 import type { Random } from '../../plugin/random.ts'
@@ -35,6 +36,10 @@ export interface App<Setup = unknown, Client = unknown> {
    * The standard `fetch`, with the URLs of `get` and the call's timeout. An action may return the response as it is.
    */
   fetch(url: string | URL, init?: RequestInit): Promise<Response>
+  /** The same application with the cookies of another user, who begins with none. */
+  as(user: string): App<Setup, Client>
+  /** The requests that one of the test's `outside` hosts has got so far, the oldest first. */
+  received(host: string): ReceivedRequest[]
   /** Where a driver reaches a service, or one container such as `api-2`. @param port default: the service's first */
   address(service: string, port?: number): Endpoint
   /** Ends the action as refused. Call it only if the action certainly had no effect, and never will. */
@@ -48,6 +53,29 @@ export interface App<Setup = unknown, Client = unknown> {
   /** What the test's `connect` has returned for this client. */
   readonly client: Client
 }
+
+/** A request of the application to an outside host. */
+export interface ReceivedRequest {
+  readonly method: string
+  /** With its query. */
+  readonly path: string
+  /** Parsed if it is JSON or a form. */
+  readonly body: Untyped
+  /** By their names in lower case. They are left out if a step or a read returns the whole request. */
+  readonly headers: Readonly<Record<string, string>>
+}
+
+/** Answers a request with JSON, or with a `Response` for another status or type. If it throws, the test is broken. */
+export type OutsideHost = (request: ReceivedRequest) => unknown
+
+/** What `JSON.parse` returns. */
+export type Untyped = ReturnType<typeof JSON.parse>
+
+/**
+ * A step or a read of a visit. It returns JSON, and gets the results of the earlier steps by their names. If it asks
+ * for a result that this run lacks, it is left out. A step sends at most one request that writes.
+ */
+export type Step<Setup = unknown, Client = unknown> = (app: App<Setup, Client>, results: Untyped) => unknown
 
 export interface InputContext {
   readonly random: Random
@@ -93,8 +121,8 @@ export type Query<Value = unknown, Setup = unknown, Client = unknown> = (
 ) => Value | Promise<Value>
 
 /**
- * A rule of a test. `always`, `eventually`, `conserved`, `exactlyOnce`, `idempotent`, `agree` and `linearizable` create
- * one.
+ * A rule of a test. `atomic`, `always`, `eventually`, `conserved`, `exactlyOnce`, `idempotent`, `agree` and
+ * `linearizable` create one.
  */
 export interface Invariant<Setup = unknown, Client = unknown> {
   /** Its calls are operations of the history, under the invariant's name. */
@@ -112,6 +140,8 @@ export interface Invariant<Setup = unknown, Client = unknown> {
    * masks them.
    */
   computeUnmasked?(calls: readonly Operation[], name: string): Pick<TimedObservation<'checked'>, 'keys' | 'verdict'>
+  /** The options of `atomic`. */
+  readonly comparison?: Pick<AtomicSettings, 'ignore' | 'allow'>
   /** Set if clients must repeat some calls of those actions. */
   readonly needsRetries?: true
   /** Present if the query runs only at the end of a run, until the system has settled. */
@@ -176,7 +206,17 @@ export interface TestDefinition<Inputs = Record<string, unknown>, Setup = unknow
    * `disconnect` or `destroy`, and connects again.
    */
   connect?(app: App<Setup>): Client | Promise<Client>
-  readonly actions: { readonly [Name in keyof Inputs]: Action<Inputs[Name], Setup, Client> }
+  /** What one user does, in order. Cookies are kept. It needs `reads` and the invariant `atomic`. */
+  readonly visit?: Readonly<Record<string, Step<Setup, Client>>>
+  /** They show what the steps of the visit have changed. schism makes them at the end of each run. */
+  readonly reads?: Readonly<Record<string, Step<Setup, Client>>>
+  /**
+   * Answers for hosts outside the compose file, such as `api.stripe.com`, on the ports 80 and 443. The services trust
+   * their certificate. It needs virtual time.
+   */
+  readonly outside?: Readonly<Record<string, OutsideHost>>
+  /** In place of a visit: what many clients do, in random order. */
+  readonly actions?: { readonly [Name in keyof Inputs]: Action<Inputs[Name], Setup, Client> }
   /** By names that read as a sentence, such as `'no order is charged twice'`. */
   readonly invariants?: Readonly<Record<string, Invariant<Setup, Client>>>
   /**
@@ -200,3 +240,6 @@ export interface TestDefinition<Inputs = Record<string, unknown>, Setup = unknow
    */
   readonly settle?: Duration
 }
+
+/** The steps of a visit have become its actions. */
+export type TestWithActions = TestDefinition & Required<Pick<TestDefinition, 'actions'>>

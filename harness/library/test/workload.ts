@@ -10,7 +10,8 @@ import { ActionProbe, type ProbedSource } from './action-probe.ts'
 import { Checkpoints } from './checkpoints.ts'
 import { generateFinalQueries } from './final-queries.ts'
 import { Journal } from './journal.ts'
-import type { Action, InputContext, TestDefinition } from './types.ts'
+import type { Action, InputContext, TestWithActions } from './types.ts'
+import { planVisit } from './visit/atomic.ts'
 
 /** The share of calls that repeat a recent one, for an action whose retries an invariant judges. */
 const RETRY_SHARE = 0.25
@@ -25,10 +26,10 @@ interface Source extends ProbedSource {
 
 const describeAction = (action: Action) => (typeof action === 'function' ? { run: action } : action)
 
-export const listWriters = ({ actions }: TestDefinition): readonly string[] =>
+export const listWriters = ({ actions }: TestWithActions): readonly string[] =>
   Object.keys(actions).filter((name) => Object(actions[name]).readOnly !== true)
 
-const listSources = ({ actions, invariants = {} }: TestDefinition): readonly Source[] => {
+const listSources = ({ actions, invariants = {} }: TestWithActions): readonly Source[] => {
   const retried = Object.values(invariants).flatMap((one) => (one.needsRetries ? one.actions : []))
   return [
     ...Object.entries(actions).map(([f, action]) => ({
@@ -91,7 +92,7 @@ const generateCalls = (sources: readonly Source[], seed: Random, journal: Journa
 }
 
 /** @param servers the names of the replicas that clients call */
-export const planTest = (test: TestDefinition, random: Random, settleMs: number, servers: readonly string[]): Plan => {
+export const planTest = (test: TestWithActions, random: Random, settleMs: number, servers: readonly string[]): Plan => {
   const journal = new Journal(test)
   const sources = listSources(test)
   const names = { actions: Object.keys(test.actions), writers: listWriters(test) }
@@ -102,7 +103,7 @@ export const planTest = (test: TestDefinition, random: Random, settleMs: number,
   const actions = sources.filter(({ isQuery }) => !isQuery)
   const checkpoints = new Checkpoints(journal, { test, actions, servers, settleMs, random: random.fork('checkpoints') })
   let probe: ActionProbe | undefined
-  return {
+  const plan: Plan = {
     generator: generateCalls(sources, random, journal),
     observe: (event) => journal.end(event),
     slowReads: new Set(Object.keys(test.invariants ?? {}).filter((f) => test.invariants![f]!.settling)),
@@ -134,4 +135,5 @@ export const planTest = (test: TestDefinition, random: Random, settleMs: number,
       stats: createStatsChecker({ needs: [] }),
     },
   }
+  return test.visit ? planVisit(plan, test, settleMs, servers) : plan
 }

@@ -116,13 +116,15 @@ export class ConfigurationSampler {
   }
 
   private learn(run: RunRecord, { verdict, recording }: RunResult, isFirst: boolean): void {
-    const hasWorked = verdict.valid !== false && recording?.calls.some(({ outcome }) => outcome === 'ok')
+    const isSound = this.knowledge.isVisit ? verdict.valid === true : verdict.valid !== false
+    const hasWorked = isSound && recording?.calls.some(({ outcome }) => outcome === 'ok')
     this.runningSamples -= Number(isFirst)
     this.hasFailedSample ||= isFirst && !hasWorked
     const { workload, nodes } = run
     const isAtMidnight = run.startDate?.includes('T') && run.startDate !== this.knowledge.hunt.startDate
     if (verdict.valid === false) this.variety.add(this.variety.listPairs(run), VIOLATION_TRIES)
-    else if (recording && run.faults.length === 0 && !isAtMidnight) this.sweep.explore(run, recording, isFirst)
+    else if (isSound && recording && run.faults.length === 0 && !isAtMidnight)
+      this.sweep.explore(run, recording, isFirst)
     if (run.faults.length === 0) this.variety.vainWorkloads[verdict.valid === 'unknown' ? 'add' : 'delete'](workload)
     if (verdict.valid === 'unknown') return
     const isOpen = (name: string) => name in run.options && !(name in this.knowledge.hunt.options)

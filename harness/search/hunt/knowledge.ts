@@ -4,6 +4,7 @@ import { testsProgram } from '../../../results/backends.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import type { RunResult } from '../../executor/executor.ts'
+import { TEST_WORKLOAD } from '../../judge/own-plug-ins.ts'
 import type { System } from '../../plugin/system.ts'
 import { aimsAtLeader } from '../../run/schedule/targets.ts'
 import { buildRunTopology, listReplicas } from '../../run/schedule/topology.ts'
@@ -27,6 +28,7 @@ export const isReplicated = ({ nodes }: Hunt, { members, sizes, dependencies = [
 export class Knowledge {
   readonly system: System
   readonly isReplicated: boolean
+  readonly isVisit: boolean
   /** The nodes that have synced a file while clients were calling. */
   readonly syncingNodes = new Set<string>()
   /** The nodes that have run native code with several threads, and whether the user has built it. */
@@ -48,6 +50,7 @@ export class Knowledge {
   ) {
     this.system = catalog.systems.get(given.system)!
     this.isReplicated = isReplicated(given, this.system)
+    this.isVisit = catalog.workloads.get(TEST_WORKLOAD)?.isVisit === true
     const topology = buildRunTopology(this.system, { nodes: this.system.sizes.default, ...given })
     this.canInferLeader = this.isReplicated && topology.canInferLeader === true && this.mayPlace('lose-unsynced')
   }

@@ -96,7 +96,8 @@ export const createChooser = (
     },
     {
       name: 'systematic',
-      share: () => (canEnd || level ? levelShares[sweep.agenda.level ?? 3] : shares.systematic),
+      share: () =>
+        knowledge.isVisit ? Infinity : canEnd || level ? levelShares[sweep.agenda.level ?? 3] : shares.systematic,
       next: () => sweep.next(),
     },
     { name: 'rounds', share: () => shares.rounds, isLate, next: () => rounds.next() },
@@ -110,10 +111,11 @@ export const createChooser = (
   })
   return {
     next: () => limitWork(scheduler.next(), catalog),
-    hasEnded: () =>
-      level
-        ? samples.hasSampled && (sweep.hasEnded(level) || sweep.calls.length === 0)
-        : canEnd && (sweep.hasEnded() || knowledge.lacksData) && samples.isExhausted && !rounds.hasUntried,
+    hasEnded() {
+      if (knowledge.isVisit) return !samples.isUrgent && (sweep.agenda.level ?? Infinity) > (level ?? 3)
+      if (level) return samples.hasSampled && (sweep.hasEnded(level) || sweep.calls.length === 0)
+      return canEnd && (sweep.hasEnded() || knowledge.lacksData) && samples.isExhausted && !rounds.hasUntried
+    },
     summarize: () => ({
       strategies: scheduler.accounts,
       sweep: measureSweep(sweep, samples.lacksSamples),

@@ -1,4 +1,5 @@
 /** What the runs of a hunt have covered: workloads, faults and situations. */
+import { LISTS } from '../../../checkers/data-types/invariants/calls.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { isSuspicious, type Outcome, outcomes, type Reason } from '../../../results/outcome.ts'
 import { describeRuleCoverage } from '../../../results/report/rules.ts'
@@ -40,6 +41,8 @@ export class Coverage {
   readonly starts = { boots: 0, restores: 0 }
   /** The runs without a verdict, by the code of their first reason. */
   readonly unknown = new Map<string, { count: number; readonly example: string }>()
+  /** The items of the notes that are lists, by their titles. */
+  readonly lists = new Map<string, Set<string>>(Object.values(LISTS).map((title) => [title, new Set()]))
   /** Why snapshots have failed, with the number of runs. */
   readonly snapshotProblems = new Map<string, number>()
   /** The runs of earlier hunts of the same build, and the runs of all these hunts that a known finding explains. */
@@ -63,6 +66,8 @@ export class Coverage {
     if (outcome === 'unknown') this.addUnknown(run, verdict.reasons)
     for (const { message, isReached } of assertions)
       this.assertions.set(message, (this.assertions.get(message) ?? 0) + Number(isReached))
+    for (const [title = '', items = ''] of verdict.notes.map((note) => note.split(': ')))
+      for (const item of items.split(', ')) this.lists.get(title)?.add(item)
     const before = this.situations.size
     for (const situation of situations) this.situations.add(situation)
     if (this.situations.size > before) this.lastNew = this.runs.length
@@ -148,6 +153,9 @@ export const describeCoverage = (coverage: Coverage): readonly string[] => {
       ? ['searched systematically:', ...describeLevels(sweep.levels, sweep.scope), ...describeSweep(sweep.units)]
       : []),
     ...describeRuleCoverage(coverage.rules),
+    ...[...coverage.lists].flatMap(([title, items]) =>
+      items.size > 0 ? printableLine(`${title}: ${[...items].join(', ')}`, 500) : [],
+    ),
     ...describeAssertions(coverage),
     ...coverage.functions.describe(),
     ...(learned.length === 0 ? [] : [`learned: ${learned.join('; ')}`]),

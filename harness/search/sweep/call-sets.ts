@@ -162,3 +162,13 @@ const listFeatures = ({ before, call, rivals }: CallSet): Map<string, number> =>
   ]
   return new Map(features.map(([name, rank]) => [`${f} ${outcome} ${name}`, rank + (outcome === 'ok' ? 0 : 0.5)]))
 }
+
+/** Each step of a visit follows those before it, and races with each step that it does not feed. Later, it is retried. */
+export const listVisitSets = (steps: readonly Call[]): readonly CallSet[] =>
+  steps.flatMap((call, nth) => {
+    const rivals = steps
+      .map((other, place) => ({ call: { ...other, thread: 1 }, isRelated: Math.abs(place - nth) <= 1 }))
+      .filter(({ call: { uses } }) => !steps.slice(nth).some(({ f }) => uses?.includes(f)))
+    const set = { readyS: 0, before: steps.slice(0, nth), call, rivals, after: [], rank: 0 }
+    return [set, { ...set, rivals: [], after: [call], rank: 2 }]
+  })

@@ -25,7 +25,7 @@ import { isBefore } from '../../run/schedule/times.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import type { Knowledge } from '../hunt/knowledge.ts'
 import { type Level, type SweepQueue, type Task, toGoalKey } from './agenda.ts'
-import { type CallSet, isOverwrite, SampledRun } from './call-sets.ts'
+import { type CallSet, isOverwrite, listVisitSets, SampledRun } from './call-sets.ts'
 import { holdUnderLoad, listRestartRaces, listRivalCallRaces } from './orders.ts'
 import { Packer } from './packs.ts'
 import type { Branch, NamedFaultPoint, Script } from './script.ts'
@@ -118,7 +118,7 @@ export class Explorer {
     const plan = planWorkload(sample, workload)
     this.isStore = isStore(sample, plan)
     const isRead = (f: string): boolean => workload.safe.includes(f)
-    this.packer = plan.choices && plan.checkpoint && new Packer(agenda, this.plan.bind(this), isRead)
+    if (plan.choices && !knowledge.isVisit) this.packer = new Packer(agenda, this.plan.bind(this), isRead)
     const endS = this.isStore ? sample.timeLimitS - RESERVE_S : Infinity
     this.calls = recording.calls.filter(({ at }) => at < endS)
     this.reserve = recording.calls.slice(this.calls.length)
@@ -130,7 +130,7 @@ export class Explorer {
 
   /** @returns whether the sample gives anything to search */
   begin(): boolean {
-    const { sample, recording, level, sets } = this.options
+    const { sample, recording, level, sets, knowledge } = this.options
     // Faults prove nothing about a system that does not work without them.
     if (!recording.calls.some(({ outcome }) => outcome === 'ok')) return false
     // The files of a replica that never syncs may be mere logs. It promises no restart.
@@ -141,8 +141,9 @@ export class Explorer {
     const script: Script = { calls, after: [], episodes: [], isBusy: true, ...start }
     const idle = { calls: [], after: [], episodes: [], fromS: 0 }
     if (!this.isStore) this.addProbe({ script: idle, level, rank: -0.02, untilS: WATCH_S.longest })
-    for (const set of sets ?? this.sample.chooseSets()) this.addSet(set)
-    this.addProbe({ script, level, rank: 0.1, untilS: sample.timeLimitS })
+    for (const set of sets ?? (knowledge.isVisit ? listVisitSets(this.calls) : this.sample.chooseSets()))
+      this.addSet(set)
+    if (sets || !knowledge.isVisit) this.addProbe({ script, level, rank: 0.1, untilS: sample.timeLimitS })
     return true
   }
 
@@ -151,6 +152,12 @@ export class Explorer {
     const level = set.rank <= MAX_BASIC_RANK ? this.options.level : 2
     const rank = set.rank + (isOverwrite(set) ? PENALTY.overwrite : 0)
     this.addProbe({ script, set, level, rank, untilS: script.fromS + WATCH_S.usual })
+    // Calls that begin together can also race where they send no request, as in an embedded database.
+    for (const { call } of this.options.knowledge.isVisit ? set.rivals : []) {
+      const calls = [...script.calls, toPlannedCall(call, script.calls.at(-1)!.at)]
+      const both = { script: { ...script, calls, fromS: Infinity }, untilS: script.fromS }
+      this.addProbe({ ...both, level: call.f === set.call.f ? level : 2, rank })
+    }
   }
 
   private addProbe(probe: Probe): void {
@@ -267,7 +274,8 @@ export class Explorer {
     const calls = `${nth} ${goal.unit} ${script.isBusy ?? script.calls.map(({ f }) => f)}`
     const isBackground = this.background.has(point.place)
     const isAside = isBackground || script.isBusy || (script.isCold && probe.level > 1)
-    const scope = this.options.sets && !isBackground && `${probe.set?.call.f} ${script.episodes.length}`
+    const isPerCall = (this.options.sets || knowledge.isVisit) && !isBackground
+    const scope = isPerCall && `${probe.set?.call.f} ${probe.set?.rank} ${script.episodes.length}`
     const task: Task = {
       configuration: nth,
       level,

@@ -30,6 +30,7 @@ import { type ClientProgram, GuestClients } from './clients.ts'
 import { createJail, type Jail, type JailPlan } from './jail.ts'
 import { Links } from './links.ts'
 import { ServerNode } from './node.ts'
+import { withOutsideHosts } from './outside.ts'
 import { SupervisedRequests } from './requests.ts'
 import { startInOrder } from './start-order.ts'
 
@@ -40,13 +41,15 @@ export interface ClusterPlan {
   readonly ownNodes: readonly string[]
   readonly program: ClientProgram
   readonly seed: number
+  /** Undefined unless a test file describes the system. */
+  readonly outsideHosts?: readonly string[] | undefined
 }
 
 /** How long a system may take to report its clock. */
 const ASK_MS = 1000
 
 export const createServerCluster = (world: World, request: ClusterRequest, plan: ClusterPlan): RunningCluster =>
-  new ServerCluster(world, request, plan).describeWithAssertions()
+  new ServerCluster(world, request, plan).describeWithAssertions(plan)
 
 class ServerCluster {
   private readonly all: readonly ServerNode[]
@@ -116,12 +119,13 @@ class ServerCluster {
     )
   }
 
-  describeWithAssertions(): RunningCluster {
+  describeWithAssertions({ outsideHosts }: ClusterPlan): RunningCluster {
     const cluster = this.describe()
     const captured = this.world.capture?.attach(cluster, this.jailNames) ?? cluster
-    return this.assertions.attach(captured, async () => {
+    const watched = this.assertions.attach(captured, async () => {
       await Promise.all(this.all.map(({ name, jail }) => this.readAssertions(name, jail)))
     })
+    return withOutsideHosts(watched, this.world.supervisor, this.jailNames, outsideHosts)
   }
 
   private get jailNames(): readonly string[] {

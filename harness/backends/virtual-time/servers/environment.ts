@@ -23,6 +23,7 @@ import { type ClusterPlan, createServerCluster } from './cluster.ts'
 import { bundleSystem } from './guest-bundle.ts'
 import { ensureImageFiles } from './image-files.ts'
 import { addressOf, type JailPlan } from './jail.ts'
+import { trustOutsideHosts } from './outside.ts'
 
 /** @throws EnvironmentError if the container engine does not answer */
 export const serverEnvironment = async (
@@ -52,7 +53,8 @@ export const serverEnvironment = async (
     const program = await bundleSystem(main, source, request)
     const drivers = new Set<string>()
     for (const { packages } of request.system.drivers ?? []) drivers.add(await installNpmPackages(packages, request))
-    const jails = await planJails(request)
+    const { outsideHosts } = source
+    const jails = (await planJails(request)).map((jail) => (outsideHosts?.length ? trustOutsideHosts(jail) : jail))
     const ownNodes = isUsersOwn ? listOwnNodes(request, jails) : []
     const mounts = jails.flatMap(({ spec }) => spec.settings?.binds?.map(({ from }) => from) ?? [])
     run.controls.onBuild?.(digestBuild([jails, program, sandbox?.env], mounts, sandbox))
@@ -63,6 +65,7 @@ export const serverEnvironment = async (
         run.controls.coversNode && ownNodes.includes(jail.peer.name) ? addCoverageScript(jail) : jail,
       ),
       ownNodes,
+      outsideHosts,
     }
   }
   return {

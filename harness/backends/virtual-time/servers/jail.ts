@@ -66,7 +66,7 @@ export const emptyFolder = (supervisor: Supervisor, path: string): void =>
 const toAbsolute = (path: string): string => join('/', path)
 
 /** Returns the host's path of a file in an image, or undefined if it is missing or a link leads out of the image. */
-const findInImage = ({ folder }: ImageFiles, path: string): string | undefined => {
+export const findInImage = ({ folder }: ImageFiles, path: string): string | undefined => {
   const real = existsSync(join(folder, path)) ? realpathSync.native(join(folder, path)) : undefined
   return real !== undefined && isInside(realpathSync.native(folder), real) ? real : undefined
 }

@@ -9,6 +9,7 @@
  */
 #include "network/network.h"
 #include "waits/waits.h"
+#include <arpa/inet.h>
 #include <netinet/tcp.h>
 
 #define SYN_INTERVAL SECOND
@@ -209,6 +210,9 @@ void handle_connect(Thread *thread) {
   /* The kernel would take any address of the jail's network for its own. */
   if (own->jail && is_in_subnet(to.host) && to.host != address_of(own))
     return answer(thread, -EHOSTUNREACH);
+  bool is_local = !to.host || is_in_subnet(to.host) || to.host >> 24 == IN_LOOPBACKNET;
+  if (own->jail && address.sin6_family == AF_INET && !is_local)
+    SEND(unknown_host, .node = own - nodes, .host = inet_ntoa((struct in_addr){htonl(to.host)}));
   if (to.port) choose_listener(own, to.port, read_own_end(socket->copy).port);
   connect_within_node(thread, socket);
 }

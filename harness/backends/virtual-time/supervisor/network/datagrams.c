@@ -110,7 +110,7 @@ long move_datagrams(void) {
 
 static void ask_name_server(const Node *node, Message query) {
   uint8_t reply[MAX_DNS_MESSAGE];
-  size_t size = resolve((const uint8_t *)query.data, query.size, reply);
+  size_t size = resolve(node, (const uint8_t *)query.data, query.size, reply);
   if (size > 0) deliver(node, (Message){query.to, query.from, (char *)reply, size});
 }
 

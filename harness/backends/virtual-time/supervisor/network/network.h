@@ -149,4 +149,5 @@ bool send_datagrams(Thread *thread, int socket);
 
 /* resolver.c */
 #define MAX_DNS_MESSAGE 4096
-size_t resolve(const uint8_t *query, size_t query_size, uint8_t reply[MAX_DNS_MESSAGE]);
+size_t resolve(const Node *asker, const uint8_t *query, size_t query_size,
+               uint8_t reply[MAX_DNS_MESSAGE]);

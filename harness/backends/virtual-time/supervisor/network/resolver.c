@@ -65,7 +65,8 @@ static size_t add_answer(uint8_t *reply, size_t size, int type, const void *data
 }
 
 /* Returns the size of the reply, or 0 if the query is malformed. */
-size_t resolve(const uint8_t *query, size_t query_size, uint8_t reply[MAX_DNS_MESSAGE]) {
+size_t resolve(const Node *asker, const uint8_t *query, size_t query_size,
+               uint8_t reply[MAX_DNS_MESSAGE]) {
   char name[NS_MAXDNAME], reverse[32];
   size_t size = read_question(query, query_size, name);
   if (size == 0) return 0;
@@ -85,6 +86,7 @@ size_t resolve(const uint8_t *query, size_t query_size, uint8_t reply[MAX_DNS_ME
       size = add_answer(reply, size, type, encoded, encode_name(host->name, encoded));
     exists |= is_name || is_reverse;
   }
+  if (!exists && type == ns_t_a) SEND(unknown_host, .node = asker - nodes, .host = name);
   reply[2] = IS_RESPONSE | (query[2] & WANTS_RECURSION);
   reply[3] = OFFERS_RECURSION | (exists ? ns_r_noerror : ns_r_nxdomain);
   return size;

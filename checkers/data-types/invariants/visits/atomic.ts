@@ -1,0 +1,214 @@
+/**
+ * The application is its own model: a disturbed run must end as some undisturbed order of the same calls does. That is
+ * linearizability with the program as its specification (Burckhardt et al., "Line-Up", 2010).
+ */
+import type { Anomaly, Checker, Rule, Stats, Verdict } from '../../../core/checker.ts'
+import type { History, Operation } from '../../../core/history/history.ts'
+import { situationFromStat, withRules } from '../../../core/rule.ts'
+import { visitRules } from '../../../rules/visits.ts'
+import { findObservations, readEpisodes } from '../../../shared/fault-events.ts'
+import { LISTS, listOperations, quoteValue } from '../calls.ts'
+import type { View, VisitNames } from './orders.ts'
+import { endsBefore, listOrders, NO_ANSWER, NOT_SENT, readAnswer, readView, toSerialCalls } from './orders.ts'
+import type { Fit, ReferenceResult, WithReferences } from './references.ts'
+import { countDifferences, fitViews, formatStatus, VARIANTS } from './references.ts'
+
+export type VisitRule = keyof typeof visitRules
+
+export interface AtomicSettings extends VisitNames {
+  readonly ignore: readonly string[]
+  readonly allow: readonly VisitRule[]
+}
+
+const MAX_ORDERS = 24
+const SHOWN_DIFFERENCES = 3
+
+class MissingReference extends Error {}
+
+const describeCalls = (calls: readonly Operation[], answers: View['answers']): string =>
+  calls.map(({ invoke }, nth) => `${invoke.f} gets ${formatStatus(answers[nth]!)}`).join(' and ')
+
+const listSome = (differences: readonly string[]): string => {
+  const more = differences.length - SHOWN_DIFFERENCES
+  return differences.slice(0, SHOWN_DIFFERENCES).join('; ') + (more > 0 ? `; and ${more} more` : '')
+}
+
+class VisitJudge {
+  private readonly calls: readonly Operation[]
+  private readonly racing: readonly Operation[]
+  private readonly hasFaults: boolean
+
+  constructor(
+    private readonly history: History,
+    private readonly seen: View,
+    private readonly settings: AtomicSettings,
+  ) {
+    const calls = listOperations(history, settings.steps).filter((call) => readAnswer(call).status !== NOT_SENT)
+    this.calls = calls
+    this.racing = calls.filter((one) => calls.some((other) => other !== one && overlaps(one, other)))
+    this.hasFaults = readEpisodes(history).length > 0
+  }
+
+  *judge(): WithReferences<Verdict> {
+    const isUndisturbed = !this.hasFaults && this.racing.length === 0
+    const problem = isUndisturbed && this.findBrokenPart()
+    if (problem) return { valid: 'unknown', code: 'unexpected-error', reason: `without any fault, ${problem}` }
+    const fits: Fit[] = []
+    for (const variants of [2, 3]) {
+      fits.length = 0
+      for (const order of listOrders(this.calls)) {
+        if (fits.length === MAX_ORDERS) return { valid: 'unknown', reason: `its calls have over ${MAX_ORDERS} orders` }
+        const fit = yield* this.fit(order, variants)
+        const isDoubtful = isUndisturbed && fit.noise.disagreements.length > 0
+        if (countDifferences(fit) === 0 && !isDoubtful) return yield* this.pass(fit, isUndisturbed)
+        fits.push(fit)
+      }
+    }
+    // An undisturbed run is itself a reference.
+    const own = isUndisturbed ? [...fits[0]!.answers, ...fits[0]!.reads] : []
+    const disagreements = [...new Set([...fits.flatMap(({ noise }) => noise.disagreements), ...own])]
+    if (disagreements.length === 0) return this.fail(fits)
+    const reason = `runs without faults disagree: ${listSome(disagreements)}; atomic({ ignore }) leaves a field out`
+    return { valid: 'unknown', code: 'references-disagree', reason }
+  }
+
+  private *fit(order: readonly Operation[], variants: number): WithReferences<Fit> {
+    return fitViews(order, this.seen.reads, yield* this.fetchViews(order, variants), this.settings.ignore)
+  }
+
+  private *fetchViews(order: readonly Operation[], variants: number): WithReferences<readonly View[]> {
+    const calls = toSerialCalls(order, this.settings.steps)
+    const views: View[] = []
+    for (const variant of VARIANTS.slice(0, variants)) {
+      const view = yield { calls, variant }
+      if (typeof view === 'string') throw new MissingReference(view)
+      views.push(view)
+    }
+    return views
+  }
+
+  /** The steps in their order must succeed, and then the reads. Other calls, as of a minimizer, may be refused. */
+  private findBrokenPart(): string | undefined {
+    const { steps } = this.settings
+    const calls = listOperations(this.history, steps)
+    if (calls.some(({ invoke }, nth) => invoke.f !== steps[nth])) return undefined
+    const { f, error, value } = calls.find(({ outcome }) => outcome !== 'ok')?.completion ?? {}
+    if (f !== undefined) return `the step ${f} fails: ${error ?? quoteValue(value)}`
+    const reads = Object.entries(this.seen.reads)
+    if (reads.length === 0) return 'the reads get no answer in time'
+    const broken = reads.find(([, { status }]) => typeof status === 'string' || status! >= 500)
+    return calls.length === steps.length && broken ? `the read ${broken[0]} fails: ${quoteValue(broken[1])}` : undefined
+  }
+
+  /** A step is tested only if the reads differ with and without it. */
+  private *pass({ noise }: Fit, isUndisturbed: boolean): WithReferences<Verdict> {
+    const { calls, settings } = this
+    const firsts = calls.filter((call) => call === calls.find(({ invoke }) => invoke.f === call.invoke.f))
+    const judged = isUndisturbed ? firsts : firsts.filter((call) => call === this.listDisturbed()[0])
+    const unseen: string[] = []
+    for (const call of judged) {
+      const before = firsts.slice(0, firsts.indexOf(call))
+      const [after] = yield* this.fetchViews([...before, call], 1)
+      const without = fitViews([], after!.reads, yield* this.fetchViews(before, 2), settings.ignore)
+      if (countDifferences(without) === 0) unseen.push(call.invoke.f)
+    }
+    const tested = judged.map(({ invoke }) => invoke.f).filter((f) => !unseen.includes(f))
+    const stats = {
+      ...(tested[0] && this.countSituations()),
+      ...Object.fromEntries(tested.map((f) => [`seen ${f}`, 1])),
+    }
+    const notes = describeNoise(noise)
+    if (!isUndisturbed || unseen.length < settings.steps.length) return { valid: true, stats, notes }
+    const reason = 'no read sees the effect of any step; expected reads that return what the steps have changed'
+    return { valid: 'unknown', code: 'unexpected-answer', reason, stats, notes }
+  }
+
+  private countSituations(): Stats {
+    const count = (wanted: Operation['outcome']) => this.listDisturbed().filter((one) => one.outcome === wanted).length
+    const survivors = this.hasFaults ? count('ok') : 0
+    return { races: this.racing.length >> 1, refusals: count('fail'), unknowns: count('info'), survivors }
+  }
+
+  /** The calls from the first one that has raced or failed. Without one, the last step with its repetitions. */
+  private listDisturbed(): readonly Operation[] {
+    const { calls, racing } = this
+    const isLast = ({ invoke }: Operation) => invoke.f === calls.at(-1)!.invoke.f
+    return calls.slice(calls.findIndex((call) => call.outcome !== 'ok' || racing.includes(call) || isLast(call)))
+  }
+
+  private chooseRule(fits: readonly Fit[]): VisitRule {
+    const { calls, racing } = this
+    const unknown = calls.filter(({ outcome }) => outcome === 'info')
+    // A server may cancel a call whose client has given up, and that is no race.
+    if (racing.length > 0 && unknown.every((call) => readAnswer(call).status !== NO_ANSWER)) return 'race'
+    if (unknown.length > 0) return 'partial-effect'
+    if (this.listDisturbed()[0]?.outcome === 'fail') return 'refused-with-effect'
+    return fits.some(({ reads }) => reads.length === 0) ? 'wrong-answer' : 'wrong-effect'
+  }
+
+  private fail(fits: readonly Fit[]): Verdict {
+    const type = this.chooseRule(fits)
+    const disturbed = this.listDisturbed()
+    const explain = ({ order, reference, answers, reads }: Fit): string => {
+      const own = order.filter((call) => disturbed.includes(call))
+      const said = describeCalls(own, reference.answers.slice(-own.length))
+      const how = `${own[1] ? 'One after the other' : 'Undisturbed'}, ${said}. Compared with that`
+      return `${own[0] ? how : 'Compared with no such call'}, ${listSome(reads.length > 0 ? reads : answers)}`
+    }
+    const sorted = fits.toSorted((a, b) => countDifferences(a) - countDifferences(b))
+    const [nearest, ...others] = new Set(sorted.map(explain))
+    const what = describeCalls(disturbed, disturbed.map(readAnswer)) || 'no step is called'
+    const summary = `${this.racing.length > 0 ? 'together' : 'with the fault'}, ${what}. ${nearest}`
+    const [stats, notes] = [this.countSituations(), describeNoise(sorted[0]!.noise)]
+    if (this.settings.allow.includes(type))
+      return { valid: true, notes: [`${LISTS.allowed}: ${type} of ${disturbed[0]?.invoke.f}`] }
+    const proof = [...disturbed, ...listOperations(this.history, [this.settings.name]).slice(-1)]
+    const anomaly: Anomaly = { type, summary, ops: proof.map(({ invoke }) => invoke.index), reasoning: others }
+    return { valid: false, anomalies: [anomaly], stats, notes }
+  }
+}
+
+const overlaps = (one: Operation, other: Operation): boolean => !endsBefore(one, other) && !endsBefore(other, one)
+
+const describeNoise = ({ masked, renamed }: Fit['noise']): readonly string[] => {
+  const list = (paths: ReadonlySet<string>) =>
+    [...new Set([...paths].map((path) => path.replace(/.*[.:]/, '')))].join(', ')
+  return [
+    ...(masked.size > 0 ? [`${LISTS.masked}: ${list(masked)}`] : []),
+    ...(renamed.size > 0 ? [`${LISTS.renamed}: ${list(renamed)}`] : []),
+  ]
+}
+
+export function* judgeVisit(history: History, settings: AtomicSettings): WithReferences<Verdict> {
+  const seen = readView(history, settings)
+  if (seen === undefined) return { valid: 'unknown', code: 'no-final-reads', reason: 'the run ended before its reads' }
+  try {
+    return yield* new VisitJudge(history, seen, settings).judge()
+  } catch (error) {
+    if (!(error instanceof MissingReference)) throw error
+    return { valid: 'unknown', code: 'no-reference', reason: `a run without faults is missing: ${error.message}` }
+  }
+}
+
+const toStepRule = (step: string): Rule => ({
+  name: `step ${step}`,
+  says: `the effect of ${step} is compared`,
+  broken: `broke the step ${step}`,
+  source: 'the test file',
+  situation: situationFromStat(`seen ${step}`, `a read that sees the effect of ${step}`),
+})
+
+/** Judges a visit by the references that its history records. */
+export const createAtomicChecker = (settings: AtomicSettings): Checker => {
+  const forbidden = Object.values(visitRules).filter(({ name }) => !settings.allow.includes(name as VisitRule))
+  return withRules([...forbidden, ...settings.steps.map(toStepRule)], (history) => {
+    const stored = new Map(
+      findObservations(history, 'reference').map((one) => [JSON.stringify(one.request), one.result]),
+    )
+    const judging = judgeVisit(history, settings)
+    let next = judging.next()
+    while (!next.done)
+      next = judging.next((stored.get(JSON.stringify(next.value)) as ReferenceResult) ?? 'it was not run')
+    return next.value
+  })
+}

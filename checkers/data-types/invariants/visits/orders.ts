@@ -1,0 +1,99 @@
+/** Reads a visit from a history, and lists the orders of its calls that could explain it. */
+import type { History, Operation } from '../../../core/history/history.ts'
+import { findPhaseStart } from '../../../run/phases.ts'
+import { listOperations } from '../calls.ts'
+
+/** The result of a step or a read. */
+export interface Answer {
+  /** That of HTTP, or a word such as `refused`. A call of a driver that succeeds has none. */
+  readonly status?: number | string
+  readonly body?: unknown
+  /** The earlier steps whose results it has used. */
+  readonly $uses?: readonly string[]
+}
+
+/** The status of a step or a read that needs the result of a step which has none. */
+export const NOT_SENT = 'not sent'
+export const NO_ANSWER = 'no answer'
+
+/**
+ * The input of a step. A step gets the results and the cookies of the first success of each earlier step. A reference
+ * must send the same requests as the run that it explains, so it hides what that run did not know.
+ */
+export type StepInput = {
+  /** The earlier steps that had not yet succeeded. */
+  readonly without?: readonly string[]
+  /** Set if nobody gets its result. */
+  readonly isUnheard?: true
+} | null
+
+export interface SerialCall {
+  readonly f: string
+  readonly node: string
+  readonly value: StepInput
+}
+
+/** What the clients of a run have seen. */
+export interface View {
+  /** One for each call, in the order of their starts. */
+  readonly answers: readonly (Answer & { readonly isOk: boolean })[]
+  /** The final reads by their names. */
+  readonly reads: Readonly<Record<string, Answer>>
+}
+
+export interface VisitNames {
+  /** The operation that makes all reads. */
+  readonly name: string
+  readonly steps: readonly string[]
+}
+
+export const readAnswer = ({ outcome, completion }: Operation): View['answers'][number] => {
+  const { error = '', value } = completion ?? {}
+  if (outcome === 'info' || error !== '') return { isOk: false, status: Number(/^\d{3}\b/.exec(error)) || NO_ANSWER }
+  const { $uses: _, ...answer }: Answer = Object(value)
+  return { isOk: outcome === 'ok', ...answer }
+}
+
+/** Undefined if the run has ended before its final reads. */
+export const readView = (history: History, { name, steps }: VisitNames): View | undefined => {
+  if (findPhaseStart(history, 'end') === undefined) return undefined
+  const begun = findPhaseStart(history, 'final')!
+  const final = listOperations(history, [name]).filter(
+    ({ invoke, outcome }) => invoke.time >= begun && outcome === 'ok',
+  )
+  const reads = final.flatMap(({ invoke: { value: replica }, completion }) =>
+    Object.entries(Object(completion!.value)).map(([read, answer]) => [replica ? `${replica}:${read}` : read, answer]),
+  )
+  return { answers: listOperations(history, steps).map(readAnswer), reads: Object.fromEntries(reads) }
+}
+
+export const endsBefore = (one: Operation, other: Operation): boolean =>
+  (one.completion?.index ?? Infinity) < other.invoke.index
+
+/**
+ * Yields the orders that keep the real-time order. They may leave out each call that has not succeeded, and a call
+ * with an unknown outcome may act at any later time.
+ */
+export function* listOrders(calls: readonly Operation[]): Generator<readonly Operation[]> {
+  const mustPrecede = (one: Operation, other: Operation) => one.outcome !== 'info' && endsBefore(one, other)
+  // A call that succeeds has usually won the race, so such orders come first.
+  for (const next of calls.toSorted((a, b) => Number(b.outcome === 'ok') - Number(a.outcome === 'ok'))) {
+    if (calls.some((one) => one.outcome === 'ok' && mustPrecede(one, next))) continue
+    for (const rest of listOrders(calls.filter((one) => one !== next && !mustPrecede(one, next)))) yield [next, ...rest]
+  }
+  if (calls.every(({ outcome }) => outcome !== 'ok')) yield []
+}
+
+export const toSerialCalls = (order: readonly Operation[], steps: readonly string[]): readonly SerialCall[] => {
+  const successes = order.filter(({ outcome }) => outcome === 'ok')
+  const byEnd = successes.toSorted((a, b) => a.completion!.index - b.completion!.index)
+  const heard = successes.filter((call) => call === byEnd.find(({ invoke }) => invoke.f === call.invoke.f))
+  return order.map((call, nth) => {
+    const { f, node = '' } = call.invoke
+    const earlier = heard.filter((one) => order.indexOf(one) < nth)
+    const late = earlier.filter((one) => !endsBefore(one, call) && steps.indexOf(one.invoke.f) < steps.indexOf(f))
+    const isUnheard = !heard.includes(call) && earlier.every(({ invoke }) => invoke.f !== f)
+    const value = { ...(late[0] && { without: late.map(({ invoke }) => invoke.f) }), ...(isUnheard && { isUnheard }) }
+    return { f, node, value: late[0] || isUnheard ? value : null }
+  })
+}

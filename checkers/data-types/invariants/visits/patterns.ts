@@ -1,0 +1,147 @@
+/**
+ * Learns what may vary in the answers of an application. The same calls run with other seeds, clocks and counters, and
+ * what differs between these runs is noise. Sieve masks such values (Sun et al., "Automatic Reliability Testing for
+ * Cluster Management Controllers", 2022). Here, IDs also keep their identity.
+ *
+ * Example: `{ id: 1, at: '00:00:03', name: 'a' }` and `{ id: 3001, at: '01:01:07', name: 'a' }` give a pattern with the
+ * ID "1 3001", any text as `at`, and the name `a`. Wherever that pair occurs, a run must have one and the same value.
+ */
+import { isRecord } from '../../../core/js-values.ts'
+import { quoteValue } from '../calls.ts'
+
+/** The second run has clocks that are ahead by this much, so that each part of a time differs; s. */
+export const CLOCK_SHIFT_S = 86_400 + 3600 + 60 + 1
+/** Each of its counters is ahead by another multiple of this. */
+export const COUNTER_SHIFT = 1000
+
+/** `example` is the value in the first run. */
+export type Pattern = { readonly example: unknown } & (
+  | { readonly kind: 'same' | 'any' }
+  /** Two IDs of one `space` that differ in each run stand for different things. */
+  | { readonly kind: 'id'; readonly values: readonly string[]; readonly space: string }
+  /** The items of a `bag` may come in any order. */
+  | { readonly kind: 'words' | 'list' | 'bag'; readonly items: readonly Pattern[] }
+  /** `others` is a bag of the entries whose names vary. */
+  | { readonly kind: 'object'; readonly fields: ReadonlyMap<string, Pattern>; readonly others: Pattern }
+)
+
+export const typeOf = (value: unknown): string =>
+  value === null ? 'null' : Array.isArray(value) ? 'list' : typeof value
+
+export const splitWords = (text: string): readonly string[] => text.split(/([\s"'<>]+)/)
+
+/**
+ * Gives each row a column, or -1. As many pairs as possible cost nothing (Kuhn's algorithm), and the others are chosen
+ * greedily. Of equal columns, a row gets the first free one.
+ */
+export const pairUp = (costs: readonly (readonly number[])[]): readonly number[] => {
+  const rows: number[] = costs[0]?.map(() => -1) ?? []
+  const place = (row: number, tried: Set<number>): boolean => {
+    const exact = costs[row]!.flatMap((cost, column) => (cost === 0 ? column : []))
+    const canFree = (column: number) => !tried.has(column) && place(rows[column]!, tried.add(column))
+    const column = exact.find((one) => rows[one] === -1) ?? exact.find(canFree)
+    if (column !== undefined) rows[column] = row
+    return column !== undefined
+  }
+  const open = new Set([...costs.keys()].filter((row) => !place(row, new Set())))
+  const pairs = [...open].flatMap((row) => costs[row]!.map((cost, column) => ({ row, column, cost })))
+  for (const { row, column } of pairs.sort((a, b) => a.cost - b.cost))
+    if (rows[column] === -1 && open.delete(row)) rows[column] = row
+  return costs.map((_, row) => rows.indexOf(row))
+}
+
+const listLeaves = (value: unknown, path = ''): readonly string[] => {
+  if (Array.isArray(value)) return value.flatMap((item) => listLeaves(item, path))
+  if (isRecord(value)) return Object.entries(value).flatMap(([name, part]) => listLeaves(part, `${path}.${name}`))
+  return splitWords(`${value}`).map((word) => `${path}=${word}`)
+}
+
+/** Sorts `others` so that each is at the place of the item that it resembles most. */
+const align = (items: readonly unknown[], others: readonly unknown[]): readonly unknown[] => {
+  if (JSON.stringify(items) === JSON.stringify(others)) return others
+  const theirs = others.map((other) => new Set(listLeaves(other)))
+  const costs = items.map((item) => {
+    const own = [...new Set(listLeaves(item))]
+    return theirs.map((leaves) => own.length + leaves.size - 2 * own.filter((leaf) => leaves.has(leaf)).length)
+  })
+  return pairUp(costs).map((column) => others[column])
+}
+
+/** The history numbers its secrets in the order of their first use. */
+const SECRET = /\*\*\*/
+const TIME = /\d:\d\d|^\W*\d+([-/.])\d+\1\d+\W*$/
+/** Shorter words that vary are often equal by chance. */
+const MIN_ID_LENGTH = 8
+
+/** Returns the space of an ID, or undefined for a time, a duration or a small random value. */
+const findSpace = ([first, second]: readonly string[], path: string): string | undefined => {
+  const shift = Math.abs(Number(second) - Number(first))
+  if (Number.isNaN(shift))
+    return SECRET.test(first!) || (second!.length >= MIN_ID_LENGTH && !TIME.test(first!)) ? path : undefined
+  const isTime = [1, 1e3, 1e6, 1e9].some((unit) => Math.abs(shift / unit / CLOCK_SHIFT_S - 1) < 0.01)
+  if (isTime || !Number.isInteger(shift) || shift < COUNTER_SHIFT) return undefined
+  return shift % COUNTER_SHIFT === 0 ? `counter ${shift}` : path
+}
+
+export class NoiseLearner {
+  /** The paths of the values that may be anything, and of the IDs. */
+  readonly masked = new Set<string>()
+  readonly renamed = new Set<string>()
+  /** Where the runs differ in a type, a length or a field. The pattern then demands what the first run has. */
+  readonly disagreements: string[] = []
+
+  /** @param values what each run has at one place. The second run is the one with other clocks and counters */
+  learn(values: readonly unknown[], path: string): Pattern {
+    const [example] = values
+    if (!this.agree(values.map(typeOf), `the type of ${path}`)) return this.learn([example, example], path)
+    if (Array.isArray(example)) return this.learnList(values as unknown[][], path)
+    if (isRecord(example)) return this.learnObject(values as Record<string, unknown>[], path)
+    const texts = values.map(String)
+    if (texts.every((text) => text === texts[0]) && !SECRET.test(texts[0]!)) return { kind: 'same', example }
+    const words = texts.map(splitWords)
+    const isAligned = words.every(({ length }) => length === words[0]!.length)
+    if (isAligned && words[0]!.length > 1 && !words[0]!.includes(texts[0]!))
+      return { kind: 'words', example, items: this.learnColumns(words, path) }
+    const space = isAligned ? findSpace(texts, path) : undefined
+    this[space === undefined ? 'masked' : 'renamed'].add(path)
+    return space === undefined ? { kind: 'any', example } : { kind: 'id', example, values: texts, space }
+  }
+
+  agree(facts: readonly unknown[], what: string): boolean {
+    const other = facts.findIndex((fact) => fact !== facts[0])
+    if (other > 0) this.disagreements.push(`${what} is ${quoteValue(facts[0])} or ${quoteValue(facts[other])}`)
+    return other < 0
+  }
+
+  private learnColumns(lists: readonly (readonly unknown[])[], path: string): readonly Pattern[] {
+    const columns = lists[0]!.map((_, nth) => lists.map((list) => list[nth]))
+    return columns.map((column) => this.learn(column, path))
+  }
+
+  /** A database returns rows in any order. But the places in a list of plain numbers have a meaning. */
+  private learnList(lists: readonly (readonly unknown[])[], path: string): Pattern {
+    const example = lists[0]!
+    const lengths = lists.map(({ length }) => length)
+    const aligned = this.agree(lengths, `the length of ${path}`) ? lists.map((one) => align(example, one)) : undefined
+    const isOrdered = lists.every((list) =>
+      list.every((item, nth) => typeof item === 'number' && item === example[nth]),
+    )
+    const items = this.learnColumns(aligned ?? [example, example], `${path}[]`)
+    return { kind: isOrdered ? 'list' : 'bag', example, items }
+  }
+
+  private learnObject(objects: readonly Record<string, unknown>[], path: string): Pattern {
+    const example = objects[0]!
+    const names = Object.keys(example).filter((name) => objects.every((one) => Object.hasOwn(one, name)))
+    const others = objects.map((one) => listOtherEntries(one, names))
+    // An ID as a name has a digit, almost surely. Other fields that come and go are no noise.
+    const shapes = others.map((entries) => `${entries.map(({ name }) => (/\d|.{16}/.test(name) ? 'an ID' : name))}`)
+    if (!this.agree(shapes, `a field of ${path}`)) return this.learn([example, example], path)
+    const columns = names.map((name) => [name, objects.map((one) => one[name])] as const)
+    const fields = new Map(columns.map(([name, column]) => [name, this.learn(column, `${path}.${name}`)]))
+    return { kind: 'object', example, fields, others: this.learnList(others, path) }
+  }
+}
+
+export const listOtherEntries = (object: Record<string, unknown>, names: readonly string[]) =>
+  Object.entries(object).flatMap(([name, value]) => (names.includes(name) ? [] : { name, value }))

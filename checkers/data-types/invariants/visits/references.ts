@@ -1,0 +1,84 @@
+/** Compares a run with references: the same calls, one at a time and without faults. */
+import type { Operation } from '../../../core/history/history.ts'
+import { isRecord } from '../../../core/js-values.ts'
+import { type Comparison, compare, compareIds, TOO_MANY_PAIRINGS } from './differences.ts'
+import { type Answer, NO_ANSWER, readAnswer, type SerialCall, type View } from './orders.ts'
+import { NoiseLearner } from './patterns.ts'
+
+/**
+ * - `plain`: the run's own seed and start.
+ * - `shifted`: another seed, later clocks, higher counters, and a pause after each call.
+ * - `hurried`: slow links, and the last call follows at once. Only a run that seems wrong needs it.
+ */
+export const VARIANTS = ['plain', 'shifted', 'hurried'] as const
+
+export interface ReferenceRequest {
+  readonly calls: readonly SerialCall[]
+  readonly variant: (typeof VARIANTS)[number]
+}
+
+/** What a reference has seen, or why it has not reached its end. */
+export type ReferenceResult = View | string
+
+/** Yields each reference that it needs. The executor runs them, and a later check finds them in the history. */
+export type WithReferences<T> = Generator<ReferenceRequest, T, ReferenceResult>
+
+export interface Fit {
+  readonly order: readonly Operation[]
+  readonly reference: View
+  /** The differences in the answers of the steps, and those in the reads and the IDs. */
+  readonly answers: readonly string[]
+  readonly reads: readonly string[]
+  readonly noise: NoiseLearner
+}
+
+/** Removes each field whose path ends with one of the names, such as `views` or `teams.owner.seen`. */
+const removeIgnored = (value: unknown, path: string, ignore: readonly string[]): unknown => {
+  if (ignore.some((name) => `.${path}`.endsWith(`.${name}`))) return undefined
+  if (Array.isArray(value)) return value.map((item) => removeIgnored(item, path, ignore))
+  if (!isRecord(value)) return value
+  const entries = Object.entries(value).map(([name, part]) => [name, removeIgnored(part, `${path}.${name}`, ignore)])
+  return Object.fromEntries(entries.filter(([, part]) => part !== undefined))
+}
+
+export const formatStatus = ({ status = 'an answer' }: Answer): string => `${status}`
+
+/**
+ * Compares the calls of `order` and the final reads with the views of their references.
+ * @param order only the answers of these calls count. The views may have more
+ */
+export const fitViews = (
+  order: readonly Operation[],
+  seen: View['reads'],
+  views: readonly View[],
+  ignore: readonly string[],
+): Fit => {
+  const [noise, reference] = [new NoiseLearner(), views[0]!]
+  const comparisons: Comparison[] = []
+  const compareAnswer = (path: string, answer: Answer, all: readonly Answer[]): readonly string[] => {
+    const expected = noise.agree(all.map(formatStatus), `the status of ${path}`) ? all : [all[0]!, all[0]!]
+    const [ours, theirs] = [answer, all[0]!].map(formatStatus)
+    if (ours !== theirs) return [`${path} gets ${ours} instead of ${theirs}`]
+    const [value, ...bodies] = [answer, ...expected].map(({ body }) =>
+      removeIgnored(body, path.replace(/.*:/, ''), ignore),
+    )
+    comparisons.push({ pattern: noise.learn(bodies, path), value, path })
+    return compare(comparisons.at(-1)!).map((describe) => describe())
+  }
+  const answers = order.flatMap((call, nth) => {
+    const [{ f }, expected] = [call.invoke, views.map((view) => view.answers[nth]!)]
+    if (call.outcome === 'ok') return compareAnswer(f, readAnswer(call), expected)
+    return call.outcome === 'fail' && expected.every(({ isOk }) => isOk) ? [`${f} is refused, but has its effect`] : []
+  })
+  const reads = Object.keys(reference.reads).flatMap((name) => {
+    const [own, ...expected] = [seen, ...views.map((view) => view.reads)].map(
+      (all) => all[name] ?? { status: NO_ANSWER },
+    )
+    return compareAnswer(name, own!, expected)
+  })
+  const conflict = answers.length + reads.length === 0 ? compareIds(comparisons) : undefined
+  if (conflict === TOO_MANY_PAIRINGS) noise.disagreements.push(conflict)
+  return { order, reference, answers, reads: conflict ? [conflict] : reads, noise }
+}
+
+export const countDifferences = ({ answers, reads }: Fit): number => answers.length + reads.length

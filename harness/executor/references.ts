@@ -1,0 +1,68 @@
+/** Executes the references of a visit (`checkers/data-types/invariants/visits/`), and keeps them for later runs. */
+import type { History } from '../../checkers/core/history/history.ts'
+import { type AtomicSettings, judgeVisit } from '../../checkers/data-types/invariants/visits/atomic.ts'
+import { readView } from '../../checkers/data-types/invariants/visits/orders.ts'
+import { CLOCK_SHIFT_S } from '../../checkers/data-types/invariants/visits/patterns.ts'
+import type { ReferenceRequest, ReferenceResult } from '../../checkers/data-types/invariants/visits/references.ts'
+import type { Observation } from '../../checkers/shared/fault-events.ts'
+import type { Reason } from '../../results/outcome.ts'
+import type { RunRecord } from '../../results/run.ts'
+import { MAX_SEED } from '../../results/run-parameters.ts'
+import { SHIFT_COUNTERS } from '../plugin/test.ts'
+
+/** The pause before each call, s. With the longer one, no two calls have the same second as their time. */
+const GAP_S = { plain: 0.05, shifted: 1.1, hurried: 0.05 }
+const SLOW_LINKS = { links: { of: 'all' }, ms: 5, jitterMs: 2 }
+/** A reference must not time out. */
+const TIMEOUT_MS = 60_000
+const TIME_LIMIT_S = 600
+
+const planReference = ({ quietTimeS: _, ...run }: RunRecord, { calls, variant }: ReferenceRequest): RunRecord => {
+  const servers = run.members.flatMap(({ name, serves }) => (serves ? name : []))
+  const steps = calls.map(({ node, ...call }) => ({ ...call, thread: Math.max(0, servers.indexOf(node)) }))
+  const all = variant === 'shifted' ? [{ f: SHIFT_COUNTERS, value: null, thread: 0 }, ...steps] : steps
+  const gaps = variant === 'hurried' ? Math.max(1, all.length - 1) : all.length
+  const planned = all.map((call, nth) => ({ ...call, at: GAP_S[variant] * Math.min(gaps, nth + 1) }))
+  const isSlow = variant === 'hurried' && run.members.length > 1
+  const episodes = isSlow ? [{ at: 0, for: TIME_LIMIT_S, fault: 'slow', plan: SLOW_LINKS }] : []
+  const later = new Date(Date.parse(run.startDate!) + 1000 * CLOCK_SHIFT_S).toISOString().replace('.000', '')
+  return {
+    ...run,
+    ...(variant === 'shifted' && { seed: (run.seed + 1) % (MAX_SEED + 1), startDate: later }),
+    concurrency: servers.length,
+    placement: 'spread',
+    timeLimitS: TIME_LIMIT_S,
+    operationTimeoutMs: TIMEOUT_MS,
+    lenientFaults: true,
+    faults: episodes.map(({ fault }) => fault),
+    schedule: { start: 'idle', inTurn: true, episodes, calls: planned },
+  }
+}
+
+type Execute = (run: RunRecord) => Promise<{ readonly history: History; readonly reasons: readonly Reason[] }>
+
+export class References {
+  private readonly known = new Map<string, ReferenceResult>()
+
+  /** Returns what the history of a run must record, so that each later check gives the same verdict. */
+  async collect(run: RunRecord, history: History, visit: AtomicSettings, execute: Execute): Promise<Observation[]> {
+    const { userSystem, variables, seed, startDate, nodes, options, image } = run
+    const used = new Map<string, Observation>()
+    const judging = judgeVisit(history, visit)
+    for (let next = judging.next(); !next.done; ) {
+      const request = next.value
+      const key = JSON.stringify([userSystem, variables, seed, startDate, nodes, options, image, request])
+      const result = this.known.get(key) ?? readResult(await execute(planReference(run, request)), visit)
+      // A failure may be an interruption, so the next run tries again.
+      if (typeof result !== 'string') this.known.set(key, result)
+      used.set(key, { kind: 'reference', request, result })
+      next = judging.next(result)
+    }
+    return [...used.values()]
+  }
+}
+
+const readResult = ({ history, reasons }: Awaited<ReturnType<Execute>>, visit: AtomicSettings): ReferenceResult => {
+  const view = readView(history, visit)
+  return reasons[0]?.message ?? (view && Object.keys(view.reads).length > 0 ? view : 'its reads got no answer')
+}
