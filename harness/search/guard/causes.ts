@@ -8,9 +8,12 @@
  * 4. Their faults disturb a common request, if both disturb any. An experiment shows that: the run is repeated without
  *    its faults. A request is *disturbed* if a fault has hit it, or if it writes and was sent another number of times.
  *
+ * Two races of a visit have the same cause if the same steps race, wherever one of them was held.
+ *
  * Example: a lost answer to `POST /charges` makes a worker send it again, and so does a kill at the next `UPDATE`. That
  * is one cause. A lost answer to `POST /fees`, after which only that request is repeated, is another one.
  */
+import { visitRules } from '../../../checkers/rules/visits.ts'
 import type { FoundAnomaly, RunRecord } from '../../../results/run.ts'
 import { tally } from '../../../results/tally.ts'
 import { backends } from '../../backends/index.ts'
@@ -53,10 +56,11 @@ const withoutFaults = (run: RunRecord): RunRecord => ({
   schedule: { ...run.schedule, episodes: [] },
 })
 
-const listSubjects = ({ calls }: Violation, { type, summary, ops }: FoundAnomaly): readonly string[] =>
-  type === 'crash'
-    ? [nameCrash(summary)]
-    : calls.flatMap(({ index, f, choices }) => (choices && ops.includes(index) ? f : []))
+const listSubjects = ({ calls }: Violation, { type, summary, ops }: FoundAnomaly): readonly string[] => {
+  if (type === 'crash') return [nameCrash(summary)]
+  const actions = calls.flatMap(({ index, f, choices }) => (choices && ops.includes(index) ? f : []))
+  return type === visitRules.race.name ? [[...new Set(actions)].sort().join()] : actions
+}
 
 export class Causes {
   private readonly disturbed = new WeakMap<RunRecord, Promise<readonly string[]>>()
@@ -75,6 +79,7 @@ export class Causes {
       isSameRule(one, anomaly) && mayOverlap(listSubjects(earlier, one), listSubjects(later, anomaly))
     const classes = this.listFaultClasses(later)
     if (!earlier.result.verdict.anomalies.some(isAlike)) return false
+    if (anomaly.type === visitRules.race.name) return true
     if (!this.listFaultClasses(earlier).every((one) => classes.includes(one))) return false
     if (this.listFaultClasses(earlier).length === 0 && (await this.needsItsFaults(later))) return false
     const requests = await this.listDisturbed(earlier)

@@ -1,0 +1,136 @@
+/** Judges runs of mutants by the references of a correct application, in which a team has a unique name and an owner. */
+import { expect, test } from 'vitest'
+import { unlimited } from '../../../core/checker.ts'
+import { History, type HistoryEvent } from '../../../core/history/history.ts'
+import { type AtomicSettings, createAtomicChecker, judgeVisit } from './atomic.ts'
+import { listOrders, toSerialCalls, type View } from './orders.ts'
+import type { ReferenceRequest, ReferenceResult } from './references.ts'
+
+const SETTINGS = { name: 'reads', steps: ['create', 'ping'], ignore: [], allow: [] }
+const team = (id: number, owner: string | null = 'ada') => ({ id, owner })
+
+const runInTurn = ({ calls, variant }: ReferenceRequest): View => {
+  const id = variant === 'shifted' ? 1001 : 1
+  const first = calls.findIndex(({ f }) => f === 'create')
+  const answers = calls.map(({ f }, nth) =>
+    f === 'ping' ? { status: 200 } : nth === first ? { status: 201, body: id } : { status: 422 },
+  )
+  return {
+    answers: answers.map((answer) => ({ ...answer, isOk: answer.status < 400 })),
+    reads: { teams: { status: 200, body: first < 0 ? [] : [team(id)] } },
+  }
+}
+
+const observe = (value: object) => ({ process: 'nemesis', type: 'info', f: 'observe', value })
+const toHistory = (events: readonly object[]) =>
+  History.from(events.map((event, index) => ({ ...event, index, time: index }) as HistoryEvent))
+
+/** @param script `0 create` begins a call of process 0, and `0 201 7` ends it with a status and a body */
+const toEvents = (script: string, teams: readonly object[]): object[] => {
+  const open = new Map<string, string>()
+  const events = script.split(', ').flatMap((line): object[] => {
+    if (line === 'fault') return FAULT
+    const [client = '', word = '', body] = line.split(' ')
+    const [process, status, f] = [Number(client), Number(word), open.get(client)]
+    open.set(client, word)
+    if (!status) return [{ process, type: 'invoke', f: word, value: null }]
+    if (status >= 500) return [{ process, type: 'info', f, value: null, error: word }]
+    return [{ process, type: status < 400 ? 'ok' : 'fail', f, value: { status, ...(body && { body: Number(body) }) } }]
+  })
+  const read = { process: 9, type: 'invoke', f: 'reads', value: null }
+  const answer = { ...read, type: 'ok', value: { teams: { status: 200, body: teams } } }
+  return [...events, observe({ kind: 'phase', phase: 'final' }), read, answer, observe({ kind: 'phase', phase: 'end' })]
+}
+
+const FAULT = [{ ...observe({ phase: 'inject', episode: 1 }), f: 'kill' }]
+
+const judge = (
+  script: string,
+  teams: readonly object[],
+  options: Partial<AtomicSettings> = {},
+  run: (request: ReferenceRequest) => ReferenceResult = runInTurn,
+) => {
+  const [events, settings] = [toEvents(script, teams), { ...SETTINGS, ...options }]
+  const judging = judgeVisit(toHistory(events), settings)
+  for (let next = judging.next(); !next.done; next = judging.next(run(next.value)))
+    events.push(observe({ kind: 'reference', request: next.value, result: run(next.value) }))
+  return createAtomicChecker(settings)(toHistory(JSON.parse(JSON.stringify(events))), unlimited)
+}
+
+const RACE = '0 create, 1 create, 1 201 2, 0 201 1'
+
+test.each([
+  ['the later call wins', '0 create, 1 create, 1 201 2, 0 422', [team(2)]],
+  ['both calls report a conflict', '0 create, 1 create, 1 409, 0 409', []],
+  ['the loser gets an error', '0 create, 1 create, 1 500, 0 201 1', [team(1)]],
+  ['an unknown call leaves nothing', 'fault, 0 create, 0 500', []],
+  ['an unknown call leaves all', 'fault, 0 create, 0 500', [team(1)]],
+  ['its retry is refused', 'fault, 0 create, 0 500, 1 create, 1 422', [team(1)]],
+])('it is correct if %s', (_, script, teams) => expect(judge(script, teams)).toMatchObject({ valid: true }))
+
+test.each([
+  ['race', RACE, [team(1), team(2)]],
+  ['race', RACE, [team(2)]],
+  ['partial-effect', 'fault, 0 create, 0 500', [team(1, null)]],
+  ['refused-with-effect', 'fault, 0 create, 0 409', [team(1)]],
+  ['wrong-effect', 'fault, 0 create, 0 201 1', []],
+  ['wrong-effect', 'fault, 0 create, 0 201 2', [team(1), team(2)]],
+  ['wrong-effect', 'fault, 0 create, 0 201 2', [team(1)]],
+  ['wrong-answer', 'fault, 0 create, 0 200 1', [team(1)]],
+] as const)('%s: %s, and then %j', (type, script, teams) => {
+  const other = type === 'race' ? 'partial-effect' : 'race'
+  expect(judge(script, teams, { allow: [other] })).toMatchObject({ valid: false, anomalies: [{ type }] })
+  expect(judge(script, teams, { allow: [type] })).toMatchObject({ valid: true, notes: [expect.stringContaining(type)] })
+})
+
+test('the report is a difference', () =>
+  expect(Object(judge(RACE, [team(1), team(2)])).anomalies[0].summary).toMatch(
+    /^together, create gets 201 and create gets 201.* One after the other, create gets 201 and create gets 422.* teams has 2 items instead of 1/,
+  ))
+
+test.each([
+  ['owner', true],
+  ['teams.owner', true],
+  ['users.owner', false],
+  ['wner', false],
+])('ignoring %s: %s', (field, valid) =>
+  expect(judge('fault, 0 create, 0 500', [team(1, null)], { ignore: [field] })).toMatchObject({ valid }),
+)
+
+const VISIT = '0 create, 0 201 1, 0 ping, 0 200'
+
+test('only a step whose effect a read sees is tested', () => {
+  const { valid, stats } = judge(VISIT, [team(1)])
+  expect([valid, stats!['seen create'], stats!['seen ping']]).toEqual([true, 1, undefined])
+  expect(judge(VISIT, [team(1)], { ignore: ['teams'] })).toMatchObject({ valid: 'unknown' })
+})
+
+test('references that disagree, or are missing, give no verdict', () => {
+  const flaky = (request: ReferenceRequest): View => ({
+    ...runInTurn(request),
+    ...(request.variant === 'shifted' && { reads: { teams: { status: 404 } } }),
+  })
+  for (const script of [VISIT, RACE])
+    expect(judge(script, [team(1)], {}, flaky)).toMatchObject({ code: 'references-disagree' })
+  expect(judge(VISIT, [team(1)], {}, () => 'not ready')).toMatchObject({ code: 'no-reference' })
+  expect(judge('0 create, 0 403', [])).toMatchObject({ code: 'unexpected-error' })
+})
+
+const listCalls = (script: string) => [...toHistory(toEvents(script, [])).operations()].slice(0, -1)
+
+test.each([
+  ['0 create, 0 201, 1 ping, 1 200', '01'],
+  ['0 create, 1 ping, 0 201, 1 200', '01 10'],
+  ['0 create, 0 409, 1 ping, 1 200', '01 1'],
+  ['0 create, 0 500, 1 ping, 1 200', '01 1 10'],
+])('the orders of %s are %s', (script, orders) => {
+  const found = [...listOrders(listCalls(script))].map((order) => order.map(({ invoke }) => invoke.process).join(''))
+  expect(found.sort().join(' ')).toBe(orders)
+})
+
+test('a reference knows no more than the run did', () => {
+  const listInputs = (script: string) => toSerialCalls(listCalls(script), SETTINGS.steps).map(({ value }) => value)
+  expect(listInputs('0 create, 1 ping, 0 201, 1 200')).toEqual([null, { without: ['create'] }])
+  expect(listInputs(RACE)).toEqual([{ isUnheard: true }, null])
+  expect(listInputs('0 create, 0 500')).toEqual([{ isUnheard: true }])
+})
