@@ -24,6 +24,7 @@ const options = {
     summary: 'compose file or Kubernetes manifests to write a test of; repeatable',
     usually: 'the compose file of this folder',
   },
+  har: { type: 'text', summary: 'write the steps and the reads of the test from this recording of a browser' },
   language: {
     type: 'choice',
     choices: Object.keys(starterLanguages.program!),
@@ -37,6 +38,7 @@ export const initCommand = defineCommand({
   options,
   examples: [
     ['init', 'a first test of the compose file in this folder; nothing is overwritten'],
+    ['init --har visit.har', 'the same, with the visit that a browser has recorded'],
     ['init shop', 'an application with four mistakes, and its test'],
     ['init storage --language python', 'a few lines that put SQLite through its crash states'],
     ['init system', 'a system in one TypeScript file'],
@@ -61,6 +63,8 @@ async function init(args: Arguments<typeof positional & typeof options>): Promis
     throw new UsageError(`--compose: found "init ${start}", expected plain "init"`)
   const composeFiles = args.compose.length > 0 || args.start ? args.compose : findComposeFiles(process.cwd())
   if (composeFiles.length > 0) return initTest(composeFiles, args)
+  if (args.har !== undefined)
+    throw new UsageError('--har: found no compose file to test; expected plain "init" beside one, or --compose')
   const names = writeTemplate(start, process.cwd(), language?.files)
   const { next } = language ?? starterTemplates[start]
   if (args.json) {
@@ -74,19 +78,19 @@ async function init(args: Arguments<typeof positional & typeof options>): Promis
 
 const initTest = (
   composeFiles: readonly string[],
-  { json, quiet }: Arguments<typeof options>,
+  { json, quiet, har }: Arguments<typeof options>,
 ): readonly Conclusion[] => {
-  const { file, applications, databases, jobs } = scaffoldTest(process.cwd(), composeFiles)
-  const next = ['npx schism test']
+  const { file, applications, databases, jobs, variables } = scaffoldTest(process.cwd(), composeFiles, har)
+  const next = [...variables.map((name) => `export ${name}=…`), 'npx schism test', 'npx schism hunt']
   const advice = [
     `  applications, which take faults: ${applications.join(', ')}`,
     `  databases, whose links take faults: ${databases.join(', ') || 'none'}`,
     ...(jobs.length > 0 ? [`  jobs, which must end before the clients begin: ${jobs.join(', ')}`] : []),
     '',
-    'Try it:',
+    har
+      ? `Read ${file}, and remove the steps and the reads that do not matter. Then:`
+      : `Fill in the three numbered places in ${file}: the set-up, the steps and the reads. Then:`,
     ...next.map((line) => `  ${line}`),
-    '',
-    `Then fill in the three numbered places in ${file}: the set-up, your routes, and your invariants.`,
   ]
   if (json) printJson({ start: 'test', files: [file], next })
   else console.log([`wrote ${file}`, ...(quiet ? [] : advice)].join('\n'))

@@ -8,6 +8,8 @@ import { UsageError } from '../base/errors.ts'
 import { ComposeProject } from './compose/read.ts'
 import { findEntryService, guessJobs, listByRole, type ServiceRole } from './compose/roles.ts'
 import { listTcpPorts } from './compose/spec.ts'
+import { readArchive } from './har/read.ts'
+import { type VisitCode, writeVisit } from './har/write.ts'
 import { refuseChart } from './kubernetes/objects.ts'
 
 /** The names that docker compose looks for, in its order. */
@@ -19,6 +21,8 @@ export interface ScaffoldedTest {
   readonly applications: readonly string[]
   readonly databases: readonly string[]
   readonly jobs: readonly string[]
+  /** The environment variables that it needs. */
+  readonly variables: readonly string[]
 }
 
 /**
@@ -58,15 +62,37 @@ const formatFiles = (files: readonly string[], envFiles: readonly string[]): str
   `compose: ${files.length === 1 ? `'${files[0]}'` : formatList(files)},` +
   (envFiles.length === 0 ? '' : `\n  envFiles: ${formatList(envFiles)},`)
 
+const EXAMPLE: VisitCode = {
+  helpers: '',
+  variables: [],
+  fields: `  // 1. Log in, or create what the visit needs. Cookies are kept, and the steps get the result as app.setup.
+  // setup: (app) => app.post('/login', { user: 'test', password: 'test' }),
+  // headers: ({ token }) => ({ authorization: \`Bearer \${token}\` }),
+
+  // 2. Replace this step with what one user does, in order. A step gets the results of the earlier ones.
+  visit: {
+    home: async (app) => (await app.fetch('/')).status,
+    // team: (app) => app.post('/teams', { name: 'red' }),
+    // join: (app, { team }) => app.post(\`/teams/\${team.id}/members\`, { user: 'ada' }),
+  },
+
+  // 3. Replace this read with some that show what the steps have changed. Until then, the verdict is unknown.
+  reads: {
+    status: async (app) => (await app.fetch('/')).status,
+    // teams: (app) => app.get('/teams'),
+  },`,
+}
+
 const formatTest = (
   files: readonly string[],
   envFiles: readonly string[],
-  { applications, databases, jobs }: Omit<ScaffoldedTest, 'file'>,
+  { applications, databases, jobs }: Omit<ScaffoldedTest, 'file' | 'variables'>,
   front: { readonly service: string; readonly port: number },
-): string => `// A test of this project. Run it with "npx schism test". The guide: node_modules/schism/docs/guides/applications.md
-import { conserved, defineTest, eventually, exactlyOnce, idempotent } from 'schism/test'
+  { helpers, fields }: VisitCode,
+): string => `// A test of this project. The guide: node_modules/schism/docs/guides/visits.md
+import { atomic, defineTest } from 'schism/test'
 
-export default defineTest({
+${helpers}export default defineTest({
   ${formatFiles(files, envFiles)}
   // schism kills and pauses these services, and cuts and delays the links between all.${
     databases.length === 0
@@ -81,32 +107,15 @@ export default defineTest({
   // A proxy answers with 502, 503 or 504 until the services behind it have started.
   ready: async (app) => (await app.fetch('/', { redirect: 'manual' })).status < 502,
 
-  // 1. Create what the actions need, or log in. The actions get the result as app.setup.
-  // setup: (app) => app.post('/accounts', { name: 'test', balance: 100 }),
-  // headers: { 'x-api-key': 'test' },
+${fields}
 
-  // 2. Replace this action with what your clients do.
-  actions: {
-    home: async (app) => (await app.fetch('/')).status,
-    // order: {
-    //   input: ({ id, random }) => ({ key: \`order-\${id}\`, amount: random.int(1, 20) }),
-    //   run: (app, { key, amount }) => app.post('/orders', { amount }, { 'idempotency-key': key }),
-    // },
-  },
-
-  // 3. Replace this invariant with what must hold. Until then, the test shows only that ${front.service} survives the
-  //    faults.
-  invariants: {
-    '${front.service} answers after the faults': eventually(async (app) => (await app.fetch('/')).status < 500),
-    // 'each order is stored once': exactlyOnce('order', (app) => app.get('/order-keys'), ({ key }) => key),
-    // 'a retry returns the same order': idempotent('order'),
-    // 'the balances add up': conserved((app) => app.get('/balances'), 100),
-  },
+  // With races and faults, the answers and the reads must be those of the same calls, made one after the other.
+  invariants: { 'calls are atomic': atomic() },
 })
 `
 
 /** @throws UsageError if the test exists, or the compose file has no application to call; nothing is written then */
-export const scaffoldTest = (folder: string, files: readonly string[]): ScaffoldedTest => {
+export const scaffoldTest = (folder: string, files: readonly string[], har?: string): ScaffoldedTest => {
   if (existsSync(join(folder, TEST_FILE)))
     throw new UsageError(`already in this folder: ${TEST_FILE}; nothing was written`)
   const locate = (name: string): string => (folder === process.cwd() ? name : join(folder, name))
@@ -128,6 +137,7 @@ export const scaffoldTest = (folder: string, files: readonly string[]): Scaffold
         `To test a database, use: schism test --compose ${files[0]} --service NAME --client NAME`,
     )
   const front = { service: project.groupOf(service), port: listTcpPorts(project, service)[0]! }
-  writeFileSync(join(folder, TEST_FILE), formatTest(files, envFiles, { applications, databases, jobs }, front))
-  return { file: TEST_FILE, applications, databases, jobs }
+  const visit = har === undefined ? EXAMPLE : writeVisit(readArchive(har))
+  writeFileSync(join(folder, TEST_FILE), formatTest(files, envFiles, { applications, databases, jobs }, front, visit))
+  return { file: TEST_FILE, applications, databases, jobs, variables: visit.variables }
 }

@@ -106,6 +106,10 @@ export class AppCall {
         if (context.findJar === undefined) throw new BrokenClient('app.as needs a visit, or cookies: true')
         return this.createApp(other)
       },
+      cookie: (name) => {
+        const { cookies = [] } = context.findJar?.(user).serializeSync() ?? {}
+        return decodeURIComponent(cookies.findLast(({ key }) => key === name)?.value ?? '')
+      },
       received: (host) => context.outside!.listReceived(host),
       get: (url, headers) => send('GET')(url, undefined, headers),
       post: send('POST'),

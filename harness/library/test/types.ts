@@ -38,6 +38,8 @@ export interface App<Setup = unknown, Client = unknown> {
   fetch(url: string | URL, init?: RequestInit): Promise<Response>
   /** The same application with the cookies of another user, who begins with none. */
   as(user: string): App<Setup, Client>
+  /** The decoded value of one of this user's cookies, such as a token against CSRF. Empty if there is none. */
+  cookie(name: string): string
   /** The requests that one of the test's `outside` hosts has got so far, the oldest first. */
   received(host: string): ReceivedRequest[]
   /** Where a driver reaches a service, or one container such as `api-2`. @param port default: the service's first */

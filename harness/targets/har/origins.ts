@@ -1,0 +1,94 @@
+/** Finds the earlier answer from which a browser has taken an ID or a token. */
+import { type Exchange, isWrite } from './read.ts'
+
+export interface Origin {
+  readonly exchange: Exchange
+  /** The code that picks the value from the answer, such as `.team.id`. */
+  readonly access: string
+  readonly type: string
+}
+
+/** Where a request has a value. */
+export interface Place {
+  /** The name of its field, or else the part of the path before it. */
+  readonly name: string
+  /** For a part of the path: all that comes before it. */
+  readonly prefix?: string
+}
+
+const CONTEXT_LENGTHS = [24, 48, 96]
+
+export const quote = (text: string): string =>
+  `'${JSON.stringify(text).slice(1, -1).replaceAll('\\"', '"').replaceAll("'", "\\'")}'`
+
+export const isIdentifier = (name: string): boolean => /^[a-z_$][\w$]*$/i.test(name) && name !== '__proto__'
+
+/** Such a text is not equal to another by chance. */
+export const isDistinctive = (text: string): boolean =>
+  /^(?=.*\d)\S{8,}$|^(?=.*[a-z][A-Z].*[a-z][A-Z])\S{16,}$/.test(text)
+
+const isIdName = (name: string): boolean => /(^|[_.[-])(ids?|pk|number|index)\W*$|(Id|ID)s?$/.test(name)
+
+/** The outer values come first, because an answer is mostly about them. */
+const listLeaves = (answer: unknown) => {
+  const all = [{ access: '', value: answer }]
+  for (const { access, value } of all)
+    for (const [name, part] of typeof value === 'object' ? Object.entries(value ?? {}) : []) {
+      const step = Array.isArray(value) ? `[${name}]` : isIdentifier(name) ? `.${name}` : `[${quote(name)}]`
+      all.push({ access: access + step, value: part })
+    }
+  return all.filter(({ value }) => typeof value !== 'object')
+}
+
+/** Other IDs and tokens near the value vary too, and must stay out of the code. */
+const toPattern = (context: string): string =>
+  context
+    .replaceAll(/[$()*+.?[\\\]^{|}/]/g, '\\$&')
+    .replaceAll(/[\w-]+/g, (word) => (/\d/.test(word) || isDistinctive(word) ? '[\\w-]+' : word))
+    .replaceAll(/\s+/g, '\\s+')
+
+/** Returns the code of an expression whose first match is this value. */
+const findInText = (text: string, value: string, { name, prefix }: Place): string | undefined => {
+  const at = text.indexOf(value)
+  if (at < 0) return undefined
+  const rest = /^[\w-]+$/.test(value) ? '([\\w-]+)' : `([^"'<&\\s]+)`
+  const contexts = CONTEXT_LENGTHS.map((length) => text.slice(Math.max(0, at - length), at).replace(/^[\w-]*/, ''))
+  const patterns = [
+    prefix === undefined
+      ? `name="${toPattern(name)}"[^>]*value="([^"]*)`
+      : toPattern(prefix) + (/^\d+$/.test(value) ? '(\\d+)' : rest),
+    ...(isDistinctive(value) ? contexts.map((context) => toPattern(context) + rest) : []),
+  ]
+  const pattern = patterns.find((one) => new RegExp(one).exec(text)?.[1] === value)
+  return pattern && `.match(/${pattern}/)[1]`
+}
+
+const findInAnswer = (exchange: Exchange, value: string, place: Place): Origin | undefined => {
+  const leaves = listLeaves(exchange.answer)
+  const whole = leaves.find((leaf) => `${leaf.value}` === value && (isDistinctive(value) || isIdName(leaf.access)))
+  const [inside] = leaves.flatMap((leaf) => {
+    const match = typeof leaf.value === 'string' && findInText(leaf.value, value, place)
+    return match ? { exchange, access: leaf.access + match, type: 'string' } : []
+  })
+  // A thing may have two equal numbers, as an issue has `id` and `number`. Its link shows which one a path needs.
+  const isAmbiguous = !isDistinctive(value) && leaves.filter((leaf) => `${leaf.value}` === value).length > 1
+  return whole && !(isAmbiguous && inside) ? { exchange, access: whole.access, type: typeof whole.value } : inside
+}
+
+/** @param earlier the exchanges before the request. Undefined if the value stays as it is */
+export const findOrigin = (value: string, place: Place, earlier: readonly Exchange[]): Origin | undefined => {
+  const isCounter = /^\d+$/.test(value) && (place.prefix !== undefined || isIdName(place.name))
+  if (!isCounter && !isDistinctive(value)) return undefined
+  const found = earlier.toReversed().flatMap((exchange) => findInAnswer(exchange, value, place) ?? [])
+  // An answer may only repeat what the user has typed.
+  const first = found.at(-1)?.exchange
+  const sent = earlier.slice(0, earlier.indexOf(first!) + 1).map(({ body, url }) => [body, url])
+  if (isDistinctive(value) && JSON.stringify(sent).includes(value)) return undefined
+  // Small numbers are often equal by chance, so the names must agree too: `teamId` comes from `/teams`.
+  const noun = place.name.replace(/.*\[|[_-]?ids?\W*$|(ie)?s$/gi, '').toLowerCase()
+  const isNamed = ({ exchange, access }: Origin) =>
+    access.includes('.match(') ||
+    `${exchange.url.pathname.match(/[a-z][^/]*(?=[^a-z]*$)/i)} ${access}`.toLowerCase().includes(noun)
+  const named = found.filter((origin) => isDistinctive(value) || isNamed(origin))
+  return named.findLast(({ exchange }) => isWrite(exchange)) ?? named[0]
+}

@@ -1,0 +1,111 @@
+/** Reads the requests of one site from an HTTP Archive (HAR 1.2), as browsers export it. */
+import { readFileSync } from 'node:fs'
+import { z } from 'zod'
+import { messageOf, UsageError } from '../../base/errors.ts'
+
+const pairs = z.array(z.object({ name: z.string(), value: z.string().default('') })).default([])
+const text = z.string().default('')
+
+const entry = z.object({
+  request: z.object({
+    method: z.string().regex(/^[A-Z]+$/),
+    url: z.string(),
+    headers: pairs,
+    postData: z.object({ mimeType: text, text, params: pairs }).optional(),
+  }),
+  response: z.object({
+    status: z.number(),
+    headers: pairs,
+    content: z.object({ mimeType: text, text, encoding: text }),
+  }),
+})
+const archive = z.object({ log: z.object({ entries: z.array(entry) }) })
+
+export type Fields = readonly (readonly [name: string, value: string])[]
+
+export interface Exchange {
+  readonly method: string
+  readonly url: URL
+  /** Their names are in lower case. */
+  readonly headers: Fields
+  readonly body: { json: unknown } | { form: Fields; isMultipart: boolean } | { type: string } | undefined
+  /** What `app` returns for it: JSON, a text, or the place of a redirect. */
+  readonly answer: unknown
+  readonly isPage: boolean
+}
+
+export const isWrite = ({ method }: Pick<Exchange, 'method'>): boolean => /^(POST|PUT|PATCH|DELETE)$/.test(method)
+
+const parseJson = (json: string): unknown => {
+  try {
+    return JSON.parse(json)
+  } catch {
+    return undefined
+  }
+}
+
+const readBody = ({ postData }: z.infer<typeof entry>['request']): Exchange['body'] => {
+  if (!postData?.text && !postData?.params.length) return undefined
+  const { mimeType, text, params } = postData
+  const isMultipart = mimeType.includes('multipart')
+  if (!isMultipart && !mimeType.includes('urlencoded'))
+    return parseJson(text) === undefined ? { type: mimeType } : { json: parseJson(text) }
+  if (text === '') return { form: params.map(({ name, value }) => [name, value]), isMultipart }
+  // An archive lacks the contents of files.
+  const parts = [...text.matchAll(/; name="([^"]*)"\r\n\r\n(.*?)\r\n--/gs)].map(
+    ([, name, value]) => [name!, value!] as const,
+  )
+  return { form: isMultipart ? parts : [...new URLSearchParams(text)], isMultipart }
+}
+
+const toExchange = ({ request, response: { status, headers, content } }: z.infer<typeof entry>): Exchange => {
+  const answer = content.encoding === 'base64' ? Buffer.from(content.text, 'base64').toString() : content.text
+  const location = headers.find(({ name }) => name.toLowerCase() === 'location')?.value
+  return {
+    method: request.method,
+    url: new URL(request.url),
+    headers: request.headers.map(({ name, value }) => [name.toLowerCase(), value]),
+    body: readBody(request),
+    answer: status >= 300 && location ? { location } : (parseJson(answer) ?? answer),
+    isPage: content.mimeType.includes('html'),
+  }
+}
+
+const load = (file: string) => {
+  let json: string
+  try {
+    json = readFileSync(file, 'utf8').trim()
+  } catch (error) {
+    throw new UsageError(`--har: ${messageOf(error)}; expected a file that a browser has exported`)
+  }
+  const { data, error } = archive.safeParse(parseJson(json))
+  if (data) return data.log.entries
+  throw new UsageError(`${file}: found no valid ${error.issues[0]!.path.join('.') || 'JSON'}; expected a HAR file`)
+}
+
+/**
+ * Returns the writes, pages and JSON that have succeeded. The site is the first one if it gets a write, and otherwise
+ * the one with the most.
+ * @throws UsageError if the file is no archive, or has no write
+ */
+export const readArchive = (file: string): readonly Exchange[] => {
+  const exchanges = load(file)
+    .filter(({ request, response: { status, content } }) => {
+      const isRead = request.method === 'GET' && /html|json/.test(content.mimeType) && (status < 300 || status === 304)
+      return (
+        /^https?:/.test(request.url) &&
+        URL.canParse(request.url) &&
+        status >= 200 &&
+        status < 400 &&
+        (isRead || isWrite(request))
+      )
+    })
+    .map(toExchange)
+  const origins = exchanges.filter(isWrite).map(({ url }) => url.origin)
+  if (origins.length === 0)
+    throw new UsageError(`${file}: found no successful write; expected a POST, PUT, PATCH or DELETE`)
+  const weigh = (origin: string) =>
+    origin === exchanges[0]!.url.origin ? origins.length + 1 : origins.filter((one) => one === origin).length
+  const [site] = origins.toSorted((a, b) => weigh(b) - weigh(a))
+  return exchanges.filter(({ url }) => url.origin === site)
+}
