@@ -87,7 +87,10 @@ export class Journal implements BackendCacheEntry {
     const { idle } = this
     const isTooMuch = () =>
       idle.length > MAX_SUPERVISORS || idle.reduce((sum, { bytes }) => sum + bytes, 0) > findSnapshotBudget()
-    while (idle.length > 1 && isTooMuch()) await idle.shift()!.close()
+    // The runs of a visit take turns with references of another seed, and neither may have to start again.
+    while (idle.length > 2 && isTooMuch()) await idle.shift()!.close()
+    if (idle.length === 2 && isTooMuch())
+      await idle[0]!.trim(findSnapshotBudget() / 2).catch(() => idle.shift()!.close())
     if (this.bytes <= MAX_REMEMBERED_BYTES) return
     for (let kept = this.runs; this.bytes > MAX_REMEMBERED_BYTES / 2; ) {
       kept = Math.floor(kept / 2)

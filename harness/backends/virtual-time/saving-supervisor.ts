@@ -54,15 +54,20 @@ export class SnapshottingSupervisor extends SupervisorProcess {
     const problem = await this.command(encodeMessage('snapshot', { id: ++this.lastId, limit }))
     if (problem !== undefined) return problem
     this.ids.set(step, this.lastId)
-    // The oldest one serves every run.
-    const oldest = Math.min(...this.ids.values())
+    await this.trim(findSnapshotBudget(), step)
+    return undefined
+  }
+
+  /** Forgets the least recently used snapshots. The oldest one serves every run, and the last branch point most. */
+  async trim(maxBytes: number, needed?: Step): Promise<void> {
+    const branchPoints = [...this.ids].flatMap(([step, id]) => (step.isBranchPoint ? id : []))
+    const kept = [Math.min(...this.ids.values()), Math.max(...branchPoints)]
     for (const [unused, id] of this.ids) {
-      if (this.ids.size <= MAX_SNAPSHOTS && this.bytes <= findSnapshotBudget()) break
-      if (id === oldest || unused === step) continue
+      if (this.ids.size <= MAX_SNAPSHOTS && this.bytes <= maxBytes) break
+      if (kept.includes(id) || unused === needed) continue
       this.ids.delete(unused)
       await this.command(encodeMessage('forget', { id }))
     }
-    return undefined
   }
 
   /** Returns why the supervisor cannot go back to any of its snapshots, or undefined. */
