@@ -145,7 +145,7 @@ export const EVENTS = {
   difference: { ...TREE, kind: 'text', cause: 'text', text: 'text' },
   dead_end: DEAD_END,
   snapshots: { problem: 'text', bytes: 'integer' },
-  request: { number: 'integer', ...REQUEST },
+  request: { number: 'integer', connection: 'integer', ...REQUEST },
   answer: { number: 'integer', words: 'text' },
   trapped: { id: 'integer', ...REQUEST, packet: 'bytes' },
   unknown_host: { node: 'integer', host: 'text' },

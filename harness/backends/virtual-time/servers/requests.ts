@@ -43,7 +43,12 @@ export class SupervisedRequests implements Requests {
     private readonly names: readonly string[],
   ) {
     const { supervisor, clock, record } = world
-    const describe = ({ from, to, words, start }: Omit<EventFields<'request'>, 'number'>): SentRequest => ({
+    const describe = ({
+      from,
+      to,
+      words,
+      start,
+    }: Omit<EventFields<'request'>, 'number' | 'connection'>): SentRequest => ({
       from: names[from]!,
       to: names[to]!,
       words: withoutSecrets(words),
@@ -55,9 +60,12 @@ export class SupervisedRequests implements Requests {
     })
     if (record === undefined) return
     supervisor.send('record_requests', {})
-    supervisor.listen('request', ({ number, ...request }, time) =>
-      record({ type: 'request', number, ...describe(request), isRead: isReadRequest(request.start) }, time),
-    )
+    const preparedReads: Set<string>[] = []
+    supervisor.listen('request', ({ number, connection, ...request }, time) => {
+      preparedReads[connection] ??= new Set()
+      const isRead = isReadRequest(request.start, preparedReads[connection])
+      record({ type: 'request', number, ...describe(request), isRead }, time)
+    })
     supervisor.listen('answer', ({ number, words }, time) =>
       record({ type: 'answer', number, words: withoutSecrets(words) }, time),
     )

@@ -14,7 +14,7 @@
 /* So many bytes of a request tell its protocol. */
 #define START_SIZE 12
 /* So many tell whether it only reads. */
-#define RECORDED_SIZE 600
+#define RECORDED_SIZE 2000
 
 typedef struct {
   long id; /* 0 if the slot is free */
@@ -90,7 +90,8 @@ static Fate note_request(Dialogue *dialogue, const Node *from, const Node *to, c
   memcpy(start, packet.data, earlier(packet.size, START_SIZE));
   requests++;
   if (is_recording)
-    SEND(request, .number = requests, .from = from - nodes, .to = to - nodes, .words = kind,
+    SEND(request, .number = requests, .connection = dialogue->number, .from = from - nodes,
+         .to = to - nodes, .words = kind,
          .start = {packet.data, earlier(packet.size, RECORDED_SIZE)});
   for (Trap *trap = traps; trap < traps + MAX_TRAPS; trap++) {
     if (!trap->id || !trap->from[from - nodes] || !trap->to[to - nodes]) continue;
