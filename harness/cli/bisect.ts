@@ -42,7 +42,7 @@ const options = {
 
 export const bisectCommand = defineCommand({
   positional: recordedRunArgument,
-  parameters: { image: 'as recorded' },
+  parameters: { backend: 'as recorded', image: 'as recorded' },
   options,
   common: ['versions', 'images', 'commits', 'build', 'runs', 'jobs'],
   examples: [
@@ -51,7 +51,7 @@ export const bisectCommand = defineCommand({
     ['bisect findings/my-db/lost --commits v1.0..main --build make', 'the commit that caused it'],
   ],
   async run(args, signal) {
-    const recorded = await openRecordedRun('bisect', args)
+    const recorded = await openRecordedRun('bisect', args, { backend: args.parameters.backend })
     const { run: spec, anomaly, finding } = recorded
     if (anomaly === undefined)
       throw new UsageError(`${recorded.folder}: this run has no violation; expected one that has, or a finding`)
