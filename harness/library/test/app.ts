@@ -1,6 +1,7 @@
 /** The `app` that a test's functions get: it finds services by name, and decides which HTTP answers are refusals. */
 import type { CookieJar } from 'tough-cookie'
 import { BrokenClient, codedMessageOf, DefiniteError, Refused } from '../../base/errors.ts'
+import { quoteUnsafeIntegers } from '../../base/long-integers.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'
 import type { Endpoint } from '../../plugin/members.ts'
 import type { Target } from '../../plugin/protocol.ts'
@@ -34,15 +35,6 @@ export const isRefusal = (status: number): boolean =>
   status >= 400 && status < 500 && !INDEFINITE_STATUS.includes(status)
 
 const isSafe = (method: string): boolean => /^(GET|HEAD|OPTIONS)$/i.test(method)
-
-/** A string, or a number with at least 16 digits before any fraction. */
-const STRING_OR_LONG_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|(?<![\d.])-?\d{16,}(?![\d.eE])/g
-
-/** `JSON.parse` would round 64-bit IDs, so that different ones look the same. They become text. */
-const quoteUnsafeIntegers = (json: string): string =>
-  json.replaceAll(STRING_OR_LONG_NUMBER, (found) =>
-    found.startsWith('"') || Number.isSafeInteger(Number(found)) ? found : `"${found}"`,
-  )
 
 const parseBody = (text: string, type: string | null): unknown => {
   if (text === '') return null

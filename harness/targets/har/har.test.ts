@@ -83,6 +83,19 @@ test('a secret of unknown origin becomes a variable, and another site is left ou
 })
 
 test.each([
+  { newPass: 'hidden' },
+  { key: 'sk_live_hidden' },
+  { url: 'postgres://u:hidden@db' },
+  { name: 'password', value: 'hidden' },
+  { query: 'mutation { login(password: "hidden") }' },
+  { note: 'it is hidden!', pwd: 'hidden' },
+  'data={"passphrase":"hidden"}',
+  '{"totp":"hidden"}',
+])('the code does not have the secret of %j', (body) =>
+  expect(write([['POST /a', body, {}]]).fields).not.toContain('hidden'),
+)
+
+test.each([
   ['<html>', 'found no valid JSON'],
   ['{"log":{"entries":[{}]}}', 'log.entries.0.request'],
   ['{"log":{"entries":[]}}', 'found no successful write'],

@@ -50,7 +50,7 @@ const toPattern = (context: string): string =>
 /** Returns the code of an expression whose first match is this value. */
 const findInText = (text: string, value: string, { name, prefix }: Place): string | undefined => {
   const at = text.indexOf(value)
-  if (at < 0) return undefined
+  if (at < 0 || !(isDistinctive(value) || /^\d+$/.test(value))) return undefined
   const rest = /^[\w-]+$/.test(value) ? '([\\w-]+)' : `([^"'<&\\s]+)`
   const contexts = CONTEXT_LENGTHS.map((length) => text.slice(Math.max(0, at - length), at).replace(/^[\w-]*/, ''))
   const patterns = [
@@ -77,13 +77,13 @@ const findInAnswer = (exchange: Exchange, value: string, place: Place): Origin |
 
 /** @param earlier the exchanges before the request. Undefined if the value stays as it is */
 export const findOrigin = (value: string, place: Place, earlier: readonly Exchange[]): Origin | undefined => {
-  const isCounter = /^\d+$/.test(value) && (place.prefix !== undefined || isIdName(place.name))
-  if (!isCounter && !isDistinctive(value)) return undefined
+  const isId = /^[\w-]+$/.test(value) && (place.prefix !== undefined || isIdName(place.name))
+  if (!isId && !isDistinctive(value)) return undefined
   const found = earlier.toReversed().flatMap((exchange) => findInAnswer(exchange, value, place) ?? [])
   // An answer may only repeat what the user has typed.
   const first = found.at(-1)?.exchange
   const sent = earlier.slice(0, earlier.indexOf(first!) + 1).map(({ body, url }) => [body, url])
-  if (isDistinctive(value) && JSON.stringify(sent).includes(value)) return undefined
+  if (!/^\d{1,7}$/.test(value) && JSON.stringify(sent).includes(value)) return undefined
   // Small numbers are often equal by chance, so the names must agree too: `teamId` comes from `/teams`.
   const noun = place.name.replace(/.*\[|[_-]?ids?\W*$|(ie)?s$/gi, '').toLowerCase()
   const isNamed = ({ exchange, access }: Origin) =>

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { z } from 'zod'
 import { messageOf, UsageError } from '../../base/errors.ts'
+import { quoteUnsafeIntegers } from '../../base/long-integers.ts'
 
 const pairs = z.array(z.object({ name: z.string(), value: z.string().default('') })).default([])
 const text = z.string().default('')
@@ -34,11 +35,13 @@ export interface Exchange {
   readonly isPage: boolean
 }
 
-export const isWrite = ({ method }: Pick<Exchange, 'method'>): boolean => /^(POST|PUT|PATCH|DELETE)$/.test(method)
+/** A query of GraphQL is a read. */
+export const isWrite = ({ method, body }: Pick<Exchange, 'method'> & Partial<Pick<Exchange, 'body'>>): boolean =>
+  /^(POST|PUT|PATCH|DELETE)$/.test(method) && !/^\s*(query\b|\{)/.test(Object(body).json?.query)
 
-const parseJson = (json: string): unknown => {
+export const parseJson = (json: string): unknown => {
   try {
-    return JSON.parse(json)
+    return JSON.parse(quoteUnsafeIntegers(json))
   } catch {
     return undefined
   }
@@ -48,7 +51,7 @@ const readBody = ({ postData }: z.infer<typeof entry>['request']): Exchange['bod
   if (!postData?.text && !postData?.params.length) return undefined
   const { mimeType, text, params } = postData
   const isMultipart = mimeType.includes('multipart')
-  if (!isMultipart && !mimeType.includes('urlencoded'))
+  if ((!isMultipart && !mimeType.includes('urlencoded')) || /^[[{]/.test(text))
     return parseJson(text) === undefined ? { type: mimeType } : { json: parseJson(text) }
   if (text === '') return { form: params.map(({ name, value }) => [name, value]), isMultipart }
   // An archive lacks the contents of files.
@@ -84,8 +87,8 @@ const load = (file: string) => {
 }
 
 /**
- * Returns the writes, pages and JSON that have succeeded. The site is the first one if it gets a write, and otherwise
- * the one with the most.
+ * Returns the writes, pages and JSON that have succeeded. The site is the one with the most writes, on the host of the
+ * first page if that gets any.
  * @throws UsageError if the file is no archive, or has no write
  */
 export const readArchive = (file: string): readonly Exchange[] => {
@@ -104,8 +107,9 @@ export const readArchive = (file: string): readonly Exchange[] => {
   const origins = exchanges.filter(isWrite).map(({ url }) => url.origin)
   if (origins.length === 0)
     throw new UsageError(`${file}: found no successful write; expected a POST, PUT, PATCH or DELETE`)
+  const isHome = (origin: string) => new URL(origin).hostname === exchanges[0]!.url.hostname
   const weigh = (origin: string) =>
-    origin === exchanges[0]!.url.origin ? origins.length + 1 : origins.filter((one) => one === origin).length
+    origins.filter((one) => one === origin).length + (isHome(origin) ? origins.length : 0)
   const [site] = origins.toSorted((a, b) => weigh(b) - weigh(a))
   return exchanges.filter(({ url }) => url.origin === site)
 }

@@ -1,7 +1,7 @@
 /** Writes the steps and the reads of a visit from what a browser has recorded. */
 import { SECRET_FIELD } from '../../base/secrets.ts'
 import { findOrigin, isDistinctive, isIdentifier, type Place, quote } from './origins.ts'
-import { type Exchange, type Fields, isWrite } from './read.ts'
+import { type Exchange, type Fields, isWrite, parseJson } from './read.ts'
 
 export interface VisitCode {
   /** The declarations before the test, and its fields. */
@@ -13,9 +13,15 @@ export interface VisitCode {
 
 const MAX_READS = 8
 const SECRET_NAME = new RegExp(
-  `${SECRET_FIELD}|token|[cx]srf|credential|session|signature|(\\b|_)(pass|pwd?|otp|pin|cv[cv])(\\b|_|\\d)`,
+  `${SECRET_FIELD}|token(?!s)|[cx]srf|credential|session|signature|(\\b|_)(pass(phrase|code)?|pwd?|t?otp|pin|cv[cv])(\\b|_|\\d)`,
   'i',
 )
+const isSecretField = (name: string): boolean => SECRET_NAME.test(name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, '_'))
+/** A JWT, a key with a well-known beginning, a URL with a password, and a password inside a query. */
+const SECRET_TEXT =
+  /^eyJ.*\..*\.|^([rs]k|gh[ops]|glpat|xox\w|whsec)[_-]\S{8}|:\/\/[^/\s]*:[^/\s]+@|(password|secret|token)\W{0,2}[:=]\s*["'][^"']/i
+/** A shorter secret may equal a harmless value. */
+const MIN_SECRET_LENGTH = 6
 /** `fetch`, the cookies and the test's own `headers` stand in for these. */
 const BROWSER_HEADERS =
   /^(:|sec-|accept-|if-|content-|upgrade-|(host|origin|referer|cookie|connection|user-agent|cache-control|pragma|priority|dnt|te)$)/
@@ -99,7 +105,7 @@ class VisitWriter {
       const code = this.formatValue(value.slice(scheme.length), { name }, exchange, scope, name !== 'accept')
       return [name, scheme ? joinCode([quote(scheme), code]) : code] as const
     })
-    const body = isWrite(exchange) && (exchange.body || headers[0]) ? [this.formatBody(exchange, scope)] : []
+    const body = exchange.method !== 'GET' && (exchange.body || headers[0]) ? [this.formatBody(exchange, scope)] : []
     const all = [this.formatUrl(exchange, scope), ...body, ...(headers[0] ? [formatObject(headers)] : [])]
     return `app.${exchange.method.toLowerCase()}(${all.join(', ')})`
   }
@@ -125,11 +131,19 @@ class VisitWriter {
     const { body } = exchange
     const format = (value: unknown, name: string): string => {
       if (Array.isArray(value)) return `[${value.map((item) => format(item, name)).join(', ')}]`
+      const inner = typeof value === 'string' && /^[[{]/.test(value) && parseJson(value)
+      if (inner) return `JSON.stringify(${format(inner, name)})`
       if (typeof value === 'string' || typeof value === 'number')
         return this.formatValue(value, { name }, exchange, scope)
       if (typeof value !== 'object' || value === null) return `${value}`
       return formatObject(
-        Object.entries(value).map(([field, part]) => [field, format(part, SECRET_NAME.test(name) ? name : field)]),
+        Object.entries(value).map(([field, part]) => [
+          field,
+          format(
+            part,
+            isSecretField(name) ? name : field === 'value' ? `${Object(value).name ?? Object(value).key}` : field,
+          ),
+        ]),
       )
     }
     if (body === undefined) return 'undefined'
@@ -153,9 +167,13 @@ class VisitWriter {
     const cookies = (new Map(exchange.headers).get('cookie') ?? '').split('; ').map((pair) => pair.split(/=(.*)/))
     const [cookie] = cookies.find(([, one = '']) => isDistinctive(text) && decode(one) === text) ?? []
     const origin = findOrigin(text, place, this.exchanges.slice(0, this.exchanges.indexOf(exchange)))
-    if (origin) {
+    const hasSecret = (whole: string) =>
+      [...this.secrets.keys()].some((one) => one.length >= MIN_SECRET_LENGTH && whole.includes(one))
+    if (origin && !hasSecret(origin.access)) {
       const code = this.refer(origin.exchange, scope) + origin.access
-      return typeof value === 'number' && origin.type === 'string' ? `Number(${code})` : code
+      return typeof value === origin.type || place.prefix
+        ? code
+        : `${typeof value === 'number' ? 'Number' : 'String'}(${code})`
     }
     if (cookie) {
       const page = this.exchanges
@@ -164,17 +182,18 @@ class VisitWriter {
       if (page) this.refer(page, scope)
       return `app.cookie(${quote(cookie)})`
     }
-    const isNamed = place.prefix === undefined && SECRET_NAME.test(place.name) && text !== ''
+    const isNamed = place.prefix === undefined && isSecretField(place.name) && text !== ''
     const isKey =
       (mayBeKey && isDistinctive(text) && !/idempotency|request-id|version/.test(place.name)) ||
-      /^eyJ.*\..*\./.test(text)
+      SECRET_TEXT.test(text) ||
+      hasSecret(text)
     if (!this.secrets.has(text) && (isNamed || isKey)) {
       const stem = `VISIT_${place.name.match(/[a-z]+/gi)?.at(-1) ?? ''}_SECRET`
         .toUpperCase()
         .replace('PASSWORD_SECRET', 'PASSWORD')
       this.secrets.set(text, findFreeName(stem, this.secrets.values()))
     }
-    if (this.secrets.has(text)) return `secret('${this.secrets.get(text)}')`
+    if (isNamed || isKey) return `${typeof value === 'number' ? '+' : ''}secret('${this.secrets.get(text)}')`
     return typeof value === 'number' ? text : quote(text)
   }
 
