@@ -3,16 +3,23 @@ import type { History } from '../../checkers/core/history/history.ts'
 import { type AtomicSettings, judgeVisit } from '../../checkers/data-types/invariants/visits/atomic.ts'
 import { readView } from '../../checkers/data-types/invariants/visits/orders.ts'
 import { CLOCK_SHIFT_S } from '../../checkers/data-types/invariants/visits/patterns.ts'
-import type { ReferenceRequest, ReferenceResult } from '../../checkers/data-types/invariants/visits/references.ts'
+import {
+  isRepetition,
+  type ReferenceRequest,
+  type ReferenceResult,
+} from '../../checkers/data-types/invariants/visits/references.ts'
 import type { Observation } from '../../checkers/shared/fault-events.ts'
 import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { MAX_SEED } from '../../results/run-parameters.ts'
 import { SHIFT_COUNTERS } from '../plugin/test.ts'
 
-/** The pause before each call, s. With the longer one, no two calls have the same second as their time. */
-const GAP_S = { plain: 0.05, shifted: 1.1, hurried: 0.05 }
-const SLOW_LINKS = { links: { of: 'all' }, ms: 5, jitterMs: 2 }
+/**
+ * The pause before a call, s. In a shifted run, no two calls have the same second as their time. A step is repeated
+ * only when its background work has probably ended.
+ */
+const GAP_S = { usual: 0.05, shifted: 1.1, repeated: 5 }
+const SLOW_LINKS = { links: { of: 'all', with: 'all' }, ms: 5, jitterMs: 2 }
 /** A reference must not time out. */
 const TIMEOUT_MS = 60_000
 const TIME_LIMIT_S = 600
@@ -21,10 +28,14 @@ const planReference = ({ quietTimeS: _, ...run }: RunRecord, { calls, variant }:
   const servers = run.members.flatMap(({ name, serves }) => (serves ? name : []))
   const steps = calls.map(({ node, ...call }) => ({ ...call, thread: Math.max(0, servers.indexOf(node)) }))
   const all = variant === 'shifted' ? [{ f: SHIFT_COUNTERS, value: null, thread: 0 }, ...steps] : steps
-  const gaps = variant === 'hurried' ? Math.max(1, all.length - 1) : all.length
-  const planned = all.map((call, nth) => ({ ...call, at: GAP_S[variant] * Math.min(gaps, nth + 1) }))
-  const isSlow = variant === 'hurried' && run.members.length > 1
-  const episodes = isSlow ? [{ at: 0, for: TIME_LIMIT_S, fault: 'slow', plan: SLOW_LINKS }] : []
+  const gapS = variant === 'shifted' ? GAP_S.shifted : GAP_S.usual
+  let at = 0
+  const planned = all.map((call, nth) => {
+    if (variant !== 'hurried' || nth < all.length - 1) at += gapS + (isRepetition(all, nth) ? GAP_S.repeated : 0)
+    return { ...call, at }
+  })
+  const quiet = [{ at, for: typeof variant === 'number' ? variant : gapS }]
+  const episodes = variant === 'shifted' ? [{ at: 0, for: TIME_LIMIT_S, fault: 'slow', plan: SLOW_LINKS }] : []
   const later = new Date(Date.parse(run.startDate!) + 1000 * CLOCK_SHIFT_S).toISOString().replace('.000', '')
   return {
     ...run,
@@ -35,7 +46,7 @@ const planReference = ({ quietTimeS: _, ...run }: RunRecord, { calls, variant }:
     operationTimeoutMs: TIMEOUT_MS,
     lenientFaults: true,
     faults: episodes.map(({ fault }) => fault),
-    schedule: { start: 'idle', inTurn: true, episodes, calls: planned },
+    schedule: { start: 'idle', inTurn: true, quiet, episodes, calls: planned },
   }
 }
 

@@ -164,13 +164,15 @@ const runSection = ({ run, plan, clock, interpreter, signal }: ClientsContext, f
   return interpreter.run(withReplayedChoices(script(steps), plan), signal, { until })
 }
 
-const runInTurn = async ({ run, plan, interpreter, signal }: ClientsContext): Promise<void> => {
+const runInTurn = async ({ run, plan, clock, interpreter, signal }: ClientsContext): Promise<void> => {
   let lastS = 0
   for (const { at, thread, ...call } of run.schedule.calls!) {
     const step = { at: Math.round(seconds(at - lastS)), thread, call }
     await interpreter.run(withReplayedChoices(script([step]), plan), signal)
     lastS = at
   }
+  const endS = Math.max(lastS, ...(run.schedule.quiet ?? []).map((one) => one.at + one.for))
+  await sleep(clock, Math.ceil(seconds(endS - lastS)), signal)
 }
 
 const runScript = async (context: ClientsContext): Promise<void> => {

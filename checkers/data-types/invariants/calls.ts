@@ -31,6 +31,7 @@ export const LISTS = {
   hosts: 'hosts that were called, and that are neither a service nor in "outside"',
   masked: 'masked, because they vary without faults',
   renamed: 'renamed as IDs',
+  blind: 'not tested for partial effects, because no read sees them without their answer',
   allowed: 'broken, but allowed',
 } as const
 

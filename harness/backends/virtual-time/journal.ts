@@ -8,6 +8,7 @@
  * Example: two runs lose different requests, 0.6 s and 0.7 s into the test. The second one gets the cluster's start and
  * the first 0.6 s from the tree, and executes only the rest.
  */
+import { succeeds } from '../../base/promises.ts'
 import type { BackendCacheEntry } from '../memory.ts'
 import { findSnapshotBudget, type SnapshottingSupervisor } from './saving-supervisor.ts'
 import { InitialStep, Step } from './steps.ts'
@@ -32,6 +33,8 @@ const MAX_PROBLEMS = 1000
 const MAX_REMEMBERED_BYTES = 2 ** 26
 /** Runs that differ before their cluster is ready need a supervisor each. */
 const MAX_SUPERVISORS = 8
+/** The runs of a visit take turns with references of two seeds, and none of them may have to start again. */
+const MIN_SUPERVISORS = 3
 
 export class Journal implements BackendCacheEntry {
   readonly counts: SharingCounts = {
@@ -87,10 +90,9 @@ export class Journal implements BackendCacheEntry {
     const { idle } = this
     const isTooMuch = () =>
       idle.length > MAX_SUPERVISORS || idle.reduce((sum, { bytes }) => sum + bytes, 0) > findSnapshotBudget()
-    // The runs of a visit take turns with references of another seed, and neither may have to start again.
-    while (idle.length > 2 && isTooMuch()) await idle.shift()!.close()
-    if (idle.length === 2 && isTooMuch())
-      await idle[0]!.trim(findSnapshotBudget() / 2).catch(() => idle.shift()!.close())
+    while (idle.length > MIN_SUPERVISORS && isTooMuch()) await idle.shift()!.close()
+    // One that fails here also fails at its next restore, and that run starts again.
+    for (const older of idle.slice(0, -1)) if (isTooMuch()) await succeeds(older.trim(findSnapshotBudget() / 4))
     if (this.bytes <= MAX_REMEMBERED_BYTES) return
     for (let kept = this.runs; this.bytes > MAX_REMEMBERED_BYTES / 2; ) {
       kept = Math.floor(kept / 2)

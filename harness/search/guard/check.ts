@@ -162,6 +162,7 @@ class FindingSearch {
     this.options.printLine(`the exact plan does not show ${finding.rule.type}; looking for other ways`)
     if (this.exact.verdict.outcome === 'valid') this.search.count({ run: plan }, this.exact)
     this.faultedRuns += Number(this.exact.verdict.outcome === 'valid' && plan.faults.length > 0)
+    if (catalog.workloads.get(plan.workload)!.isVisit) await this.requireWorkingVisit()
     const isProvable = this.doubt === undefined
     if (!isProvable) await this.tryVariants()
     const hasSearched = whyNoSearch(finding) === undefined && (await this.searchCalls())
@@ -170,6 +171,15 @@ class FindingSearch {
     await this.executeAll(longer.filter((run) => hasValidSchedule(run, catalog)))
     if (!hasSearched && backends[plan.backend].isDeterministic && !isRigid(plan, catalog)) await this.huntBriefly()
     return this.found ? this.reportViolation(this.found) : this.reportAbsence()
+  }
+
+  /** A read whose route has moved would hide the bug. The whole visit without faults shows such a read. */
+  private async requireWorkingVisit(): Promise<void> {
+    const [whole] = await this.executeAll([{ ...this.plan, faults: [], schedule: { start: 'idle', episodes: [] } }])
+    this.reasons.push(...(whole?.verdict.reasons ?? []))
+    const last = this.plan.schedule.calls?.at(-1)?.f
+    if (whole?.verdict.rules?.some(({ name, tested }) => name === `step ${last}` && !tested))
+      this.doubt ??= `no read sees the effect of ${last}`
   }
 
   private async tryVariants(): Promise<void> {

@@ -52,6 +52,8 @@ export const isRigid = (run: RunRecord, { workloads }: Catalog): boolean =>
 /** The plan with other seeds. Every other run also has other times or more calls. */
 export const listVariants = (run: RunRecord, catalog: Catalog): readonly RunRecord[] => {
   const { seeds, isDeterministic, runsProcesses } = backends[run.backend]
+  // Each seed of a visit needs its own references.
+  if (catalog.workloads.get(run.workload)!.isVisit) return [{ ...run, seed: (run.seed + 1) % (MAX_SEED + 1) }]
   const affordable = runsProcesses ? Math.max(MIN_VARIANTS, Math.floor(MAX_LENGTH_S / run.timeLimitS)) : Infinity
   const changed = run.schedule.calls ? [addLoad(run), stretch(run, 2), addLoad(stretch(run, 3)), stretch(run, 4)] : []
   const possible = changed.filter((one) => isDeterministic && !isRigid(run, catalog) && hasValidSchedule(one, catalog))

@@ -116,6 +116,15 @@ test('references that disagree, or are missing, give no verdict', () => {
   expect(judge('0 create, 0 403', [])).toMatchObject({ code: 'unexpected-error' })
 })
 
+test('a race of background work is no noise, although calls in a hurry have it too', () => {
+  const racy = (request: ReferenceRequest): View => ({
+    ...runInTurn(request),
+    ...(request.variant === 'hurried' &&
+      request.calls[1] && { reads: { teams: { status: 200, body: [team(1, 'bob')] } } }),
+  })
+  expect(judge('0 create, 1 create, 1 201 1, 0 422', [team(1, 'bob')], {}, racy)).toMatchObject({ valid: false })
+})
+
 const listCalls = (script: string) => [...toHistory(toEvents(script, [])).operations()].slice(0, -1)
 
 test.each([

@@ -6,12 +6,13 @@ import type { Anomaly, Checker, Rule, Stats, Verdict } from '../../../core/check
 import type { History, Operation } from '../../../core/history/history.ts'
 import { situationFromStat, withRules } from '../../../core/rule.ts'
 import { visitRules } from '../../../rules/visits.ts'
+import { findPhaseStart } from '../../../run/phases.ts'
 import { findObservations, readEpisodes } from '../../../shared/fault-events.ts'
 import { LISTS, listOperations, quoteValue } from '../calls.ts'
 import type { View, VisitNames } from './orders.ts'
 import { endsBefore, listOrders, NO_ANSWER, NOT_SENT, readAnswer, readView, toSerialCalls } from './orders.ts'
-import type { Fit, ReferenceResult, WithReferences } from './references.ts'
-import { countDifferences, fitViews, formatStatus, VARIANTS } from './references.ts'
+import type { Fit, ReferenceRequest, ReferenceResult, WithReferences } from './references.ts'
+import { countDifferences, fitViews, formatStatus, isRepetition } from './references.ts'
 
 export type VisitRule = keyof typeof visitRules
 
@@ -20,6 +21,13 @@ export interface AtomicSettings extends VisitNames {
   readonly allow: readonly VisitRule[]
 }
 
+type Variants = readonly ReferenceRequest['variant'][]
+
+const USUAL: Variants = ['plain', 'shifted']
+/** After faults that last longer than this, the ages of things may be other words; s. */
+const BRIEF_S = 4
+/** schism cannot shift a counter in Redis or in a process, and that may skip numbers too. */
+const OTHER_ID = /([._]id|Id|ID) is "?\d+"? instead of "?\d+"?$/
 const MAX_ORDERS = 24
 const SHOWN_DIFFERENCES = 3
 
@@ -54,7 +62,10 @@ class VisitJudge {
     const problem = isUndisturbed && this.findBrokenPart()
     if (problem) return { valid: 'unknown', code: 'unexpected-error', reason: `without any fault, ${problem}` }
     const fits: Fit[] = []
-    for (const variants of [2, 3]) {
+    const tookS = (findPhaseStart(this.history, 'final')! - (findPhaseStart(this.history, 'main') ?? 0)) / 1e9
+    const late = tookS > BRIEF_S ? [2 ** Math.ceil(Math.log2(tookS))] : []
+    // Only a run that seems wrong pays for further references.
+    for (const variants of [USUAL, [...USUAL, 'hurried', ...late] as const]) {
       fits.length = 0
       for (const order of listOrders(this.calls)) {
         if (fits.length === MAX_ORDERS) return { valid: 'unknown', reason: `its calls have over ${MAX_ORDERS} orders` }
@@ -67,22 +78,30 @@ class VisitJudge {
     // An undisturbed run is itself a reference.
     const own = isUndisturbed ? [...fits[0]!.answers, ...fits[0]!.reads] : []
     const disagreements = [...new Set([...fits.flatMap(({ noise }) => noise.disagreements), ...own])]
-    if (disagreements.length === 0) return this.fail(fits)
-    const reason = `runs without faults disagree: ${listSome(disagreements)}; atomic({ ignore }) leaves a field out`
+    const skips = fits
+      .map(({ answers, reads }) => [...answers, ...reads])
+      .find((all) => all.every((one) => OTHER_ID.test(one)))
+    if (disagreements.length === 0 && !skips) return this.fail(fits)
+    const doubt = disagreements[0]
+      ? `runs without faults disagree: ${listSome(disagreements)}`
+      : `a counter may have skipped a number: ${listSome(skips!)}`
+    const reason = `${doubt}; atomic({ ignore }) leaves a field out`
     return { valid: 'unknown', code: 'references-disagree', reason }
   }
 
-  private *fit(order: readonly Operation[], variants: number): WithReferences<Fit> {
+  private *fit(order: readonly Operation[], variants: Variants): WithReferences<Fit> {
     return fitViews(order, this.seen.reads, yield* this.fetchViews(order, variants), this.settings.ignore)
   }
 
-  private *fetchViews(order: readonly Operation[], variants: number): WithReferences<readonly View[]> {
+  private *fetchViews(order: readonly Operation[], variants: Variants): WithReferences<readonly View[]> {
     const calls = toSerialCalls(order, this.settings.steps)
     const views: View[] = []
-    for (const variant of VARIANTS.slice(0, variants)) {
+    for (const variant of variants) {
       const view = yield { calls, variant }
       if (typeof view === 'string') throw new MissingReference(view)
-      views.push(view)
+      // The background work of two equal calls may race there, and that must not pass for noise.
+      const mayRace = variant === 'hurried' && isRepetition(calls, calls.length - 1)
+      views.push(mayRace ? { ...view, reads: views[0]!.reads } : view)
     }
     return views
   }
@@ -106,10 +125,14 @@ class VisitJudge {
     const firsts = calls.filter((call) => call === calls.find(({ invoke }) => invoke.f === call.invoke.f))
     const judged = isUndisturbed ? firsts : firsts.filter((call) => call === this.listDisturbed()[0])
     const unseen: string[] = []
+    let refused = Object.keys(this.seen.reads)
     for (const call of judged) {
       const before = firsts.slice(0, firsts.indexOf(call))
-      const [after] = yield* this.fetchViews([...before, call], 1)
-      const without = fitViews([], after!.reads, yield* this.fetchViews(before, 2), settings.ignore)
+      const [after] = yield* this.fetchViews([...before, call], ['plain'])
+      const without = fitViews([], after!.reads, yield* this.fetchViews(before, USUAL), settings.ignore)
+      refused = refused.filter((name) =>
+        [after!, without.reference].every(({ reads }) => /^4|^not sent/.test(`${reads[name]?.status}`)),
+      )
       if (countDifferences(without) === 0) unseen.push(call.invoke.f)
     }
     const tested = judged.map(({ invoke }) => invoke.f).filter((f) => !unseen.includes(f))
@@ -117,7 +140,10 @@ class VisitJudge {
       ...(tested[0] && this.countSituations()),
       ...Object.fromEntries(tested.map((f) => [`seen ${f}`, 1])),
     }
-    const notes = describeNoise(noise)
+    const isBlind = unseen.length > 0 && judged[0]!.outcome === 'info'
+    const notes = [...describeNoise(noise), ...(isBlind ? [`${LISTS.blind}: ${unseen[0]}`] : [])]
+    if (isUndisturbed && firsts.length === settings.steps.length && refused[0])
+      return { valid: 'unknown', code: 'unexpected-error', reason: `the read ${refused[0]} is refused after each step` }
     if (!isUndisturbed || unseen.length < settings.steps.length) return { valid: true, stats, notes }
     const reason = 'no read sees the effect of any step; expected reads that return what the steps have changed'
     return { valid: 'unknown', code: 'unexpected-answer', reason, stats, notes }

@@ -1,7 +1,7 @@
 /** Compares what a run has seen with a pattern (`patterns.ts`). */
 import { pluralize } from '../../../shared/format.ts'
 import { quoteValue } from '../calls.ts'
-import { listOtherEntries, type Pattern, pairUp, splitWords, typeOf } from './patterns.ts'
+import { listOtherEntries, type Pattern, pairUp, SPACES, typeOf } from './patterns.ts'
 
 /** A value, and the pattern that it should fit. */
 export interface Comparison {
@@ -16,9 +16,12 @@ export type Difference = () => string
 const MAX_QUOTE = 70
 const quote = (value: unknown): string => quoteValue(value).replace(new RegExp(`(?<=^.{${MAX_QUOTE}}).+`), '…')
 
+const splitWords = (text: unknown, pattern: Pattern): readonly string[] =>
+  `${text}`.split(pattern.kind === 'words' ? pattern.separator : SPACES)
+
 /** Quotes two long texts from where they part. */
 const describeTexts = ({ pattern, value, path }: Comparison): string => {
-  const [found, expected] = [value, pattern.example].map((text) => splitWords(`${text}`))
+  const [found, expected] = [value, pattern.example].map((text) => splitWords(text, pattern))
   const isFixed = (nth: number) => pattern.kind !== 'words' || (pattern.items[nth]?.kind ?? 'same') === 'same'
   const first = found!.findIndex((word, nth) => word !== expected![nth] && isFixed(nth))
   const from = Math.max(0, (first < 0 ? found!.length : first) - 6)
@@ -44,11 +47,13 @@ const listParts = ({ pattern, value, path }: Comparison): readonly Comparison[] 
     return [...fields, { pattern: pattern.others, value: listOtherEntries(object, [...pattern.fields.keys()]), path }]
   }
   if (!('items' in pattern)) return []
-  const items = typeof value === 'string' ? splitWords(value) : (value as readonly unknown[])
+  const items = typeof value === 'string' ? splitWords(value, pattern) : (value as readonly unknown[])
   return pattern.items.map((item, nth) => ({ pattern: item, value: items[nth], path: `${path}[${nth}]` }))
 }
 
 const compareBag = (patterns: readonly Pattern[], items: readonly unknown[], path: string): readonly Difference[] => {
+  const fitsInPlace = (pattern: Pattern, nth: number) => compare({ pattern, value: items[nth], path }).length === 0
+  if (patterns.length === items.length && patterns.every(fitsInPlace)) return []
   const table = patterns.map((pattern) =>
     items.map((value, nth) => compare({ pattern, value, path: `${path}[${nth}]` })),
   )
@@ -65,13 +70,13 @@ const compareBag = (patterns: readonly Pattern[], items: readonly unknown[], pat
 export const compare = (comparison: Comparison): readonly Difference[] => {
   const { pattern, value, path } = comparison
   const whole = [() => describeValues(comparison)]
-  if (typeOf(value) !== typeOf(pattern.example)) return whole
+  if (typeOf(value) !== typeOf(pattern.example) || (pattern.kind === 'id' && value === '')) return whole
   if (pattern.kind === 'same') return value === pattern.example ? [] : whole
   if (Array.isArray(value) && 'items' in pattern && (pattern.kind === 'bag' || value.length !== pattern.items.length))
     return compareBag(pattern.items, value, path)
   const parts = listParts(comparison)
   if (pattern.kind === 'words')
-    return splitWords(`${value}`).length === parts.length && parts.flatMap(compare).length === 0 ? [] : whole
+    return splitWords(value, pattern).length === parts.length && parts.flatMap(compare).length === 0 ? [] : whole
   if (pattern.kind !== 'object' || Object(pattern.others.example).length > 0) return parts.flatMap(compare)
   const unexpected = Object.keys(Object(value)).filter((name) => !pattern.fields.has(name))
   return [...unexpected.map((name) => () => `${path} has the field ${name}`), ...parts.slice(0, -1).flatMap(compare)]
@@ -118,7 +123,7 @@ export const compareIds = (comparisons: readonly Comparison[]): string | undefin
     return waiting[0] && pairFirstItem(waiting[0], waiting.slice(1), bound)
   }
   const pairFirstItem = (bag: Comparison, others: readonly Comparison[], bound: readonly IdComparison[]) => {
-    const [pattern, ...items] = listParts(bag).map((part) => part.pattern)
+    const [pattern, ...items] = 'items' in bag.pattern ? bag.pattern.items : []
     const values = bag.value as readonly unknown[]
     let conflict: string | undefined
     for (const [nth, value] of values.entries()) {

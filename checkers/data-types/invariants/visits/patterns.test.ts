@@ -14,6 +14,11 @@ const pair = (a: unknown, b: unknown) => ({ a, b })
 const LATER = 5 + CLOCK_SHIFT_S
 
 test.each<[string, unknown, unknown, unknown, string]>([
+  ['a URL keeps its steady parts', '/orders/1', '/orders/1001', '/login/1', 'x is "/login/1" instead of "/orders/1"'],
+  ['and may have another ID', '/orders/1', '/orders/1001', '/orders/2', ''],
+  ['a token may have other slashes', 'abcd/efgh', 'ij/klmnop', 'qrstuvwxy', ''],
+  ['a phrase may vary', 'just now', '1 second ago', 'a while ago', ''],
+  ['but masks no page', 'a b c just now', 'a b c 1 second ago', 'a', 'the number of words in x is 5 or 6'],
   ['a steady value counts', pair(1, 'a'), pair(1, 'a'), pair(2, 'a'), 'x.a is 2 instead of 1'],
   ['a counter may skip', pair(1, 1), pair(2001, 1), pair(2, 1), ''],
   ['one ID has one value', pair(1, 1), pair(2001, 2001), pair(2, 3), 'x.b is 3, but x.a is 2'],

@@ -20,7 +20,8 @@ export type Pattern = { readonly example: unknown } & (
   /** Two IDs of one `space` that differ in each run stand for different things. */
   | { readonly kind: 'id'; readonly values: readonly string[]; readonly space: string }
   /** The items of a `bag` may come in any order. */
-  | { readonly kind: 'words' | 'list' | 'bag'; readonly items: readonly Pattern[] }
+  | { readonly kind: 'list' | 'bag'; readonly items: readonly Pattern[] }
+  | { readonly kind: 'words'; readonly items: readonly Pattern[]; readonly separator: RegExp }
   /** `others` is a bag of the entries whose names vary. */
   | { readonly kind: 'object'; readonly fields: ReadonlyMap<string, Pattern>; readonly others: Pattern }
 )
@@ -28,7 +29,11 @@ export type Pattern = { readonly example: unknown } & (
 export const typeOf = (value: unknown): string =>
   value === null ? 'null' : Array.isArray(value) ? 'list' : typeof value
 
-export const splitWords = (text: string): readonly string[] => text.split(/([\s"'<>]+)/)
+/** What separates the words of a text, and the parts of a word such as a URL. */
+export const SPACES = /([\s"'<>]+)/
+const PUNCTUATION = /([/,;?=&]+)/
+/** A text as short as "less than a minute" may vary in its number of words. Separators count too. */
+const MAX_PHRASE_LENGTH = 7
 
 /**
  * Gives each row a column, or -1. As many pairs as possible cost nothing (Kuhn's algorithm), and the others are chosen
@@ -50,18 +55,19 @@ export const pairUp = (costs: readonly (readonly number[])[]): readonly number[]
   return costs.map((_, row) => rows.indexOf(row))
 }
 
-const listLeaves = (value: unknown, path = ''): readonly string[] => {
-  if (Array.isArray(value)) return value.flatMap((item) => listLeaves(item, path))
-  if (isRecord(value)) return Object.entries(value).flatMap(([name, part]) => listLeaves(part, `${path}.${name}`))
-  return splitWords(`${value}`).map((word) => `${path}=${word}`)
+const listLeaves = (value: unknown, rename = (word: string) => word, path = ''): readonly string[] => {
+  if (Array.isArray(value)) return value.flatMap((item) => listLeaves(item, rename, path))
+  if (isRecord(value))
+    return Object.entries(value).flatMap(([name, part]) => listLeaves(part, rename, `${path}.${name}`))
+  return `${value}`.split(SPACES).map((word) => `${path}=${rename(word)}`)
 }
 
 /** Sorts `others` so that each is at the place of the item that it resembles most. */
-const align = (items: readonly unknown[], others: readonly unknown[]): readonly unknown[] => {
+const align = (items: readonly unknown[], others: readonly unknown[], rename: (word: string) => string) => {
   if (JSON.stringify(items) === JSON.stringify(others)) return others
   const theirs = others.map((other) => new Set(listLeaves(other)))
   const costs = items.map((item) => {
-    const own = [...new Set(listLeaves(item))]
+    const own = [...new Set(listLeaves(item, rename))]
     return theirs.map((leaves) => own.length + leaves.size - 2 * own.filter((leaf) => leaves.has(leaf)).length)
   })
   return pairUp(costs).map((column) => others[column])
@@ -69,15 +75,15 @@ const align = (items: readonly unknown[], others: readonly unknown[]): readonly 
 
 /** The history numbers its secrets in the order of their first use. */
 const SECRET = /\*\*\*/
-const TIME = /\d:\d\d|^\W*\d+([-/.])\d+\1\d+\W*$/
+const TIME = /\d:\d\d|\d{8}[T_-]\d{6}|^20\d{12}$|^\W*\d+([-/.])\d+\1\d+\W*$/
 /** Shorter words that vary are often equal by chance. */
 const MIN_ID_LENGTH = 8
 
 /** Returns the space of an ID, or undefined for a time, a duration or a small random value. */
 const findSpace = ([first, second]: readonly string[], path: string): string | undefined => {
   const shift = Math.abs(Number(second) - Number(first))
-  if (Number.isNaN(shift))
-    return SECRET.test(first!) || (second!.length >= MIN_ID_LENGTH && !TIME.test(first!)) ? path : undefined
+  if (TIME.test(first!)) return undefined
+  if (Number.isNaN(shift)) return SECRET.test(first!) || second!.length >= MIN_ID_LENGTH ? path : undefined
   const isTime = [1, 1e3, 1e6, 1e9].some((unit) => Math.abs(shift / unit / CLOCK_SHIFT_S - 1) < 0.01)
   if (isTime || !Number.isInteger(shift) || shift < COUNTER_SHIFT) return undefined
   return shift % COUNTER_SHIFT === 0 ? `counter ${shift}` : path
@@ -89,6 +95,8 @@ export class NoiseLearner {
   readonly renamed = new Set<string>()
   /** Where the runs differ in a type, a length or a field. The pattern then demands what the first run has. */
   readonly disagreements: string[] = []
+  /** The random IDs so far, by their values in the first run. They tell which items of two lists belong together. */
+  private readonly ids = new Map<string, readonly string[]>()
 
   /** @param values what each run has at one place. The second run is the one with other clocks and counters */
   learn(values: readonly unknown[], path: string): Pattern {
@@ -98,11 +106,25 @@ export class NoiseLearner {
     if (isRecord(example)) return this.learnObject(values as Record<string, unknown>[], path)
     const texts = values.map(String)
     if (texts.every((text) => text === texts[0]) && !SECRET.test(texts[0]!)) return { kind: 'same', example }
-    const words = texts.map(splitWords)
-    const isAligned = words.every(({ length }) => length === words[0]!.length)
-    if (isAligned && words[0]!.length > 1 && !words[0]!.includes(texts[0]!))
-      return { kind: 'words', example, items: this.learnColumns(words, path) }
-    const space = isAligned ? findSpace(texts, path) : undefined
+    for (const separator of [SPACES, PUNCTUATION]) {
+      const words = texts.map((text) => text.split(separator))
+      const [first, lengths] = [words[0]!, words.map(({ length }) => length)]
+      const isLong = separator === SPACES && first.length > MAX_PHRASE_LENGTH
+      if (
+        isLong &&
+        !this.agree(
+          lengths.map((length) => (length + 1) / 2),
+          `the number of words in ${path}`,
+        )
+      )
+        return { kind: 'same', example }
+      // A random token may have separators too, but no steady word between them.
+      const isSteady = (word: string, nth: number) => nth % 2 === 0 && word && words.every((all) => all[nth] === word)
+      if (first.length > 1 && new Set(lengths).size === 1 && first.some(isSteady))
+        return { kind: 'words', example, separator, items: this.learnColumns(words, path) }
+    }
+    const space = texts.some((text) => text === '' || SPACES.test(text)) ? undefined : findSpace(texts, path)
+    if (space === path) this.ids.set(texts[0]!, texts)
     this[space === undefined ? 'masked' : 'renamed'].add(path)
     return space === undefined ? { kind: 'any', example } : { kind: 'id', example, values: texts, space }
   }
@@ -122,7 +144,9 @@ export class NoiseLearner {
   private learnList(lists: readonly (readonly unknown[])[], path: string): Pattern {
     const example = lists[0]!
     const lengths = lists.map(({ length }) => length)
-    const aligned = this.agree(lengths, `the length of ${path}`) ? lists.map((one) => align(example, one)) : undefined
+    const aligned = this.agree(lengths, `the length of ${path}`)
+      ? lists.map((one, run) => align(example, one, (word) => this.ids.get(word)?.[run] ?? word))
+      : undefined
     const isOrdered = lists.every((list) =>
       list.every((item, nth) => typeof item === 'number' && item === example[nth]),
     )

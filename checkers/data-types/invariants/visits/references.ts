@@ -5,17 +5,20 @@ import { type Comparison, compare, compareIds, TOO_MANY_PAIRINGS } from './diffe
 import { type Answer, NO_ANSWER, readAnswer, type SerialCall, type View } from './orders.ts'
 import { NoiseLearner } from './patterns.ts'
 
-/**
- * - `plain`: the run's own seed and start.
- * - `shifted`: another seed, later clocks, higher counters, and a pause after each call.
- * - `hurried`: slow links, and the last call follows at once. Only a run that seems wrong needs it.
- */
-export const VARIANTS = ['plain', 'shifted', 'hurried'] as const
-
 export interface ReferenceRequest {
   readonly calls: readonly SerialCall[]
-  readonly variant: (typeof VARIANTS)[number]
+  /**
+   * - `plain`: the run's own seed and start.
+   * - `shifted`: another seed, later clocks, higher counters, slow links, and a pause after each call.
+   * - `hurried`: the last call follows at once, before any background work.
+   * - a number: the reads come this many seconds later, as they do after a long fault.
+   */
+  readonly variant: 'plain' | 'shifted' | 'hurried' | number
 }
+
+/** Whether a call repeats a step. */
+export const isRepetition = (calls: readonly Pick<SerialCall, 'f'>[], nth: number): boolean =>
+  calls.slice(0, nth).some(({ f }) => f === calls[nth]?.f)
 
 /** What a reference has seen, or why it has not reached its end. */
 export type ReferenceResult = View | string
