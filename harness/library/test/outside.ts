@@ -1,4 +1,4 @@
-/** Answers for the outside hosts of a test, such as a provider of payments. Their names lead to the clients' process. */
+/** Answers for the outside hosts of a test. Their names lead to the clients' process. */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { text as readText } from 'node:stream/consumers'
 import { createCertificates } from '../../base/certificates.ts'

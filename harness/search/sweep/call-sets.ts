@@ -163,7 +163,7 @@ const listFeatures = ({ before, call, rivals }: CallSet): Map<string, number> =>
   return new Map(features.map(([name, rank]) => [`${f} ${outcome} ${name}`, rank + (outcome === 'ok' ? 0 : 0.5)]))
 }
 
-/** Each step of a visit follows those before it, and races with each step that it does not feed. Later, it is retried. */
+/** Each step of a visit races with each step that does not need its result. A second set retries it. */
 export const listVisitSets = (steps: readonly Call[]): readonly CallSet[] =>
   steps.flatMap((call, nth) => {
     const rivals = steps

@@ -152,7 +152,8 @@ class VisitWriter {
     if ('type' in body) return `new Blob(['write the body here'], { type: ${quote(body.type)} })`
     const fields = body.form.map(([name, value]) => [name, format(value, name)] as const)
     const list = `[${fields.map(([name, code]) => `[${quote(name)}, ${code}]`).join(', ')}]`
-    return `${body.isMultipart ? 'multipart' : 'new URLSearchParams'}(${new Map(fields).size < fields.length ? list : formatObject(fields)})`
+    const create = body.isMultipart ? 'multipart' : 'new URLSearchParams'
+    return `${create}(${new Map(fields).size < fields.length ? list : formatObject(fields)})`
   }
 
   /** @param mayBeKey whether a random text of unknown origin is a secret here, whatever its name */

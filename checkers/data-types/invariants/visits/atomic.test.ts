@@ -1,4 +1,4 @@
-/** Judges runs of mutants by the references of a correct application, in which a team has a unique name and an owner. */
+/** Judges mutants by the references of a correct application, in which a team has a unique name and an owner. */
 import { expect, test } from 'vitest'
 import { unlimited } from '../../../core/checker.ts'
 import { History, type HistoryEvent } from '../../../core/history/history.ts'
