@@ -18,9 +18,10 @@ WHERE extra = 'auto_increment' AND data_type IN ('int', 'bigint') AND table_sche
 
 /** It logs in as the official images allow. A container without a server does nothing. */
 const SCRIPT = `
-for folder in /usr/lib/postgresql/*/bin; do PATH=$PATH:$folder; done
+for folder in /usr/lib/postgresql/*/bin; do PATH=$folder:$PATH; done
 if command -v postgres; then
-  export PGUSER="\${POSTGRES_USER:-postgres}" PGPASSWORD="$POSTGRES_PASSWORD" PGHOST=127.0.0.1
+  export PGUSER="\${POSTGRES_USER:-postgres}" PGPASSWORD="$POSTGRES_PASSWORD"
+  psql -w postgres -c '' || export PGHOST=127.0.0.1
   psql -wAt postgres -c 'SELECT datname FROM pg_database WHERE NOT datistemplate' |
     while read -r database; do psql -w "$database" -c "$1"; done
 fi
