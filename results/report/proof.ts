@@ -175,7 +175,10 @@ export const operationView = (
  */
 export const actionView = (history: History, operation: Operation, width: number): OperationView => {
   const { invoke, completion, outcome } = operation
-  const parts = [invoke.value, outcome === 'ok' ? completion!.value : null].filter((part) => part != null)
+  const result = outcome === 'ok' ? completion!.value : null
+  // The answer to a step of a visit also lists the steps that it has used.
+  const { $uses, ...answer } = Object(result)
+  const parts = [invoke.value, $uses ? answer : result].filter((part) => part != null)
   const value = parts.map((part) => formatValue(part, Math.floor(width / parts.length))).join(' → ')
   return { ...operationView(history, operation, width), value }
 }

@@ -142,3 +142,33 @@ test('on the Markdown page, nothing that the system says becomes markup', () => 
   expect(page).toContain(String.raw`\[@&#8203;all\](https:&#8203;//localhost) \<b\>`)
   expect(page).toMatch(/^`````text\n.*order-7 ```` !\[x\]\(y\)\n.*^`````$/ms)
 })
+
+test('the story of a race in a visit has both statements, however short it is, and nothing of the final reads', () => {
+  const lines: readonly Line[] = [
+    ...others,
+    [1.3, 'api -> db (299 ms, held, #8) INSERT INTO teams 1'],
+    [1.2, 'api -> db (0.100 ms, #9) INSERT INTO teams 2'],
+    [3.15, 'api -> db (0.100 ms, #9) SELECT order-7'],
+  ]
+  const input = buildReportInput(run, { ...verdict, anomalies: [{ ...anomaly, type: 'race' }] }, history)
+  const texts = buildStory(input, history, { messages: toPieces(lines) }, { limit: 1, width: 80 })!.rows.map(
+    describeRow,
+  )
+  expect(texts.join().match(/INTO teams \d|SELECT/g)).toEqual(['INTO teams 2', 'INTO teams 1'])
+})
+
+test('the story of a whole run has its planned calls, and not those of its warm start', () => {
+  const call = (f: string, time: number) => (['invoke', 'ok'] as const).map((type) => ({ type, process: 2, f, time }))
+  const main = {
+    type: 'info',
+    process: 'nemesis',
+    f: 'observe',
+    time: 2,
+    value: { kind: 'phase', phase: 'main' },
+  } as const
+  const warmed = History.from([...call('warm', 1), main, ...call('planned', 3), ...events])
+  const schedule = { episodes: [], calls: ['planned', 'add'].map((f) => ({ at: 0, thread: 0, f, value: null })) }
+  const input = buildReportInput({ ...run, schedule }, { ...verdict, anomalies: [{ ...anomaly, ops: [5, 7] }] }, warmed)
+  const { rows } = buildStory(input, warmed, {}, { limit: 8, width: 80 })!
+  expect(rows.map(({ text }) => text.match(/: (\w+)/)![1])).toEqual(['planned', 'add', 'read'])
+})

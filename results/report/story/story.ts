@@ -3,6 +3,8 @@
  * calls and log lines that concern the wrong element. The console, the page and the Markdown page all show this.
  */
 import type { History, Operation } from '../../../checkers/core/history/history.ts'
+import { visitRules } from '../../../checkers/rules/visits.ts'
+import { findPhaseStart } from '../../../checkers/run/phases.ts'
 import type { ReportInput } from '../findings.ts'
 import { findMarkedOperation } from '../graph.ts'
 import type { NodeLog, Span } from '../log-excerpt.ts'
@@ -14,7 +16,7 @@ import { formatDuration, printableLine } from '../text.ts'
 import { selectCrashLines } from './crash-lines.ts'
 import { findFirstDivergence, type RunDivergence } from './parting.ts'
 import { type FocusCall, rateSteps } from './relevance.ts'
-import { fitsReadLimit, isHitByFault, linkSteps, readSteps, type Step, toPrintedStep } from './steps.ts'
+import { fitsReadLimit, isHitByFault, linkSteps, readSteps, type Step, toPrintedStep, toStepPattern } from './steps.ts'
 import { listTerms, listValues, shortenAroundTerms } from './terms.ts'
 
 /** What the nodes of a run have left in its folder. */
@@ -121,9 +123,15 @@ const analyze = (
   const stuck = verdict.witness?.valid === false ? verdict.witness.partial.stuck : undefined
   const proof = buildProof(history, anomaly, events, { limit: PROOF_CALLS_MAX, width: 60, stuck })
   const planned = run?.schedule.calls?.length ?? Infinity
-  const isWholeRun = planned + events.faults.length <= WHOLE_RUN_MAX
+  // The earlier steps of a visit only prepare, and its summary says what the final reads have seen.
+  const isVisit = Object.hasOwn(visitRules, anomaly.type)
+  const isWholeRun = !isVisit && planned + events.faults.length <= WHOLE_RUN_MAX
+  const mainNs = findPhaseStart(history, 'main') ?? 0
   const view = run?.claim.model === 'invariants' ? actionView : operationView
-  const others = (isWholeRun ? [...history.operations()].slice(0, planned) : [])
+  const others = (isWholeRun ? [...history.operations()] : [])
+    // A warm start makes calls of its own.
+    .filter(({ invoke }) => invoke.time >= mainNs)
+    .slice(0, planned)
     .filter(({ invoke }) => !proof.operations.some(({ index }) => index === invoke.index))
     .map((operation) => view(history, operation, 60))
   const calls = [...proof.operations, ...others]
@@ -141,7 +149,8 @@ const analyze = (
   const weights = listTerms(operations.slice(0, proof.operations.length), anomaly)
   const terms = [...weights].flatMap(([term, weight]) => (weight === 1 ? term : []))
   const printed = logs.flatMap(({ lines }) => lines.filter(({ at }) => at !== undefined))
-  const isInside = ({ at }: Step): boolean => span[0] <= at && at <= span[1]
+  const endNs = isVisit ? (proof.operations.at(-1)?.fromNs ?? span[1]) : span[1]
+  const isInside = ({ at }: Step): boolean => span[0] <= at && at <= endNs
   const prints = printed.map(toPrintedStep)
   const around = readSteps(messages, [span[0] - USUAL_NS, span[1] + USUAL_NS], terms)
   const sent = around.filter(isInside)
@@ -157,7 +166,18 @@ const analyze = (
     node: proof.total === 0 ? anomaly.node : undefined,
   }
   const usual = [...prints, ...around].filter((step) => !isInside(step))
-  return { proof, isWholeRun, frame, span, terms, sent, choose: rateSteps(steps, focus, usual) }
+  const [rated, needed] = [rateSteps(steps, focus, usual), isVisit ? listHitAndRivals(sent) : []]
+  const choose = (limit: number) => [...new Set([...rated(limit), ...needed])]
+  return { proof, isWholeRun, frame, span, terms, sent, choose }
+}
+
+/** The message that a fault has hit first, and the next one of its shape: that of the rival call, or a retry. */
+const listHitAndRivals = (sent: readonly Step[]): readonly Step[] => {
+  const hit = sent.find(isHitByFault)
+  if (hit === undefined) return []
+  const request = hit.causes.find((cause) => cause === hit.partner) ?? hit
+  const rival = sent.find((one) => one.sentAt > request.sentAt && toStepPattern(one) === toStepPattern(request))
+  return [request, request.partner, rival, rival?.partner].filter((one) => one !== undefined)
 }
 
 /** A call without an input is mostly a read. It shows the harm, and seldom causes it. */
