@@ -27,12 +27,17 @@ const PLACES = [
   /((?:^|\0)p\0\0\0.)([ -~]{4,})(?=\0)/gs,
 ].map((place) => (typeof place === 'string' ? new RegExp(place, 'gi') : place))
 
-export const maskBytes = (bytes: Buffer): Buffer => {
+/** A random word of a secret, such as the ID of a session within its cookie. */
+const TOKEN = /[\w-]{20,}/g
+
+/** @param tokens gets the random words of the masked secrets */
+export const maskBytes = (bytes: Buffer, tokens?: Set<string>): Buffer => {
+  const mask = (_: string, before: string, secret: string): string => {
+    for (const word of secret.match(TOKEN) ?? []) if (/\d|[a-z][A-Z]/.test(word)) tokens?.add(word)
+    return before + toStars(secret)
+  }
   const text = bytes.toString('latin1')
-  const masked = PLACES.reduce(
-    (done, place) => done.replace(place, (_, before: string, secret: string) => before + toStars(secret)),
-    replaceSecrets(text, toStars),
-  )
+  const masked = PLACES.reduce((done, place) => done.replace(place, mask), replaceSecrets(text, toStars))
   return masked === text ? bytes : Buffer.from(masked, 'latin1')
 }
 
@@ -80,16 +85,22 @@ export const createTextFilter = (visible: readonly string[]): ((bytes: Buffer) =
  * @param secrets the values to mask, in latin1; without them, it looks in the usual places
  */
 export const maskPackets = (packets: readonly Packet[], secrets?: readonly string[]): readonly Packet[] => {
-  const mask = secrets === undefined ? maskBytes : createMasker(secrets)
+  const tokens = new Set<string>()
+  const mask = secrets === undefined ? (bytes: Buffer) => maskBytes(bytes, tokens) : createMasker(secrets)
   const streams = new Map<string | number, number[]>()
   for (const [nth, { connection, isFromOpener }] of packets.entries()) {
     const name = connection === 0 ? nth : `${connection} ${isFromOpener}`
     if (!streams.has(name)) streams.set(name, [])
     streams.get(name)!.push(nth)
   }
+  const wholes = [...streams.values()].map(
+    (places) => [places, mask(unscrambleFrames(Buffer.concat(places.map((nth) => packets[nth]!.bytes))))] as const,
+  )
+  // A token also travels without its name, as in a parameter of SQL.
+  const maskTokens = createMasker([...tokens])
   const masked = [...packets]
-  for (const places of streams.values()) {
-    const whole = mask(unscrambleFrames(Buffer.concat(places.map((nth) => packets[nth]!.bytes))))
+  for (const [places, whole] of wholes) {
+    if (tokens.size > 0) maskTokens(whole)
     let end = 0
     for (const nth of places) {
       const start = end

@@ -291,3 +291,12 @@ test("of an application's unknown protocol, the text and the file for Wireshark 
   expect(formatPcap(packets).toString()).toContain('event-12')
   expect(formatPcap(packets).toString()).not.toContain('marker')
 })
+
+test('the token of a cookie is also masked where it has no name, even before it is set', () => {
+  const token = 'k3Jd8sLq0ZpX7vBn2RtY5wEe'
+  const parts: Part[] = [
+    ['>', `store ${token} in sessions_of_all_the_users`],
+    ['<', `HTTP/1.1 200 OK\r\nset-cookie: sessions_of_all_the_users=${token}.signature\r\n\r\n`],
+  ]
+  expect(`${maskPackets(parts.map(toPacket))[0]!.bytes}`).toMatch(/^store \*{24} in sessions_of_all_the_users$/)
+})
