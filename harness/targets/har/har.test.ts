@@ -74,6 +74,18 @@ test('a form gets its token from its page, a header from a cookie, and a path fr
     [`POST /notes/${n}/pin`, {}, {}, { cookie: `a=b; xsrf=xsrf-value-${n}`, 'x-xsrf-token': `xsrf-value-${n}` }],
   ]))
 
+const editNewest = (n: number): readonly Entry[] => [
+  ['POST /notes', 'title=a', { location: '/notes' }],
+  ['GET /notes', undefined, [1, 5 * n, 3].map((id) => `<a href="/note/${id}/edit">`).join('')],
+  [`GET /note/${5 * n}/edit`, undefined, `<form action="/note/${5 * n}/update">`],
+  [`POST /note/${5 * n}/update`, 'title=b', {}],
+]
+
+test('the newest link of a list gives an ID, and a form is no read', async () => {
+  await expectReplay(editNewest)
+  expect(write(editNewest(1)).fields.match(/readPage\(.*\)/g)).toEqual(["readPage(app, '/notes')"])
+})
+
 test('a secret of unknown origin becomes a variable, and another site is left out', () => {
   const { fields, variables } = write([
     ['POST /a?api_key=hidden', { again: 'hidden too', password: 'hidden too' }, {}, { 'x-thing': 'hidden-123456' }],

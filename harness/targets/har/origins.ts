@@ -47,7 +47,7 @@ const toPattern = (context: string): string =>
     .replaceAll(/[\w-]+/g, (word) => (/\d/.test(word) || isDistinctive(word) ? '[\\w-]+' : word))
     .replaceAll(/\s+/g, '\\s+')
 
-/** Returns the code of an expression whose first match is this value. */
+/** Returns the code of an expression that finds this value. */
 const findInText = (text: string, value: string, { name, prefix }: Place): string | undefined => {
   const at = text.indexOf(value)
   if (at < 0 || !(isDistinctive(value) || /^\d+$/.test(value))) return undefined
@@ -60,7 +60,11 @@ const findInText = (text: string, value: string, { name, prefix }: Place): strin
     ...(isDistinctive(value) ? contexts.map((context) => toPattern(context) + rest) : []),
   ]
   const pattern = patterns.find((one) => new RegExp(one).exec(text)?.[1] === value)
-  return pattern && `.match(/${pattern}/)[1]`
+  if (pattern || prefix === undefined) return pattern && `.match(/${pattern}/)[1]`
+  // A list links to several things, and the one that the user has just made has the highest number.
+  const links = `(?<=${toPattern(prefix)})\\d+`
+  const highest = Math.max(...(text.match(new RegExp(links, 'g')) ?? []).map(Number))
+  return `${highest}` === value ? `.match(/${links}/g).sort((a, b) => b - a)[0]` : undefined
 }
 
 const findInAnswer = (exchange: Exchange, value: string, place: Place): Origin | undefined => {

@@ -216,9 +216,15 @@ const findFreeName = (stem: string, taken: Iterable<string>): string => {
   return count === 0 ? stem : `${stem}${count + 1}`
 }
 
+/** Whether the user has opened a page only in order to send it. It shows no effect then. */
+const isForm = (page: Exchange, all: readonly Exchange[]): boolean => {
+  const [before, after] = [-1, 1].map((step) => all[all.indexOf(page) + step])
+  return page.isPage && after !== undefined && isWrite(after) && !isWrite(before!)
+}
+
 export const writeVisit = (exchanges: readonly Exchange[]): VisitCode => {
   const writer = new VisitWriter(exchanges)
-  const later = exchanges.slice(exchanges.findIndex(isWrite)).filter((one) => !isWrite(one))
+  const later = exchanges.slice(exchanges.findIndex(isWrite)).filter((one) => !isWrite(one) && !isForm(one, exchanges))
   const reads = later.filter((one) => one === later.findLast(({ url }) => url.href === one.url.href)).slice(-MAX_READS)
   const format = (some: Iterable<Exchange>, isRead = false) =>
     Array.from(some, (one) => writer.formatFunction(one, isRead))
