@@ -112,12 +112,13 @@ export class Journal implements BackendCacheEntry {
     // The tree is too deep for recursion.
     const open = [this.starts]
     for (let step = open.pop(); step !== undefined; step = open.pop()) {
-      this.bytes += step.bytes
+      if (step.lastRun > run) this.bytes += step.bytes
       for (const [key, steps] of step.next) {
         const kept = steps.filter(({ lastRun }) => lastRun > run)
         if (kept.length === 0) step.next.delete(key)
         else step.next.set(key, kept)
-        open.push(...kept)
+        // A snapshot may still point to a forgotten step, which must not keep all later ones in memory.
+        open.push(...steps)
       }
     }
   }
