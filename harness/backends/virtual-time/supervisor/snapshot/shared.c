@@ -54,10 +54,14 @@ Nameless *save_nameless_memory(pid_t pid, Nameless wanted, long start, long end,
     /* For the file of an overlay, the list of mappings shows another device than `stat`. */
     bool is_same = file->device == wanted.device || !strcmp(file->place.path, wanted.place.path);
     if (file->inode != wanted.inode || !is_same) continue;
-    if (!file->is_complete && size > file->content.size) refuse("shared memory is mapped in parts");
+    if (file->is_complete || size <= file->content.size) return file;
+    /* `mprotect` splits a mapping. PHP does that for the code of its JIT compiler. */
+    if (offset > file->content.size) refuse("shared memory is mapped with a gap");
+    file->content = grow_region(file->content, size);
+    if (!obstacle) save_mapped_part(pid, start, end, file->content.offset + offset, is_swapped);
     return file;
   }
-  if (offset != 0) refuse("shared memory is mapped in parts");
+  if (offset != 0) refuse("shared memory is mapped with a gap");
   wanted.mode = S_IFREG | 0777;
   wanted.content = reserve_region(size);
   if (!obstacle) save_mapped_part(pid, start, end, wanted.content.offset, is_swapped);

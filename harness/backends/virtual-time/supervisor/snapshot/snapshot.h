@@ -72,6 +72,7 @@ typedef struct {
 extern int store;
 bool open_store(void);
 Region reserve_region(long size);
+Region grow_region(Region old, long size);
 void keep_region(Region region);
 void free_region(Region region);
 bool is_zero(const char *data, long size);

@@ -141,6 +141,16 @@ Region save_content(int fd) {
   return content;
 }
 
+/* Moves the content into a larger region. */
+Region grow_region(Region old, long size) {
+  Region grown = reserve_region(size);
+  long limit = old.offset + old.size;
+  for (long start = old.offset, end; find_data(store, &start, &end, limit); start = end)
+    copy_range(store, start, end, store, grown.offset + start - old.offset);
+  free_region(old);
+  return grown;
+}
+
 /* Overwriting a file is faster than emptying it first. */
 void restore_content(int fd, Region content) {
   if (ftruncate(fd, content.size)) fail("cannot restore the size of a file");

@@ -72,6 +72,16 @@ SOLO_CASE(saved_shared_memory) {
   EQUAL(fcntl(nameless, F_ADD_SEALS, F_SEAL_GROW), 0);
 }
 
+SOLO_CASE(saved_shared_memory_in_parts) {
+  char *memory = map(6, MAP_SHARED, -1);
+  for (int i = 1; i < 6; i += 2) memory[i * PAGE] = i;
+  EQUAL(mprotect(memory + 2 * PAGE, 2 * PAGE, PROT_READ), 0);
+  pid_t child = CHILD(sleep(1); memory[4 * PAGE] += 4);
+  checkpoint();
+  EQUAL(reap(child), 0);
+  for (int i = 0; i < 6; i++) EQUAL(memory[i * PAGE], i == 2 ? 0 : i);
+}
+
 SOLO_CASE(saved_segment) {
   shmctl(shmget(1, PAGE, IPC_CREAT | 0600), IPC_RMID, NULL);
   int id = shmget(2, PAGE, IPC_CREAT | 0600);
