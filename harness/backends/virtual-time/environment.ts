@@ -97,8 +97,9 @@ export const supervisedEnvironment = async (
       }
       const supervisor = await clock.standStill(Supervisor.start(clock, options))
       const { signal } = request
-      if (signal.aborted) supervisor.limitTurns(signal.reason)
-      else signal.addEventListener('abort', () => supervisor.limitTurns(signal.reason))
+      const hurry = (): void => supervisor.limitTurns(signal.reason)
+      if (signal.aborted) hurry()
+      else signal.addEventListener('abort', hurry)
       const onBranch = (listener: (seed: number) => void): void =>
         void (branch && clock.at(branch.atNs, () => listener(branch.seed)))
       onBranch((other) => supervisor.reseed(other))
@@ -109,7 +110,8 @@ export const supervisedEnvironment = async (
       const watched = code.attach(differences.attach(createCluster(world, request)))
       const cluster = followPhases(watched, world, controls)
       if (stop) stopAt(stop.atNs, { stop, world, cluster, signal, onError: (why) => loss.abort(why) })
-      return cluster
+      // Node keeps a combined signal for as long as it has a listener, and this one would keep the whole run.
+      return { ...cluster, down: () => cluster.down().finally(() => signal.removeEventListener('abort', hurry)) }
     },
   }
 }

@@ -97,6 +97,7 @@ export class Injector {
         }),
       ),
     )
+    for (const { resolve } of this.passages.values()) either.removeEventListener('abort', resolve)
     const failed = results.find((result) => result.status === 'rejected')
     // After an infrastructure failure, skipped episodes get no warnings. The warnings would bury the real error.
     const isBroken = signal.reason instanceof EnvironmentError || (failed && this.options.isInexact)

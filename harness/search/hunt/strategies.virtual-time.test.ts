@@ -1,5 +1,6 @@
 /** The strategies of a hunt, on a small store that syncs its log. */
 import { join } from 'node:path'
+import { execa } from 'execa'
 import { expect, test } from 'vitest'
 import { createTestFolder } from '../../../results/testing/folders.ts'
 import { commandIn } from '../../testing/command.ts'
@@ -8,10 +9,11 @@ import { locatePython } from '../../testing/toolchains.ts'
 const STORE = join(import.meta.dirname, '../../backends/virtual-time/testing/durable-kv.py')
 const schism = commandIn({ cwd: createTestFolder() })
 
-const hunt = (more: string) => {
+const toHunt = (more: string): readonly string[] => {
   const words = `-w lin-kv --nodes 1 -o threads-per-key=5 -o values=unique --time-limit 1 --jobs 1 ${more}`
-  return schism('hunt', '--program', `${locatePython()} -S '${STORE}'`, ...words.split(' '))
+  return ['hunt', '--program', `${locatePython()} -S '${STORE}'`, ...words.split(' ')]
 }
+const hunt = (more: string) => schism(...toHunt(more))
 
 test('with --runs, a hunt searches systematically from a snapshot, and more runs only extend it', async () => {
   const [short, long] = await Promise.all(
@@ -34,4 +36,20 @@ test('the summary says why a strategy had no run', async () => {
 test('a hunt that has only had a sample is not valid, even without faults', async () => {
   const { exitCode, stdout } = await hunt('--runs 1 --faults none')
   expect([exitCode, stdout]).toEqual([2, expect.stringContaining('ended before its first full run')])
+})
+
+/** Node never frees a combined signal that has a listener, nor the run that the listener refers to. */
+const COUNT_LISTENERS = `
+const [any, signals] = [AbortSignal.any, []]
+AbortSignal.any = (sources) => signals[signals.push(any(sources)) - 1]
+process.on('exit', () => {
+  const kept = signals.filter((signal) => require('node:events').getEventListeners(signal, 'abort').length > 0)
+  console.log(kept.length, 'of', signals.length, 'signals are kept')
+})`
+
+test('no listener keeps a run in memory', async () => {
+  const options = { cwd: createTestFolder({ 'count.cjs': COUNT_LISTENERS }), env: { SCHISM_ISOLATION: 'off' } }
+  const node = ['--require', './count.cjs', join(import.meta.dirname, '../../../bin/schism.mjs')]
+  const { stdout, stderr } = await execa('node', [...node, ...toHunt('--runs 4')], { ...options, reject: false })
+  expect(stdout, stderr).toMatch(/^0 of \d\d+ signals are kept/m)
 })

@@ -221,10 +221,16 @@ class ProcessCluster {
 
   private async initialize(node: ProgramNode): Promise<void> {
     const { pid, name } = node
-    const { signal } = this.request
-    const withinMs = (this.request.options as ProgramOptions)['init-ms']
     const conversation = await this.router.directClients.open(name)
     this.conversations.add(conversation)
+    // An open conversation listens to its signals, and Node would keep the whole run for that.
+    await this.greet(node, pid, conversation).finally(() => conversation.close())
+  }
+
+  private async greet(node: ProgramNode, pid: ProgramNode['pid'], conversation: NodeConnection): Promise<void> {
+    const { name } = node
+    const { signal } = this.request
+    const withinMs = (this.request.options as ProgramOptions)['init-ms']
     const init = { type: 'init', node_id: name, node_ids: [...this.nodes.keys()] }
     this.unready.delete(name)
     for (const body of [init, ...this.program.setUp]) {
