@@ -48,7 +48,7 @@ test("CI replays a finding on virtual time, and runs entries on the configuratio
 
 test('a hunt calls its finding exact only if the replays agree', async () => {
   const hunt = async (first: string) =>
-    (await schism('hunt', ...writeScript(first), '-f', 'none', '--shrink-runs', '0', '--jobs', '1')).stdout
+    (await schism('hunt', ...writeScript(first), '-f', 'none', '--shrink-runs', '1', '--jobs', '1')).stdout
   expect(await hunt('')).toMatch(/^exact: 2 of 2 replays.*\nconfirmed in real time: run 1 /m)
   // The project's folder keeps its files from one run to the next.
   expect(await hunt('echo >> starts; id=$(wc -l < starts)')).toMatch(
@@ -88,7 +88,7 @@ test('if its seed misses the bug, a replay tries others, and does not call a lon
 
 test('a hunt says why it could not try its finding in real time', async () => {
   const program = writeScript('[ $(date +%Y) = 2030 ] || exit')
-  const { stdout } = await schism('hunt', ...program, '-f', 'none', '--shrink-runs', '0', '--jobs', '1')
+  const { stdout } = await schism('hunt', ...program, '-f', 'none', '--shrink-runs', '1', '--jobs', '1')
   expect(stdout).toMatch(/^not tried in real time: .*n0/m)
 })
 

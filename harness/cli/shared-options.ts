@@ -49,7 +49,7 @@ export const minimizeOptions = {
   'shrink-runs': {
     ...optionRanges.shrinkRuns,
     summary:
-      'minimize for this many runs in place of --shrink; with --jobs 1, the speed of the host then does not matter',
+      'minimize for this many runs in place of --shrink, whatever the speed of the host (with --jobs 1); 0 keeps the run as it was found',
     group: 'search',
   },
   keep: {

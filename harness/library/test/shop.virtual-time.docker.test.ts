@@ -26,7 +26,7 @@ test.each(SHOP_SEEDED_BUGS.slice(0, -1))(
   'a hunt finds that $bug breaks the invariant that $invariant',
   async ({ bug, invariant }) => {
     // With one job, the runs come in the same order on every machine. The budget only allows for a slow one.
-    const { stdout, all } = await schism(bug, 'hunt --jobs 1 --budget 1h --shrink-runs 0 -o settle=3s')
+    const { stdout, all } = await schism(bug, 'hunt --jobs 1 --budget 1h --shrink-runs 1 -o settle=3s')
     const output = stdout.replaceAll(/\s+/g, ' ')
     expect(output, all).toMatch(new RegExp(`^VIOLATION \\S+ broke the invariant "${invariant}"`))
     expect(output).toContain('exact: 2 of 2')

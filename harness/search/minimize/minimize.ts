@@ -38,7 +38,10 @@ export interface MinimizeOptions {
   readonly catalog: Catalog
   /** No run starts after this time, ms. */
   readonly limitMs: number
-  /** Replaces `limitMs` by a number of candidate runs, so that the result does not depend on the speed of the host. */
+  /**
+   * Replaces `limitMs` by a number of candidate runs, so that the result does not depend on the speed of the host. With
+   * 0, a finding on virtual time is not replayed either, because each replay boots the cluster.
+   */
   readonly maxRuns?: number | undefined
   /** How the violation was found. */
   readonly effort: SearchEffort
@@ -84,6 +87,10 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
   const { isDeterministic, dependsOnMachine } = backends[found.run.backend]
   const isCheap = isQuick(found.run.backend)
   const candidates = new ExecutorCandidateRunner(found.anomaly.type, options)
+  if (maxRuns === 0 && dependsOnMachine) {
+    const finding = await storeFinding({ first: found, smallest: found, shrinkMs: 0 }, options)
+    return { ...finding, smallest: found, candidates: 0, mayHaveNeedlessFaults: found.run.schedule.episodes.length > 0 }
+  }
   const clock = maxRuns === undefined ? monotonicMs : createRunClock(candidates)
   const [limitMs, begun, begunMs] = [maxRuns ?? options.limitMs, clock(), monotonicMs()]
   const now = (): number => (signal.aborted || candidates.hasFailed ? Infinity : clock())
