@@ -8,12 +8,13 @@
  * 4. Their faults disturb a common request, if both disturb any. An experiment shows that: the run is repeated without
  *    its faults. A request is *disturbed* if a fault has hit it, or if it writes and was sent another number of times.
  *
- * Two races of a visit have the same cause if the same steps race, wherever one of them was held.
+ * Two races of a visit have the same cause if the same steps race, wherever one of them was held. But one that only
+ * changes an answer must not hide one that damages the data.
  *
  * Example: a lost answer to `POST /charges` makes a worker send it again, and so does a kill at the next `UPDATE`. That
  * is one cause. A lost answer to `POST /fees`, after which only that request is repeated, is another one.
  */
-import { visitRules } from '../../../checkers/rules/visits.ts'
+import { READS_AGREE, visitRules } from '../../../checkers/rules/visits.ts'
 import type { FoundAnomaly, RunRecord } from '../../../results/run.ts'
 import { tally } from '../../../results/tally.ts'
 import { backends } from '../../backends/index.ts'
@@ -56,10 +57,13 @@ const withoutFaults = (run: RunRecord): RunRecord => ({
   schedule: { ...run.schedule, episodes: [] },
 })
 
-const listSubjects = ({ calls }: Violation, { type, summary, ops }: FoundAnomaly): readonly string[] => {
+const listSubjects = ({ calls, run }: Violation, { type, summary, ops }: FoundAnomaly): readonly string[] => {
   if (type === 'crash') return [nameCrash(summary)]
+  const powerFailure = run.schedule.episodes.find(({ fault }) => fault === 'lose-unsynced')
+  // It also loses what earlier steps have written, so the last step says nothing about the cause.
+  if (powerFailure && Object.hasOwn(visitRules, type)) return [`the disk of ${Object(powerFailure.plan).targets}`]
   const actions = calls.flatMap(({ index, f, choices }) => (choices && ops.includes(index) ? f : []))
-  return type === visitRules.race.name ? [[...new Set(actions)].sort().join()] : actions
+  return type === visitRules.race.name ? [`${[...new Set(actions)].sort()} ${summary.endsWith(READS_AGREE)}`] : actions
 }
 
 export class Causes {

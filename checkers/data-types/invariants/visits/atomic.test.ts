@@ -88,6 +88,14 @@ test('the report is a difference', () =>
     /^together, create gets 201 and create gets 201.* One after the other, create gets 201 and create gets 422.* teams has 2 items instead of 1/,
   ))
 
+test('a partial effect is compared with the whole one, even if that differs more', () =>
+  expect(Object(judge('fault, 0 create, 0 500', [{}])).anomalies[0].summary).toContain('teams[0].owner is missing'))
+
+test('a race that shows only in an answer says so', () => {
+  const summaries = [[team(2)], [team(1), team(2)]].map((teams) => Object(judge(RACE, teams)).anomalies[0].summary)
+  expect(summaries.map((text) => text.endsWith('the reads agree'))).toEqual([true, false])
+})
+
 test.each([
   ['owner', true],
   ['teams.owner', true],

@@ -5,7 +5,7 @@
 import type { Anomaly, Checker, Rule, Stats, Verdict } from '../../../core/checker.ts'
 import type { History, Operation } from '../../../core/history/history.ts'
 import { situationFromStat, withRules } from '../../../core/rule.ts'
-import { visitRules } from '../../../rules/visits.ts'
+import { READS_AGREE, visitRules } from '../../../rules/visits.ts'
 import { findPhaseStart } from '../../../run/phases.ts'
 import { findObservations, readEpisodes } from '../../../shared/fault-events.ts'
 import { LISTS, listOperations, quoteValue } from '../calls.ts'
@@ -85,7 +85,11 @@ class VisitJudge {
     const doubt = disagreements[0]
       ? `runs without faults disagree: ${listSome(disagreements)}`
       : `a counter may have skipped a number: ${listSome(skips!)}`
-    const reason = `${doubt}; atomic({ ignore }) leaves a field out`
+    const hasFixedId = disagreements.some((one) => /^the status .* or "4\d\d"$/.test(one))
+    const advice = hasFixedId
+      ? 'they have other IDs and tokens, so take each from an earlier answer'
+      : 'atomic({ ignore }) leaves a field out'
+    const reason = `${doubt}; ${advice}`
     return { valid: 'unknown', code: 'references-disagree', reason }
   }
 
@@ -179,9 +183,12 @@ class VisitJudge {
       const own = order.filter((call) => disturbed.includes(call))
       const said = describeCalls(own, reference.answers.slice(-own.length))
       const how = `${own[1] ? 'One after the other' : 'Undisturbed'}, ${said}. Compared with that`
-      return `${own[0] ? how : 'Compared with no such call'}, ${listSome(reads.length > 0 ? reads : answers)}`
+      const differences = reads.length > 0 ? listSome(reads) : `${listSome(answers)}${READS_AGREE}`
+      return `${own[0] ? how : 'Compared with no such call'}, ${differences}`
     }
-    const sorted = fits.toSorted((a, b) => countDifferences(a) - countDifferences(b))
+    // Only the whole effect of a call shows which part is missing.
+    const countCalls = ({ order }: Fit) => (type === 'partial-effect' ? order.length : 0)
+    const sorted = fits.toSorted((a, b) => countCalls(b) - countCalls(a) || countDifferences(a) - countDifferences(b))
     const [nearest, ...others] = new Set(sorted.map(explain))
     const what = describeCalls(disturbed, disturbed.map(readAnswer)) || 'no step is called'
     const summary = `${this.racing.length > 0 ? 'together' : 'with the fault'}, ${what}. ${nearest}`
