@@ -11,12 +11,14 @@ const judge = (plain: unknown, shifted: unknown, value: unknown): string => {
 }
 
 const pair = (a: unknown, b: unknown) => ({ a, b })
+const owned = (id: string) => pair(id, { [id]: true })
 const LATER = 5 + CLOCK_SHIFT_S
 
 test.each<[string, unknown, unknown, unknown, string]>([
   ['a URL keeps its steady parts', '/orders/1', '/orders/1001', '/login/1', 'x is "/login/1" instead of "/orders/1"'],
   ['and may have another ID', '/orders/1', '/orders/1001', '/orders/2', ''],
   ['a token may have other slashes', 'abcd/efgh', 'ij/klmnop', 'qrstuvwxy', ''],
+  ['an ID without digits may be a name', owned('EWIOTBySxC'), owned('k3JdLqZpXv'), owned('BnRtYwEeAb'), ''],
   ['a phrase may vary', 'just now', '1 second ago', 'a while ago', ''],
   ['but masks no page', 'a b c just now', 'a b c 1 second ago', 'a', 'the number of words in x is 5 or 6'],
   ['a steady value counts', pair(1, 'a'), pair(1, 'a'), pair(2, 'a'), 'x.a is 2 instead of 1'],

@@ -158,8 +158,9 @@ export class NoiseLearner {
     const example = objects[0]!
     const names = Object.keys(example).filter((name) => objects.every((one) => Object.hasOwn(one, name)))
     const others = objects.map((one) => listOtherEntries(one, names))
-    // An ID as a name has a digit, almost surely. Other fields that come and go are no noise.
-    const shapes = others.map((entries) => `${entries.map(({ name }) => (/\d|.{16}/.test(name) ? 'an ID' : name))}`)
+    // An ID as a name has a digit, or has been a value before. Other fields that come and go are no noise.
+    const isId = (name: string) => /\d|.{16}/.test(name) || [...this.ids.values()].some((all) => all.includes(name))
+    const shapes = others.map((entries) => `${entries.map(({ name }) => (isId(name) ? 'an ID' : name))}`)
     if (!this.agree(shapes, `a field of ${path}`)) return this.learn([example, example], path)
     const columns = names.map((name) => [name, objects.map((one) => one[name])] as const)
     const fields = new Map(columns.map(([name, column]) => [name, this.learn(column, `${path}.${name}`)]))
