@@ -3,13 +3,18 @@
  * and in the built checkout OLD. The two hunts of a subject run side by side, with one job each. It needs root and
  * Docker.
  *
- * Each number is that of a whole command. A *case* is a distinct place and way to fail that the systematic search has
+ * The numbers are those of a whole command. A *case* is a distinct place and way to fail that the systematic search has
  * covered. The faults also include repetitions, and those of other strategies.
+ *
+ * Only the *placed faults* leave out the start of the command, the probes and the other strategies. OLD does not say
+ * which of these have taken effect, so all of its own count.
  */
-import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
+import { collectErrorMessages } from '../harness/base/errors.ts'
 import { pathInPackage } from '../harness/base/version.ts'
+import { files, listRuns } from '../results/store.ts'
 import { shop } from './hunting/applications.ts'
 import type { Project, Subject } from './hunting/bug.ts'
 import { warmUp } from './hunting/trials.ts'
@@ -51,20 +56,55 @@ const subjects: readonly (Subject & { readonly units: RegExp; readonly own?: str
   },
 ]
 
+/** The processor time of a default hunt on two cores. No hunt gets more. */
+const DEFAULT_HUNT_S = 600
+
 const sum = (counts: Readonly<Record<string, number>>): number => Object.values(counts).reduce((a, b) => a + b, 0)
 
-const summarize = ({ document, usedS, outcome }: Execution, units: RegExp) => {
+/** 929d1aaa does not say what its strategies cost. But each of its branches has a temporary folder while it runs. */
+class OldBranchMeter {
+  readonly faults: Record<string, number> = {}
+  usedS = 0
+  private polledS = 0
+
+  constructor(readonly temporary: string) {}
+
+  poll(nowS: number): void {
+    // A folder may vanish meanwhile.
+    collectErrorMessages(() => {
+      const stores = readdirSync(this.temporary, { withFileTypes: true }).filter((entry) => entry.isDirectory())
+      for (const { folder } of stores.flatMap(({ name }) => listRuns(join(this.temporary, name)))) {
+        const { calls, episodes } = JSON.parse(readFileSync(join(folder, files.run), 'utf8')).schedule
+        if (calls === undefined || episodes.length === 0) continue
+        this.faults[folder] = episodes.length
+        this.usedS += nowS - this.polledS
+      }
+    })
+    this.polledS = nowS
+  }
+}
+
+const perMinute = (count: number, usedS: number): number => Math.round((600 * count) / usedS) / 10
+
+const summarize = ({ document, usedS, outcome }: Execution, units: RegExp, tookMs: number, meter: OldBranchMeter) => {
   const { trials, coverage } = document!
   const own = (coverage.systematic ?? []).filter(({ unit }) => units.test(unit))
   const [cases, faults] = [own.reduce((all, { tried }) => all + sum(tried), 0), sum(coverage.faults)]
   const branches = trials.filter(({ strategy }) => strategy === 'systematic')
+  const account = coverage.strategies?.find(({ name }) => name === 'systematic')
+  const placed = account ? branches.reduce((all, branch) => all + sum(branch.faults), 0) : sum(meter.faults)
   return {
     outcome,
     'processor s': Math.round(usedS),
     places: own.reduce((all, { places }) => all + places, 0),
     cases,
-    'cases a minute': Math.round((600 * cases) / usedS) / 10,
-    'faults a minute': Math.round((600 * faults) / usedS) / 10,
+    'cases a minute': perMinute(cases, usedS),
+    'faults a minute': perMinute(faults, usedS),
+    'placed faults': placed,
+    'placed faults a minute': perMinute(
+      placed,
+      account ? (usedS * (account.tookMs - coverage.probesMs!)) / tookMs : meter.usedS,
+    ),
     'complete levels': coverage.levels?.filter(({ isComplete }) => isComplete).length,
     'from a snapshot':
       coverage.levels && `${branches.filter(({ cost }) => cost?.boots === 0).length} of ${branches.length}`,
@@ -81,17 +121,20 @@ process.on('SIGINT', () => interruption.abort())
 const benches = [pathInPackage('.'), old].map((checkout) => new Workbench(checkout, interruption.signal))
 try {
   for (const subject of subjects.filter(({ name }) => names.length === 0 || names.includes(name))) {
-    const measure = async (bench: Workbench, end = '--budget=5m') => {
+    const measure = async (bench: Workbench, end = '--budget=1h') => {
       await warmUp(bench, subject)
       const argv = ['hunt', ...subject.argv, ...end.split(' '), '--seed=1', '--jobs=1', '--shrink=1ms']
-      return summarize(await bench.execute({ ...subject, argv }), subject.units)
+      const [meter, begunMs] = [new OldBranchMeter(mkdtempSync(join(bench.folder, 't'))), performance.now()]
+      const execution = await bench.execute({ ...subject, argv, env: { TMPDIR: meter.temporary } }, (_, usedS) => {
+        meter.poll(usedS)
+        return usedS >= DEFAULT_HUNT_S
+      })
+      return summarize(execution, subject.units, performance.now() - begunMs, meter)
     }
     const [now, before] = await Promise.all([measure(benches[0]!, subject.own), measure(benches[1]!, subject.old)])
     console.table({ now, before })
-    const ratio = (field: 'cases a minute' | 'faults a minute') => (now[field] / before[field]).toFixed(1)
-    console.log(
-      `${subject.name}: ${ratio('cases a minute')} times the cases, ${ratio('faults a minute')} times the faults`,
-    )
+    for (const field of ['cases a minute', 'faults a minute', 'placed faults a minute'] as const)
+      console.log(`${subject.name}: ${(now[field] / before[field]).toFixed(1)} times the ${field}`)
   }
 } catch (error) {
   if (!interruption.signal.aborted) throw error

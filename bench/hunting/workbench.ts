@@ -5,6 +5,8 @@ import { join, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { execa } from 'execa'
 import { pathInPackage } from '../../harness/base/version.ts'
+import type { StrategyAccount } from '../../harness/search/hunt/scheduler.ts'
+import type { RunSummary } from '../../harness/search/loop/coverage.ts'
 import type { LevelCoverage, UnitCoverage } from '../../harness/search/loop/levels.ts'
 import type { FindingStatus } from '../../results/finding.ts'
 import { files, listRuns } from '../../results/store.ts'
@@ -28,11 +30,13 @@ export interface Sighting extends Finding {
 export interface HuntDocument {
   /** The file of a hunt's finding, or what a replay has found out about it. */
   readonly finding?: string | FindingStatus
-  readonly trials: readonly { readonly strategy?: string; readonly cost?: { readonly boots: number } }[]
+  readonly trials: readonly RunSummary[]
   readonly coverage: {
     readonly hasEnded?: boolean
     readonly faults: Readonly<Record<string, number>>
     readonly systematic?: readonly UnitCoverage[]
+    readonly strategies?: readonly StrategyAccount[]
+    readonly probesMs?: number
     readonly levels?: readonly LevelCoverage[]
   }
 }

@@ -150,6 +150,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
         .exactOptional()
         .describe('the calls and the bounds to which the levels refer'),
       hasEnded: z.boolean().describe('whether the hunt had nothing left to try'),
+      probesMs: count.describe('the time of the systematic runs without a fault, which only record requests'),
       earlierRuns: count.describe('runs of earlier hunts of the same build, which count towards the levels'),
       knownRuns: count.describe('runs that count as valid, because known findings explain their violations'),
       assertions: z.record(z.string(), count).describe('assertion inside the system → number of runs that reached it'),

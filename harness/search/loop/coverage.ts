@@ -54,6 +54,8 @@ export class Coverage {
   lastNew = 0
   /** The time until the end of the last run, ms. */
   tookMs = 0
+  /** The time of the systematic runs that have no fault, and only record requests; ms. */
+  probesMs = 0
 
   add({ run, strategy }: ChosenRun, result: RunResult, tookMs: number): void {
     const { seed, workload, nodes } = run
@@ -73,6 +75,7 @@ export class Coverage {
     if (this.situations.size > before) this.lastNew = this.runs.length
     this.functions.add(run, result.code, this.situations.size - before)
     this.addStarts(cost)
+    if (strategy === 'systematic' && run.schedule.episodes.length === 0) this.probesMs += Math.round(result.tookMs)
     this.knownRuns += Number(result.isKnown === true)
     this.tookMs = tookMs
   }
@@ -243,6 +246,7 @@ export const coverageToJson = (coverage: Coverage): object => {
     lastNew,
     rules,
     strategies,
+    probesMs: coverage.probesMs,
     ...starts,
     hasEnded: coverage.hasEnded,
     earlierRuns: coverage.earlierRuns,
