@@ -1,0 +1,14 @@
+services:
+  web:
+    image: schism-real/jupyterhub
+    restart: always
+    ports: ["8000:8000"]
+    healthcheck: { test: "curl -f http://localhost:8000/hub/health", interval: 5s, retries: 30 }
+    depends_on: { db: { condition: service_healthy } }
+  db:
+    image: schism-real/postgres
+    restart: always
+    environment: { POSTGRES_USER: app, POSTGRES_PASSWORD: not-a-secret, POSTGRES_DB: app }
+    volumes: ["db:/var/lib/postgresql/data"]
+    healthcheck: { test: pg_isready -h 127.0.0.1 -U app, interval: 2s, retries: 30 }
+volumes: { db: {} }
