@@ -1,11 +1,11 @@
 /**
- * `npm run bench -- hunts [full | quick | proofs] [NAME …]`: measures how soon default hunts find the bugs of
+ * `npm run bench -- hunts [full | quick | visits | proofs] [NAME …]`: measures how soon default hunts find the bugs of
  * `corpus/benchmark/`, as Magma does for fuzzers (Hazimeh, Herrera and Payer 2020). Its README explains it.
  *
  *   --save FILE        keep the results there; a second call does only the hunts that the file lacks
  *   --checkout FOLDER  measure the schism that is built there; default: this one
  *   --jobs N           hunts at the same time; default: one per core
- *   --seeds N          hunt each bug with this many seeds; default: 3, and 1 in the quick tier
+ *   --seeds N          hunt each bug with this many seeds; default: 3, and 1 for quick and visits
  */
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
@@ -17,15 +17,19 @@ import { runConcurrently } from '../harness/base/promises.ts'
 import { pathInPackage } from '../harness/base/version.ts'
 import { writeAtomically } from '../results/store.ts'
 import { type Bug, countSeeds, type Subject } from './hunting/bug.ts'
-import { bugs as allBugs, heldBack } from './hunting/bugs.ts'
+import { heldBack, bugs as ordinaryBugs } from './hunting/bugs.ts'
 import { formatScores, listControlViolations, type Measurement } from './hunting/score.ts'
 import { hunt, prove, warmUp } from './hunting/trials.ts'
+import { hasPlan, visitBugs } from './hunting/visits.ts'
 import { Workbench } from './hunting/workbench.ts'
 
+const allBugs = [...ordinaryBugs, ...visitBugs]
 const TIERS = {
-  full: { seeds: 3, capS: 120, isComplete: true },
-  quick: { seeds: 1, capS: 60, isComplete: false },
-  proofs: { seeds: 0, capS: 0, isComplete: true },
+  full: { seeds: 3, capS: 120, hasControls: true, bugs: ordinaryBugs },
+  quick: { seeds: 1, capS: 60, hasControls: false, bugs: ordinaryBugs.filter(({ name }) => !heldBack.has(name)) },
+  // That is the time of a default hunt on two cores.
+  visits: { seeds: 1, capS: 600, hasControls: true, bugs: visitBugs },
+  proofs: { seeds: 0, capS: 0, hasControls: true, bugs: [...ordinaryBugs, ...visitBugs.filter(hasPlan)] },
 }
 
 const refuse = (message: string): never => {
@@ -43,12 +47,11 @@ const { values, positionals } = parseArgs({
   options: { save: text, checkout: text, jobs: text, seeds: text },
 })
 const tierName = Object.hasOwn(TIERS, positionals[0] ?? '') ? (positionals.shift() as keyof typeof TIERS) : 'full'
-const { capS, isComplete, ...tier } = TIERS[tierName]
+const { capS, hasControls, bugs: tierBugs, ...tier } = TIERS[tierName]
 const jobs = parseCount('jobs', values.jobs, availableParallelism())
 const seeds = countSeeds(parseCount('seeds', values.seeds, tier.seeds))
 const checkout = values.checkout ?? pathInPackage('.')
 
-const tierBugs = allBugs.filter(({ name }) => isComplete || !heldBack.has(name))
 for (const start of positionals.filter((start) => !tierBugs.some(({ name }) => name.startsWith(start))))
   refuse(`${start}: expected ${Object.keys(TIERS).join(', ')}, or the beginning of the name of a bug in that tier`)
 const bugs = tierBugs.filter(({ name }) => positionals.length === 0 || positionals.some((one) => name.startsWith(one)))
@@ -98,7 +101,9 @@ const listDistinct = (select: (bug: Bug) => Subject): readonly Subject[] => [
 const measure = async (workbench: Workbench, opened: Measurement): Promise<boolean> => {
   const hunts = [...opened.hunts]
   const measurement = { ...opened, hunts }
-  const controls = isComplete ? listDistinct(({ control }) => control) : []
+  // A control that has other bugs serves only in the proofs.
+  const isClean = ({ name }: Subject) => allBugs.every(({ subject }) => subject.name !== name)
+  const controls = hasControls ? listDistinct(({ control }) => control).filter(isClean) : []
   // The order lets an interrupted benchmark cover every bug with its first seed.
   const missing = seeds
     .flatMap((seed) =>
@@ -130,7 +135,10 @@ const measure = async (workbench: Workbench, opened: Measurement): Promise<boole
   console.log(formatScores(measurement, bugs, heldBack))
   const lacking = missing.length - (hunts.length - opened.hunts.length)
   if (lacking > 0) console.log(`INCOMPLETE: ${lacking} of the hunts have no result, and do not count`)
-  const violations = listControlViolations(measurement, bugs)
+  const violations = listControlViolations(
+    measurement,
+    bugs.filter(({ control }) => isClean(control)),
+  )
   for (const line of violations) console.log(`VIOLATION in the control ${line}`)
   return violations.length === 0
 }

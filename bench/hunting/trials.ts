@@ -54,7 +54,7 @@ export const hunt = async (
 ): Promise<Hunted> => {
   const hasAll = (seen: readonly Sighting[]) => bugs.length > 0 && bugs.every((bug) => findFirst(seen, bug))
   // A version can have several bugs, so the hunt goes on after a violation, and spends no time on minimizing it.
-  const argv = ['hunt', ...subject.argv, ...`--seed ${seed} --jobs 1 --all --shrink-runs 0`.split(' ')]
+  const argv = ['hunt', ...subject.argv, ...`--seed ${seed} --jobs 1 --all --shrink-runs 0 --budget 1h`.split(' ')]
   const { outcome, runs, validRuns, finders, sightings, usedS, document } = await workbench.execute(
     { ...subject, argv },
     (seen, usedS) => usedS >= capS || hasAll(seen),
