@@ -158,7 +158,8 @@ test('the story of a race in a visit has both statements, however short it is, a
 })
 
 test('the story of a whole run has its planned calls, and not those of its warm start', () => {
-  const call = (f: string, time: number) => (['invoke', 'ok'] as const).map((type) => ({ type, process: 2, f, time }))
+  const call = (f: string, time: number) =>
+    (['invoke', 'ok'] as const).map((type) => ({ type, process: 2, f, time, value: null }))
   const main = {
     type: 'info',
     process: 'nemesis',
