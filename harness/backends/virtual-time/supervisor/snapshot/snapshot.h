@@ -63,8 +63,7 @@ void free_pool(Pool *chunks);
 #define EACH(item, list)                                                                           \
   for (typeof(*(list).items) *item = (list).items; item < (list).items + (list).count; item++)
 
-/* A part of the store, a sparse file in memory that holds the pages and contents of all snapshots.
- */
+/* A part of the store, a sparse file in memory with the pages and contents of all snapshots. */
 typedef struct {
   long offset, size;
 } Region;
