@@ -83,6 +83,7 @@ def query(text): ask(s, b"Q" + struct.pack(">I", len(text) + 5) + text + bytes(1
 query(b"UPDATE orders SET paid WHERE id = 7")
 query(b"UPDATE orders SET paid WHERE id = order-91f3" + b"0" * 30)
 query(b"COMMIT")
+ask(s, struct.pack("<IB", 301, 3) + b"INSERT INTO mysql".ljust(300))
 ask(s, b"EVALSHA " + b"ab12" * 10 + b" queue:42:wait")
 ask(s, bytes([23, 3, 3, 0, 100]) + os.urandom(100))
 ask(s, b" ".join(bytes([97 + n % 26, 97 + n // 26]) * 3 for n in range(50)))`)
@@ -90,6 +91,7 @@ ask(s, b" ".join(bytes([97 + n % 26, 97 + n // 26]) * 3 for n in range(50)))`)
     'a: UPDATE orders SET paid WHERE',
     'a: UPDATE orders SET paid WHERE',
     'a: COMMIT after UPDATE orders SET paid WHERE',
+    'a: INSERT INTO mysql',
     'a: EVALSHA ab12ab queue wait',
     'a: about 96 bytes after EVALSHA ab12ab queue wait',
     expect.stringMatching(/^a: aaaaaa bababa .{70,90} #[\da-f]{4}$/),

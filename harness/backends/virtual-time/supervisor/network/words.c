@@ -68,12 +68,20 @@ static void add_word(Writer *writer, const uint8_t *word, size_t length) {
                             writer->length > 0 ? " " : "", (int)length, word);
 }
 
+/* A message may begin with the length of its rest, lowest byte first, as those of MySQL do. */
+static size_t measure_header(const uint8_t *data, size_t size) {
+  uint32_t length = 0;
+  if (size > sizeof length) memcpy(&length, data, sizeof length);
+  return length == size - sizeof length ? sizeof length : 0;
+}
+
 Words find_words(const char *bytes, size_t whole_size) {
   const uint8_t *data = (const uint8_t *)bytes;
   size_t size = earlier(whole_size, MAX_READ);
   Words words = {0};
   Writer writer = {.words = &words};
-  for (size_t at = looks_encrypted(data, size) ? size : 0, end; at < size; at = end) {
+  size_t start = looks_encrypted(data, size) ? size : measure_header(data, whole_size);
+  for (size_t at = start, end; at < size; at = end) {
     for (end = at; end < size && is_word_part(data[end]);) end++;
     size_t length = measure_word(data + at, end - at);
     if (length > 0) add_word(&writer, data + at, length);
