@@ -48,6 +48,14 @@ export interface RecordedSync extends Omit<RecordedUnsynced, 'type'> {
   readonly file: string
 }
 
+/** A thread is about to create, write, rename or remove a file. Only the nodes that serve a visit report that. */
+export interface RecordedFileChange {
+  readonly type: 'file-change'
+  readonly node: string
+  /** The name without its folder. */
+  readonly file: string
+}
+
 /** A node with a data folder starts. */
 export interface RecordedBoot {
   readonly type: 'boot'
@@ -68,6 +76,7 @@ export type RecordedEvent =
   | RecordedAnswer
   | RecordedUnsynced
   | RecordedSync
+  | RecordedFileChange
   | RecordedBoot
 
 /**

@@ -15,7 +15,7 @@ import { findNodeIndex, type SupervisedNodes } from './nodes.ts'
 
 /** The numbers of `supervisor/faults/faults.h`. */
 const ACTIONS: Record<BreakpointAction, number> = { crash: 1, 'power-failure': 2, hold: 3, fail: 4 }
-const CALLS: Record<BreakpointCall, number> = { any: 0, write: 1, fsync: 2, send: 3, 'sync-end': 4 }
+const CALLS: Record<BreakpointCall, number> = { any: 0, write: 1, fsync: 2, send: 3, 'sync-end': 4, 'file-change': 5 }
 
 /**
  * A process tree that crashes at a breakpoint gets `TreeListener.onCrash`.

@@ -51,6 +51,9 @@ export const forwardDiskEvents = (
   supervisor.listen('unsynced', ({ node, changes }, time) =>
     record({ type: 'unsynced', node: names[node]!, changes: readUnsyncedChanges(changes) }, time),
   )
+  supervisor.listen('file_change', ({ node, file }, time) =>
+    record({ type: 'file-change', node: names[node]!, file }, time),
+  )
   supervisor.listen('boot', ({ node, followsBreakpoint }, time) =>
     record({ type: 'boot', node: names[node]!, followsBreakpoint }, time),
   )

@@ -4,10 +4,11 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import hold from '../../../nemesis/process/syscall/hold.ts'
 import { listDiskStates } from '../../../nemesis/shared/crash-states.ts'
 import { seconds, sleep } from '../../base/clock.ts'
 import { EnvironmentError } from '../../base/errors.ts'
-import type { RecordedEvent } from '../../plugin/recording.ts'
+import type { RecordedEvent, RecordedRun } from '../../plugin/recording.ts'
 import { createSupervisedFaults, type SupervisedFaults } from './faults.ts'
 import type { DiskRules } from './nodes.ts'
 import { type TestNodes, withTwoNodes } from './testing/two-nodes.ts'
@@ -22,7 +23,7 @@ const withRecordedDisks = <T>(work: (nodes: Nodes) => Promise<T>, rules?: DiskRu
       { ...nodes, record: (event) => events.push(event) },
       { seed: 1, locateData: (name) => `/${name}` },
     ) as Required<SupervisedFaults>
-    faults.disks.startRecording()
+    faults.disks.startRecording(['b'])
     await nodes.run('a', 'mkdir /a /b')
     const run: Nodes['run'] = (node, script) => nodes.run(node, `cd /${node}; ${script}`)
     return work({ ...nodes, ...faults, run, events })
@@ -169,3 +170,24 @@ describe('the listed states of a counter', () => {
     expect(await losesValue(`${style} broken`, 'ext4')).toBe(true)
   })
 })
+
+test('a hold before a recorded change of a file shows a lost update, also outside the data folder', () =>
+  withRecordedDisks(async ({ run, events, breakpoints, clock }) => {
+    const add = 'cd /tmp; echo call >>log; n=$(cat count); echo $((n + 1)) >new$$; mv new$$ count'
+    await run('b', 'echo 0 >/tmp/count')
+    events.length = 0
+    await run('b', add)
+    const recorded = { events: events.map((one) => ({ ...one, at: 1 })), calls: [{ endS: 1 }], fromS: 0, untilS: 2 }
+    const counts: Record<string, string> = {}
+    for (const { place, plan } of hold.listPoints!(recorded as unknown as RecordedRun)) {
+      await run('b', 'echo 0 >/tmp/count')
+      await breakpoints.set(['b'], { ...Object(plan), action: 'hold' })
+      const held = run('b', add)
+      await sleep(clock, seconds(1))
+      await run('b', add)
+      await breakpoints.clear(['hold'])
+      await held
+      counts[place] = await run('b', 'cat /tmp/count')
+    }
+    expect(counts).toEqual({ 'b: log': '2', 'b: new#': '1', 'b: count': '1' })
+  }))

@@ -55,10 +55,14 @@ export class SupervisedDisks implements Disks {
     for (const name of names) if (this.refusals.has(name)) throw this.refusals.get(name)
   }
 
-  /** In a recorded or captured run, the supervisor reports on the disks from now on. */
-  startRecording(): void {
+  /**
+   * In a recorded or captured run, the supervisor reports on the disks from now on.
+   * @param watched the nodes whose recording also gets each change of any file
+   */
+  startRecording(watched: readonly string[] = []): void {
     const { supervisor, names, record, capture } = this.nodes
     if (record !== undefined) forwardDiskEvents(this.nodes, record)
+    for (const name of record ? watched : []) supervisor.send('record_file_changes', { node: this.find(name) })
     for (const name of names.filter((one) => !this.refusals.has(one))) {
       if (record !== undefined) supervisor.send('record_disk', { node: this.find(name) })
       capture?.addDisk(this.find(name))

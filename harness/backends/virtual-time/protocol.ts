@@ -100,6 +100,7 @@ export const COMMANDS = {
   },
   clear_breakpoint: NODE,
   record_disk: NODE,
+  record_file_changes: NODE,
   capture_packets: {},
   capture_disk: NODE,
 } as const satisfies Record<string, Fields>
@@ -154,6 +155,7 @@ export const EVENTS = {
   sync: { node: 'integer', call: 'text', file: 'text', changes: 'bytes' },
   unsynced: { node: 'integer', changes: 'bytes' },
   boot: { node: 'integer', followsBreakpoint: 'flag' },
+  file_change: { node: 'integer', file: 'text' },
   packet: {
     connection: 'integer',
     isFromOpener: 'flag',

@@ -7,13 +7,14 @@ import type { CrashState, SettledChange } from './disks.ts'
 /**
  * The calls that a breakpoint counts:
  * - `write`: a write to a file in the node's data folder.
+ * - `file-change`: a call that creates, writes, renames or removes a file, in any folder.
  * - `fsync`: any call that syncs, such as `fsync`, `fdatasync` or `msync`.
  * - `send`: a write to a socket or to standard output.
  * - `any`: each call at which threads can take turns, such as a lock, a sleep or a read from a socket.
  * - `sync-end`: the last instant of a sync in the data folder, or a write there with `O_SYNC` or `O_DIRECT`. It cannot
  *   hold a thread.
  */
-export type BreakpointCall = 'write' | 'fsync' | 'send' | 'any' | 'sync-end'
+export type BreakpointCall = 'write' | 'fsync' | 'send' | 'any' | 'sync-end' | 'file-change'
 
 /**
  * `crash` kills the node, `power-failure` also drops its unsynced writes, and `hold` stops only the calling thread.

@@ -4,7 +4,7 @@
  * outdated check.
  */
 import { z } from 'zod'
-import { type FaultPoint, planTargets, type RecordedRun } from '../../../harness/index.ts'
+import { type FaultPoint, maskIds, planTargets, type RecordedRun } from '../../../harness/index.ts'
 import { defineNodeFault } from '../../shared/nodes.ts'
 import { awaitBreakpoints, breakpointPlanFields, checkBreakpoints, findBreakpointWarning } from './breakpoints.ts'
 
@@ -12,12 +12,27 @@ import { awaitBreakpoints, breakpointPlanFields, checkBreakpoints, findBreakpoin
 const RESPONSE_S = 0.01
 const HOLD_S = 1
 
+type Plan = z.infer<typeof schema>
+
+const toPoint = (unit: string, place: string, fromS: number, actsAt: number, plan: Plan): FaultPoint<Plan> => ({
+  unit,
+  place,
+  way: 'held',
+  rank: 2,
+  pairRank: 0.2,
+  isBasic: true,
+  at: fromS,
+  for: actsAt - fromS + HOLD_S,
+  actsAt,
+  plan,
+})
+
 /**
  * Lists the syncs that a request waits for. A database holds its locks until then, and other transactions still read
  * the old rows. So a rival call meets the races within one statement, which no delay of a request can reach.
  */
 const listHeldSyncs = ({ events, topology, fromS, untilS }: RecordedRun) => {
-  const points = new Map<string, FaultPoint<z.infer<typeof schema>>>()
+  const points = new Map<string, FaultPoint<Plan>>()
   const syncs = events.filter((event) => event.type === 'sync')
   const requests = events.filter((event) => event.type === 'request')
   for (const sync of syncs.filter(({ at }) => at > fromS && at < untilS)) {
@@ -26,19 +41,25 @@ const listHeldSyncs = ({ events, topology, fromS, untilS }: RecordedRun) => {
     if (request === undefined || sync.at - request.at > RESPONSE_S || !sync.call.includes('sync')) continue
     const place = `${topology.members.find(({ name }) => name === node)!.role}: ${request.words}`
     const nth = syncs.filter((one) => one.node === node && one.at > fromS).indexOf(sync) + 1
-    if (points.has(place)) continue
-    points.set(place, {
-      unit: 'kind of sync',
-      place,
-      way: 'held',
-      rank: 2,
-      pairRank: 0.2,
-      isBasic: true,
-      at: fromS,
-      for: sync.at - fromS + HOLD_S,
-      actsAt: sync.at,
-      plan: { targets: [node], call: 'fsync', nth },
-    })
+    if (!points.has(place))
+      points.set(place, toPoint('kind of sync', place, fromS, sync.at, { targets: [node], call: 'fsync', nth }))
+  }
+  return [...points.values()]
+}
+
+/**
+ * Lists the first change of each file during a call. A program that keeps its data in files, or in an embedded database,
+ * sends no request between its check and its write.
+ */
+const listHeldFileChanges = ({ events, calls, fromS, untilS }: RecordedRun) => {
+  const points = new Map<string, FaultPoint<Plan>>()
+  const counts = new Map<string, number>()
+  for (const { node, file, at } of events.filter((event) => event.type === 'file-change')) {
+    if (at <= fromS || at >= untilS) continue
+    const [place, nth] = [`${node}: ${maskIds(file)}`, (counts.get(node) ?? 0) + 1]
+    counts.set(node, nth)
+    if (!points.has(place) && calls.some(({ endS }) => at <= endS))
+      points.set(place, toPoint('changed file', place, fromS, at, { targets: [node], call: 'file-change', nth }))
   }
   return [...points.values()]
 }
@@ -56,7 +77,7 @@ export default defineNodeFault({
     const call = random.pick(['any', 'any', 'write', 'fsync', 'send'] as const)
     return { targets, call, nth: random.int(1, call === 'any' ? 50 : 5) }
   },
-  listPoints: listHeldSyncs,
+  listPoints: (run) => [...listHeldSyncs(run), ...listHeldFileChanges(run)],
   async inject(cluster, nodes, { call, nth }) {
     await cluster.breakpoints.set(nodes, { action: 'hold', call, nth })
     return { targets: nodes, call, nth }

@@ -43,6 +43,7 @@ export interface ClusterPlan {
   readonly seed: number
   /** Undefined unless a test file describes the system. */
   readonly outsideHosts?: readonly string[] | undefined
+  readonly isVisit?: boolean | undefined
 }
 
 /** How long a system may take to report its clock. */
@@ -62,14 +63,18 @@ class ServerCluster {
   private readonly processes: Processes
   private readonly listeners = new Set<(line: PrintedLine) => void>()
   private observe: ((observation: Observation) => void) | undefined
+  /** The nodes that serve the steps of a visit. */
+  private readonly visited: readonly string[]
   private hasStarted = false
   private readonly assertions = new AssertionLog()
 
   constructor(
     private readonly world: World,
     private readonly request: ClusterRequest,
-    { jails, ownNodes, program, seed }: ClusterPlan,
+    { jails, ownNodes, program, seed, isVisit }: ClusterPlan,
   ) {
+    const members = request.system.members(request.nodes)
+    this.visited = members.flatMap(({ name, serves }) => (isVisit && serves ? name : []))
     this.clientPath = program.sandbox?.env.PATH
     this.all = jails.map(
       (plan) =>
@@ -83,7 +88,7 @@ class ServerCluster {
           onExit: (exit) => this.observe && this.supervision.handleExit(exit, this.observe),
         }),
     )
-    this.nodes = this.all.slice(0, request.system.members(request.nodes).length)
+    this.nodes = this.all.slice(0, members.length)
     this.helpers = this.all.slice(this.nodes.length)
     this.supervision = new Supervision(
       world.clock,
@@ -222,7 +227,7 @@ class ServerCluster {
     if (!isStart) return
     // A power failure must not lose the files that were written during the setup.
     this.faults.disks?.writeBack(nodes.map(({ name }) => name))
-    this.faults.disks?.startRecording()
+    this.faults.disks?.startRecording(this.visited)
   }
 
   private describeProcesses(): Processes {

@@ -33,11 +33,13 @@ static Destination find_destination(const Thread *thread) {
 bool is_send(const Thread *thread) { return find_destination(thread) == OUTSIDE; }
 
 static bool is_counted(const Thread *thread, const Breakpoint *breakpoint) {
+  char name[NAME_MAX + 1];
   switch (breakpoint->call) {
   case ANY_CALL: return thread->faults.is_step;
   case WRITE_CALL: return find_destination(thread) == DATA_FILE;
   case SYNC_CALL: return is_sync_call(thread);
   case SEND_CALL: return is_send(thread);
+  case FILE_CHANGE: return find_changed_file(thread, name);
   default: return false;
   }
 }
@@ -64,7 +66,8 @@ static bool count_call(const Thread *thread, int fd) {
   Breakpoint *own = find_breakpoint(caller);
   if (++own->count != own->nth) return false;
   char path[PATH_MAX];
-  own->file = copy_text(fd < 0 ? "" : name_on_disk(find_disk(caller), fd, path));
+  if (own->call == FILE_CHANGE && find_changed_file(thread, path)) own->file = copy_text(path);
+  else own->file = copy_text(fd < 0 ? "" : name_on_disk(find_disk(caller), fd, path));
   for (const Node *node = nodes; node < nodes + MAX_NODES; node++) {
     Breakpoint *breakpoint = find_breakpoint(node);
     if (breakpoint->action == NO_ACTION || breakpoint->caller != caller) continue;

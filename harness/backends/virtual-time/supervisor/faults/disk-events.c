@@ -1,6 +1,6 @@
 /*
  * Tells schism what a power failure could lose: at the end of each sync, and whenever schism looks
- * at the nodes. Nothing here changes a run.
+ * at the nodes. It also tells where a thread changes a file. Nothing here changes a run.
  */
 #include "faults/faults.h"
 
@@ -28,6 +28,31 @@ void report_sync(Disk *disk, const char *call, int fd) {
   SEND(sync, .node = disk->node - nodes, .call = call, .file = name_on_disk(disk, fd, path),
        .changes = changes);
   disk->reported = 0;
+}
+
+SERVE(record_file_changes) { find_disk(in.node)->records_file_changes = true; }
+
+/* Whether the call may change a file or a folder, also outside the data folder. */
+bool find_changed_file(const Thread *thread, char name[NAME_MAX + 1]) {
+  NameArgument names[2];
+  size_t count = list_names(thread, names);
+  if (count > 0) {
+    int folder = names[0].effect == OPENS ? -1 : open_parent(thread, names[count - 1], name);
+    if (folder >= 0) close(folder);
+    return folder >= 0;
+  }
+  const Target *target = is_write_call(thread->registers.call) ? find_target(thread) : NULL;
+  char path[PATH_MAX];
+  if (!target || !S_ISREG(target->file.st_mode) || target->file.st_nlink == 0) return false;
+  if (!find_path(target->copy, path)) return false;
+  snprintf(name, NAME_MAX + 1, "%s", basename(path));
+  return true;
+}
+
+void report_file_change(const Thread *thread) {
+  char name[NAME_MAX + 1];
+  if (find_changed_file(thread, name))
+    SEND(file_change, .node = thread->process->tree->node - nodes, .file = name);
 }
 
 /* Reports each disk whose unsynced changes differ from its last report. */

@@ -25,6 +25,7 @@ void handle_with_faults(Thread *thread, Handler *handle) {
   Disk *disk = find_disk(thread->process->tree->node);
   thread->faults.is_held = false;
   if (disk->is_recorded) note_call_for_disk(thread, disk);
+  if (disk->records_file_changes && !thread->faults.has_begun) report_file_change(thread);
   bool is_stopped = stop_at_breakpoint(thread);
   thread->faults.has_begun = true;
   if (is_stopped) return;

@@ -111,6 +111,7 @@ typedef struct {
 
   /* For disk-events.c. */
   bool is_recorded;
+  bool records_file_changes;
   bool has_run;      /* since the last report */
   bool has_crashed;  /* at a breakpoint, since the node's last start */
   long sent_after;   /* the number of the last change after which the node has sent something */
@@ -152,6 +153,8 @@ Loss cut_power_keeping(Disk *disk, const char *list);
 /* disk-events.c */
 void note_call_for_disk(const Thread *thread, Disk *disk);
 void report_sync(Disk *disk, const char *call, int fd);
+bool find_changed_file(const Thread *thread, char name[NAME_MAX + 1]);
+void report_file_change(const Thread *thread);
 void report_unsynced(void);
 void report_boot(const Node *node);
 
@@ -162,7 +165,7 @@ bool handle_name_call(Thread *thread, Disk *disk, Handler *handle);
 typedef enum { NO_ACTION, CRASH, POWER_FAILURE, HOLD, FAIL } Action;
 typedef struct {
   Action action;
-  enum { ANY_CALL, WRITE_CALL, SYNC_CALL, SEND_CALL, END_OF_SYNC } call;
+  enum { ANY_CALL, WRITE_CALL, SYNC_CALL, SEND_CALL, END_OF_SYNC, FILE_CHANGE } call;
   const Node *caller; /* whose calls count */
   long nth, count;
   char *keeps;   /* the changes that survive the power failure, or "" */
