@@ -1,4 +1,4 @@
-/** Runs the commands on the pages in docs/discoveries/, and expects the bugs that the pages describe. */
+/** Runs the commands on the pages in corpus/discoveries/, and expects the bugs that the pages describe. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { ViolationCount } from '../../results/sequential-test.ts'
@@ -57,14 +57,16 @@ export const parseCommands = (page: string): readonly Command[] =>
     return { system: argv[1]!, argv, seed, runs, plan: read('plan') }
   })
 
-const folder = join(root, 'docs/discoveries')
-const OVERVIEWS = ['index.md', 'hunts.md']
+const folder = join(root, 'corpus/discoveries')
 
-/** The text of each discovery's page, by its name. */
+/** The text of each discovery's page, by its name. The name of `rq/scheduled-job-lost.md` is `rq-scheduled-job-lost`. */
 export const discoveryPages: ReadonlyMap<string, string> = new Map(
-  readdirSync(folder)
-    .filter((file) => file.endsWith('.md') && !OVERVIEWS.includes(file))
-    .map((file) => [basename(file, '.md'), readFileSync(join(folder, file), 'utf8')]),
+  readdirSync(folder, { withFileTypes: true })
+    .flatMap((entry) =>
+      entry.isDirectory() ? readdirSync(join(folder, entry.name)).map((file) => `${entry.name}/${file}`) : entry.name,
+    )
+    .filter((file) => file.endsWith('.md'))
+    .map((file) => [basename(file.replace('/', '-'), '.md'), readFileSync(join(folder, file), 'utf8')]),
 )
 
 /** The discoveries in built-in systems. `other-projects.ts` checks the rest. */

@@ -40,9 +40,10 @@ export const judgeReplay = ({ quotes }: Replay, { exitCode, stdout }: Finished):
   return { passed, note: passed ? 'replayed' : `exit code ${exitCode}` }
 }
 
+/** Leaves out the pages, so that a change of their prose does not outdate a check. */
 const listProjectFiles = (folder: string): readonly string[] =>
   readdirSync(folder, { withFileTypes: true })
-    .filter(({ name }) => !name.startsWith('.') && !GENERATED.includes(name))
+    .filter(({ name }) => !name.startsWith('.') && !name.endsWith('.md') && !GENERATED.includes(name))
     .flatMap((entry) => {
       const path = join(folder, entry.name)
       return entry.isDirectory() ? listProjectFiles(path) : path
