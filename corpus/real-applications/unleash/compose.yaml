@@ -1,6 +1,7 @@
 services:
   web:
-    image: schism-real/unleash
+    image: schism-real/unleash8
+    restart: always
     ports: ["4242:4242"]
     environment:
       DATABASE_URL: postgres://unleash:not-a-secret@db/unleash
@@ -9,7 +10,7 @@ services:
       CHECK_VERSION: "false"
       SEND_TELEMETRY: "false"
       INIT_ADMIN_API_TOKENS: "*:*.test-admin-token"
-      INIT_CLIENT_API_TOKENS: "default:development.test-client-token"
+      INIT_BACKEND_API_TOKENS: "default:development.test-client-token"
     healthcheck: { test: "curl -f http://localhost:4242/health", interval: 1s, timeout: 1m, retries: 5, start_period: 15s }
     depends_on: { db: { condition: service_healthy } }
   db:

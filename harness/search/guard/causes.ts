@@ -2,7 +2,7 @@
  * Decides whether two violations have the same cause. They do if all of this holds:
  *
  * 1. They break the same rule in the same way. For a crash, the service and its last words are the same.
- * 2. Their proofs share an action, if both name actions of a test file.
+ * 2. Their proofs share an action, if both name actions of a test file. In a visit, the same wrong field also does.
  * 3. The later run has each class of faults that the earlier one has: outages, disks, clocks, membership. If that has
  *    none, the later one needs no fault either.
  * 4. Their faults disturb a common request, if both disturb any. An experiment shows that: the run is repeated without
@@ -63,7 +63,10 @@ const listSubjects = ({ calls, run }: Violation, { type, summary, ops }: FoundAn
   // It also loses what earlier steps have written, so the last step says nothing about the cause.
   if (powerFailure && Object.hasOwn(visitRules, type)) return [`the disk of ${Object(powerFailure.plan).targets}`]
   const actions = calls.flatMap(({ index, f, choices }) => (choices && ops.includes(index) ? f : []))
-  return type === visitRules.race.name ? [`${[...new Set(actions)].sort()} ${summary.endsWith(READS_AGREE)}`] : actions
+  if (type === visitRules.race.name) return [`${[...new Set(actions)].sort()} ${summary.endsWith(READS_AGREE)}`]
+  // Several steps may share the code that has failed, such as a job in the background.
+  const field = Object.hasOwn(visitRules, type) && /\. Compared with [a-z ]+, (\S+)/.exec(summary)?.[1]
+  return field ? [...actions, `the field ${field}`] : actions
 }
 
 export class Causes {

@@ -1,0 +1,30 @@
+/** Which violations of a visit count as one. */
+import { expect, test } from 'vitest'
+import { loadCatalog } from '../../base/catalog.ts'
+import type { Violation } from '../minimize/violation.ts'
+import { Causes } from './causes.ts'
+
+const catalog = await loadCatalog()
+
+/** @param words the fault, its target, the step and the wrong field */
+const createViolation = (words: string): Violation => {
+  const [fault, target, f, field] = words.split(' ')
+  const summary = `with the fault, ${f} gets 200. Undisturbed, ${f} gets 200. Compared with that, ${field} is missing`
+  const anomaly = { checker: 'atomic', type: 'wrong-effect', summary, ops: [0] }
+  return {
+    anomaly,
+    calls: [{ index: 0, f, choices: { id: 1 } }],
+    run: { backend: 'docker', faults: [fault], schedule: { episodes: [{ fault, plan: { targets: [target] } }] } },
+    result: { verdict: { anomalies: [anomaly] } },
+  } as unknown as Violation
+}
+
+test.each([
+  ['lose-unsynced web create pages', 'lose-unsynced web upload media', true],
+  ['lose-unsynced web create pages', 'lose-unsynced db create pages', false],
+  ['kill web create changes', 'kill web upload changes', true],
+  ['kill web create pages', 'kill web upload media', false],
+])('"%s" explains "%s": %s', async (earlier, later, isSame) => {
+  const causes = new Causes({ catalog, executor: { run: () => expect.unreachable() }, signal: AbortSignal.abort() })
+  expect(await causes.explains(createViolation(earlier), createViolation(later))).toBe(isSame)
+})
