@@ -96,7 +96,7 @@ const summarize = ({ document, usedS, outcome }: Execution, units: RegExp, tookM
   return {
     outcome,
     'processor s': Math.round(usedS),
-    places: own.reduce((all, { places }) => all + places, 0),
+    ...Object.fromEntries(own.map(({ unit, places }) => [unit, places])),
     cases,
     'cases a minute': perMinute(cases, usedS),
     'faults a minute': perMinute(faults, usedS),
