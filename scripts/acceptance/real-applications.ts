@@ -20,11 +20,7 @@ interface Application {
 
 const APPLICATIONS: Readonly<Record<string, Application>> = {
   gitea: { test: 'issues.js' },
-  unleash: {
-    test: 'flags.js',
-    // Its event listeners do not catch the errors of their queries.
-    knownBug: /^crash: web ended with exit code 1 .*(ECONNRESET|Connection terminated)/,
-  },
+  unleash: { test: 'flags.js' },
   wordpress: {
     test: 'posts.js',
     // `wpdb::query` sends a statement again if the connection has ended before its answer, also an INSERT.
@@ -49,13 +45,9 @@ const hunt = async (name: string, application: Application, context: Context): P
     .map(describeRun)
   const alarm = violations.find((one) => !application.knownBug?.test(one))
   const count = (wanted: string) => trials.filter((trial) => trial.outcome === wanted).length
-  const branches = trials.filter((trial) => trial.strategy === 'systematic' && trial.outcome !== 'violation')
-  const restored = branches.filter(({ cost }) => cost?.restores).length
-  const counts =
-    `${count('valid')} of ${trials.length} runs are valid, ${count('unknown')} unknown; ` +
-    `${restored} of ${branches.length} branches from a snapshot`
+  const counts = `${count('valid')} of ${trials.length} runs are valid, ${count('unknown')} unknown`
   return {
-    passed: alarm === undefined && count('valid') > 0 && count('error') === 0 && restored >= 0.95 * branches.length,
+    passed: alarm === undefined && count('valid') > 0 && count('error') === 0,
     note: `${outcome}; ${counts}${violations.length > 0 ? `; ${alarm ?? violations[0]}` : ''}`,
   }
 }

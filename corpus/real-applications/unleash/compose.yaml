@@ -1,6 +1,6 @@
 services:
   web:
-    image: schism-real/unleash8
+    image: schism-real/unleash
     restart: always
     ports: ["4242:4242"]
     environment:

@@ -1,4 +1,4 @@
-FROM schism-real/unleash8-download
+FROM schism-real/unleash-download
 WORKDIR /opt
 ENV NODE_ENV=production TZ=UTC
 EXPOSE 4242
