@@ -20,7 +20,7 @@ import { type Bug, countSeeds, type Subject } from './hunting/bug.ts'
 import { heldBack, bugs as ordinaryBugs } from './hunting/bugs.ts'
 import { formatScores, listControlViolations, type Measurement } from './hunting/score.ts'
 import { hunt, prove, warmUp } from './hunting/trials.ts'
-import { hasPlan, visitBugs } from './hunting/visits.ts'
+import { visitBugs } from './hunting/visits.ts'
 import { Workbench } from './hunting/workbench.ts'
 
 const allBugs = [...ordinaryBugs, ...visitBugs]
@@ -29,7 +29,7 @@ const TIERS = {
   quick: { seeds: 1, capS: 60, hasControls: false, bugs: ordinaryBugs.filter(({ name }) => !heldBack.has(name)) },
   // That is the time of a default hunt on two cores.
   visits: { seeds: 1, capS: 600, hasControls: true, bugs: visitBugs },
-  proofs: { seeds: 0, capS: 0, hasControls: true, bugs: [...ordinaryBugs, ...visitBugs.filter(hasPlan)] },
+  proofs: { seeds: 0, capS: 0, hasControls: true, bugs: allBugs },
 }
 
 const refuse = (message: string): never => {

@@ -1,5 +1,5 @@
 /** Bugs that a visit must find without any invariant of its own. Their hunts take longer, and have their own score. */
-import { cpSync, existsSync } from 'node:fs'
+import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { pathInPackage } from '../../harness/base/version.ts'
@@ -29,7 +29,6 @@ const gitea: Project = { name: 'gitea', source: 'corpus/real-applications/gitea'
 const [oldAuth, newAuth] = [specifyBetterAuth('1.6.10'), specifyBetterAuth('1.7.29')]
 
 const locatePlan = (name: string): string => pathInPackage(`corpus/benchmark/visits/${name}.json`)
-export const hasPlan = ({ name }: Bug): boolean => existsSync(locatePlan(name))
 
 /**
  * @param anomaly matches `type: summary`

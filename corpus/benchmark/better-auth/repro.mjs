@@ -1,4 +1,4 @@
-// node repro.mjs POSTGRES_URL, after `npm install better-auth pg`: shows two bugs, each with a control. Needs an empty database.
+// node repro.mjs POSTGRES_URL, after `npm install better-auth pg`: shows three bugs, each with a control. Needs an empty database.
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import { betterAuth } from 'better-auth'
@@ -9,13 +9,14 @@ import pg from 'pg'
 const url = new URL(process.argv[2])
 const { hostname, port } = url
 let cutAt
+let isDelivered = false
 const proxy = createServer((client) => {
   const server = connect(port || 5432, hostname)
-  client.on('data', (bytes) =>
-    cutAt && bytes.includes(cutAt)
-      ? [client, server].map((end) => end.destroy())
-      : server.write(bytes),
-  )
+  client.on('data', (bytes) => {
+    if (!cutAt || !bytes.includes(cutAt)) return server.write(bytes)
+    server.end(isDelivered ? bytes : '')
+    client.destroy()
+  })
   server.pipe(client)
 }).listen(0, '127.0.0.1')
 await once(proxy, 'listening')
@@ -73,5 +74,28 @@ for (const table of ['organization', 'member']) {
   const retry = await create(table)
   const read = await call(`organization/get-full-organization?organizationSlug=${table}`)
   console.log(`lost insert into ${table}: ${first}; retry: ${retry}; read: ${read}`)
+}
+const owner = headers.cookie
+for (const lost of ['request', 'answer']) {
+  const email = `${lost}@example.test`
+  await create(lost)
+  await call('organization/invite-member', { email, role: 'member' })
+  delete headers.cookie
+  await call('sign-up/email', { name: lost, email, password: 'not-a-secret-2' })
+  await database.query('UPDATE "user" SET "emailVerified" = true')
+  const [invitation] = (await database.query('SELECT * FROM invitation WHERE email = $1', [email]))
+    .rows
+  const accept = () => call('organization/accept-invitation', { invitationId: invitation.id })
+  cutAt = 'commit'
+  isDelivered = lost === 'answer'
+  const first = await accept()
+  cutAt = undefined
+  const retry = await accept()
+  const { rowCount } = await database.query(
+    `SELECT FROM member WHERE role = 'member' AND "organizationId" = $1`,
+    [invitation.organizationId],
+  )
+  console.log(`lost ${lost} of the commit: ${first}; retry: ${retry}; memberships: ${rowCount}`)
+  headers.cookie = owner
 }
 process.exit()
