@@ -34,7 +34,7 @@ const toEvents = (script: string, teams: readonly object[]): object[] => {
     const [process, status, f] = [Number(client), Number(word), open.get(client)]
     open.set(client, word)
     if (!status) return [{ process, type: 'invoke', f: word, value: null }]
-    if (status >= 500) return [{ process, type: 'info', f, value: null, error: word }]
+    if (status >= 500 || body === 'cut') return [{ process, type: 'info', f, value: null, error: word }]
     return [{ process, type: status < 400 ? 'ok' : 'fail', f, value: { status, ...(body && { body: Number(body) }) } }]
   })
   const read = { process: 9, type: 'invoke', f: 'reads', value: null }
@@ -90,6 +90,11 @@ test('the report is a difference', () =>
 
 test('a partial effect is compared with the whole one, even if that differs more', () =>
   expect(Object(judge('fault, 0 create, 0 500', [{}])).anomalies[0].summary).toContain('teams[0].owner is missing'))
+
+test('an answer that breaks off is not shown as a success', () =>
+  expect(Object(judge('fault, 0 create, 0 201 cut', [{}])).anomalies[0].summary).toMatch(
+    /^with the fault, create gets no answer/,
+  ))
 
 test('a race that shows only in an answer says so', () => {
   const summaries = [[team(2)], [team(1), team(2)]].map((teams) => Object(judge(RACE, teams)).anomalies[0].summary)

@@ -49,7 +49,8 @@ export interface VisitNames {
 
 export const readAnswer = ({ outcome, completion }: Operation): View['answers'][number] => {
   const { error = '', value } = completion ?? {}
-  if (outcome === 'info' || error !== '') return { isOk: false, status: Number(/^\d{3}\b/.exec(error)) || NO_ANSWER }
+  // A success whose body has broken off is no answer.
+  if (outcome === 'info' || error !== '') return { isOk: false, status: Number(/^[45]\d\d\b/.exec(error)) || NO_ANSWER }
   const { $uses: _, ...answer }: Answer = Object(value)
   return { isOk: outcome === 'ok', ...answer }
 }
