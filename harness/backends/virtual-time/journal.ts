@@ -94,9 +94,10 @@ export class Journal implements BackendCacheEntry {
     // One that fails here also fails at its next restore, and that run starts again.
     for (const older of idle.slice(0, -1)) if (isTooMuch()) await succeeds(older.trim(findSnapshotBudget() / 4))
     if (this.bytes <= MAX_REMEMBERED_BYTES) return
+    const needed = this.listPathsToBranchPoints()
     for (let kept = this.runs; this.bytes > MAX_REMEMBERED_BYTES / 2; ) {
       kept = Math.floor(kept / 2)
-      this.forgetRunsUpTo(this.runs - kept)
+      this.forgetRunsUpTo(this.runs - kept, needed)
     }
   }
 
@@ -107,14 +108,26 @@ export class Journal implements BackendCacheEntry {
     await Promise.all(this.idle.splice(0).map((supervisor) => supervisor.close()))
   }
 
-  private forgetRunsUpTo(run: number): void {
+  /** No run finds a snapshot without the steps that lead to it. One large run must not cost the next one its start. */
+  private listPathsToBranchPoints(): ReadonlySet<Step> {
+    const parents = new Map<Step, Step | undefined>([[this.starts, undefined]])
+    const needed = new Set<Step>()
+    for (const step of parents.keys()) {
+      for (const next of [...step.next.values()].flat()) parents.set(next, step)
+      if (step.isBranchPoint && this.idle.some((one) => one.has(step))) needed.add(step)
+    }
+    for (const step of needed) needed.add(parents.get(step) ?? step)
+    return needed
+  }
+
+  private forgetRunsUpTo(run: number, needed?: ReadonlySet<Step>): void {
     this.bytes = 0
     // The tree is too deep for recursion.
     const open = [this.starts]
     for (let step = open.pop(); step !== undefined; step = open.pop()) {
       if (step.lastRun > run) this.bytes += step.bytes
       for (const [key, steps] of step.next) {
-        const kept = steps.filter(({ lastRun }) => lastRun > run)
+        const kept = steps.filter((one) => one.lastRun > run || needed?.has(one))
         if (kept.length === 0) step.next.delete(key)
         else step.next.set(key, kept)
         // A snapshot may still point to a forgotten step, which must not keep all later ones in memory.
