@@ -289,7 +289,7 @@ export interface FaultPlans {
   /** Kills nodes just before their n-th write, fsync or send. */
   readonly 'syscall:crash': {
     readonly targets: Targets
-    readonly call: 'write' | 'fsync' | 'send' | 'any' | 'sync-end'
+    readonly call: 'write' | 'file-change' | 'fsync' | 'send' | 'any' | 'sync-end'
     readonly nth: number
     readonly caller?: string
     readonly losesUnsynced?: true
@@ -305,7 +305,7 @@ export interface FaultPlans {
   /** Holds the thread that makes a node’s n-th system call. */
   readonly 'syscall:hold': {
     readonly targets: Targets
-    readonly call: 'write' | 'fsync' | 'send' | 'any'
+    readonly call: 'write' | 'file-change' | 'fsync' | 'send' | 'any'
     readonly nth: number
   }
   /** Takes nodes back to the version before. */
