@@ -1,6 +1,6 @@
 /** Bugs that a visit must find without any invariant of its own. Their hunts take longer, and have their own score. */
 import { cpSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { execa } from 'execa'
 import { pathInPackage } from '../../harness/base/version.ts'
 import { shop } from './applications.ts'
@@ -28,7 +28,7 @@ const specifyBetterAuth = (version: string): Subject => {
 const gitea: Project = { name: 'gitea', source: 'corpus/real-applications/gitea', install: buildRealImages }
 const [oldAuth, newAuth] = [specifyBetterAuth('1.6.10'), specifyBetterAuth('1.7.29')]
 
-const locatePlan = (name: string): string => pathInPackage(`corpus/benchmark/visits/${name}.json`)
+const locatePlan = (name: string): string => resolve(pathInPackage(`corpus/benchmark/visits/${name}.json`))
 
 /**
  * @param anomaly matches `type: summary`
