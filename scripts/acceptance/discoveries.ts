@@ -59,7 +59,9 @@ export const parseCommands = (page: string): readonly Command[] =>
 
 const folder = join(root, 'corpus/discoveries')
 
-/** The text of each discovery's page, by its name. The name of `rq/scheduled-job-lost.md` is `rq-scheduled-job-lost`. */
+/**
+ * The text of each discovery's page, by its name. The name of `rq/scheduled-job-lost.md` is `rq-scheduled-job-lost`.
+ */
 export const discoveryPages: ReadonlyMap<string, string> = new Map(
   readdirSync(folder, { withFileTypes: true })
     .flatMap((entry) =>

@@ -11,7 +11,7 @@ const POLL_MS = 10
 
 export const breakpointPlanFields = {
   targets,
-  /** The calls to count: writes to data files, changes of any file, syncs, sends, or any at which threads take turns. */
+  /** The calls to count: writes to data files, changes of any file, syncs, sends, or all at which threads switch. */
   call: z.enum(['write', 'file-change', 'fsync', 'send', 'any']),
   /** The fault acts just before this call runs. Each node counts its own calls, from the start of the episode. */
   nth: z.int().min(1).max(1_000_000),

@@ -48,8 +48,8 @@ const listHeldSyncs = ({ events, topology, fromS, untilS }: RecordedRun) => {
 }
 
 /**
- * Lists the first change of each file during a call. A program that keeps its data in files, or in an embedded database,
- * sends no request between its check and its write.
+ * Lists the first change of each file during a call. A program that keeps its data in files, or in an embedded
+ * database, sends no request between its check and its write.
  */
 const listHeldFileChanges = ({ events, calls, fromS, untilS }: RecordedRun) => {
   const points = new Map<string, FaultPoint<Plan>>()
