@@ -1,8 +1,7 @@
 import { defineTest, exactlyOnce } from 'schism/test'
+import { site } from './site.js'
 
 const posts = '/?rest_route=/wp/v2/posts'
-const form = (app, path, fields) =>
-  app.fetch(path, { method: 'POST', body: new URLSearchParams(fields), redirect: 'manual' })
 const titles = async (app, offset = 0) => {
   const found = await app.get(`${posts}&_fields=title&orderby=id&per_page=100&offset=${offset}`)
   return [
@@ -12,36 +11,7 @@ const titles = async (app, offset = 0) => {
 }
 
 export default defineTest({
-  compose: 'compose.yaml',
-  ready: (app) => app.get('/wp-admin/install.php'),
-  async setup(app) {
-    const pwd = 'not-a-secret-1'
-    const account = {
-      user_name: 'tester',
-      admin_password: pwd,
-      admin_password2: pwd,
-      admin_email: 'tester@example.test',
-    }
-    await (
-      await form(app, '/wp-admin/install.php?step=2', {
-        weblog_title: 'demo',
-        blog_public: 0,
-        ...account,
-      })
-    ).text()
-    const login = await form(app, '/wp-login.php', { log: 'tester', pwd })
-    const cookie = login.headers
-      .getSetCookie()
-      .map((one) => one.split(';')[0])
-      .join('; ')
-    return {
-      cookie,
-      'x-wp-nonce': await (
-        await app.fetch('/wp-admin/admin-ajax.php?action=rest-nonce', { headers: { cookie } })
-      ).text(),
-    }
-  },
-  headers: (session) => session,
+  ...site,
   actions: {
     publish: {
       input: ({ id }) => `post-${id}`,
