@@ -171,7 +171,13 @@ const weakerLevels = new Map(
 )
 
 /** Whether an anomaly of this type violates the level. */
-export const isForbiddenAtLevel = (level: string, type: string): boolean => findViolatedLevels([type]).has(level)
+export const isForbiddenAtLevel = (level: string, type: string): boolean => {
+  if (!levelsByAnomaly.has(type)) levelsByAnomaly.set(type, findViolatedLevels([type]))
+  return levelsByAnomaly.get(type)!.has(level)
+}
+
+/** Each run of a search plans its checkers again, and asks about the same few anomalies. */
+const levelsByAnomaly = new Map<string, ReadonlySet<string>>()
 
 /** The levels that anomalies of these types rule out. */
 export const findViolatedLevels = (types: Iterable<string>): ReadonlySet<string> => {
@@ -211,10 +217,10 @@ export interface LevelClassification {
  */
 export const classifyLevels = (types: Iterable<string>, isProven: (level: string) => boolean): LevelClassification => {
   const broken = findViolatedLevels(types)
-  const others = (level: string): string[] => [...listImpliedLevels(level)].filter((weaker) => weaker !== level)
-  const isWeakest = (level: string): boolean => !others(level).some((one) => broken.has(one))
+  const isStronger = (level: string, other: string): boolean => level !== other && listImpliedLevels(level).has(other)
+  const isWeakest = (level: string): boolean => ![...broken].some((one) => isStronger(level, one))
   const strongestOf = (levels: readonly string[]): readonly string[] =>
-    levels.filter((level) => !levels.some((one) => others(one).includes(level)))
+    levels.filter((level) => !levels.some((one) => isStronger(one, level)))
   const possible = isolationLevels.filter((level) => !broken.has(level))
   return {
     not: isolationLevels.filter((level) => broken.has(level) && isWeakest(level)),

@@ -42,8 +42,9 @@ export class ValueMasker {
 
   private learn(value: unknown, field: string, depth: number): void {
     if (depth > MAX_DEPTH) return
-    if (Array.isArray(value)) for (const item of value) this.learn(item, field, depth + 1)
-    else if (typeof value === 'object' && value !== null)
+    if (Array.isArray(value)) {
+      for (const item of value) if (typeof item !== 'number') this.learn(item, field, depth + 1)
+    } else if (typeof value === 'object' && value !== null)
       for (const [name, part] of Object.entries(value)) this.learn(part, name, depth + 1)
     else if (typeof value === 'string' && value.length >= MIN_LENGTH && !this.seen.has(value)) {
       this.seen.add(value)

@@ -25,10 +25,9 @@ const isPlainJson = (value: unknown): boolean =>
 /** The checkers must see the values that they would read from a stored history. Long lists seldom need a copy. */
 const asStored = (events: readonly HistoryEvent[]): History =>
   History.from(
-    events.map(({ value = null, ...event }) => ({
-      ...event,
-      value: isPlainJson(value) ? value : JSON.parse(JSON.stringify(value) ?? 'null'),
-    })),
+    events.map((event) =>
+      isPlainJson(event.value) ? event : { ...event, value: JSON.parse(JSON.stringify(event.value) ?? 'null') },
+    ),
   )
 
 /** Nobody can look into the history of a branch, so a missing verdict quotes the error that may explain it. */

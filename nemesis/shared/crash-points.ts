@@ -60,7 +60,10 @@ const hasWritten = (event: Timed<RecordedEvent>): event is Moment =>
   event.type === 'sync' || (event.type === 'unsynced' && event.changes.length > 0)
 
 const findLastBoot = ({ events, fromS, untilS }: RecordedRun) =>
-  events.filter((event) => event.type === 'boot').findLast(({ at }) => at > Math.max(0, fromS) && at <= untilS)
+  events.findLast(
+    (event): event is Extract<Timed<RecordedEvent>, { type: 'boot' }> =>
+      event.type === 'boot' && event.at > Math.max(0, fromS) && event.at <= untilS,
+  )
 
 /** The moments at which a new fault can act. Those before a restart belong to the fault that has caused it. */
 const listMoments = (run: RecordedRun): readonly Moment[] => {
@@ -89,7 +92,8 @@ const namePlace = (run: RecordedRun, moment: Moment): string => {
   if (isBacking(run, member)) return `${role} ${when}`
   const first = isFirstWrite(run, moment) ? ' at its first write' : ''
   const restart = findLastBoot(run) === undefined ? '' : ' after a restart'
-  const counts = groupBy(moment.changes, (one) => `${one.action} ${maskIds(one.file)}`)
+  const names = new Map([...new Set(moment.changes.map((one) => one.file))].map((name) => [name, maskIds(name)]))
+  const counts = groupBy(moment.changes, (one) => `${one.action} ${names.get(one.file)}`)
   // Only the synced file's changes are counted. Files that are never synced would make each sync differ from the last.
   const kinds = [...counts].map(([kind, same]) =>
     same[0]!.file === file ? `${kind} (${same.length > 2 ? 'many' : same.length})` : kind,

@@ -129,6 +129,17 @@ export const listDiskStates = (
   changes: readonly UnsyncedChange[],
   mayLoseAcknowledged: boolean,
 ): readonly DiskState[] => {
+  const key = JSON.stringify([changes, mayLoseAcknowledged])
+  if (knownStates.size > MAX_KNOWN) knownStates.clear()
+  if (!knownStates.has(key)) knownStates.set(key, computeDiskStates(changes, mayLoseAcknowledged))
+  return knownStates.get(key)!
+}
+
+/** The recoveries from most crash states sync the same changes, and each one is searched for new places. */
+const knownStates = new Map<string, readonly DiskState[]>()
+const MAX_KNOWN = 200
+
+const computeDiskStates = (changes: readonly UnsyncedChange[], mayLoseAcknowledged: boolean): readonly DiskState[] => {
   const safe = mayLoseAcknowledged ? [] : changes.filter(({ precedesSend }) => precedesSend)
   const states = new Map<string, DiskState>()
   for (const choice of listChoices(changes)) {

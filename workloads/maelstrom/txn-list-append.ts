@@ -71,10 +71,22 @@ const planLevels = (workload: Workload, context: PlanContext): Plan => {
   return mayLag ? { generator: plan.generator, checkers } : { ...plan, checkers }
 }
 
-/** Adapts a transactional workload to Maelstrom's `txn` messages. @param read the schema of a read's result */
-export const defineTransactionWorkload = (workload: Workload, read: z.ZodType): ProgramWorkload => {
-  const step = z.union(
-    [z.tuple([z.literal('r'), z.unknown(), read]), z.tuple([z.enum(['w', 'append']), z.unknown(), z.unknown()])],
+/**
+ * Adapts a transactional workload to Maelstrom's `txn` messages.
+ * @param isResult whether a read may return this value
+ * @param empty what a read of null stands for
+ */
+export const defineTransactionWorkload = (
+  workload: Workload,
+  isResult: (value: unknown) => boolean,
+  empty: unknown,
+): ProgramWorkload => {
+  // Each branch of a hunt reads all answers of its beginning again, and a union of tuples takes ten times as long.
+  const step = z.custom<readonly unknown[]>(
+    (found) =>
+      Array.isArray(found) &&
+      found.length === 3 &&
+      (found[0] === 'r' ? found[2] === null || isResult(found[2]) : found[0] === 'w' || found[0] === 'append'),
     'expected an operation of the request, for a read with what it returned',
   )
   const answer = z.object({ txn: z.array(step) })
@@ -89,15 +101,10 @@ export const defineTransactionWorkload = (workload: Workload, read: z.ZodType): 
       const { txn } = await ask({ type: 'txn', txn: value }, answer)
       if (outline(txn) !== outline(value))
         throw new MalformedAnswer({ type: 'txn_ok', txn }, `another txn (expected the operations ${outline(value)})`)
-      return value.map(([f, key, written], nth) => [f, key, f === 'r' ? txn[nth]![2] : written])
+      return value.map(([f, key, written], nth) => [f, key, f === 'r' ? (txn[nth]![2] ?? empty) : written])
     }),
   })
 }
 
-/** Lists get long, and `z.array` makes several objects for each element. Go encodes an empty list as null. */
-const numbers = z.custom((list) => list === null || (Array.isArray(list) && list.every(Number.isFinite)))
-
-export default defineTransactionWorkload(
-  listAppend,
-  numbers.transform((list) => list ?? []),
-)
+// Go encodes an empty list as null.
+export default defineTransactionWorkload(listAppend, (list) => Array.isArray(list) && list.every(Number.isFinite), [])

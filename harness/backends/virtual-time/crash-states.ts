@@ -10,12 +10,16 @@ import type { SupervisedNodes } from './nodes.ts'
 export const formatKeptChanges = (keeps: CrashState | undefined, node: string): string =>
   keeps === undefined ? '' : (new Map(Object.entries(keeps)).get(node) ?? 'none')
 
+/** Returns for each change its place and its columns `needs` and `flags`. */
 const readLines = (lines: Buffer) =>
-  [...`${lines}`.matchAll(/[^\n]+/g)].map(([line]) => {
-    const [position, action, file = '', detail = '', needs = '', flags = ''] = line.split('\t')
-    const change = { position: Number(position), action, file, detail } as DiskChange
-    return { change, needs: needs.split(' ').filter(Boolean).map(Number), flags: flags.split(' ') }
-  })
+  lines
+    .toString()
+    .split('\n')
+    .filter(Boolean)
+    .map((line) => {
+      const [position, action, file = '', detail = '', needs = '', flags = ''] = line.split('\t')
+      return { change: { position: Number(position), action, file, detail } as DiskChange, needs, flags }
+    })
 
 /** Reads what a power failure has done to each change. */
 export const readSettledChanges = (lines: Buffer): readonly SettledChange[] =>
@@ -25,12 +29,13 @@ export const readSettledChanges = (lines: Buffer): readonly SettledChange[] =>
   }))
 
 const parseUnsyncedChanges = (lines: Buffer): readonly UnsyncedChange[] =>
-  readLines(lines).map(({ change, needs, flags }) => ({
-    ...change,
-    needs,
-    canTear: flags.includes('long'),
-    precedesSend: flags.includes('sent'),
-  }))
+  readLines(lines).map(({ change, needs, flags }) =>
+    Object.assign(change, {
+      needs: needs.split(' ').filter(Boolean).map(Number),
+      canTear: flags.includes('long'),
+      precedesSend: flags.includes('sent'),
+    }),
+  )
 
 /** Each branch gets the same buffers from the journal for the beginning of its run. */
 const parsed = new WeakMap<Buffer, readonly UnsyncedChange[]>()
