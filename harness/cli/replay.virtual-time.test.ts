@@ -166,13 +166,14 @@ test('a program that does not start gets a hint about the sandbox', async () => 
   expect([exitCode, stdout]).toEqual([253, expect.stringMatching(/no network.*--backend programs/)])
 })
 
-test('the words in its log do not excuse the crash of a program, and a note says what the sandbox lacks', async () => {
+test('a crash after the start is a violation without a hint about the sandbox, whatever the log says', async () => {
   const command = 'cat ../lib; echo SSH_KEY_FILE is not set >&2'
   const { stdout, exitCode } = await commandIn({ cwd, env: { SSH_KEY_FILE: 'key' } })(
     'test',
     ...writeScript(`(sleep 0.1; ${command}; kill $$) &`),
   )
-  expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(/^VIOLATION ids.sh crashed.*note .*no network.*use --backend programs/)
+  expect(stdout).toMatch(/^VIOLATION +ids.sh crashed/)
+  expect(stdout).not.toContain('--backend programs')
   expect(exitCode).toBe(1)
 })
 

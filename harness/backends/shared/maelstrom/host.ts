@@ -44,9 +44,7 @@ export interface ProgramHost {
   readonly facts: Readonly<Record<string, string>>
   /** Absent if the host can run every program. */
   readonly contact?: ConnectionMonitor
-  /**
-   * Names what a program lacks on this host. It follows the message about a node that may have failed for that reason.
-   */
+  /** Names what a program lacks on this host. It follows the message about a node that has failed to start. */
   readonly sandboxHint?: string
   /** The listener gets a new seed if the run branches. */
   onBranch?(listener: (seed: number) => void): void

@@ -152,12 +152,9 @@ class ProcessCluster {
   private reportFailure(observation: Observation, message: string): void {
     const { sandboxHint } = this.host
     const hinted = sandboxHint === undefined || observation.kind !== 'exit' ? message : `${message}; ${sandboxHint}`
+    // A program that has started once has what it needs. The hint would only talk its author out of a real bug.
     if (this.observe === undefined) this.failure ??= new EnvironmentError(hinted, 'not-ready')
-    else {
-      this.observe(observation)
-      if (sandboxHint !== undefined && observation.kind === 'exit')
-        this.observe({ kind: 'warning', message: sandboxHint })
-    }
+    else this.observe(observation)
   }
 
   private async awaitReady(deadlineMs: number, signal: AbortSignal): Promise<void> {
