@@ -13,6 +13,8 @@ export type SentRequest = {
    * `about 96 bytes`.
    */
   readonly words: string
+  /** What its author would call it, such as `POST /charges` or `INSERT INTO orders`. Default: its words. */
+  readonly name?: string
   /** Set for a request of HTTP/1 and for a statement to PostgreSQL, unless they are encrypted. */
   readonly protocol?: 'http' | 'postgres'
 }

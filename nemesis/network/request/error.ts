@@ -48,10 +48,10 @@ const canConflict = (words: string): boolean =>
     !/^(begin|start)\b|\b(commit|rollback|savepoint)\b/i.test(findStatement(words)))
 
 /** Replaces the statement by one that raises the error, so that the server really aborts the transaction. */
-const failStatement = (packet: Buffer, { words }: SentRequest): PacketChange => {
+const failStatement = (packet: Buffer, { words, name }: SentRequest): PacketChange => {
   // Both forms get one `ReadyForQuery`, as the replacement does.
   if (!canConflict(words) || !/^(Q|P?D?BD?ES)$/.test(listMessageTypes(packet)))
-    throw new Error(`the request "${words}" is not one whole write or commit`)
+    throw new Error(`the request "${name}" is not one whole write or commit`)
   const forward = Buffer.from(`Qsize${isCommit(words) ? 'ROLLBACK; ' : ''}${RAISE}\0`)
   forward.writeUInt32BE(forward.length - 1, 1)
   return { forward }
@@ -80,7 +80,7 @@ export default defineFault<Plan, Hit & { readonly error: string }, 'requests'>({
       part: 'request',
       action: (packet, request) => {
         if (request.protocol === undefined)
-          throw new Error(`the request "${request.words}" is neither HTTP/1 nor for PostgreSQL`)
+          throw new Error(`the request "${request.name}" is neither HTTP/1 nor for PostgreSQL`)
         return request.protocol === 'http' ? refuseHttp(status) : failStatement(packet, request)
       },
     })

@@ -92,7 +92,7 @@ export const describeHit = ({ hit, times = 1 }: Hit, say: (request: string) => s
     : {
         held: true,
         summary: say(
-          `the request "${hit.words}" from ${hit.from} to ${hit.to}${times > 1 ? `, ${times} times in a row` : ''}`,
+          `the request "${hit.name ?? hit.words}" from ${hit.from} to ${hit.to}${times > 1 ? `, ${times} times in a row` : ''}`,
         ),
       }
 

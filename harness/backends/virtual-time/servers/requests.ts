@@ -7,6 +7,7 @@ import type { Requests, RequestTrap, SentRequest } from '../../../plugin/capabil
 import type { World } from '../environment.ts'
 import type { EventFields } from '../protocol.ts'
 import { isReadRequest } from './reads.ts'
+import { nameRequest } from './request-names.ts'
 
 /** In the order of `supervisor/network/network.h`. */
 const ACTIONS: readonly RequestTrap['action'][] = ['pass', 'lose', 'hold']
@@ -55,16 +56,22 @@ export class SupervisedRequests implements Requests {
       ...omitUndefined({ protocol: findProtocol(start) }),
     })
     supervisor.listen('trapped', ({ id, packet, ...request }, time) => {
-      record?.({ type: 'trap', request: describe(request) }, time)
-      clock.after(time - clock.now(), () => this.waiting.get(id)?.([describe(request), packet]))
+      const sent = describe(request)
+      const named = { ...sent, name: nameRequest(request.start, sent.words) }
+      record?.({ type: 'trap', request: named }, time)
+      clock.after(time - clock.now(), () => this.waiting.get(id)?.([named, packet]))
     })
     if (record === undefined) return
     supervisor.send('record_requests', {})
+    // Most requests repeat an earlier kind.
+    const knownNames = new Map<string, string>()
     const preparedReads: Set<string>[] = []
     supervisor.listen('request', ({ number, connection, ...request }, time) => {
       preparedReads[connection] ??= new Set()
       const isRead = isReadRequest(request.start, preparedReads[connection])
-      record({ type: 'request', number, ...describe(request), isRead }, time)
+      const sent = describe(request)
+      if (!knownNames.has(sent.words)) knownNames.set(sent.words, nameRequest(request.start, sent.words))
+      record({ type: 'request', number, ...sent, name: knownNames.get(sent.words)!, isRead }, time)
     })
     supervisor.listen('answer', ({ number, words }, time) =>
       record({ type: 'answer', number, words: withoutSecrets(words) }, time),

@@ -114,7 +114,7 @@ const SECOND_PUT = { prefix: 'put', nth: 2 }
 
 test('a lost request never arrives, and its sender gets a reset', async () => {
   expect(await talk(THREE_CALLS, SECOND_PUT)).toMatchObject({
-    hit: { from: 'a', to: 'b', words: 'put two' },
+    hit: { from: 'a', to: 'b', words: 'put two', name: 'put two' },
     sender: "('put one', 0.5)\n('get one', 0.5)\nConnectionResetError",
     receiver: "b'put one' 0.5\nb'get one' 0.5",
   })

@@ -11,9 +11,7 @@
 /* A packet that follows an answer sooner than this is a further part of it. */
 #define MIN_PAUSE (2 * MILLISECOND)
 #define MAX_KIND (2 * sizeof(Words))
-/* So many bytes of a request tell its protocol. */
-#define START_SIZE 12
-/* So many tell whether it only reads. */
+/* So many bytes of a request tell its protocol and its name, and whether it only reads. */
 #define RECORDED_SIZE 2000
 
 typedef struct {
@@ -26,7 +24,8 @@ typedef struct {
   /* The chosen request, once it has come. */
   const Node *sender, *receiver;
   char kind[MAX_KIND];
-  char start[START_SIZE];
+  char start[RECORDED_SIZE];
+  size_t start_size;
   long connection;
 } Trap;
 
@@ -66,7 +65,7 @@ bool is_trap_set(long id) { return id && find_trap(id); }
 /* schism may add to the fault, as by a kill, before any thread runs again. */
 static void spring(Trap *trap, Fate *fate, Bytes packet) {
   SEND(trapped, .id = trap->id, .from = trap->sender - nodes, .to = trap->receiver - nodes,
-       .words = trap->kind, .start = {trap->start, START_SIZE}, .packet = packet);
+       .words = trap->kind, .start = {trap->start, trap->start_size}, .packet = packet);
   pause_after_turn();
   trap->connection = 0;
   fate->is_lost |= trap->action == LOSE_PACKET;
@@ -86,8 +85,6 @@ static Fate note_answer(Dialogue *dialogue, Bytes packet) {
 static Fate note_request(Dialogue *dialogue, const Node *from, const Node *to, const char *kind,
                          Bytes packet) {
   Fate fate = {0};
-  char start[START_SIZE] = {0};
-  memcpy(start, packet.data, earlier(packet.size, START_SIZE));
   requests++;
   if (is_recording)
     SEND(request, .number = requests, .connection = dialogue->number, .from = from - nodes,
@@ -99,7 +96,8 @@ static Fate note_request(Dialogue *dialogue, const Node *from, const Node *to, c
     trap->sender = from;
     trap->receiver = to;
     strcpy(trap->kind, kind);
-    memcpy(trap->start, start, START_SIZE);
+    trap->start_size = earlier(packet.size, RECORDED_SIZE);
+    memcpy(trap->start, packet.data, trap->start_size);
     if (trap->is_for_answer) trap->connection = dialogue->number;
     else spring(trap, &fate, packet);
   }
