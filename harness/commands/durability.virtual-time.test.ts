@@ -2,6 +2,7 @@
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { listFindings } from '../../results/finding.ts'
 import { createTestFolder } from '../../results/testing/folders.ts'
 import { pathInPackage } from '../base/version.ts'
 import { commandIn } from '../testing/command.ts'
@@ -96,10 +97,14 @@ test('the adapter for SQLite passes power failures', async () => {
   expect(exitCode, stdout).toBe(0)
 })
 
-test('every code block in docs/tutorials/storage.md works', async () => {
+test('docs/tutorials/storage.md finds a missing sync, fixes it, and guards against its return', async () => {
   const folder = join(cwd, 'tutorial')
   mkdirSync(folder)
   const steps = readGuide('tutorials/storage.md').flatMap((section) => section.steps)
-  expect(steps).toHaveLength(4)
+  expect(steps).toHaveLength(6)
   for (const step of steps) await runGuideStep({ ...step, place: 'this process' }, folder)
+  const removeSync = steps.find(({ text }) => text.startsWith('sed '))!
+  await runGuideStep({ text: removeSync.text }, folder)
+  const { exitCode, stdout } = await commandIn({ cwd: folder })('replay', listFindings(join(folder, 'findings'))[0]!)
+  expect(exitCode, stdout).toBe(1)
 })

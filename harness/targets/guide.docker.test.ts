@@ -45,14 +45,14 @@ describe('the guide to testing your own system', () => {
     expect(maps).toEqual([])
   })
 
-  test('has four sections with the expected numbers of steps', () => {
-    expect(sections.map(({ steps }) => steps.length)).toEqual([4, 3, 4, 2])
+  test('has six sections with the expected numbers of steps', () => {
+    expect(sections.map(({ steps }) => steps.length)).toEqual([3, 1, 2, 1, 2, 6])
   })
 
   for (const section of sections)
     test(`the commands of the section '${section.title}' end as documented`, () => followSection(section))
 
-  test.each(['extending', 'applications', 'any-language'].flatMap((page) => readGuide(`guides/${page}.md`)))(
+  test.each(['extending', 'any-language'].flatMap((page) => readGuide(`guides/${page}.md`)))(
     'the commands of the section $title in another guide end as documented',
     followSection,
   )
@@ -75,6 +75,8 @@ describe('the guide to testing your own system', () => {
   })
 
   test('the command that repeats a run sets the variables that its compose file used', async () => {
+    const words = '--compose docker-compose.yml --service redis --client redis -w set --faults kill --time-limit 6'
+    await runGuideStep({ text: `APPENDONLY=yes npx schism test ${words}` }, folder)
     const isLogged = ({ folder: run }: { folder: string }) =>
       'APPENDONLY' in (JSON.parse(readFileSync(join(run, files.run), 'utf8')).variables ?? {})
     const [run] = listRuns(join(folder, 'results', 'runs')).filter(isLogged)
