@@ -1,4 +1,4 @@
-# schism with its supervisor, for teams without Node. docs/tutorials/install.md says how to run it.
+# schism with its supervisor, for teams without Node. docs/tutorials/first-run.md says how to run it.
 ARG NODE_IMAGE=node:20-bookworm-slim
 
 FROM ${NODE_IMAGE} AS build

@@ -1,7 +1,7 @@
 /**
  * The parameters of a run, each declared once. This table generates the options of `schism test` and `hunt`, the
- * entries of `schism.config.ts`, the fields of `run.json` and of findings, the command that repeats a run, and the
- * table in docs/guides/ci.md. Files have the same limits as the command line.
+ * entries of `schism.config.ts`, the fields of `run.json` and of findings, and the command that repeats a run.
+ * Files have the same limits as the command line.
  *
  * To add a parameter, add an entry here and read `run.NAME` where it takes effect.
  */

@@ -1,4 +1,4 @@
-# NOT YET RUN: this workflow has been checked with actionlint, but never on GitHub. docs/guides/platforms.md says what was run where.
+# NOT YET RUN: this workflow has been checked with actionlint, but never on GitHub. docs/guides/troubleshooting.md says what was run where.
 # `.ci/run` is the whole check, with containers and a browser.
 name: test
 on:

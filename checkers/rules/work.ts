@@ -134,7 +134,7 @@ export const workflowRules: readonly Rule[] = [
 const accepted = situationFromStat('jobs', 'a job that was accepted')
 
 export const jobQueueRules = defineRules(
-  { source: 'the documentation of job queues; see docs/guides/workers.md' },
+  { source: 'the documentation of job queues; see docs/guides/extending.md' },
   {
     lost: {
       says: 'every accepted job runs to success',

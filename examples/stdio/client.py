@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A client program for schism: registers in Redis, over a plain socket (docs/guides/stdio-client.md)."""
+"""A client program for schism: registers in Redis, over a plain socket (docs/guides/any-language.md)."""
 import json, socket, sys
 
 CAS = "local v = redis.call('GET', KEYS[1]) if v == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2]) end return v"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A client program for schism in bash: registers in Redis, read and write (docs/guides/stdio-client.md).
+# A client program for schism in bash: registers in Redis, read and write (docs/guides/any-language.md).
 field() { sed -nE "s/.*\"$1\":(\"([^\"]*)\"|([^,}]*)).*/\2\3/p" <<< "$line"; }
 command() { # Sends one Redis command and leaves its answer in $reply.
   printf '*%d\r\n' $# >&3

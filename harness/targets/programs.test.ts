@@ -8,7 +8,7 @@ import { describe, expect, test } from 'vitest'
 import { createTestFolder } from '../../results/testing/folders.ts'
 import { withoutIsolation } from '../testing/built.ts'
 import { commandIn } from '../testing/command.ts'
-import { readGuide, runGuideStep } from '../testing/guide.ts'
+import { readGuideSection, runGuideStep } from '../testing/guide.ts'
 import { requireToolchain } from '../testing/toolchains.ts'
 import { starterLanguages } from './starts.ts'
 
@@ -227,23 +227,22 @@ describe('the example program in', () => {
   })
 })
 
-test('every code block in docs/tutorials/maelstrom-programs.md works', async () => {
+test('every code block in the guide for users of Maelstrom works', async () => {
   const folder = join(cwd, 'guide')
   mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
   symlinkSync(bin, join(folder, 'node_modules/.bin/schism'))
-  const steps = readGuide('tutorials/maelstrom-programs.md').flatMap((section) => section.steps)
-  expect(steps).toHaveLength(7)
+  const steps = readGuideSection('guides/coming-from.md', 'Maelstrom')
+  expect(steps).toHaveLength(6)
   for (const step of steps) await withoutIsolation(() => runGuideStep(step, folder))
 })
 
 test.for([
-  { tool: 'jepsen', count: 4 },
-  { tool: 'maelstrom', count: 2 },
-  { tool: 'porcupine', count: 3 },
+  { tool: 'Jepsen', count: 4 },
+  { tool: 'Porcupine', count: 3 },
 ])('every code block in the guide for users of $tool works', async ({ tool, count }) => {
   const folder = join(cwd, `coming-from-${tool}`)
   mkdirSync(folder)
-  const steps = readGuide(`guides/coming-from-${tool}.md`).flatMap((section) => section.steps)
+  const steps = readGuideSection('guides/coming-from.md', tool)
   expect(steps).toHaveLength(count)
   for (const step of steps) await runGuideStep({ ...step, place: 'this process' }, folder)
 })

@@ -29,6 +29,13 @@ export const readGuide = (page: string) =>
       return steps.length === 0 ? [] : [{ title: section.split('\n')[0]!, steps }]
     })
 
+/** The steps of one section of a page. */
+export const readGuideSection = (page: string, title: string): readonly Step[] => {
+  const section = readGuide(page).find((one) => one.title === title)
+  if (section === undefined) throw new Error(`docs/${page} has no section "${title}" with steps`)
+  return section.steps
+}
+
 const stepsOf = ([, file, text = '']: RegExpMatchArray): readonly Step[] =>
   file === undefined
     ? text

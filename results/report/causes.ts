@@ -92,12 +92,12 @@ export const RUN_CAUSES: readonly Cause[] = [
   {
     pattern: /the client program .* (ended with|printed|answered)/s,
     advice:
-      'Correct the client program; its output is above. docs/guides/stdio-client.md describes what it must print.',
+      'Correct the client program; its output is above. docs/guides/any-language.md describes what it must print.',
   },
   {
     pattern:
       /^\S+ (printed .*: expected |did not answer init |answered init with |(did not answer|answered) .*: expected \w+_ok)/,
-    advice: 'Correct the program, as the first line says. docs/reference/maelstrom.md describes its messages.',
+    advice: 'Correct the program, as the first line says. docs/reference/history-format.md describes the protocol.',
   },
   {
     pattern: /is not ready: .*\(exit code \d+.*\) ended/,

@@ -12,7 +12,7 @@ import { baseImage } from '../../backends/shared/engine/dockerfile.ts'
 import { openEngine } from '../../backends/shared/engine/engine.ts'
 import { labelKeys } from '../../backends/shared/engine/labels.ts'
 import { succeeds } from '../../base/promises.ts'
-import { readGuide } from '../../testing/guide.ts'
+import { readGuideSection } from '../../testing/guide.ts'
 import type { TestCluster } from './index.ts'
 
 const root = join(import.meta.dirname, '../../..')
@@ -84,7 +84,7 @@ const connects = async (cluster: TestCluster, node: string): Promise<boolean> =>
 }
 
 test('the example in the docs shows that a Redis failover loses a write', async () => {
-  const { file, text } = readGuide('guides/library-clusters.md')[0]!.steps[0]!
+  const { file, text } = readGuideSection('guides/library.md', 'Clusters and faults')[0]!
   expect(text.trim().split('\n').length).toBeLessThanOrEqual(30)
   const job = `example-${process.pid}`
   const result = await run(write(file!, text), job, ['--import', import.meta.resolve('tsx')])

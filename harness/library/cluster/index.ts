@@ -1,4 +1,4 @@
-/** `schism/cluster`: clusters and faults for your own tests and drivers. See docs/guides/library-clusters.md. */
+/** `schism/cluster`: clusters and faults for your own tests and drivers. See docs/guides/library.md. */
 export type { Evidence, Exit } from '../../../checkers/shared/fault-events.ts'
 export { EnvironmentError, FaultWithoutEffect, NotReady, UsageError } from '../../base/errors.ts'
 export type { FaultPlans } from './fault-plans.ts'

@@ -1,6 +1,6 @@
 /**
  * Whole runs from code. Each function rejects unless its runs had the expected outcome, so a test that just
- * awaits it fails on a violation or a missing verdict. docs/guides/library-runs.md is the guide.
+ * awaits it fails on a violation or a missing verdict. docs/guides/library.md is the guide.
  */
 import { UsageError } from '../../base/errors.ts'
 import { callInChildProcess } from './call.ts'

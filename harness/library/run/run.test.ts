@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url'
 import { expect, test } from 'vitest'
 import { createTestFolder } from '../../../results/testing/folders.ts'
 import { withoutIsolation } from '../../testing/built.ts'
-import { readGuide, runGuideStep } from '../../testing/guide.ts'
+import { readGuideSection, runGuideStep } from '../../testing/guide.ts'
 import type { RunEvent } from './events.ts'
 
 const root = join(import.meta.dirname, '../../..')
@@ -14,11 +14,11 @@ const { replay, RunError, runTest } = (await import(/* @vite-ignore */ built)) a
 
 const folder = createTestFolder()
 
-test('the examples of docs/guides/library-runs.md pass, and their processes end by themselves', async () => {
+test('the whole runs of docs/guides/library.md pass, and their processes end by themselves', async () => {
   mkdirSync(join(folder, 'node_modules'))
   symlinkSync(root, join(folder, 'node_modules/schism'))
-  const steps = readGuide('guides/library-runs.md').flatMap((section) => section.steps)
-  expect(steps).toHaveLength(6)
+  const steps = readGuideSection('guides/library.md', 'Whole runs')
+  expect(steps).toHaveLength(4)
   // The tests below give their runs child processes.
   for (const step of steps) await withoutIsolation(() => runGuideStep(step, folder))
 })

@@ -61,7 +61,7 @@ test(
   'each recipe finds its mistake',
   async () => {
     let at = createProject()
-    const steps = readSteps('guides/recipes.md')
+    const steps = readSteps('guides/applications.md')
     expect(steps.filter(({ text }) => text.includes('# exit code 1'))).toHaveLength(4)
     for (const step of steps) at = await runGuideStep(step, at)
   },

@@ -1,5 +1,5 @@
 /**
- * Runs the user's own client program: `--client stdio:COMMAND`. docs/guides/stdio-client.md describes the messages. The
+ * Runs the user's own client program: `--client stdio:COMMAND`. docs/guides/any-language.md describes the messages. The
  * run fails if the program prints anything else, exits, or takes twice the operation timeout to answer.
  */
 import { setTimeout as wait } from 'node:timers/promises'

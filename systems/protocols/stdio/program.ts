@@ -1,6 +1,6 @@
 /**
  * Runs a user's client program, which may be written in any language. Each client is a process that reads requests from
- * stdin and writes responses to stdout, one JSON object per line (docs/guides/stdio-client.md). If the program violates
+ * stdin and writes responses to stdout, one JSON object per line (docs/guides/any-language.md). If the program violates
  * this protocol, the error message includes the end of its stderr.
  */
 import { execa } from 'execa'

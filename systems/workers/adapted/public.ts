@@ -24,7 +24,7 @@ export type { WorkflowAdapter, WorkflowContext } from './workflow-worker.ts'
 export type { AdaptedSystem, JobQueueSystem, WorkerSystem }
 
 /**
- * Makes a system of a Node library, which runs in worker nodes beside its database (docs/guides/workers.md).
+ * Makes a system of a Node library, which runs in worker nodes beside its database (docs/guides/extending.md).
  * @throws UsageError without a package, or for an unknown database
  * @example
  * ```ts
@@ -46,7 +46,7 @@ export const workerSystem = async (declared: WorkerSystem): Promise<System> =>
   (await import('../shared/system.ts')).defineWorkerSystem(declared)
 
 /**
- * Makes a system of a job queue library, for the workload `job-queue` (docs/guides/workers.md).
+ * Makes a system of a job queue library, for the workload `job-queue` (docs/guides/extending.md).
  * @throws UsageError without a package, or for an unknown database
  * @example
  * ```ts
@@ -68,7 +68,7 @@ export const jobQueueSystem = async (declared: JobQueueSystem): Promise<System> 
   (await import('../shared/job-queue.ts')).defineJobQueueSystem(declared)
 
 /**
- * Makes a system of a lock library, for the workload `lock`. Its adapter is a `LockAdapter` (docs/guides/workers.md).
+ * Makes a system of a lock library, for the workload `lock`. Its adapter is a `LockAdapter` (docs/guides/extending.md).
  * @throws UsageError without a package, or for an unknown database
  * @example
  * ```ts
@@ -90,7 +90,7 @@ export const lockSystem = async (declared: AdaptedSystem): Promise<System> =>
 
 /**
  * Makes a system of a workflow engine, for the workload `workflows`. Its adapter is a `WorkflowAdapter`
- * (docs/guides/workers.md).
+ * (docs/guides/extending.md).
  * @throws UsageError without a package, or for an unknown database
  * @example
  * ```ts
