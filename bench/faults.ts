@@ -3,13 +3,9 @@
  * Faults are planned from seeds, as in a run, and healed after each injection. The time includes asking the system for
  * its leader.
  *
- *   npm run bench -- faults [--write] [FAULT...]
- *
- * `--write` saves the medians for the table in docs/reference/faults.md (`npx tsx scripts/docs/generate.ts`).
+ *   npm run bench -- faults [FAULT...]
  */
 
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import type { Json } from '../checkers/shared/fault-events.ts'
 import type { RunningCluster } from '../harness/backends/cluster.ts'
 import { loadCatalog } from '../harness/base/catalog.ts'
@@ -40,18 +36,7 @@ const main = async (): Promise<void> => {
     const rows: (number | string)[][] = []
     for (const name of names) rows.push([name, ...(await timeFault(cluster, faults.get(name)!, topology))])
     console.log(formatTable(['fault', 'median ms', 'slowest ms', 'healed ms', 'rounds'], rows))
-    if (process.argv.includes('--write')) saveMedians(rows)
   })
-}
-
-/** Updates the saved medians (ms) of the measured faults, and keeps the other entries. */
-const saveMedians = (rows: readonly (readonly (number | string)[])[]): void => {
-  const file = join(process.cwd(), 'docs', 'fault-latency.json')
-  const before = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : {}
-  const measured = rows.flatMap(([name, ms]) => (typeof ms === 'number' ? [[name, Math.round(ms)] as const] : []))
-  const all = Object.entries({ ...before, ...Object.fromEntries(measured) })
-  const sorted = Object.fromEntries(all.toSorted(([a], [b]) => a.localeCompare(b)))
-  writeFileSync(file, `${JSON.stringify(sorted, null, 2)}\n`)
 }
 
 const generatePlans = (fault: Fault, topology: Topology): readonly Json[] =>

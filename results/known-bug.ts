@@ -10,7 +10,7 @@ import { resolveBackendAlias } from './aliases.ts'
 import { type BackendName, backendTraits } from './backends.ts'
 import { omitUndefined } from './defined.ts'
 import { parameterValues } from './parameter-values.ts'
-import { formatParameters, type RunParameters } from './run-parameters.ts'
+import type { RunParameters } from './run-parameters.ts'
 import { schedule } from './schedule.ts'
 
 /** The results of several runs against one version. */
@@ -100,10 +100,6 @@ export const buildKnownBugSpec = (bug: KnownBug, isControl: boolean, backend?: B
 
 const formatOptions = (given: KnownBug['options'] = {}): readonly string[] =>
   Object.entries(given).flatMap(([name, value]) => ['--option', `${name}=${value}`])
-
-/** The options of `schism test SYSTEM` that show the bug, without the version and the plan. */
-export const formatBugOptions = (bug: KnownBug): string =>
-  [...formatParameters(bug.parameters), ...formatOptions(bug.options)].join(' ')
 
 /** Describes the setup that does not have the bug: the control version, plus any workaround options. */
 export const describeControl = ({ control = 'none', workaround }: KnownBug): string =>

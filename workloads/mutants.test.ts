@@ -8,7 +8,7 @@ import { type EventInput, History } from '../checkers/core/history/history.ts'
 import { findBrokenRule } from '../checkers/core/rule.ts'
 import { runRules } from '../checkers/rules/run.ts'
 import { loadCatalog } from '../harness/base/catalog.ts'
-import { listBuiltInRules } from '../scripts/docs/rules.ts'
+import { listRules } from '../harness/judge/list-rules.ts'
 import { programMutants } from './testing/mutants/programs.ts'
 import { rows, testRow } from './testing/mutants/table.ts'
 
@@ -96,7 +96,7 @@ describe('the rules', () => {
       ...programMutants.map(([rule]) => runRules[rule].says),
     ])
     for (const row of rows) for (const { says } of (await findResult(row)).caught) caught.add(says)
-    expect(listBuiltInRules(catalog).flatMap(({ rule }) => (caught.has(rule.says) ? [] : [rule.says]))).toEqual([])
+    expect(listRules(catalog).flatMap(({ rule }) => (caught.has(rule.says) ? [] : [rule.says]))).toEqual([])
   })
 
   test('each checker that can find a violation declares them', () => {

@@ -16,7 +16,7 @@ const withSummary =
 const unseen = (text: string) => ({ text, count: () => undefined })
 
 export const runRules = defineRules(
-  { source: 'schism; see docs/concepts/runs.md' },
+  { source: 'schism; see docs/concepts/verdicts.md' },
   {
     crash: {
       says: 'no node crashes',

@@ -20,7 +20,7 @@ function processTerm(term) {
 /** Ranks the generated lists below the pages that explain a topic. */
 function boostDocument(id) {
   if (/\/(tutorials|guides|concepts|reference)\/(#|$)/.test(id)) return 0.4
-  return /\/reference\/(api\/|json|known-bugs|reference-systems)/.test(id) ? 0.5 : 1
+  return /\/reference\/api\//.test(id) ? 0.5 : 1
 }
 
 export const search = {

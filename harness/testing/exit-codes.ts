@@ -1,6 +1,6 @@
 /**
- * The table of exit codes in docs/concepts/runs.md: every command that executes runs, in every scenario. The tested
- * system is a user's file in the simulation.
+ * The table of exit codes in docs/reference/commands.md: every command that executes runs, in every scenario. The
+ * tested system is a user's file in the simulation.
  */
 import { cpSync, existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -2,24 +2,10 @@
 import { z } from 'zod'
 import { jsonOutputSchemas, sharedSchemas } from './documents.ts'
 
-/** The subset of JSON Schema that the documents use. */
-export interface Schema {
-  readonly $ref?: string
-  readonly type?: string | readonly string[]
-  readonly description?: string
-  readonly properties?: Readonly<Record<string, Schema>>
-  readonly required?: readonly string[]
-  readonly items?: Schema
-  readonly prefixItems?: readonly Schema[]
-  readonly additionalProperties?: Schema | boolean
-  readonly anyOf?: readonly Schema[]
-  readonly oneOf?: readonly Schema[]
-  readonly enum?: readonly unknown[]
-  readonly const?: unknown
-}
+type Schema = z.core.JSONSchema.JSONSchema
 
 /** Returns the JSON Schemas of each command's output and of the parts that several outputs share, by name. */
-export const collectSchemas = (): Readonly<Record<string, Schema>> => {
+const collectSchemas = (): Readonly<Record<string, Schema>> => {
   for (const [id, part] of Object.entries(sharedSchemas))
     z.globalRegistry.add(part, { ...z.globalRegistry.get(part), id })
   const converted = Object.entries({ ...jsonOutputSchemas, ...sharedSchemas }).map(([name, schema]) => {

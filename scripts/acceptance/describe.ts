@@ -1,7 +1,6 @@
-/** What the listing and the catalog say about the records. */
+/** What the listing says about the records. */
 import { pluralize } from '../../results/report/text.ts'
-import type { Part } from './part.ts'
-import { readRecord, type Status } from './records.ts'
+import type { Status } from './records.ts'
 
 /** @example 'stale    etcd: conformance (passed on 2026-12-29, commit 1820e616)' */
 export const describeStatus = ({ part, check, state, last, failures }: Status): string => {
@@ -22,14 +21,4 @@ export const describeTotals = (statuses: readonly Status[]): readonly string[] =
       `${count('stale')} are stale, and ${count('missing')} missing`,
     `${parts.size - open.size} of ${parts.size} parts are accepted`,
   ]
-}
-
-/** The day of a part's oldest result, whatever its engine, and the number of its checks that failed last. */
-export const describeLastRun = ({ name, checks }: Part): string => {
-  const record = readRecord(name)
-  const results = checks.flatMap((check) => record[check.name]?.at(-1) ?? [])
-  if (results.length < checks.length) return 'not yet'
-  const failed = results.filter(({ passed }) => !passed).length
-  const day = results.map(({ at }) => at.slice(0, 10)).toSorted()[0]
-  return failed === 0 ? `${day}` : `${day} (${failed} of ${checks.length} checks failed)`
 }

@@ -7,6 +7,7 @@ test.each(generatedPageNames)('docs/%s is up to date (update with npx tsx script
 })
 
 const COMPLETENESS = /^## Which checkers are complete$[\s\S]*?(?=^## )/m
+const PROMISES = /^## Promises$[\s\S]*?(?=^## )/m
 
 test('docs/reference/checkers.md lists every checker in its table of which checkers are complete', async () => {
   const [section = ''] = COMPLETENESS.exec(readPage('reference/checkers.md')) ?? []
@@ -16,7 +17,7 @@ test('docs/reference/checkers.md lists every checker in its table of which check
 })
 
 test('docs/reference/checkers.md has a row for every checker and model', async () => {
-  const page = readPage('reference/checkers.md').replace(COMPLETENESS, '')
+  const page = readPage('reference/checkers.md').replace(COMPLETENESS, '').replace(PROMISES, '')
   const rows = [...page.matchAll(/^\| `([\w-]+)` \|/gm)].map(([, name]) => name!)
   const { checkers, models } = await loadCatalog()
   expect(rows.toSorted()).toEqual([...checkers.keys(), ...models.keys()].toSorted())
@@ -24,7 +25,7 @@ test('docs/reference/checkers.md has a row for every checker and model', async (
 
 test('docs/reference/faults.md has a valid example plan for every fault', async () => {
   const { faults } = await loadCatalog()
-  const rows = [...readPage('reference/faults.md').matchAll(/^\| `([\w:-]+)` \| `(\{.*\})` \|$/gm)]
+  const rows = [...readPage('reference/faults.md').matchAll(/^\| `([\w:-]+)` \|.*\| `(\{.*\})` \|$/gm)]
   expect(rows.map(([, name]) => name).toSorted()).toEqual([...faults.keys()].toSorted())
   for (const [, name, plan] of rows) faults.get(name!)!.schema.parse(JSON.parse(plan!))
 })

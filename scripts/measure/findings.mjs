@@ -1,7 +1,6 @@
 /**
- * Hunts every seeded bug of the reference systems and saves the findings in corpus/findings/.
- * `npx tsx scripts/docs/generate.ts` builds the track record in docs/reference/reference-systems.md from them. Bugs
- * that already have a result are skipped unless `--again` is given, so the script can be interrupted and resumed.
+ * Hunts every seeded bug of the reference systems and saves the findings in corpus/findings/. Bugs that already have a
+ * result are skipped unless `--again` is given, so the script can be interrupted and resumed.
  *
  *   node scripts/measure/findings.mjs [--again] [--budget 60s] [--shrink 60s] [--jobs 2]
  *     [SYSTEM | SYSTEM:BUG | SYSTEM:none …]

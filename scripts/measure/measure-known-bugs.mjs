@@ -1,7 +1,6 @@
 /**
- * Measures how often known bugs show, and writes the results to corpus/known-bugs/. From there,
- * `npx tsx scripts/docs/generate.ts` generates docs/reference/known-bugs.md, and `npm run acceptance` learns how many
- * runs a bug needs. Needs Docker.
+ * Measures how often known bugs show, and writes the results to corpus/known-bugs/. From there, `schism show NAME`
+ * prints them, and `npm run acceptance` learns how many runs a bug needs. Needs Docker.
  *
  *   node scripts/measure/measure-known-bugs.mjs [--runs 3] [--backend virtual-time] NAME …
  *

@@ -1,5 +1,5 @@
 /**
- * Checks what docs/reference/reference-systems.md claims about ZooKeeper, GFS and later systems. corpus/findings/
+ * Checks the promises of `zookeeper-like`, `gfs` and the other later reference systems. corpus/findings/
  * covers their seeded bugs.
  */
 import { expect, test } from 'vitest'

@@ -7,13 +7,13 @@ import { checkMentions, checkPage, checkSidebar } from './check-sources.mjs'
 const check = (text) => checkPage('docs/guides/ci.md', text)
 
 test('links to existing pages, headings and source files pass, and code blocks are ignored', () => {
-  const links = '[a](../concepts/runs.md#exit-codes) [b](../../package.json) `[c](gone.md)`'
+  const links = '[a](../reference/commands.md#exit-codes) [b](../../package.json) `[c](gone.md)`'
   assert.deepEqual(check(links), [])
 })
 
 for (const [problem, text, message] of [
   ['a missing page', '| a |\n| - |\n| [a](gone.md) |', /docs\/guides\/gone.md does not exist/],
-  ['a missing heading', '[a](../concepts/runs.md#gone)', /has no heading #gone/],
+  ['a missing heading', '[a](../reference/commands.md#gone)', /has no heading #gone/],
   ['a missing image', '![a](gone.png)', /gone.png does not exist/],
   ['a missing dark image', '<picture>\n<source srcset="gone.png">\n</picture>', /gone.png/],
   ['a link to a generated page', '[a](../reference/api/schism.md)', /is generated/],

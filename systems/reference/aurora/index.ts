@@ -1,6 +1,7 @@
 /**
  * An Aurora-style database: six storage nodes in three zones, and database instances, of which one writes and the
  * others read.
+ * Source: Verbitski et al., "Amazon Aurora", 2017. Read `writer.ts` first.
  */
 import type { Cluster, Json, Member, MultiRegisterCall } from '../../../harness/index.ts'
 import { askStatuses, findLeaders, openRegisterWithLocalReads, openSet, retryingClient } from '../shared/client.ts'
@@ -70,9 +71,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   },
   claims: () => ({ register: claim, set: claim, 'multi-register': claim }),
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'Verbitski et al., "Amazon Aurora", 2017',
-  first: 'writer.ts',
-}

@@ -1,4 +1,7 @@
-/** Broadcast protocols, from best-effort to total order. */
+/**
+ * Broadcast protocols, from best-effort to total order.
+ * Source: Hadzilacos and Toueg, "A Modular Approach to Fault-Tolerant Broadcasts", 1994. Read `node.ts` first.
+ */
 import type { BroadcastCall, Cluster } from '../../../harness/index.ts'
 import { askStatuses } from '../shared/client.ts'
 import { connectedClient } from '../shared/connection.ts'
@@ -39,9 +42,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   clients: { broadcast: openBroadcast },
   claims: () => ({ broadcast: { model: 'eventual', says } }),
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'Hadzilacos and Toueg, "A Modular Approach to Fault-Tolerant Broadcasts", 1994',
-  first: 'node.ts',
-}

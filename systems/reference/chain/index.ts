@@ -1,4 +1,7 @@
-/** Chain replication and CRAQ. One node is the master, the others are the chain. */
+/**
+ * Chain replication and CRAQ. One node is the master, the others are the chain.
+ * Source: van Renesse and Schneider, "Chain Replication", 2004. Read `server.ts` first.
+ */
 
 import type { Cluster } from '../../../harness/index.ts'
 import { askStatuses, findLeaders, openRegister, openRegisterWithLocalReads, openSet } from '../shared/client.ts'
@@ -60,9 +63,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   },
   claims: () => ({ register: claim, set: claim }),
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'van Renesse and Schneider, "Chain Replication", 2004',
-  first: 'server.ts',
-}

@@ -1,4 +1,7 @@
-/** A store of conflict-free replicated data types. */
+/**
+ * A store of conflict-free replicated data types.
+ * Source: Almeida et al., "Delta State Replicated Data Types", 2018. Read `types.ts` first.
+ */
 
 import type { Body, Client, ClientContext, CrdtCall } from '../../../harness/index.ts'
 import { askStatuses } from '../shared/client.ts'
@@ -64,9 +67,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
     },
   }),
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'Almeida et al., "Delta State Replicated Data Types", 2018',
-  first: 'types.ts',
-}

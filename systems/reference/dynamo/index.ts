@@ -1,4 +1,7 @@
-/** A Dynamo-style quorum store. */
+/**
+ * A Dynamo-style quorum store.
+ * Source: DeCandia et al., "Dynamo", 2007. Read `coordinator.ts` first.
+ */
 import type { Body, Cluster, Json, ReadWriteCall, RemovableSetCall, SetCall } from '../../../harness/index.ts'
 import { askStatuses } from '../shared/client.ts'
 import { connectedClient } from '../shared/connection.ts'
@@ -81,9 +84,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   clients: { 'read-write': openReadWrite, set: openSet, 'removable-set': openRemovableSet },
   claims: () => ({ 'read-write': strict, set: sloppy, 'removable-set': withRemoves }),
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'DeCandia et al., "Dynamo", 2007',
-  first: 'coordinator.ts',
-}

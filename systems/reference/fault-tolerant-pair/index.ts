@@ -1,4 +1,8 @@
-/** Fault-tolerant virtual machines: two hosts and a shared storage. */
+/**
+ * Fault-tolerant virtual machines: two hosts and a shared storage.
+ * Source: Scales et al., "The Design of a Practical System for Fault-Tolerant Virtual Machines", 2010. Read `host.ts`
+ * first.
+ */
 
 import type { Cluster } from '../../../harness/index.ts'
 import { askStatuses, findLeaders, openRegisterWithLocalReads, openSet } from '../shared/client.ts'
@@ -46,9 +50,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   clients: { register: openRegisterWithLocalReads, set: openSet, lock: openLock },
   claims: () => ({ register: claim, set: claim, lock: claim }),
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'Scales et al., "The Design of a Practical System for Fault-Tolerant Virtual Machines", 2010',
-  first: 'host.ts',
-}

@@ -1,4 +1,7 @@
-/** Frangipani: file servers that share a virtual disk, which three further nodes replicate. */
+/**
+ * Frangipani: file servers that share a virtual disk, which three further nodes replicate.
+ * Source: Thekkath et al., "Frangipani", 1997. Read `cache.ts` first.
+ */
 import { type Call, type DirectoryCall, type ReadWriteCall, Refused } from '../../../harness/index.ts'
 import { requireLeaders } from '../shared/client.ts'
 import { connectedClient } from '../shared/connection.ts'
@@ -38,9 +41,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   clients: { directory: openClient<DirectoryCall>(), 'read-write': openClient<ReadWriteCall>() },
   claims: () => ({ directory: claim, 'read-write': claim }),
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'Thekkath et al., "Frangipani", 1997',
-  first: 'cache.ts',
-}

@@ -1,4 +1,7 @@
-/** The Google File System: one master, and chunkservers. */
+/**
+ * The Google File System: one master, and chunkservers.
+ * Source: Ghemawat et al., "The Google File System", 2003. Read `client.ts` first.
+ */
 import { findLeaders, requireLeaders } from '../shared/client.ts'
 import { defineReferenceSystem, servers, snapshotOption, toLogOptions } from '../shared/system.ts'
 import { leaseOption } from '../shared/tuning.ts'
@@ -45,9 +48,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   clients: { file: async (context) => new GfsClient(context) },
   claims: (options) => ({ file: isStrict(options) ? strict : paper }),
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'Ghemawat et al., "The Google File System", 2003',
-  first: 'client.ts',
-}

@@ -1,4 +1,7 @@
-/** State machine replication with Lamport clocks. */
+/**
+ * State machine replication with Lamport clocks.
+ * Source: Lamport, "Time, Clocks, and the Ordering of Events", 1978. Read `node.ts` first.
+ */
 
 import type { Cluster } from '../../../harness/index.ts'
 import { askStatuses, openRegister, openSet } from '../shared/client.ts'
@@ -40,9 +43,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   clients: { register: openRegister, set: openSet, lock: openLock },
   claims: () => ({ register: store, set: store, lock }),
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'Lamport, "Time, Clocks, and the Ordering of Events", 1978',
-  first: 'node.ts',
-}

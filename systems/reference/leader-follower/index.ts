@@ -1,4 +1,7 @@
-/** Single-leader replication with failover, and reads from followers. */
+/**
+ * Single-leader replication with failover, and reads from followers.
+ * Source: Kleppmann, "Designing Data-Intensive Applications", 2017, chapter 5. Read `replica.ts` first.
+ */
 import { findLeaders, requireLeaders } from '../shared/client.ts'
 import { defineReferenceSystem, namesWithRole, servers } from '../shared/system.ts'
 import { tuningOption } from '../shared/tuning.ts'
@@ -69,9 +72,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
       ? { session: lossy, set: lossy, id: lossy }
       : { session: byReads[reads], set: durable, id: durable },
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'Kleppmann, "Designing Data-Intensive Applications", 2017, chapter 5',
-  first: 'replica.ts',
-}

@@ -1,6 +1,7 @@
 /**
  * Leases. One node is the lock service, one is the storage, and the rest are servers. The server that holds the
  * leader's lease serves clients. Clients' locks are leases too.
+ * Source: Gray and Cheriton, "Leases", 1989. Read `leader-lease.ts` first.
  */
 import {
   type Body,
@@ -92,9 +93,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   clients: { lock: openLock, leader: openLeader, set: openSet },
   claims: () => claims,
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'Gray and Cheriton, "Leases", 1989',
-  first: 'leader-lease.ts',
-}

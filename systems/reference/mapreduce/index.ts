@@ -1,4 +1,7 @@
-/** MapReduce: three replicas of the coordinator, and workers. */
+/**
+ * MapReduce: three replicas of the coordinator, and workers.
+ * Source: Dean and Ghemawat, "MapReduce", 2004. Read `worker.ts` first.
+ */
 import type { JobCall } from '../../../harness/index.ts'
 import { findLeaders, forwardingClient, requireLeaders } from '../shared/client.ts'
 import { declareBackEnds, defineReferenceSystem, namesWithRole, servers } from '../shared/system.ts'
@@ -25,9 +28,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
     },
   }),
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'Dean and Ghemawat, "MapReduce", 2004',
-  first: 'worker.ts',
-}

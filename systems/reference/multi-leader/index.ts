@@ -1,4 +1,7 @@
-/** Multi-leader replication. Each client stays with one leader. */
+/**
+ * Multi-leader replication. Each client stays with one leader.
+ * Source: Kleppmann, "Designing Data-Intensive Applications", 2017, chapter 5. Read `leader.ts` first.
+ */
 import type { Call, IdCall, ReadWriteCall } from '../../../harness/index.ts'
 import { requireLeaders } from '../shared/client.ts'
 import { connectedClient } from '../shared/connection.ts'
@@ -26,9 +29,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   clients: { session: openClient<ReadWriteCall>(), id: openClient<IdCall>() },
   claims: () => ({ session: claim, id: claim }),
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'Kleppmann, "Designing Data-Intensive Applications", 2017, chapter 5',
-  first: 'leader.ts',
-}

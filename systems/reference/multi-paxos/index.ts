@@ -1,4 +1,7 @@
-/** Multi-Paxos: a replicated log. */
+/**
+ * Multi-Paxos: a replicated log.
+ * Source: Lamport, "Paxos Made Simple", 2001. Read `acceptor.ts` first.
+ */
 
 import type { Cluster } from '../../../harness/index.ts'
 import { askStatuses, findLeaders, openLeader, openRegister, openSet } from '../shared/client.ts'
@@ -47,9 +50,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
     return { register: store, set: store, leader }
   },
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'Lamport, "Paxos Made Simple", 2001',
-  first: 'acceptor.ts',
-}

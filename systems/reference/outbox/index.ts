@@ -1,4 +1,7 @@
-/** The transactional outbox: services with their own databases, a broker and a consumer. */
+/**
+ * The transactional outbox: services with their own databases, a broker and a consumer.
+ * Source: Richardson, "Microservices Patterns", 2018, section 3.3. Read `service.ts` first.
+ */
 import type { DeliveryCall } from '../../../harness/index.ts'
 import { forwardingClient, requireLeaders } from '../shared/client.ts'
 import { defineReferenceSystem, namesWithRole, servers } from '../shared/system.ts'
@@ -33,9 +36,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
     },
   }),
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'Richardson, "Microservices Patterns", 2018, section 3.3',
-  first: 'service.ts',
-}

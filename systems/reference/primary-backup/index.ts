@@ -1,6 +1,7 @@
 /**
  * Primary-backup replication. One node is the view service; of the servers one is the primary, one its backup, and the
  * others are idle.
+ * Source: MIT 6.824, lab 2 of 2013. Read `view-service.ts` first.
  */
 
 import type { Cluster } from '../../../harness/index.ts'
@@ -43,9 +44,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   clients: { register: openRegister, set: openSet },
   claims: () => ({ register: claim, set: claim }),
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'MIT 6.824, lab 2 of 2013',
-  first: 'view-service.ts',
-}

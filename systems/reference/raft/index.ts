@@ -1,4 +1,7 @@
-/** Raft: a replicated key-value store. */
+/**
+ * Raft: a replicated key-value store.
+ * Source: Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014. Read `node.ts` first.
+ */
 
 import type { Body, MembershipProtocol, Messages } from '../../../harness/index.ts'
 import { askOnce, findLeaders, openRegister, openSet, requireSingleLeader } from '../shared/client.ts'
@@ -60,9 +63,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
     return { register: claim, set: claim }
   },
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014',
-  first: 'node.ts',
-}

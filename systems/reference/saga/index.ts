@@ -1,4 +1,7 @@
-/** Orchestrated sagas: coordinators, and three services that each do one step. */
+/**
+ * Orchestrated sagas: coordinators, and three services that each do one step.
+ * Source: Garcia-Molina and Salem, "Sagas", 1987. Read `coordinator.ts` first.
+ */
 import type { SagaCall } from '../../../harness/index.ts'
 import { forwardingClient, requireLeaders } from '../shared/client.ts'
 import { declareBackEnds, defineReferenceSystem, namesWithRole, servers } from '../shared/system.ts'
@@ -28,9 +31,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
     },
   }),
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'Garcia-Molina and Salem, "Sagas", 1987',
-  first: 'coordinator.ts',
-}

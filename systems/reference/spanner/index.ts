@@ -1,4 +1,7 @@
-/** A Spanner-style database: replicated groups on several servers, and transactions that span them. */
+/**
+ * A Spanner-style database: replicated groups on several servers, and transactions that span them.
+ * Source: Corbett et al., "Spanner", 2012. Read `node.ts` first.
+ */
 
 import type { Cluster } from '../../../harness/index.ts'
 import { askStatuses, findLeaders } from '../shared/client.ts'
@@ -54,9 +57,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
     register: linearizable,
   }),
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'Corbett et al., "Spanner", 2012',
-  first: 'node.ts',
-}

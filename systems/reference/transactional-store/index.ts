@@ -1,4 +1,7 @@
-/** Transactions over shards, with three kinds of concurrency control. */
+/**
+ * Transactions over shards, with three kinds of concurrency control.
+ * Source: Gray and Lamport, "Consensus on Transaction Commit", 2006. Read `two-phase-commit.ts` first.
+ */
 
 import type { Claim, Cluster } from '../../../harness/index.ts'
 import { askStatuses, findLeaders } from '../shared/client.ts'
@@ -82,9 +85,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
     }
   },
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'Gray and Lamport, "Consensus on Transaction Commit", 2006',
-  first: 'two-phase-commit.ts',
-}

@@ -1,4 +1,7 @@
-/** A coordination service like ZooKeeper. It runs the same recipes as the real one: systems/shared/znodes.ts. */
+/**
+ * A coordination service like ZooKeeper. It runs the same recipes as the real one: systems/shared/znodes.ts.
+ * Source: Hunt et al., "ZooKeeper", 2010; Junqueira et al., "Zab", 2011. Read `server.ts` first.
+ */
 import { recipeClient, recipeOptions, type ZnodeDriver, znodeClients } from '../../shared/znodes.ts'
 import { findLeaders, requireLeaders } from '../shared/client.ts'
 import { defineReferenceSystem } from '../shared/system.ts'
@@ -52,9 +55,3 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
     }
   },
 })
-
-/** The source to read and the file to start with, as listed in docs/reference/reference-systems.md. */
-export const reading = {
-  paper: 'Hunt et al., "ZooKeeper", 2010; Junqueira et al., "Zab", 2011',
-  first: 'server.ts',
-}
