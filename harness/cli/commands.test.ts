@@ -86,6 +86,9 @@ describe('--json prints a document that matches its schema', () => {
     ['show RUN', ['show', '0038']],
     ['show RUN OTHER', ['show', '0038', '20261121T0457']],
     ['list', ['list']],
+    ['list', ['list', 'rules']],
+    ['list', ['list', 'known-bugs']],
+    ['list', ['list', 'seeded-bugs']],
     ['doctor', ['doctor']],
     ['init', ['init', 'stdio']],
   ])('for schism %s %j', async (command, args) => {

@@ -73,7 +73,7 @@ export const commandGroups: Readonly<Record<string, Readonly<Record<string, Entr
     },
     list: {
       command: 'list [kind]',
-      describe: 'list systems, workloads, faults, templates, checkers and models',
+      describe: 'list systems, workloads, faults, checkers and more; on request also rules and bugs',
       load: async () => (await import('./list.ts')).listCommand,
     },
     doctor: {

@@ -1,7 +1,4 @@
-/**
- * `schism list`: lists all systems, workloads, faults, templates, checkers and models, and what this machine cannot
- * run.
- */
+/** `schism list`: lists the plug-ins and what this machine cannot run; on request also rules and bugs. */
 
 import chalk from 'chalk'
 import { describeDefault, describeValidValues, type OptionDeclarations } from '../../checkers/core/options.ts'
@@ -12,15 +9,42 @@ import { openEngine } from '../backends/shared/engine/engine.ts'
 import { findArchitecture, listMissingVersions } from '../backends/shared/engine/processor.ts'
 import { listSystemVersions } from '../backends/shared/versions.ts'
 import { type Catalog, loadCatalog, loadFaultGroups } from '../base/catalog.ts'
+import { collectDefaults } from '../base/define.ts'
+import { listRules } from '../judge/list-rules.ts'
 import type { System } from '../plugin/system.ts'
 import { listWorkloadsWithClient } from '../run/choose-workload.ts'
+import { listKnownBugs } from '../search/replay/find-run.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
+
+/** These lists are long, so `schism list` prints one only if the user names it. */
+const longLists = {
+  rules: (catalog: Catalog) => ({
+    rules: listRules(catalog).map(({ rule, users }) => ({
+      name: rule.name,
+      summary: rule.says,
+      group: [...users].join(', '),
+      isMain: rule.isMain === true,
+      situation: rule.situation.text,
+      source: rule.source,
+    })),
+  }),
+  'known-bugs': () => ({
+    knownBugs: [...listKnownBugs()].map(([name, bug]) => ({ name, summary: bug.title, group: bug.system })),
+  }),
+  'seeded-bugs': ({ systems }: Catalog) => ({
+    seededBugs: [...systems].flatMap(([group, { seededBugs = {} }]) =>
+      Object.entries(seededBugs).map(([name, summary]) => ({ name, summary, group })),
+    ),
+  }),
+}
+
+const plugInKinds = ['systems', 'workloads', 'clients', 'faults', 'templates', 'checkers', 'models'] as const
 
 const positional = {
   kind: {
     type: 'choice',
-    choices: ['systems', 'workloads', 'clients', 'faults', 'templates', 'checkers', 'models'],
-    summary: 'list only these',
+    choices: [...plugInKinds, 'rules', 'known-bugs', 'seeded-bugs'],
+    summary: `list only ${plugInKinds.join(', ')}, ${Object.keys(longLists).join(', ')}`,
   },
 } as const
 
@@ -28,6 +52,9 @@ export const listCommand = defineCommand({
   positional,
   examples: [
     ['list faults', 'only the faults'],
+    ['list rules', 'the rules that each workload checks'],
+    ['list known-bugs', 'published bugs that "schism replay NAME" reproduces'],
+    ['list seeded-bugs', 'bugs that --option bug=ID builds into a reference system'],
     ['list --json', 'for programs'],
   ],
   run: list,
@@ -36,10 +63,15 @@ export const listCommand = defineCommand({
 interface Entry {
   readonly name: string
   readonly summary: string
-  /** The heading under which a fault is listed. */
+  /** The heading under which the entry is listed. */
   readonly group?: string
   readonly kinds?: readonly { readonly name: string; readonly summary: string }[]
   readonly workloads?: readonly string[]
+  /** The promise of each workload with the system's default options. */
+  readonly promises?: Readonly<Record<string, string>>
+  /** The levels that a workload can check, from strong to weak. */
+  readonly levels?: readonly string[]
+  readonly nodes?: System['sizes']
   readonly versions?: readonly string[]
   /** The versions without an image for the engine's processor. */
   readonly unavailableVersions?: readonly string[]
@@ -47,17 +79,26 @@ interface Entry {
   readonly unavailable?: string
   readonly options?: OptionDeclarations
   readonly parameters?: OptionDeclarations
+  readonly isMain?: boolean
+  /** The situation that tests a rule. */
+  readonly situation?: string
+  readonly source?: string
 }
 
-async function list(args: Arguments<typeof positional>): Promise<readonly Conclusion[]> {
+async function list({ kind, json }: Arguments<typeof positional>): Promise<readonly Conclusion[]> {
   const catalog = await loadCatalog()
+  const [, longList] = Object.entries(longLists).find(([name]) => name === kind) ?? []
+  const contents = longList?.(catalog) ?? (await listPlugIns(catalog, kind))
+  if (json) printJson(contents)
+  else for (const [name, entries] of Object.entries(contents)) print(name, entries)
+  return [VALID]
+}
+
+const listPlugIns = async (catalog: Catalog, wanted = ''): Promise<Readonly<Record<string, readonly Entry[]>>> => {
   const reason = await findObstacle(backends.docker, { hasServers: true })
   const processor = reason === undefined ? await findArchitecture(openEngine()) : undefined
   const all = Object.entries(await describeCatalog(catalog, reason, processor))
-  const contents = Object.fromEntries(all.filter(([kind]) => kind.toLowerCase().endsWith(args.kind ?? '')))
-  if (args.json) printJson(contents)
-  else for (const [kind, entries] of Object.entries(contents)) print(kind, entries)
-  return [VALID]
+  return Object.fromEntries(all.filter(([kind]) => kind.toLowerCase().endsWith(wanted)))
 }
 
 /**
@@ -65,7 +106,7 @@ async function list(args: Arguments<typeof positional>): Promise<readonly Conclu
  * @param reason why containers cannot run on this machine, if they cannot
  * @param processor the CPU architecture of the container engine
  */
-export const describeCatalog = async (catalog: Catalog, reason: string | undefined, processor?: string) => {
+const describeCatalog = async (catalog: Catalog, reason: string | undefined, processor?: string) => {
   const unavailable = reason === undefined ? {} : { unavailable: reason }
   return {
     systems: entriesOf(catalog.systems, (system) => ({
@@ -73,6 +114,7 @@ export const describeCatalog = async (catalog: Catalog, reason: string | undefin
       versions: listSystemVersions(system),
       nodes: system.sizes,
       workloads: listWorkloadsWithClient(system, catalog),
+      promises: listPromises(system, catalog),
       options: system.options,
       ...describeMissing(system, processor),
       ...unavailable,
@@ -83,8 +125,15 @@ export const describeCatalog = async (catalog: Catalog, reason: string | undefin
       workloads: listWorkloadsWithClient({ clients }, catalog),
       options,
     })),
-    workloads: entriesOf(catalog.workloads, ({ client, options }) => ({ client, options })),
-    programWorkloads: entriesOf(catalog.programWorkloads, ({ options }) => ({ options })),
+    workloads: entriesOf(catalog.workloads, ({ client, options, promises = {} }) => ({
+      client,
+      levels: Object.keys(promises),
+      options,
+    })),
+    programWorkloads: entriesOf(catalog.programWorkloads, ({ options, promises = {} }) => ({
+      levels: Object.keys(promises),
+      options,
+    })),
     faults: (await loadFaultGroups()).map(({ name, group, fault }) => ({
       name,
       summary: fault.summary,
@@ -97,6 +146,16 @@ export const describeCatalog = async (catalog: Catalog, reason: string | undefin
     checkers: entriesOf(catalog.checkers, (checker) => omitUndefined({ options: checker.configurable?.options })),
     models: entriesOf(catalog.models, () => ({})),
   }
+}
+
+const listPromises = (system: System, catalog: Catalog): Readonly<Record<string, string>> => {
+  const claims = system.claims(collectDefaults(system.options))
+  return Object.fromEntries(
+    listWorkloadsWithClient(system, catalog).flatMap((name) => {
+      const claim = claims[catalog.workloads.get(name)!.client]
+      return claim === undefined ? [] : [[name, claim.model]]
+    }),
+  )
 }
 
 const describeMissing = (system: System, processor: string | undefined) => {
@@ -119,11 +178,22 @@ const describeOptions = (prefix: string, options: OptionDeclarations = {}): read
       : `${prefix}${name}=… (${usual}): ${option.summary}; ${describeValidValues(option)}`
   })
 
+const describePromises = (promises: Readonly<Record<string, string>> = {}): readonly string[] =>
+  [...new Set(Object.values(promises))].map((promise) => {
+    const workloads = Object.keys(promises).filter((name) => promises[name] === promise)
+    return `promise with default options: ${promise} (${workloads.join(', ')})`
+  })
+
 const describeDetails = (entry: Entry): readonly string[] => {
-  const { name, kinds = [], versions = [], unavailableVersions: missing, unavailable } = entry
+  const { name, kinds = [], levels = [], nodes, versions = [], unavailableVersions: missing, unavailable } = entry
   const details = [
     ...kinds.map((kind) => `${name}:${kind.name}  ${kind.summary}`),
     ...(entry.workloads ? [`--workload ${entry.workloads.join('|')}`] : []),
+    ...describePromises(entry.promises),
+    ...(levels.length > 0 ? [`checks: ${levels.join(', ')}`] : []),
+    ...(entry.situation ? [`${entry.isMain ? 'main rule, ' : ''}tested by: ${entry.situation}`] : []),
+    ...(entry.source ? [`source: ${entry.source}`] : []),
+    ...(nodes ? [`--nodes ${nodes.allowed.join('|')} (default: ${nodes.default})`] : []),
     ...(versions.length > 1 ? [`--version ${versions.join('|')}`] : []),
     ...describeOptions('--option ', entry.options),
     ...describeOptions('', entry.parameters),
@@ -135,8 +205,14 @@ const describeDetails = (entry: Entry): readonly string[] => {
   return [...details.map((line) => chalk.dim(line)), ...warnings.map((line) => chalk.yellow(line))]
 }
 
+const headings: Readonly<Record<string, string>> = {
+  programWorkloads: 'workloads for --program',
+  knownBugs: 'known bugs',
+  seededBugs: 'seeded bugs',
+}
+
 const print = (kind: string, entries: readonly Entry[]): void => {
-  const heading = kind === 'programWorkloads' ? 'workloads for --program' : kind
+  const heading = headings[kind] ?? kind
   const width = Math.max(...entries.map(({ name }) => name.length))
   for (const group of new Set(entries.map((entry) => entry.group))) {
     console.log(chalk.bold(group === undefined ? heading : `${heading}: ${group}`))

@@ -137,6 +137,8 @@ export interface System<O extends Options = Options> {
   readonly runsTestTemplate?: true
   /** The node's program. Enables the simulated cluster; containers run the same program. */
   program?(node: Peer, peers: readonly Peer[], options: OptionValues<O>): StartProgram
+  /** The description of each seeded bug, by its value of the option `bug`. `schism list seeded-bugs` prints them. */
+  readonly seededBugs?: Readonly<Record<string, string>>
   /** The drivers that the clients load. A run installs them before the cluster starts. */
   readonly drivers?: readonly Driver[]
   /**

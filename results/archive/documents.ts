@@ -1,5 +1,5 @@
 /**
- * The schema of each command's `--json` output. docs/reference/json.md is generated from these schemas, and a test
+ * The schema of each command's `--json` output. dist/json-schema.json is generated from these schemas, and a test
  * validates the commands' output against them. A document's `version` changes when a field is removed or changes its
  * meaning; new fields may be added at any time. The commands themselves do not load this module.
  */
@@ -62,6 +62,8 @@ const option = z.object({
   light: optionValue.exactOptional().describe('value in most runs of a hunt on virtual time'),
 })
 const plugIn = { name: z.string(), summary: z.string() }
+const levels = texts.describe('levels that it can check, from strong to weak')
+const bugs = z.array(z.object({ ...plugIn, group: z.string().describe('the system') }))
 const unavailable = z.string().exactOptional().describe('reason why this machine cannot run it')
 
 const build = z.object({
@@ -232,6 +234,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
         unavailableVersions: texts.exactOptional().describe("versions without an image for the engine's processor"),
         nodes: z.object({ default: count, allowed: z.array(count) }),
         workloads: texts,
+        promises: z.record(z.string(), z.string()).describe('promise of each workload with the default options'),
         options: z.record(z.string(), option),
         unavailable,
       }),
@@ -239,9 +242,9 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
     clients: z
       .array(z.object({ ...plugIn, workloads: texts, options: z.record(z.string(), option) }))
       .describe('clients for your own system (`--client`)'),
-    workloads: z.array(z.object({ ...plugIn, client: z.string(), options: z.record(z.string(), option) })),
+    workloads: z.array(z.object({ ...plugIn, client: z.string(), levels, options: z.record(z.string(), option) })),
     programWorkloads: z
-      .array(z.object({ ...plugIn, options: z.record(z.string(), option) }))
+      .array(z.object({ ...plugIn, levels, options: z.record(z.string(), option) }))
       .describe('workloads for `--program`'),
     faults: z.array(
       z.object({
@@ -259,7 +262,20 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
     ),
     checkers: z.array(z.object({ ...plugIn, options: z.record(z.string(), option).exactOptional() })),
     models: z.array(z.object(plugIn)),
-  }),
+    rules: z.array(
+      z.object({
+        ...plugIn,
+        group: z.string().describe('the workloads or checkers that have the rule'),
+        isMain: z.boolean().describe('a run that does not test a main rule is unknown'),
+        situation: z.string().describe('what must happen to test the rule'),
+        source: z.string(),
+      }),
+    ),
+    knownBugs: bugs,
+    seededBugs: bugs,
+  })
+    .partial()
+    .required({ version: true }),
   doctor: versioned({
     support: z.array(
       z.object({

@@ -63,7 +63,7 @@ export const defineReferenceSystem = <Bug extends string, const O extends Option
 ): System => {
   const bug: Option = {
     type: 'choice',
-    summary: 'seeded bug to build in: docs/reference/reference-systems.md',
+    summary: 'seeded bug to build in; "schism list seeded-bugs" describes them',
     choices: ['none', ...Object.keys(bugs)],
     default: 'none',
   }
@@ -76,6 +76,7 @@ export const defineReferenceSystem = <Bug extends string, const O extends Option
     members: servers,
     ...system,
     options: all,
+    seededBugs: bugs,
     program: (node: Peer, peers: readonly Peer[], values: OptionValues) => (world: World) =>
       program(world, values as OptionValues<WithBug<Bug, O>>, node, peers),
   } as System)
