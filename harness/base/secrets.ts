@@ -105,6 +105,8 @@ export const forgetSecrets = (): void => {
 export const isPartOfSecret = (word: string): boolean =>
   [...spellings].some((spelling) => spelling.split(/[^\w-]+/).includes(word))
 
+export const listSecrets = (): readonly string[] => [...known]
+
 export const isKnownSecret = (value: string): boolean => known.has(value)
 
 /** Learns the passwords in an address or a command. @returns whether there are any */

@@ -6,13 +6,14 @@ import { existsSync } from 'node:fs'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { MESSAGE_LOG, PCAP_FILE } from '../../../../results/report/message-lines.ts'
+import { listSecrets } from '../../../base/secrets.ts'
 import { workerPool } from '../../../base/worker-pool.ts'
 import type { RunningCluster } from '../../cluster.ts'
 import { formatMessageLine } from '../../shared/message-log.ts'
 import type { EventFields } from '../protocol.ts'
 import type { Supervisor } from '../supervisor.ts'
 import type { DecodedTraffic, DecodingTask } from './decode-worker.ts'
-import { createTextFilter, maskBytes, maskPackets } from './masking.ts'
+import { createTextFilter, maskBytes } from './masking.ts'
 import type { Packet } from './packet.ts'
 import { toPrintableText } from './readable.ts'
 
@@ -101,7 +102,7 @@ export class Capture {
     const signal = AbortSignal.timeout(DECODE_MS)
     const startS = this.supervisor.startDate.getTime() / 1000
     try {
-      return await pool.run({ masked: maskPackets(this.packets), startS, visible }, { signal })
+      return await pool.run({ captured: this.packets, secrets: listSecrets(), startS, visible }, { signal })
     } catch (error) {
       const isOutOfMemory = Object(error).code === 'ERR_WORKER_OUT_OF_MEMORY'
       if (!isOutOfMemory && !signal.aborted) throw error

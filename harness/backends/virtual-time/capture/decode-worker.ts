@@ -2,12 +2,15 @@
  * The thread that decodes traffic. The parsers come from clients that trust their server, so it may hang or run out of
  * memory.
  */
+import { addSecret } from '../../../base/secrets.ts'
 import type { Packet } from './packet.ts'
 import { formatPcap } from './pcap.ts'
 import { decodePackets } from './protocols.ts'
 
 export interface DecodingTask {
-  readonly masked: readonly Packet[]
+  readonly captured: readonly Packet[]
+  /** The secrets that schism knows. A new thread knows only those of the environment. */
+  readonly secrets: readonly string[]
   /** The date at which the run began, in seconds since 1970. */
   readonly startS: number
   /** As for `decodePackets`. */
@@ -25,8 +28,9 @@ const withBuffer = ({ bytes, ...rest }: Packet): Packet => ({
   bytes: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length),
 })
 
-export default ({ masked, startS, visible }: DecodingTask): DecodedTraffic => {
-  const { packets, described } = decodePackets(masked.map(withBuffer), visible)
+export default ({ captured, secrets, startS, visible }: DecodingTask): DecodedTraffic => {
+  for (const secret of secrets) addSecret(secret)
+  const { packets, described } = decodePackets(captured.map(withBuffer), visible)
   return {
     described: described.map(({ packet: { bytes: _, ...packet }, text }) => ({ packet, text })),
     pcap: formatPcap(packets, startS),

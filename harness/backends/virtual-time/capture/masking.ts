@@ -44,15 +44,15 @@ export const maskBytes = (bytes: Buffer, tokens?: Set<string>): Buffer => {
 /** A shorter value would also occur by chance, as in the length of a message. */
 const MIN_SECRET = 6
 
-/** O(bytes), however many secrets there are. @param secrets in latin1 */
-const createMasker = (secrets: readonly string[]): ((bytes: Buffer) => Buffer) => {
+/** Masks in place, in O(bytes), however many secrets there are. @param secrets in latin1 */
+export const createMasker = (secrets: readonly string[]): ((bytes: Buffer) => Buffer) => {
   const byStart = new Map<string, string[]>()
   for (const secret of secrets.filter(({ length }) => length >= MIN_SECRET)) {
     const start = secret.slice(0, MIN_SECRET)
     byStart.set(start, [secret, ...(byStart.get(start) ?? [])])
   }
   return (bytes) => {
-    const text = bytes.toString('latin1')
+    const text = byStart.size === 0 ? '' : bytes.toString('latin1')
     for (let at = 0; at < text.length; at++)
       for (const secret of byStart.get(text.slice(at, at + MIN_SECRET)) ?? [])
         if (text.startsWith(secret, at)) bytes.fill('*', at, at + secret.length)
@@ -83,9 +83,13 @@ export const createTextFilter = (visible: readonly string[]): ((bytes: Buffer) =
 /**
  * Masks each direction of a connection as a whole, because a secret may lie across two packets.
  * @param secrets the values to mask, in latin1; without them, it looks in the usual places
+ * @param tokens as for `maskBytes`
  */
-export const maskPackets = (packets: readonly Packet[], secrets?: readonly string[]): readonly Packet[] => {
-  const tokens = new Set<string>()
+export const maskPackets = (
+  packets: readonly Packet[],
+  secrets?: readonly string[],
+  tokens = new Set<string>(),
+): readonly Packet[] => {
   const mask = secrets === undefined ? (bytes: Buffer) => maskBytes(bytes, tokens) : createMasker(secrets)
   const streams = new Map<string | number, number[]>()
   for (const [nth, { connection, isFromOpener }] of packets.entries()) {
@@ -100,7 +104,7 @@ export const maskPackets = (packets: readonly Packet[], secrets?: readonly strin
   const maskTokens = createMasker([...tokens])
   const masked = [...packets]
   for (const [places, whole] of wholes) {
-    if (tokens.size > 0) maskTokens(whole)
+    maskTokens(whole)
     let end = 0
     for (const nth of places) {
       const start = end

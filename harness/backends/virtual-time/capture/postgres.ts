@@ -7,6 +7,7 @@ import type { BackendMessage } from 'pg-protocol/dist/messages.js'
 import { Parser } from 'pg-protocol/dist/parser.js'
 import type { Protocol } from './packet.ts'
 import { shorten, toPrintableText } from './readable.ts'
+import { findParameterColumns, SECRET_COLUMN, toLine } from './sql.ts'
 
 const MAJOR_VERSION = 3
 /** In place of the version, this asks for TLS or GSS, or cancels a query. */
@@ -14,8 +15,6 @@ const SPECIAL_REQUEST = 1234
 const MAX_VALUE = 200
 /** A connection with a longer message is shown as strings from there on. */
 const MAX_MESSAGE = 2 ** 20
-
-const SECRET_COLUMN = /password|secret/i
 
 const readStrings = (body: Buffer, count: number): readonly string[] => body.toString().split('\0', count)
 
@@ -44,25 +43,6 @@ const readParameters = (body: Buffer): readonly (Buffer | null)[] => {
     return length < 0 ? null : body.subarray(at - length, at)
   })
 }
-
-/**
- * Finds the column of each parameter in `column = $1` and in `INSERT INTO t (column) VALUES ($1)`, by the parameter's
- * index.
- */
-const findParameterColumns = (sql: string): readonly (string | undefined)[] => {
-  const columns: string[] = []
-  for (const [, column, number] of sql.matchAll(/\b(\w+)"? ?= ?\$(\d{1,4})/g)) columns[Number(number) - 1] = column!
-  const [, list = '', rows = ''] = /\(([^()]*)\) ?VALUES ?(.*)/i.exec(sql) ?? []
-  const names = list.split(',')
-  for (const row of rows.split(/\) ?, ?\(/))
-    for (const [at, value] of row.split(',', names.length).entries()) {
-      const [, number] = /\$(\d{1,4})/.exec(value) ?? []
-      if (number !== undefined) columns[Number(number) - 1] = names[at]!
-    }
-  return columns
-}
-
-const toLine = (sql = ''): string => sql.replaceAll(/\s+/g, ' ').trim()
 
 /** The parser trusts its server. If an error lacks its last zero, it would read beyond the end for ever. */
 const createStrictParser = (): Parser => {
@@ -160,5 +140,5 @@ export const postgres: Protocol = {
     first.length >= 8 &&
     first.readUInt32BE() === first.length &&
     [MAJOR_VERSION, SPECIAL_REQUEST].includes(first.readUInt16BE(4)),
-  open: (say, hide) => new Session(say, hide),
+  open: ({ say, hide }) => new Session(say, hide),
 }

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { createContext, runInContext } from 'node:vm'
+import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import { serialize } from 'pg-protocol'
 import { describe, expect, test } from 'vitest'
@@ -10,29 +10,11 @@ import { addSecret } from '../../../base/secrets.ts'
 import { withTempFolder } from '../../../base/temp-folder.ts'
 import { importBuilt } from '../../../testing/built.ts'
 import { mutatedText } from '../../../testing/mutations.ts'
+import { type Part, read, readOrGiveUp, readStored, toPacket } from '../testing/traffic.ts'
 import { maskBytes, maskPackets } from './masking.ts'
 import type { Packet } from './packet.ts'
 import { formatPcap } from './pcap.ts'
 import { decodePackets } from './protocols.ts'
-
-type Part = readonly [way: '>' | '<', bytes: string | Buffer]
-
-const toPacket = ([way, bytes]: Part): Packet => ({
-  connection: 1,
-  isFromOpener: way === '>',
-  loss: '',
-  sentAt: 0,
-  at: 1_500_000_000,
-  ...(way === '>'
-    ? { from: 0, fromPort: 40_000, to: 1, toPort: 80 }
-    : { from: 1, fromPort: 80, to: 0, toPort: 40_000 }),
-  bytes: Buffer.from(bytes),
-})
-
-const readPackets = (captured: readonly Packet[]) => decodePackets(maskPackets(captured))
-
-const read = (...parts: readonly Part[]): readonly string[] =>
-  readPackets(parts.map(toPacket)).described.map(({ text }) => text)
 
 const fromServer = (type: string, ...body: readonly (string | readonly number[])[]): Buffer => {
   const bytes = Buffer.concat(body.map((part) => Buffer.from(part as string)))
@@ -98,6 +80,12 @@ describe('a connection is readable', () => {
     ])
   })
 
+  test('with a WebSocket, whose compressed messages are not stored', () => {
+    const answer = Buffer.from(`HTTP/1.1 101 OK\r\n${UPGRADE}\x41\x03abc\x80\x03def\x81\x02hi`, 'latin1')
+    const stored = readStored(['>', `GET / HTTP/1.1\r\n${UPGRADE}`], ['<', answer]).at(-1)![1]
+    expect(stored.toString('latin1')).toContain('\x41\x03\0\0\0\x80\x03\0\0\0\x81\x02hi')
+  })
+
   test('with PostgreSQL', () => {
     expect(read(...postgres)).toEqual([
       'connects',
@@ -140,14 +128,6 @@ test('no bytes make a protocol throw', () => {
   )
   fc.assert(fc.property(starts, noise, (start, rest) => void read(...start, ...rest)))
 })
-
-const context = createContext()
-
-/** A test's timeout cannot end a loop that never yields. */
-const readOrGiveUp = (...parts: readonly Part[]): readonly string[] =>
-  runInContext('work()', Object.assign(context, { work: () => read(...parts) }), {
-    timeout: 30_000,
-  })
 
 const GET: Part = ['>', 'GET / HTTP/1.1\r\n\r\n']
 const CHUNKED = 'HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n'
@@ -205,6 +185,14 @@ describe('a capture', () => {
     })
   })
 
+  test('masks a secret that schism knows after it has decompressed it', async () => {
+    const built = await importBuilt<typeof import('../../../base/secrets.ts')>('base/secrets')
+    built.addSecret('known-hunter-22')
+    const head = 'HTTP/1.1 200 OK\r\ncontent-encoding: gzip\r\n\r\n'
+    const { log } = await save(GET, ['<', Buffer.concat([Buffer.from(head), gzipSync('it is known-hunter-22')])])
+    expect(log).toContain('200 OK it is ***************\n')
+  })
+
   test('survives an answer that makes a parser use all memory', async () => {
     expect(await save(['>', '*1\r\n$1\r\na\r\n'], ['<', '*1000000\r\n'.repeat(500)])).toEqual({
       log: expect.stringContaining('decoding them took too much memory'),
@@ -246,7 +234,7 @@ test.each<[string, readonly Part[]]>([
 ])('the value of a secret column in %s is masked in all packets', (_, parts) => {
   const elsewhere = { ...toPacket(['>', 'echo hunter-22 for user-1']), connection: 2 }
   const captured = [...postgres.slice(0, 3), ...parts].map(toPacket)
-  const { packets, described } = readPackets([elsewhere, ...captured])
+  const { packets, described } = decodePackets([elsewhere, ...captured])
   expect(formatPcap(packets).toString()).not.toContain('hunter')
   expect(described[0]!.text).toBe('echo ********* for user-1')
 })

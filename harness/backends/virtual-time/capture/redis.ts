@@ -35,7 +35,7 @@ const toReader = (onValue: (value: unknown) => void) => {
 
 export const redis: Protocol = {
   matches: (first) => /^\*\d+\r\n\$\d+\r\n/.test(first.toString('latin1', 0, 32)),
-  open: (say) => ({
+  open: ({ say }) => ({
     request: toReader((command) => say(describeCommand(command))),
     answer: toReader((value) => say(describeValue(value))),
   }),

@@ -1,6 +1,8 @@
 /** The frames of a WebSocket (RFC 6455), which follow a handshake in HTTP. */
 import { toPrintableText } from './readable.ts'
 
+/** The opcodes that begin a message: text and binary. */
+const DATA_FRAMES = [1, 2]
 const CONTROL_FRAMES: Readonly<Record<number, string>> = { 8: 'close', 9: 'ping', 10: 'pong' }
 
 /** These two lengths announce that the real length follows, in so many bytes. */
@@ -13,22 +15,27 @@ const parseHeader = (bytes: Buffer) => {
   const start = keyAt + (second & 0x80 ? 4 : 0)
   if (bytes.length < start) return undefined
   const length = keyAt === 2 ? second & 0x7f : bytes.subarray(2, keyAt).reduce((sum, byte) => sum * 256 + byte, 0)
-  const label = first & 0x40 ? `${length} compressed bytes` : CONTROL_FRAMES[first & 0x0f]
-  return { label, key: bytes.subarray(keyAt, start), start, end: start + length }
+  const [isFirst, isCompressed] = [DATA_FRAMES.includes(first & 0x0f), (first & 0x40) !== 0]
+  const label = isCompressed ? `${length} compressed bytes` : CONTROL_FRAMES[first & 0x0f]
+  return { label, isFirst, isCompressed, key: bytes.subarray(keyAt, start), start, end: start + length }
 }
 
 /**
  * A client scrambles each frame with a random key. This changes the keys to zero, in place, so that the text and its
- * secrets can be found.
+ * secrets can be found. It also sets compressed messages to zero, because their secrets cannot be found.
  * @param stream all bytes of one direction of a connection, in any protocol
  */
 export const unscrambleFrames = (stream: Buffer): Buffer => {
   const handshake = /\r\nupgrade: *websocket\r\n(?:.+\r\n)*\r\n/i.exec(stream.toString('latin1', 0, 16_384))
   if (handshake === null) return stream
   let rest = stream.subarray(handshake.index + handshake[0].length)
-  for (let frame = parseHeader(rest); frame?.key.length; frame = parseHeader(rest)) {
+  const isServer = stream.subarray(0, handshake.index).includes('HTTP/1.1 101')
+  let isCompressed = false
+  for (let frame = parseHeader(rest); frame && (isServer || frame.key.length > 0); frame = parseHeader(rest)) {
     const payload = rest.subarray(frame.start, frame.end)
-    for (let at = 0; at < payload.length; at++) payload[at]! ^= frame.key[at % 4]!
+    if (frame.isFirst) isCompressed = frame.isCompressed
+    if (isCompressed) payload.fill(0)
+    else if (!isServer) for (let at = 0; at < payload.length; at++) payload[at]! ^= frame.key[at % 4]!
     frame.key.fill(0)
     rest = rest.subarray(frame.end)
   }
