@@ -3,7 +3,8 @@ import { isAbsolute } from 'node:path'
 import { quote } from './command-line.ts'
 import { isInside, relativePath } from './platform.ts'
 
-export const formatReplayCommand = (folder: string): string => {
-  const isNear = isAbsolute(folder) && isInside('.', folder)
-  return `npx schism replay ${quote(isNear ? relativePath('.', folder) : folder)}`
-}
+/** A path within the working directory becomes relative to it. */
+export const shortenPath = (path: string): string =>
+  isAbsolute(path) && isInside('.', path) ? relativePath('.', path) : path
+
+export const formatReplayCommand = (folder: string): string => `npx schism replay ${quote(shortenPath(folder))}`

@@ -28,10 +28,10 @@ const runContainers = async () => {
   if (obstacle !== undefined) return simulate(obstacle)
   console.error(
     'A first test: clients add numbers to a set in Redis, while schism cuts the primary off from the other servers.\n' +
-      'Redis acknowledges a write before its replicas have it, so expect schism to prove that acknowledged numbers get lost.\n',
+      'Redis acknowledges a write before its replicas have it, so expect schism to prove that acknowledged numbers get lost.\n' +
+      'To test your own application afterwards, see docs/tutorials/application.md.\n',
   )
   const exitCode = schism(real)
-  if (exitCode === 0) console.error('\nTo test your own application, see docs/tutorials/application.md.')
   // Do not fall back to a simulation if the run reached a verdict (0 or 1) or the user interrupted it (130).
   if ([0, 1, 130].includes(exitCode)) return exitCode
   if (exitCode === 2) return simulate('the run above did not show lost writes this time')

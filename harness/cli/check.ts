@@ -119,7 +119,7 @@ async function checkHistories(args: CheckArguments, signal: AbortSignal): Promis
   if (args.follow) {
     const { followHistory } = await import('./check-follow.ts')
     const options = { limits, output, budgetMs: args.budget, signal } as const
-    return printVerdicts([followHistory(inputs, options)], output)
+    return printVerdicts([followHistory(inputs, options)], output, args)
   }
   const pool = new JudgePool(limits, output === 'json' ? 'verdict' : 'report', threads)
   const slots = new CoreSemaphore(threads)
@@ -136,6 +136,7 @@ async function checkHistories(args: CheckArguments, signal: AbortSignal): Promis
     return await printVerdicts(
       inputs.map((input, nth) => slots.use(1, () => check(input, nth))),
       output,
+      args,
     )
   } finally {
     pool.close()
@@ -146,6 +147,7 @@ async function checkHistories(args: CheckArguments, signal: AbortSignal): Promis
 const printVerdicts = async (
   all: readonly Promise<JudgeResult>[],
   how: 'json' | 'report' | 'headline',
+  { verbose }: CheckArguments,
 ): Promise<readonly Conclusion[]> => {
   // The first failure ends the command. Later ones must not raise an unhandled rejection.
   for (const one of all) one.catch(() => {})
@@ -156,8 +158,10 @@ const printVerdicts = async (
     results.push(verdict)
     if (hasReason(verdict, 'malformed-input')) warn(verdict.reasons[0]!.message)
     else if (how !== 'json') {
-      const { text } = (await withReport(judged)).report
-      console.log(how === 'report' ? text : text.split('\n\n')[0])
+      const { text, screen } = (await withReport(judged)).report
+      const { formatScreen } = await import('../../results/report/render/screen.ts')
+      const whole = screen && !verbose ? formatScreen(screen) : text
+      console.log(how === 'report' ? whole : text.split('\n\n')[0])
     }
   }
   if (how === 'json') printJson({ results })

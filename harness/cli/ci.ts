@@ -73,8 +73,10 @@ export const ciCommand = defineCommand({
     const keep = join(folder, ciFiles.findings)
     // The findings of an earlier job must not pass for new ones.
     if (existsSync(join(folder, ciFiles.mark))) rmSync(keep, { recursive: true, force: true })
+    // The status line belongs to the whole matrix.
+    const { progress: _, ...shared } = context
     const hunt: MatrixOptions['hunt'] = (request, end) =>
-      executeHunt({ ...request, ...(request.all && { keep }) }, { ...context, signal: end })
+      executeHunt({ ...request, ...(request.all && { keep }) }, { ...shared, signal: end })
     const record = await withExecutors(context, session, ({ executor }) =>
       runMatrix({ source, config, all, cases, shard, folder, executor, hunt, progress, signal }),
     )

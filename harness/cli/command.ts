@@ -57,7 +57,7 @@ export const commonOptions = {
     summary: 'colored output; default: on a terminal; respects NO_COLOR and FORCE_COLOR',
     group: 'output',
   },
-  verbose: { type: 'flag', summary: 'show stack traces', group: 'output' },
+  verbose: { type: 'flag', summary: 'print all details of a violation, and stack traces', group: 'output' },
 } as const satisfies CommandOptions
 
 export type Arguments<O extends CommandOptions = Record<never, never>> = ParsedOptionValues<O> &

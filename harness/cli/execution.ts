@@ -20,7 +20,11 @@ export const createContext = (
   jobs: args.jobs,
   queueAddress: resolveQueueAddress(args),
   progress,
-  printLine: (line) => progress.printLine(line),
-  warn,
+  isBrief: !args.verbose,
+  printLine: (line, topic) => progress.printLine(line, args.verbose ? undefined : topic),
+  warn: (line) => {
+    progress.eraseStatus()
+    warn(line)
+  },
   signal,
 })

@@ -116,10 +116,11 @@ export const huntCommand = defineCommand({
       shrinkRuns: args['shrink-runs'],
       withoutFaults: splitLists(args['without-faults']),
     }
-    const hunted = await executeHunt(request, createContext(args, resolveStore(args), signal))
+    const context = createContext(args, resolveStore(args), signal)
+    const hunted = await executeHunt(request, context).finally(() => context.progress.stop())
     await junit?.write([recordHunt(request, hunted)])
     if (args.json) printDocument(hunted)
-    else console.log(describeHuntReport(hunted))
+    else console.log(describeHuntReport(hunted, !args.verbose))
     return [hunted.summary]
   },
 })

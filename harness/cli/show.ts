@@ -14,6 +14,7 @@ import { describeControl, type KnownBug } from '../../results/known-bug.ts'
 import { type Conclusion, VALID, VIOLATION } from '../../results/outcome.ts'
 import { formatRunDifference } from '../../results/report/difference-text.ts'
 import { consoleReport } from '../../results/report/render/console.ts'
+import { formatScreen, screenReport } from '../../results/report/render/screen.ts'
 import { formatRunList } from '../../results/report/runs-text.ts'
 import { pluralize } from '../../results/report/text.ts'
 import type { ViolationCount } from '../../results/sequential-test.ts'
@@ -98,14 +99,9 @@ const showRun = async (args: ShowArguments, name: string): Promise<readonly Conc
   } else {
     const told = verdictForReport(stored, missing)
     const evidence = run && (await readEvidence(folder, run, told, history))
-    const text = consoleReport({
-      run,
-      verdict: told,
-      history,
-      folder,
-      reportPath: report,
-      ...evidence,
-    })
+    const input = { run, verdict: told, history, folder, reportPath: report, ...evidence }
+    const screen = args.verbose ? undefined : screenReport(input)
+    const text = screen ? formatScreen(screen) : consoleReport(input)
     console.log(args.quiet ? text.split('\n\n')[0] : text)
   }
   return [verdictForReport(stored, missing)]

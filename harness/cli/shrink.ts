@@ -31,7 +31,7 @@ export const shrinkCommand = defineCommand({
     const shrunk = await executeShrink(recorded, request, createContext(args, resolveStore(args), signal))
     const { conclusion, runs, minimized } = shrunk
     if (args.json) printJson({ ...conclusion, runs, ...(minimized && minimizedRunToJson(minimized)) })
-    else console.log(describeShrinkResult(shrunk))
+    else console.log(describeShrinkResult(shrunk, !args.verbose))
     return [conclusion]
   },
 })

@@ -1,5 +1,6 @@
 /** Shared by `test` and `replay`: executes a batch of runs and reports the worst one. */
 import { outcomes, type Reason, VALID } from '../../results/outcome.ts'
+import { formatScreen } from '../../results/report/render/screen.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { describeViolationRate, type ViolationRate, withConfidenceInterval } from '../../results/violation-share.ts'
 import { monotonicMs } from '../base/clock.ts'
@@ -72,14 +73,17 @@ export const executeBatch = async (batch: Batch, context: CommandContext): Promi
   const repeated = count > 1 && !batch.isExact ? withConfidenceInterval(share) : undefined
   const unjudged = share.unjudged > 0 ? `; ${share.unjudged} more have no verdict` : ''
   const more = [...(repeated ? [describeViolationRate(repeated) + unjudged] : []), ...lines]
-  const text =
-    worst?.report &&
-    [
-      // A plan that no longer applies says nothing.
-      ...(followed?.hasPassed && worst.verdict.outcome !== 'valid' ? [] : [worst.report.text]),
-      ...(more.length > 0 ? ['', ...more] : []),
-      ...(summary.expected === undefined ? [] : [summary.expected]),
-    ].join('\n')
+  const expected = summary.expected === undefined ? [] : [summary.expected]
+  const screen = context.isBrief && !followed?.hasPassed ? worst?.report?.screen : undefined
+  const text = screen
+    ? formatScreen(screen, [...more, ...expected])
+    : worst?.report &&
+      [
+        // A plan that no longer applies says nothing.
+        ...(followed?.hasPassed && worst.verdict.outcome !== 'valid' ? [] : [worst.report.text]),
+        ...(more.length > 0 ? ['', ...more] : []),
+        ...expected,
+      ].join('\n')
   // The report of a violation does not mention that another run has failed.
   const failed = worst?.verdict.outcome === 'violation' && results.find(({ verdict }) => verdict.outcome === 'error')
   const problems = [

@@ -11,7 +11,7 @@ import { UsageError } from '../base/errors.ts'
 import type { Executor } from '../executor/executor.ts'
 import { type LocalExecutorOptions, withLocalExecutor } from '../executor/local.ts'
 import type { Coordinator } from '../executor/queue/coordinator.ts'
-import type { Progress } from '../run/progress.ts'
+import type { PrintLine, Progress } from '../run/progress.ts'
 import { markCodeTrusted } from '../run/trust.ts'
 import type { Violation } from '../search/minimize/violation.ts'
 
@@ -21,8 +21,10 @@ export interface CommandContext extends Pick<LocalExecutorOptions, 'store' | 'li
   readonly queueAddress?: string | undefined
   /** Displays the live progress of a single run. If it is set, that run executes in this process. */
   readonly progress?: Progress
+  /** Whether the text of a violation must fit one screen. */
+  readonly isBrief?: boolean
   /** Called with each line of progress output. */
-  readonly printLine: (line: string) => void
+  readonly printLine: PrintLine
   /** Called with each warning. The user must see warnings even if progress output is off. */
   readonly warn: (line: string) => void
   /** Called when the search has ended and minimizing begins. */

@@ -2,6 +2,7 @@
 
 import chalk from 'chalk'
 import { deriveConclusion } from '../../results/outcome.ts'
+import { formatScreen } from '../../results/report/render/screen.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
@@ -10,14 +11,15 @@ import type { Hunt } from '../search/hunt/draw.ts'
 import { createChooser } from '../search/hunt/strategies.ts'
 import { describeCounts, describeCoverage, describeHuntSaturation } from '../search/loop/coverage.ts'
 import { type HuntResult, runHunt } from '../search/loop/hunt.ts'
-import { formatHeadline, formatOpenLevel } from '../search/loop/levels.ts'
+import { describeLevel, formatHeadline } from '../search/loop/levels.ts'
+import { HuntStatus } from '../search/loop/status.ts'
 import { HuntMemory } from '../search/memory/memory.ts'
 import { restrictToShard, type Shard } from '../search/memory/order.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
 import { describeCauses, openCampaign } from './campaign.ts'
 import { doubtDurability } from './durability.ts'
 import type { CommandContext } from './execution.ts'
-import { describeMinimizedRun } from './minimized.ts'
+import { describeMinimizedRun, listMinimizedFacts } from './minimized.ts'
 import { type HuntRequest, type OpenedHunt, withHunt } from './open-hunt.ts'
 import { parseSeeds } from './ranges.ts'
 
@@ -70,6 +72,8 @@ export const executeHunt = async (request: SingleHuntRequest, context: CommandCo
     const state = { nextSeed: seeds?.first ?? seed ?? 1 }
     const chooser =
       (await memory?.open()) ?? createChooser(hunt, state, catalog, { ...choosing, ...restrictToShard(shard) })
+    const status = new HuntStatus({ ...opened, chooser, jobs: opened.executor.backlog(opened.backend) })
+    const hasStatusLine = context.progress?.showSearch(() => status.describe())
     let printedAt = monotonicMs()
     const hunted = await runHunt({
       ...opened,
@@ -78,10 +82,14 @@ export const executeHunt = async (request: SingleHuntRequest, context: CommandCo
       expect,
       isShard: shard !== undefined,
       earlier: memory?.earlier,
+      onChoice: (chosen) => {
+        status.chosen = chosen
+      },
       onProgress: (coverage) => {
-        if (monotonicMs() - printedAt < PROGRESS_MS) return
+        status.coverage = coverage
+        if (hasStatusLine || monotonicMs() - printedAt < PROGRESS_MS) return
         printedAt = monotonicMs()
-        printLine(`${describeCounts(coverage)}${formatOpenLevel(chooser.summarize().sweep?.levels ?? [])}`)
+        printLine([describeCounts(coverage), ...status.describeRest()].join('; '))
       },
     })
     for (const cost of [opened.trialCost, ...(memory?.costs ?? [])]) hunted.coverage.addStarts(cost)
@@ -115,11 +123,12 @@ const examineValidHunt = async (
 const minimizeFound = async (
   { coverage, violation }: HuntResult,
   opened: OpenedHunt,
-  { onMinimize, warn }: CommandContext,
+  { onMinimize, progress, warn }: CommandContext,
 ): Promise<MinimizedFinding | undefined> => {
   opened.queue?.withdrawAfter(opened.shrinkMs)
   if (violation === undefined) return undefined
   onMinimize?.(violation)
+  progress?.showSearch((step) => `minimizing${step ? `; ${step}` : ''}`)
   const effort = { runs: coverage.runs.length, tookMs: coverage.tookMs }
   return opened.minimize(violation, effort, opened.shrinkMs).catch((error: unknown) => {
     if (classifyError(error).code === 'bug') throw error
@@ -128,9 +137,33 @@ const minimizeFound = async (
   })
 }
 
-/** Describes the minimized run, if any, the hunt's coverage, and any reasons why its outcome is not valid. */
-export const describeHuntReport = ({ coverage, summary, minimized, replicaAdvice, campaign }: HuntReport): string =>
-  [
+const listReasons = ({ reasons, expected }: HuntReport['summary']): readonly string[] => [
+  ...reasons.filter(({ code }) => code !== 'not-reproduced').map(({ message }) => chalk.yellow(message)),
+  ...(expected === undefined ? [] : [expected]),
+]
+
+/** A hunt with a violation ends with it, and leaves its coverage to its page. */
+const describeBriefly = ({ coverage, summary, campaign }: HuntReport, minimized: MinimizedFinding): string => {
+  if (campaign === undefined)
+    return formatScreen(minimized.report.screen!, [...listMinimizedFacts(minimized), ...listReasons(summary)])
+  const levels = coverage.search.sweep?.levels.filter(({ done }) => done > 0) ?? []
+  return [
+    describeCounts(coverage),
+    ...levels.map(describeLevel),
+    ...listReasons(summary),
+    '',
+    ...describeCauses(campaign),
+  ].join('\n')
+}
+
+/**
+ * Describes the minimized run, if any, the hunt's coverage, and any reasons why its outcome is not valid.
+ * @param isBrief whether a violation must fit one screen
+ */
+export const describeHuntReport = (report: HuntReport, isBrief = false): string => {
+  const { coverage, summary, minimized, replicaAdvice, campaign } = report
+  if (isBrief && minimized?.report.screen) return describeBriefly(report, minimized)
+  return [
     ...(summary.outcome === 'valid' && summary.expected === undefined && coverage.search.sweep
       ? [chalk.bold(formatHeadline(coverage.search.sweep.levels, coverage.knownRuns > 0))]
       : []),
@@ -140,6 +173,6 @@ export const describeHuntReport = ({ coverage, summary, minimized, replicaAdvice
     ...(coverage.runs.length + coverage.earlierRuns > 0 ? describeCoverage(coverage) : []),
     ...(summary.outcome === 'valid' && coverage.runs.length > 0 ? [describeHuntSaturation(coverage)] : []),
     ...(summary.outcome === 'valid' && replicaAdvice !== undefined ? [replicaAdvice] : []),
-    ...summary.reasons.filter(({ code }) => code !== 'not-reproduced').map(({ message }) => chalk.yellow(message)),
-    ...(summary.expected === undefined ? [] : [summary.expected]),
+    ...listReasons(summary),
   ].join('\n')
+}

@@ -1,11 +1,41 @@
 /** Describes the minimized run of a hunt or of `shrink`. */
 
+import { shortenPath } from '../../results/replay-command.ts'
+import { label } from '../../results/report/render/lines.ts'
+import { formatFact, formatScreen } from '../../results/report/render/screen.ts'
+import { pluralize } from '../../results/report/text.ts'
 import { describeViolationRate } from '../../results/violation-share.ts'
 import type { ConfirmationResult } from '../search/minimize/confirmation.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
 import { describeSize } from '../search/minimize/size.ts'
 
-export const describeMinimizedRun = ({
+/** The lines about a minimized run on the screen of its violation. They keep whatever weakens the finding. */
+export const listMinimizedFacts = (minimized: MinimizedFinding): readonly string[] => {
+  const { record, repeated, exactness, confirmation, savedTo, mayHaveNeedlessFaults } = minimized
+  const { operations, episodes } = record.after
+  const size = `to ${pluralize(operations, 'operation')} and ${pluralize(episodes, 'fault')}`
+  const needless = mayHaveNeedlessFaults ? '; it may have faults that it does not need' : ''
+  const trials = [
+    repeated && describeViolationRate(repeated, 'showed it'),
+    exactness?.isExact ? 'exact in 2 of 2 replays' : exactness?.message,
+    ...Object.values(confirmation ?? {}).map(
+      ({ isShown, message }: ConfirmationResult) => isShown !== undefined && message,
+    ),
+  ].filter(Boolean)
+  return [
+    ...formatFact('minimized', `${size}, from ${record.before.operations} and ${record.before.episodes}${needless}`),
+    ...formatFact('replays', trials.join('; ') || undefined, 2),
+    ...(savedTo === undefined ? [] : [`${label('saved to')}${shortenPath(savedTo)}`]),
+  ]
+}
+
+/** @param isBrief whether the text must fit one screen */
+export const describeMinimizedRun = (minimized: MinimizedFinding, isBrief = false): string =>
+  isBrief && minimized.report.screen
+    ? formatScreen(minimized.report.screen, listMinimizedFacts(minimized))
+    : describeInFull(minimized)
+
+const describeInFull = ({
   report,
   record,
   repeated,

@@ -75,8 +75,8 @@ export const executeShrink = async (
   })
 }
 
-export const describeShrinkResult = ({ conclusion, minimized }: ShrinkResult): string =>
-  minimized === undefined ? conclusion.reasons[0]!.message : describeMinimizedRun(minimized)
+export const describeShrinkResult = ({ conclusion, minimized }: ShrinkResult, isBrief = false): string =>
+  minimized === undefined ? conclusion.reasons[0]!.message : describeMinimizedRun(minimized, isBrief)
 
 /**
  * Reads the violation from the stored files. A simulation is rerun instead, which is faster and shows that it still

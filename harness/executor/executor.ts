@@ -4,6 +4,7 @@
  * which specifications they send, and in what they conclude from the results.
  */
 
+import { pluralize } from '../../results/report/text.ts'
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { BackendName } from '../../results/backends.ts'
 import type { Reason } from '../../results/outcome.ts'
@@ -171,6 +172,6 @@ export const describeResult = ({ verdict, report }: RunResult): string =>
 export const describeRun = (spec: RunSpec): string => {
   const { workload, nodes, timeLimitS, concurrency, schedule } = spec
   const faults = [...new Set(schedule.episodes.map(({ fault }) => fault))]
-  const load = schedule.calls ? `${schedule.calls.length} operations` : `${concurrency} clients`
-  return `${workload}, ${nodes} nodes, ${load}, ${timeLimitS} s, ${faults.join(', ') || 'no faults'}`
+  const load = schedule.calls ? pluralize(schedule.calls.length, 'operation') : pluralize(concurrency, 'client')
+  return `${workload}, ${pluralize(nodes, 'node')}, ${load}, ${timeLimitS} s, ${faults.join(', ') || 'no faults'}`
 }

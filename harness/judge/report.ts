@@ -10,6 +10,7 @@ import { MESSAGE_LOG, PASSING_LOG } from '../../results/report/message-lines.ts'
 import { readMessageLogChunks } from '../../results/report/message-pieces.ts'
 import { summarizeVerdict, type VerdictSummary } from '../../results/report/proof-context.ts'
 import { type ConsoleReport, consoleReport } from '../../results/report/render/console.ts'
+import { type Screen, screenReport } from '../../results/report/render/screen.ts'
 import type { Evidence } from '../../results/report/story/story.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import { files, StoreError, writeAtomically, writeVerdict } from '../../results/store.ts'
@@ -22,7 +23,15 @@ import { withReasons } from './record.ts'
 /** The text report, and the verdict in one line. */
 export interface ReportText extends VerdictSummary {
   readonly text: string
+  /** The short form of a violation. */
+  readonly screen?: Screen | undefined
 }
+
+const reportText = (report: ConsoleReport): ReportText => ({
+  text: consoleReport(report),
+  screen: screenReport(report),
+  ...summarizeVerdict(report.run, report.verdict, report.history),
+})
 
 export interface ReportOptions {
   readonly reportMode: ReportMode
@@ -67,8 +76,7 @@ export const reportVerdict = async (
       evidence ??= {}
     }
   evidence ??= needsPage || withActivity ? await readEvidence(folder, run, verdict, history) : {}
-  const text = consoleReport({ run, verdict, history, folder, reportPath, ...evidence })
-  const report = { text, ...summarizeVerdict(run, verdict, history) }
+  const report = reportText({ run, verdict, history, folder, reportPath, ...evidence })
   if (!withActivity) return { verdict, report }
   const { measureStoredRun } = await import('./stored-activity.ts')
   return {
@@ -79,10 +87,8 @@ export const reportVerdict = async (
 }
 
 /** Reports on a history that does not belong to a run. */
-export const reportForeignHistory = (verdict: VerdictRecord, history: History): ReportText => ({
-  text: consoleReport({ run: undefined, verdict, history, folder: verdict.input }),
-  ...summarizeVerdict(undefined, verdict, history),
-})
+export const reportForeignHistory = (verdict: VerdictRecord, history: History): ReportText =>
+  reportText({ run: undefined, verdict, history, folder: verdict.input })
 
 /** A run with its verdict. `run` is undefined if its record is damaged. */
 interface Reported {

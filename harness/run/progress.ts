@@ -5,16 +5,23 @@
 import chalk from 'chalk'
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
+import { printableLine } from '../../results/report/text.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { writeUnguarded } from '../base/output-guard.ts'
 import type { PrintProgress } from '../plugin/packages.ts'
 
 const STATUS_MS = { terminal: 250, plain: 10_000 }
 
+/** A status line that wraps cannot be erased. The time before it takes 8 columns. */
+const findStatusWidth = (): number => Math.max(20, (process.stderr.columns || 100) - 10)
+
 /** The interface through which a run reports its progress. */
 export type RunProgress = Pick<Progress, 'start' | 'stop' | 'handleEvent'> & {
   readonly printLine: PrintProgress
 }
+
+/** A `step` is one of many, such as a run of a search. A terminal shows only the newest, in its status line. */
+export type PrintLine = (line: string, topic?: 'build' | 'step') => void
 
 export class Progress {
   private readonly terminal = process.stderr.isTTY === true
@@ -25,6 +32,8 @@ export class Progress {
   private phase = ''
   private printedAt = this.begun
   private timer: NodeJS.Timeout | undefined
+  /** Is set while the status line belongs to a search. */
+  private search: { step?: string } | undefined
 
   constructor(private quiet: 'quiet' | 'loud') {}
 
@@ -35,8 +44,12 @@ export class Progress {
   }
 
   /** Prints one line. */
-  printLine(text: string): void {
+  printLine(text: string, topic?: Parameters<PrintLine>[1]): void {
     if (this.quiet === 'quiet') return
+    if (topic === 'step' && this.search !== undefined) {
+      this.search.step = text
+      return
+    }
     const at = chalk.dim(`${((monotonicMs() - this.begun) / 1000).toFixed(1).padStart(6)} s`)
     this.printedAt = monotonicMs()
     this.eraseStatus()
@@ -49,19 +62,37 @@ export class Progress {
     this.active.clear()
     this.primaries = []
     this.phase = ''
+    this.repeat(() => this.printStatus())
+  }
+
+  /**
+   * On a terminal, shows the status of a search until `stop`.
+   * @param describe gets the newest step
+   * @returns false if there is no such line
+   */
+  showSearch(describe: (step: string | undefined) => string): boolean {
+    if (!this.terminal) return false
+    this.stop()
+    this.search = {}
+    this.repeat(() => this.replaceStatus(printableLine(describe(this.search?.step), findStatusWidth())))
+    return true
+  }
+
+  private repeat(print: () => void): void {
     if (this.quiet === 'quiet') return
-    const every = this.terminal ? STATUS_MS.terminal : STATUS_MS.plain
-    this.timer = setInterval(() => this.printStatus(), every)
+    this.timer = setInterval(print, this.terminal ? STATUS_MS.terminal : STATUS_MS.plain)
     this.timer.unref()
   }
 
   stop(): void {
+    this.search = undefined
     clearInterval(this.timer)
-    if (this.quiet === 'loud') this.eraseStatus()
+    this.eraseStatus()
   }
 
-  private eraseStatus(): void {
-    if (this.terminal) writeUnguarded(process.stderr, '\r\u001b[2K')
+  /** Call this before other output. The status line comes back by itself. */
+  eraseStatus(): void {
+    if (this.terminal && this.quiet === 'loud') writeUnguarded(process.stderr, '\r\u001b[2K')
   }
 
   /** Updates the status with an event of the history. */
@@ -119,6 +150,10 @@ export class Progress {
       if (this.phase !== '' || monotonicMs() - this.printedAt >= STATUS_MS.plain / 2) this.printLine(text)
       return
     }
+    this.replaceStatus(text)
+  }
+
+  private replaceStatus(text: string): void {
     const seconds = ((monotonicMs() - this.begun) / 1000).toFixed(0)
     this.eraseStatus()
     process.stderr.write(`${chalk.dim(`${seconds.padStart(4)} s`)}  ${text}`)

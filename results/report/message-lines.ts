@@ -9,11 +9,10 @@
  */
 
 export const MESSAGE_LOG = 'messages.log'
-/**
- * Beside the message log of a finding: that of the nearest run without a violation. Its first line says how that run
- * differs.
- */
+/** Beside the message log of a finding: that of the nearest run without a violation. */
 export const PASSING_LOG = 'passing-messages.log'
+/** The first line of that log has this type and the number of the episode that the run lacks, if it lacks one. */
+export const OMITTED_EPISODE = 'without-episode'
 /** Beside the message log of real servers on virtual time: their packets, for Wireshark. */
 export const PCAP_FILE = 'traffic.pcap'
 

@@ -23,8 +23,9 @@ export const describeProofContext = (
     lastBefore === undefined
       ? ''
       : `; the last one before, ${lastBefore.name} on ${lastBefore.targets}, ended at ${formatSeconds(lastBefore.toNs, 1)} s` +
-        (lastBefore.isAtRequest ? ` (${lastBefore.evidence})` : '')
-  const isQuiet = active.length === 0 && (total > 0 || anomaly.time !== undefined) && isRecorded
+        (lastBefore.isAtOnePlace ? ` (${lastBefore.evidence})` : '')
+  const isQuiet =
+    (active.length === 0 || lastBefore !== undefined) && (total > 0 || anomaly.time !== undefined) && isRecorded
   return {
     heading: `faults ${span}`,
     faults: active.map((fault) => ({ says: describeFault(fault), evidence: fault.evidence })),

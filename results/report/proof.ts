@@ -61,7 +61,7 @@ export const buildProof = (
   // Include every fault from the first invocation to the last completion. The fault that loses a write often starts
   // after the write is acknowledged and heals before the next read.
   const active = events.faults.filter(({ fromNs, toNs }) => fromNs <= last && toNs >= first)
-  const isQuiet = active.length === 0 && all.length + moment.length > 0
+  const isQuiet = active.every(({ hasEffect }) => !hasEffect) && all.length + moment.length > 0
   return {
     anomaly,
     /** The operations in invocation order. A truncated proof has the first few, the contradicting one and the last. */
@@ -77,8 +77,8 @@ export const buildProof = (
     /** From the earliest active fault or operation to the end of the last operation, in ns. */
     span: [Math.min(first, ...active.map(({ fromNs }) => fromNs)), last] as const,
     active,
-    /** If none was active: the last fault before the first operation. */
-    lastBefore: isQuiet ? events.faults.findLast(({ toNs }) => toNs < first) : undefined,
+    /** If none of them took effect: the last fault before the first operation that did. */
+    lastBefore: isQuiet ? events.faults.findLast(({ toNs, hasEffect }) => toNs < first && hasEffect) : undefined,
     /** Leader changes during or near the proof or its active faults. */
     leaderChanges: events.leaderChanges.filter(
       ({ timeNs }) =>

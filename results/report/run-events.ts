@@ -5,6 +5,7 @@
 import type { History } from '../../checkers/core/history/history.ts'
 import { type Episode, type Json, readEpisodes, readObservations } from '../../checkers/shared/fault-events.ts'
 import { readSkippedEpisodes } from '../../checkers/shared/idle-episodes.ts'
+import { readPowerLosses } from './power-losses.ts'
 import { formatSeconds, formatValue, pluralize, printableLine } from './text.ts'
 
 /** One fault as reports show it. Texts are printable lines; times are ns since the run began. */
@@ -99,15 +100,28 @@ const faultName = (fault: string, episode: number): string => `${printableLine(f
 const faultView = (episode: Episode, endNs: number) => {
   const nodes = Array.isArray(episode.targets) ? episode.targets.map((t) => printableLine(String(t))) : []
   const { installedAt, installMs, error } = episode
+  const { hit, call } = Object(episode.done)
+  const { request } = Object(episode.planned)
+  const hasEffect = installedAt !== undefined && episode.evidence?.held !== false
   return {
+    episode: episode.episode,
     name: faultName(episode.fault, episode.episode),
     nodes,
     /** The nodes as text. */
     targets: nodes.join(', ') || 'no node',
     /** The fault as planned, before roles were resolved to nodes: `isolate primary`. */
-    planned: describePlan(episode.planned),
-    /** Whether it acts at one request. Only its evidence names that. */
-    isAtRequest: Object(episode.planned).request !== undefined,
+    planned: describePlan(hit?.name ?? (request ? String(request) : episode.planned)),
+    /** Whether it acts at one request or system call. Only its evidence names that. */
+    isAtOnePlace: (hit ?? request ?? call) !== undefined,
+    /** Whether it may leave files half written. */
+    tearsData: episode.harm === 'tears-data',
+    /** The ends of the request that it has hit. */
+    link: hit ? { from: String(hit.from), to: String(hit.to) } : undefined,
+    losses: readPowerLosses(episode),
+    /** False if it was not installed, or if its evidence shows that it did nothing. */
+    hasEffect,
+    /** A fault at one place waits for that place. */
+    actedNs: hasEffect && (hit ?? call) !== undefined ? installedAt : episode.requestedAt,
     installed: installedAt !== undefined,
     /** Whether evidence shows that the fault took effect. */
     shown: installedAt !== undefined && episode.evidence?.held === true,

@@ -19,7 +19,7 @@ import type { Hunt } from '../hunt/draw.ts'
 import { isReplicated, Knowledge } from '../hunt/knowledge.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
 import { createChooser } from '../hunt/strategies.ts'
-import { countPlaces, formatOpenLevel, measureSweep, type SweepCoverage } from '../loop/levels.ts'
+import { countPlaces, describeOpenLevel, measureSweep, type SweepCoverage } from '../loop/levels.ts'
 import { type RunChooser, Search, type SearchOptions } from '../loop/search.ts'
 import { hasValidSchedule } from '../minimize/minimize.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
@@ -299,7 +299,7 @@ class FindingSearch {
   private printProgress(sweep: Sweep): void {
     if (monotonicMs() - this.printedAt < PROGRESS_MS) return
     this.printedAt = monotonicMs()
-    this.options.printLine(`searching its calls${formatOpenLevel(measureSweep(sweep)?.levels ?? [])}`)
+    this.options.printLine(['searching its calls', ...describeOpenLevel(measureSweep(sweep)?.levels ?? [])].join('; '))
   }
 
   private async reportViolation(found: RunResult): Promise<FindingCheck> {

@@ -11,6 +11,8 @@ import type { RunResult } from '../../executor/executor.ts'
 /** A run that a strategy has planned. */
 export interface ChosenRun {
   readonly run: RunRecord
+  /** What it tries, for the status line. Default: its workload and faults. */
+  readonly title?: string
   /** A small run keeps no files. */
   readonly isSmall?: boolean
   /** The scheduler sets this name. */

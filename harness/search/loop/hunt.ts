@@ -20,7 +20,8 @@ export interface HuntOptions extends SearchOptions {
   /** A shard may get none of the faults. */
   readonly isShard?: boolean
   readonly expect?: string | undefined
-  /** Called after each run. */
+  /** Called before and after each run. */
+  readonly onChoice?: (chosen: ChosenRun) => void
   readonly onProgress?: (coverage: Coverage) => void
 }
 
@@ -54,6 +55,7 @@ export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
     ...chooser,
     next: () => {
       const chosen = chooser.next()
+      options.onChoice?.(chosen)
       const learn = (result: RunResult) => {
         count(chosen, result)
         return chosen.learn?.(result)

@@ -118,7 +118,7 @@ export const describeSweep = (units: readonly UnitCoverage[]): readonly string[]
 
 const nameLevel = ({ level, name }: LevelCoverage): string => `level ${level} (${name})`
 
-const formatEffort = (ms: number): string =>
+export const formatEffort = (ms: number): string =>
   ms < 90_000 ? `${Math.ceil(ms / 1000)} s` : `${Math.round(ms / 60_000)} min`
 
 const describeProgress = ({ isComplete, done, waiting, undecided, leftMs }: LevelCoverage): string => {
@@ -139,10 +139,10 @@ export const formatHeadline = (levels: readonly LevelCoverage[], hasKnown = fals
   return `${none} so far, but ${nameLevel(levels[0]!)} is incomplete: ${describeProgress(levels[0]!)}`
 }
 
-/** The end of a line of progress. */
-export const formatOpenLevel = (levels: readonly LevelCoverage[]): string => {
+/** A part of a line of progress, if a level has cases left. */
+export const describeOpenLevel = (levels: readonly LevelCoverage[]): readonly string[] => {
   const open = levels.find(({ waiting }) => waiting > 0)
-  return open ? `; level ${open.level}: ${open.done} of ${open.done + open.waiting + open.undecided}` : ''
+  return open ? [`level ${open.level}: ${open.done} of ${open.done + open.waiting + open.undecided}`] : []
 }
 
 export const describeLevel = (one: LevelCoverage): string => `${nameLevel(one)}: ${describeProgress(one)}`

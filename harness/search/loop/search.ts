@@ -20,6 +20,7 @@ import {
   type RunResult,
 } from '../../executor/executor.ts'
 import { type CombinedConclusion, OutcomeTally } from '../../judge/conclusions.ts'
+import type { PrintLine } from '../../run/progress.ts'
 import { type Hunt, hasPerformanceGoals } from '../hunt/draw.ts'
 import type { ChosenRun, StrategyAccount } from '../hunt/scheduler.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
@@ -54,7 +55,7 @@ export interface SearchOptions {
   readonly maxRuns: number
   /** Whether a known finding explains a violation. Such a run counts as valid, and leaves no files. */
   readonly excuse?: ((violation: Violation) => Promise<boolean>) | undefined
-  readonly printLine: (line: string) => void
+  readonly printLine: PrintLine
   readonly signal: AbortSignal
 }
 
@@ -137,7 +138,7 @@ export class Search {
     const { executor, printLine, signal } = this.options
     const isSlow = !isQuick(run.backend) && !isSmall
     const name = `seed ${run.seed}`
-    if (isSlow) printLine(`${name}: ${describeRun(run)}`)
+    if (isSlow) printLine(`${name}: ${describeRun(run)}`, 'step')
     const mayBranch = strategy !== undefined && backends[run.backend].recordsEvents
     const result = await this.excuse(
       await (isSmall || mayBranch ? this.executeBranch(chosen) : executor.run(toFreshJob(run), signal)),
@@ -145,7 +146,7 @@ export class Search {
     const { verdict } = result
     if (verdict.outcome === 'interrupted' || hasReason(verdict, 'not-run')) return undefined
     this.count(chosen, result)
-    if (isSlow) printLine(`${name}: ${describeOutcome(result)}`)
+    if (isSlow) printLine(`${name}: ${describeOutcome(result)}`, 'step')
     this.errors = verdict.outcome === 'error' ? this.errors + 1 : 0
     if (this.errors === MAX_ERRORS) {
       printLine(`${MAX_ERRORS} runs in a row have failed; stopping`)

@@ -1,4 +1,5 @@
 /** Minimizes a violation on any backend, and stores the smallest run as a finding. */
+import type { PrintLine } from '../../run/progress.ts'
 import { existsSync, rmSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import { hasReason, listErrorReasons } from '../../../results/outcome.ts'
@@ -52,7 +53,7 @@ export interface MinimizeOptions {
   readonly hunted?: Finding['plan']['hunted'] | undefined
   /** Keeps a new bug from shrinking into a known one. */
   readonly excuse?: SearchOptions['excuse']
-  readonly printLine: (line: string) => void
+  readonly printLine: PrintLine
   /** Stops the minimizer. The smallest run so far is still stored. */
   readonly signal: AbortSignal
 }
@@ -237,10 +238,12 @@ export class ExecutorCandidateRunner implements CandidateRunner {
   }
 
   private report(spec: Job['spec'], result: RunResult, isShown: boolean | undefined): void {
-    const known = `${isShown ? '' : 'no '}${this.anomaly}`
-    this.options.printLine(`${describeRun(spec)}: ${isShown === undefined ? describeResult(result) : known}`)
     // A failed fault is specific to this candidate, so it does not count as an infrastructure failure.
     const isBroken = listErrorReasons(result.verdict).some(({ code }) => code !== 'fault-failed')
+    const known = `${isShown ? 'shows' : 'does not show'} ${this.anomaly}`
+    // Many smaller runs have no verdict, as when their fault no longer meets its request. That is no failure.
+    const said = isShown === undefined && isBroken ? describeResult(result) : known
+    this.options.printLine(`${describeRun(spec)}: ${said}`, 'step')
     this.failures = isBroken && !isShown ? this.failures + 1 : 0
   }
 }

@@ -2,15 +2,15 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { VACUOUS } from '../../../results/report/findings.ts'
-import { MESSAGE_LOG } from '../../../results/report/message-lines.ts'
+import { MESSAGE_LOG, OMITTED_EPISODE } from '../../../results/report/message-lines.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { files } from '../../../results/store.ts'
 import { formatMessageLine } from '../../backends/shared/message-log.ts'
 import type { Executor } from '../../executor/executor.ts'
 
 interface Neighbour {
-  /** Completes "the same run shows no violation …". */
-  readonly change: string
+  /** The episode that it lacks. */
+  readonly omitted?: number
   readonly run: RunRecord
 }
 
@@ -19,12 +19,15 @@ const MAX_TRIES = 2
 /** A call of a healthy system ends within this time, s. */
 const CALL_GAP_S = 0.2
 
-const withoutFault = (run: RunRecord, nth: number): Neighbour => {
-  const { episodes } = run.schedule
-  return {
-    change: `without the fault ${episodes[nth]!.fault}${episodes.length > 1 ? ` #${nth + 1}` : ''}`,
-    run: { ...run, schedule: { ...run.schedule, episodes: episodes.toSpliced(nth, 1) } },
-  }
+/** A quiet window takes the place of a last fault. Otherwise the final reads would begin before the fault has acted. */
+const withoutFault = (run: RunRecord, omitted: number): Neighbour => {
+  const { quiet = [] } = run.schedule
+  const episodes = run.schedule.episodes.toSpliced(omitted, 1)
+  const { at: fromS, for: length } = run.schedule.episodes[omitted]!
+  const at = Math.max(fromS ?? Infinity, ...episodes.map((other) => (other.at ?? Infinity) + other.for))
+  const leftS = (fromS ?? 0) + length - at
+  const schedule = { ...run.schedule, episodes, ...(leftS > 0 && { quiet: [...quiet, { at, for: leftS }] }) }
+  return { omitted, run: { ...run, schedule } }
 }
 
 const withoutOverlap = (run: RunRecord): readonly Neighbour[] => {
@@ -38,7 +41,7 @@ const withoutOverlap = (run: RunRecord): readonly Neighbour[] => {
   if (spaced.every(({ at }, nth) => at === calls[nth]!.at)) return []
   const timeLimitS = Math.max(run.timeLimitS, Math.ceil(freeAt))
   const schedule = { ...run.schedule, calls: spaced }
-  return [{ change: 'if its calls do not overlap', run: { ...run, timeLimitS, schedule } }]
+  return [{ run: { ...run, timeLimitS, schedule } }]
 }
 
 /** The last fault goes first, because that run shares most with the finding. */
@@ -54,14 +57,14 @@ export const findPassingLog = async (
   signal: AbortSignal,
 ): Promise<string | undefined> => {
   const neighbours = listNeighbours(finding).filter(({ run }) => runner.isPossible(run))
-  for (const { change, run } of neighbours.slice(0, MAX_TRIES)) {
+  for (const { omitted, run } of neighbours.slice(0, MAX_TRIES)) {
     const { verdict, folder } = await runner.run({ spec: run, keep: 'always' }, signal)
     const log = join(folder ?? '', files.logs, MESSAGE_LOG)
     // So small a run often tests too little to be valid. It is enough that its checkers have ended without an anomaly.
     const isJudged = verdict.reasons.every(({ code }) => VACUOUS.includes(code))
     if (verdict.valid === false || !isJudged) continue
     if (folder === undefined || !existsSync(log)) return undefined
-    const note = formatMessageLine(0, `schism : note the same run shows no violation ${change}`)
+    const note = omitted === undefined ? '' : formatMessageLine(0, `schism : ${OMITTED_EPISODE} ${omitted}`)
     return note + readFileSync(log, 'utf8')
   }
   return undefined

@@ -29,7 +29,10 @@ const describePowerFailure = async (
       ? `during sync ${nth} of ${first.node} (${first.file ?? 'its data folder'})`
       : `before ${call === 'any' ? 'call' : call} ${nth} of ${first.node}`
   const losses = hit.map(({ node, changes }) => describeLoss(node, changes))
-  return { held: true, summary: [`the power failed ${when}`, ...losses].join('; ') }
+  const details = {
+    losses: hit.map(({ node, changes = [] }) => ({ node, changes: changes.map((one) => ({ ...one })) })),
+  }
+  return { held: true, summary: [`the power failed ${when}`, ...losses].join('; '), details }
 }
 
 export default defineNodeFault({

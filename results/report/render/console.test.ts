@@ -309,7 +309,7 @@ test('log lines printed during a proof are shown, and a flood of equal lines is 
         })),
       },
     ])
-  expect(printing(1)).toMatch(/^what happened around the proof$.*s {2}r1 prints: leads in/ms)
+  expect(printing(1)).toMatch(/^what happened.*s {2}r1 prints: leads in/ms)
   expect(printing(1000)).not.toContain('leads in term')
 })
 

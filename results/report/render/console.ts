@@ -1,12 +1,11 @@
 /**
- * Prints the verdict on the console: the headline, the proof, the faults around it, statistics, and the command that
- * repeats the run. Lines fit the terminal, or else 100 columns, and need no colour, so they read the same in a CI log.
- * Commands, paths and quoted logs may be longer, so that they can be copied.
+ * The long form of a verdict on the console: the headline, the proof, the faults around it, statistics, and the command
+ * that repeats the run. Lines fit the terminal, or else 100 columns, and need no colour, so they read the same in a CI
+ * log. Commands, paths and quoted logs may be longer, so that they can be copied.
  */
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import chalk from 'chalk'
 import type { History } from '../../../checkers/core/history/history.ts'
 import { backendTraits } from '../../backends.ts'
 import { listErrorReasons } from '../../outcome.ts'
@@ -18,20 +17,29 @@ import { tally } from '../../tally.ts'
 import { hasUserTestError, suggestNextSteps } from '../advice.ts'
 import { groupErrors } from '../errors.ts'
 import { buildReportInput, describeSystem, hasFaultRecords, neverStarted, type ReportInput } from '../findings.ts'
-import { collectVerdictNotes, summarizeLevels } from '../first-screen.ts'
-import { findMarkedOperation } from '../graph.ts'
-import { formatPromise, headline, listFindingSummaries, type Tone } from '../headline.ts'
+import { collectVerdictNotes } from '../first-screen.ts'
+import { formatPromise, headline, listFindingSummaries } from '../headline.ts'
 import { formatOutcomeRows, listPerformanceFigures, outcomeTableHeaders } from '../measure.ts'
 import { MESSAGE_LOG } from '../message-lines.ts'
-import { buildProof, formatOperationCells, operationHeaders, type Proof } from '../proof.ts'
-import { describeProofContext } from '../proof-context.ts'
 import { listBrokenRules, listRuleTexts, ruleLabels } from '../rules.ts'
 import { countLeaderChanges, type FaultView } from '../run-events.ts'
-import { listSentStatements } from '../statements.ts'
-import { buildStory, type Evidence, type Story } from '../story/story.ts'
-import { describeRow, describeStory } from '../story/story-text.ts'
-import { findOutputWidth, joinBlocks, textTable, wrap, wrapHard } from '../terminal.ts'
-import { countLeadingSpaces, formatCount, formatDuration, formatSeconds, pluralize, printableLine } from '../text.ts'
+import { buildStory, type Evidence } from '../story/story.ts'
+import { joinBlocks, textTable, wrap } from '../terminal.ts'
+import { formatCount, formatDuration, pluralize, printableLine } from '../text.ts'
+import {
+  buildConsoleProof,
+  contextLines,
+  describeLevels,
+  indented,
+  label,
+  labelled,
+  proofLines,
+  statementLines,
+  storyLines,
+  titleLines,
+  VALUE_COLUMNS,
+  WIDTH,
+} from './lines.ts'
 
 export interface ConsoleReport extends Evidence {
   /** Absent for a history from another tool. */
@@ -43,15 +51,9 @@ export interface ConsoleReport extends Evidence {
   readonly reportPath?: string | undefined
 }
 
-const WIDTH = findOutputWidth()
-const LABEL_WIDTH = 11
-const PROOF_ROWS = 8
-const VALUE_WIDTH = 34
-const REASONING_MAX = 40
-const FAULTS_MAX = 4
 const NOTES_MAX = 10
 const ERRORS_MAX = 4
-const STORY = { limit: 40, width: 120 }
+const STORY_WIDTH = 200
 const QUOTED_MAX = 60
 /** Log lines often end with the cause, so quoted lines may be wider than the report. */
 const QUOTED_WIDTH = 240
@@ -62,9 +64,8 @@ export const consoleReport = (report: ConsoleReport): string => {
   const findings = buildReportInput(run, verdict, history)
   const { sentence } = headline(findings)
   const [anomaly] = verdict.anomalies
-  const stuck = verdict.witness?.valid === false ? verdict.witness.partial.stuck : undefined
-  const bounds = { limit: PROOF_ROWS, width: VALUE_WIDTH, stuck }
-  const shownProof = anomaly && buildProof(history, anomaly, findings.events, bounds)
+  const shownProof = buildConsoleProof(findings, history)
+  const story = buildStory(findings, history, report, STORY_WIDTH)
   const findFile = (...path: readonly string[]): string | undefined =>
     anomaly && existsSync(join(folder, ...path)) ? join(folder, ...path) : undefined
   const last = run && backendTraits[run.backend].isInspectable ? shownProof?.operations.at(-1) : undefined
@@ -84,7 +85,7 @@ export const consoleReport = (report: ConsoleReport): string => {
     shownProof === undefined || shownProof.total === 0 ? [] : proofLines(shownProof),
     shownProof === undefined ? [] : statementLines(history, shownProof),
     shownProof === undefined ? [] : contextLines(shownProof, hasFaultRecords(findings)),
-    storyLines(buildStory(findings, history, report, STORY)),
+    story === undefined ? [] : storyLines(story),
     neverStarted(findings) ? [] : numberLines(findings),
     errorLines(history),
     [
@@ -103,42 +104,20 @@ export const consoleReport = (report: ConsoleReport): string => {
   ])
 }
 
-const tones: Readonly<Record<Tone, (text: string) => string>> = {
-  good: chalk.bold.green,
-  bad: chalk.bold.red,
-  unsure: chalk.bold.yellow,
-  broken: chalk.bold.magenta,
-}
-
-const titleLines = (findings: ReportInput): readonly string[] => {
-  const { word, tone, sentence } = headline(findings)
-  const indent = word.length + 2
-  return wrap(sentence, WIDTH - indent).map((text, at) =>
-    at === 0 ? `${tones[tone](word)}  ${chalk.bold(text)}` : ' '.repeat(indent) + chalk.bold(text),
-  )
-}
-
 const quotedLogLines = ({ reasons }: VerdictRecord): readonly string[] =>
   reasons
     .flatMap(({ log = [] }) => log)
     .slice(0, QUOTED_MAX)
     .map((text) => `  ${printableLine(text, QUOTED_WIDTH)}`)
 
-const label = (text: string): string => chalk.dim(text.padEnd(LABEL_WIDTH))
-
-/** Wraps the texts in a column to the right of one label. */
-const labelled = (name: string, texts: readonly string[]): readonly string[] =>
-  texts.flatMap((text) => wrap(text, WIDTH - LABEL_WIDTH)).map((part, at) => label(at === 0 ? name : '') + part)
-
 const summaryLines = (findings: ReportInput): readonly string[] => {
   const { run, verdict } = findings
-  const { kept, broken, open } = verdict.valid === false ? summarizeLevels(findings) : {}
-  const isPlaced = kept !== undefined && broken !== undefined
+  const levels = describeLevels(findings)
   const promised = formatPromise(findings)
   const listRules = (status: JudgedRule['status'], texts = listRuleTexts(verdict.rules, status)): readonly string[] =>
     texts.flatMap((text, nth) =>
       // A hanging indent shows where each rule begins.
-      wrap(text, WIDTH - LABEL_WIDTH - 2).map(
+      wrap(text, VALUE_COLUMNS - 2).map(
         (part, line) => label(nth + line === 0 ? ruleLabels[status] : '') + (line === 0 ? '' : '  ') + part,
       ),
     )
@@ -151,7 +130,7 @@ const summaryLines = (findings: ReportInput): readonly string[] => {
     ...(verdict.valid === false || neverStarted(findings) || hasUserTestError(findings)
       ? []
       : [...listRules('held'), ...listRules('not-tested')]),
-    ...labelled('level', isPlaced ? [`keeps ${kept}; breaks ${broken}${open === undefined ? '' : `; ${open}`}`] : []),
+    ...labelled('level', levels === undefined ? [] : [levels]),
     ...labelled('next', suggestNextSteps(findings)),
   ]
 }
@@ -164,77 +143,6 @@ const describeRun = (run: RunRecord): string => {
   const begun = printableLine(startedAt.replace('T', ' ').replace(/(\.\d+)?Z$/, ' UTC'), 40)
   return `${what}, ${pluralize(nodes, 'node')}${place ? ` ${place}` : ''}, seed ${seed}, begun ${begun}; ${broken}`
 }
-
-const proofLines = (found: Proof): readonly string[] => {
-  const { anomaly, operations, total, digits, hasRealTime } = found
-  const some = total > operations.length ? `${operations.length} of the ${formatCount(total)}` : 'the'
-  const by = `${printableLine(anomaly.type, 60)}, found by ${printableLine(anomaly.checker, 60)}`
-  // The table shows the index if no time identifies an operation, or if the steps of a cycle may refer to it.
-  const hasNumbers = !hasRealTime || !operations[0]?.isTimed || anomaly.edges !== undefined
-  const row = (number: string, cells: readonly string[]): readonly string[] => [
-    ...(hasNumbers ? [number] : []),
-    ...(hasRealTime ? cells : cells.slice(1, -1)),
-  ]
-  const wrong = findMarkedOperation(found)
-  const rows = operations.map((one) => [
-    ...row(String(one.index), formatOperationCells(one, digits)),
-    one.index === wrong ? '← wrong' : '',
-  ])
-  return [
-    ...wrap(`${some} operations that prove it (${by})`, WIDTH),
-    ...textTable([...row('operation', operationHeaders), ''], rows, { width: WIDTH }),
-    ...reasoningLines(anomaly.reasoning ?? []),
-  ]
-}
-
-const statementLines = (history: History, { operations }: Proof): readonly string[] =>
-  listSentStatements(history, operations).flatMap(({ heading, texts }) => [
-    heading,
-    ...texts.flatMap((text) => indented(text, 2)),
-  ])
-
-const reasoningLines = (reasoning: readonly string[]): readonly string[] => {
-  const more = reasoning.length - REASONING_MAX
-  return [
-    ...(reasoning.length === 0 ? [] : ['', 'the proof, step by step']),
-    ...reasoning
-      .slice(0, REASONING_MAX)
-      .flatMap((step) => indented(printableLine(step.trimStart(), 1000), 2 + countLeadingSpaces(step))),
-    ...(more > 0 ? [`  and ${pluralize(more, 'more line')} in the report and in --json`] : []),
-  ]
-}
-
-const contextLines = (found: Proof, isRecorded: boolean): readonly string[] => {
-  const { heading, faults, quiet, leaderChanges } = describeProofContext(found, isRecorded)
-  const more = faults.length - FAULTS_MAX
-  return [
-    ...(faults.length === 0 ? [] : [heading]),
-    ...faults
-      .slice(0, FAULTS_MAX)
-      .flatMap(({ says, evidence }) => [...indented(says, 2), ...indented(evidence, 4).map((text) => chalk.dim(text))]),
-    ...(more > 0 ? [`  and ${pluralize(more, 'more fault')}`] : []),
-    ...(quiet === undefined ? [] : wrap(quiet, WIDTH)),
-    ...leaderChanges.slice(0, FAULTS_MAX).flatMap((change) => wrap(change, WIDTH)),
-  ]
-}
-
-const storyLines = (story: Story | undefined): readonly string[] => {
-  if (story === undefined) return []
-  const timeWidth = formatSeconds(story.rows.at(-1)?.at ?? 0, 4).length
-  const rows = story.rows.flatMap((row) => {
-    const time = `  ${formatSeconds(row.at, 4).padStart(timeWidth)} s  `
-    const parting = row.parting === undefined ? [] : [`↑ the runs part here: ${row.parting}`]
-    const tone = row.harm || row.kind === 'wrong' ? chalk.red : row.from ? String : chalk.bold
-    return [describeRow(row), ...parting]
-      .flatMap((text) => wrapHard(text, WIDTH - time.length))
-      .map((part, at) => (at === 0 ? chalk.dim(time) : ' '.repeat(time.length)) + tone(part))
-  })
-  const heading = [describeStory(story), story.comparison].filter(Boolean).join('; ')
-  return [...wrap(heading, WIDTH), ...rows]
-}
-
-const indented = (text: string, indent: number): readonly string[] =>
-  wrap(text, WIDTH - indent).map((part) => ' '.repeat(indent) + part)
 
 const numberLines = (findings: ReportInput): readonly string[] => {
   const { measures, events, verdict } = findings

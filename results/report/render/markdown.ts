@@ -26,12 +26,11 @@ const escapeText = (text: string): string =>
 const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
 
 /** The fence is longer than any row of backticks in the lines, so that none of them can end the block. */
-const toSection = (title: string, lines: readonly string[], before: readonly string[] = []) => {
+const toSection = (title: string, lines: readonly string[]) => {
   if (lines.length === 0) return []
   const ticks = lines.flatMap((line) => line.match(/`+/g) ?? []).map(({ length }) => length)
   const fence = '`'.repeat(Math.max(2, ...ticks) + 1)
-  const sentences = before.flatMap((text) => [`${escapeText(capitalize(text))}.`, ''])
-  return [`### ${capitalize(title)}`, '', ...sentences, `${fence}text`, ...lines, fence]
+  return [`### ${capitalize(title)}`, '', `${fence}text`, ...lines, fence]
 }
 
 const listProofLines = (proof: Proof): readonly string[] => {
@@ -52,7 +51,7 @@ export const markdownReport = (report: ConsoleReport & { readonly run: RunRecord
   const findings = buildReportInput(run, verdict, history)
   const stuck = verdict.witness?.valid === false ? verdict.witness.partial.stuck : undefined
   const proof = buildProof(history, anomaly, findings.events, { limit: 20, width: 80, stuck })
-  const story = buildStory(findings, history, report, { limit: 64, width: 240 })
+  const story = buildStory(findings, history, report, 240)
   const { heading, faults } = describeProofContext(proof, true)
   const facts = {
     Found: `${printableLine(anomaly.type, 60)}: ${printableLine(anomaly.summary, 1000)}`,
@@ -73,10 +72,9 @@ export const markdownReport = (report: ConsoleReport & { readonly run: RunRecord
       : toSection(
           describeStory(story),
           story.rows.flatMap((row) => [
-            `${formatSeconds(row.at, 4)} s  ${describeRow(row)}`,
+            `${formatSeconds(row.at)} s  ${describeRow(row)}`,
             ...(row.parting === undefined ? [] : [`   ↑ the runs part here: ${row.parting}`]),
           ]),
-          story.comparison === undefined ? [] : [story.comparison],
         ),
     toSection(
       heading,

@@ -50,7 +50,7 @@ export const pageData = (input: PageInput) => {
   return {
     ...buildVerdictOverview(findings, selectLastLogLines(logs)),
     ...proofs,
-    story: buildStory(findings, history, input, { limit: 56, width: 150 }),
+    story: buildStory(findings, history, input, 150),
     branches: branches && {
       says: printableLine(describeBranches(branches), 400),
       moments: branches.moments.slice(0, POINTS_MAX),

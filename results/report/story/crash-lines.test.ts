@@ -16,11 +16,11 @@ const crashLines = (summary: string) =>
     ({ text }) => text,
   )
 
-test('a crash shows the lines around the quoted error, even if a long stack trace follows', () => {
-  expect(crashLines('n2 ended; its log says: panic: index out of range').slice(4, 7)).toEqual([
-    'n2 19',
+test('a crash shows the quoted error and the top of its trace, even if a long stack trace follows', () => {
+  expect(crashLines('n2 ended; its log says: panic: index out of range')).toEqual([
     'panic: index out of range',
     'n2 21',
+    'n2 22',
   ])
 })
 

@@ -2,14 +2,15 @@
 import type { Anomaly } from '../../../checkers/core/checker.ts'
 import type { LogLine, NodeLog } from '../log-excerpt.ts'
 
-const CRASH_LINES_MAX = 10
+/** The error and the top of its stack trace. */
+const CRASH_LINES_MAX = 3
 /** Log timestamps and the time of an exit come from different clocks, which may differ by this much. */
 const CLOCK_SLACK_NS = 1e9
 /** How Java, Rust and Node begin a further stack trace of the same error. */
 const CAUSE = /^\s*(Caused by:|\[cause\]:|Emitted 'error' event)/
 
 /**
- * For an anomaly of one node that involves no operation, such as a crash, returns the lines around the error that the
+ * For an anomaly of one node that involves no operation, such as a crash, returns the first lines of the error that the
  * summary quotes. If it quotes none, returns the node's last lines before the anomaly.
  */
 export const selectCrashLines = ({ node, time, summary }: Anomaly, logs: readonly NodeLog[]): readonly LogLine[] => {
@@ -20,14 +21,13 @@ export const selectCrashLines = ({ node, time, summary }: Anomaly, logs: readonl
   )
   if (quoted < 0) return until(0).slice(-CRASH_LINES_MAX)
   const near = until(CLOCK_SLACK_NS)
-  const start = Math.max(0, quoted - CRASH_LINES_MAX / 2)
-  const end = start + CRASH_LINES_MAX
-  return [...near.slice(start, end), ...selectCauses(near.slice(end))]
+  const end = quoted + CRASH_LINES_MAX
+  return [...near.slice(quoted, end), ...selectCauses(near.slice(end))]
 }
 
 /**
- * Returns the first lines of each further stack trace. The error that matters often comes after the whole trace of its
+ * Returns the first lines of the last further stack trace. The error that matters often comes after the whole trace of its
  * wrapper.
  */
 const selectCauses = (lines: readonly LogLine[]): readonly LogLine[] =>
-  lines.filter(({ text }, at) => CAUSE.test(text) || CAUSE.test(lines[at - 1]?.text ?? '')).slice(0, CRASH_LINES_MAX)
+  lines.filter(({ text }, at) => CAUSE.test(text) || CAUSE.test(lines[at - 1]?.text ?? '')).slice(-2)

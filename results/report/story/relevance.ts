@@ -1,13 +1,12 @@
 /**
- * Chooses the steps that concern a proof. A step is relevant if it mentions one of the proof's values, starts one of
- * its calls, or lies on a chain of causes with such a step. Rare steps near the proof's moments fill the room that is
- * left. This knows no system, and no word such as "leader".
+ * Ranks the steps of a story. A step matters if it is an effect of a fault, mentions one of the proof's values, or lies
+ * on a chain of causes with such a step or with one of the calls. Rare steps near the proof's moments come next.
  */
 import { tally } from '../../tally.ts'
 import type { Span } from '../log-excerpt.ts'
 import { isClient } from '../message-lines.ts'
 import { isHitByFault, type Step, toStepPattern } from './steps.ts'
-import { findTerms } from './terms.ts'
+import { compactStatement, findTerms } from './terms.ts'
 
 export interface FocusCall {
   /** When it has begun and ended, in ns. */
@@ -15,7 +14,6 @@ export interface FocusCall {
   /** The words and numbers of its name and its input. */
   readonly words: readonly string[]
   readonly weight: number
-  readonly isWrong: boolean
 }
 
 export interface Focus {
@@ -26,17 +24,32 @@ export interface Focus {
   readonly moments: readonly number[]
   /** The node that has crashed or hangs, if the anomaly is of that kind. */
   readonly node?: string | undefined
+  /** Whether a fault has cut the power, or has acted at a system call. */
+  readonly isAboutDisks: boolean
+  readonly isRoutine: (step: Step) => boolean
+  /** How much each step has to do with the faults. */
+  readonly effects: ReadonlyMap<Step, number>
 }
 
 /** The share of its relevance that a step passes on to its effects, to its cause, and to its request or answer. */
 const PASSED_ON = { effect: 0.97, cause: 0.85, partner: 0.99 }
 /** What a step can get without a link to the proof. */
-const BONUS = { hitByFault: 0.3, rarePrint: 0.7, rareOther: 0.35, atNode: 0.6 }
-const MIN_RELEVANCE = 0.2
+const BONUS = { hitByFault: 0.3, rarePrint: 0.7, rareOther: 0.35, atNode: 0.6, damage: 0.4 }
+/** Log lines with these words tell of data that a node gives up, or of a failure. */
+const DAMAGE = /flush|discard|truncat|roll(ed|ing)? ?back|\bdrop|corrupt|error|exception|fail/i
+/** The frames of a stack trace, and lines that only separate others. */
+const FILLER = /^\s*(at |File "|Traceback )|^\s{4}|^[-=*\s]*$/
+const MIN_RELEVANCE = 0.3
+/** A step must have this share of the relevance of the third one. A story has no use for rows that only fill it. */
+const MIN_SHARE = 0.5
 /** A step with such a link counts fully, however often its shape recurs. */
 const CLOSE_LINK = 0.7
-/** The share of a story that is kept for rare steps. */
-const RARE_SHARE = 0.3
+/** A longer request, unless it is SQL, is mostly a script or a dump, which tells little in one row. */
+const READABLE_LENGTH = 250
+/** The share of its relevance that such a step keeps, as do a poll, and a disk call in a story that is not about disks. */
+const DETAIL_SHARE = 0.4
+/** A shape that recurs this often within a few seconds is a poll or a heartbeat. */
+const ROUTINE_COUNT = 5
 /** The logs round their times, so a request may seem to precede its call by this much, ns. */
 const ROUNDING_NS = 1e5
 /**
@@ -55,7 +68,7 @@ const BURST = { gapNs: 3e8, share: 0.88 }
 const findPlacesInBursts = (steps: readonly Step[]): ReadonlyMap<Step, number> => {
   const places = new Map<Step, number>()
   const lastOfNode = new Map<string, Step>()
-  for (const step of steps.filter(({ isPrinted }) => isPrinted)) {
+  for (const step of steps.filter(({ isPrinted, text }) => isPrinted && !FILLER.test(text))) {
     const last = lastOfNode.get(step.from)
     places.set(step, last && step.at - last.at < BURST.gapNs ? places.get(last)! + 1 : 0)
     lastOfNode.set(step.from, step)
@@ -75,22 +88,17 @@ const findEchoes = (steps: readonly Step[]): ReadonlySet<Step> => {
   return new Set(steps.filter((step) => step.isPrinted && isEcho(step)))
 }
 
-/**
- * Finds the request with which each call begins, and the wrong answer. The words of its input tell concurrent calls
- * apart.
- */
+/** Finds the request with which each call begins. The words of its input tell concurrent calls apart. */
 const findCallStarts = (steps: readonly Step[], { calls }: Focus): ReadonlyMap<Step, number> => {
   const requests = steps.filter(({ from, to }) => to !== undefined && isClient(from))
   const starts = new Map<Step, number>()
-  for (const { span, words, weight, isWrong } of calls.toSorted((a, b) => b.words.length - a.words.length)) {
+  for (const { span, words, weight } of calls.toSorted((a, b) => b.words.length - a.words.length)) {
     const [best] = requests
       .filter((step) => !starts.has(step))
       .filter(({ sentAt }) => span[0] - ROUNDING_NS <= sentAt && sentAt <= span[1])
       .map((step) => ({ step, matches: findTerms(step.text, words).length }))
       .toSorted((a, b) => b.matches - a.matches || a.step.sentAt - b.step.sentAt)
     if (best !== undefined) starts.set(best.step, weight)
-    const answer = steps.find(({ at, to }) => isClient(to ?? '') && Math.abs(at - span[1]) < ROUNDING_NS)
-    if (answer !== undefined && isWrong) starts.set(answer, 1)
   }
   return starts
 }
@@ -128,59 +136,58 @@ const measureLinks = (
 }
 
 /**
- * Rates the steps, in O(steps × moments). Returns a function that chooses at most `limit` of them with their partners,
- * in the order of their times.
- * @param others steps outside the proof's span, which only show what is usual
+ * Returns a function that tells polls and heartbeats: they recur often, or have begun before any client has called.
+ * @param fromNs when the story begins
  */
-export const rateSteps = (
-  steps: readonly Step[],
-  focus: Focus,
-  others: readonly Step[],
-): ((limit: number) => readonly Step[]) => {
-  const patterns = new Map([...steps, ...others].map((step) => [step, toStepPattern(step)]))
+export const findRoutine = (steps: readonly Step[], fromNs: number): ((step: Step) => boolean) => {
+  const shapes = tally(steps.map(toStepPattern))
+  const idleUntil = Math.min(fromNs, steps.find(({ from }) => isClient(from))?.sentAt ?? Infinity)
+  const idle = new Set(steps.filter(({ at }) => at < idleUntil).map(toStepPattern))
+  return (step) => idle.has(toStepPattern(step)) || (shapes.get(toStepPattern(step)) ?? 0) >= ROUTINE_COUNT
+}
+
+/**
+ * Returns the steps that are worth a row, the most relevant first. O(steps × moments).
+ * @param all these steps and those around them, which show what is usual
+ */
+export const rankSteps = (steps: readonly Step[], focus: Focus, all: readonly Step[]): readonly Step[] => {
+  const patterns = new Map(all.map((step) => [step, toStepPattern(step)]))
   const shapes = tally([...patterns.values()])
   const rarityOf = (step: Step): number => shapes.get(patterns.get(step)!)! ** -0.3
   const links = measureLinks(steps, focus, rarityOf)
   const repeats = new Map<string, number>()
   const placesInBursts = findPlacesInBursts(steps)
   const echoes = findEchoes(steps)
-  const rate = (step: Step) => {
-    const { at, from, to, isPrinted } = step
+  const findBonus = (step: Step): number => {
+    const { at, from, to, text, isPrinted } = step
     const distanceS = Math.min(...focus.moments.map((moment) => Math.abs(moment - at))) / 1e9
     const nearness = 0.5 + 0.5 * Math.exp(-distanceS)
-    const rarity = rarityOf(step)
-    const bonus =
-      nearness * rarity * (isPrinted ? BONUS.rarePrint * BURST.share ** placesInBursts.get(step)! : BONUS.rareOther) +
-      (isHitByFault(step) ? BONUS.hitByFault * rarity : 0) +
+    const surprise = isPrinted ? BONUS.rarePrint * BURST.share ** placesInBursts.get(step)! : BONUS.rareOther
+    return (
+      rarityOf(step) *
+        (nearness * surprise +
+          (isHitByFault(step) ? BONUS.hitByFault : 0) +
+          (isPrinted && DAMAGE.test(text) ? BONUS.damage : 0)) +
       (focus.node && [from, to].includes(focus.node) ? BONUS.atNode * (2 * nearness - 1) : 0)
+    )
+  }
+  const rate = (step: Step): number => {
+    const own = links.get(step)! + (focus.effects.get(step) ?? 0)
     // A fault may hit thousands of heartbeats, which differ only in their numbers.
-    const isClose = links.get(step)! >= CLOSE_LINK
-    if (!isClose && echoes.has(step)) return { relevance: 0, surprise: 0 }
-    const nth = isClose ? 0 : (repeats.get(patterns.get(step)!) ?? 0) + 1
-    if (!isClose) repeats.set(patterns.get(step)!, nth)
-    const share = nth > 2 ? REPEAT_SHARE ** (nth - 2) : 1
-    return { relevance: share * (links.get(step)! + bonus), surprise: share * bonus }
+    const isClose = own >= CLOSE_LINK
+    if ((!isClose && echoes.has(step)) || (step.isPrinted && FILLER.test(step.text))) return 0
+    // One lost message of a type shows what its link has lost.
+    const pattern = step.isLost ? `lost ${step.from} ${step.type}` : patterns.get(step)!
+    const nth = (repeats.get(pattern) ?? 0) + 1
+    repeats.set(pattern, nth)
+    const share = step.isLost ? REPEAT_SHARE ** (nth - 1) : isClose ? 1 : REPEAT_SHARE ** Math.max(0, nth - 2)
+    const request = step.fate.endsWith(' back') ? (step.partner ?? step) : step
+    const isLong = request.text.length > READABLE_LENGTH && compactStatement(request.text) === request.text
+    const isPoll = !step.isPrinted && !focus.effects.has(request) && focus.isRoutine(request)
+    const isDetail = isLong || isPoll || (step.type === 'disk' && !focus.isAboutDisks)
+    return share * (isDetail ? DETAIL_SHARE : 1) * (own + findBonus(step))
   }
-  const rated = steps.map((step) => ({ step, ...rate(step) }))
-  return (limit) => chooseSteps(rated, limit)
-}
-
-interface RatedStep {
-  readonly step: Step
-  readonly relevance: number
-  readonly surprise: number
-}
-
-const chooseSteps = (rated: readonly RatedStep[], limit: number): readonly Step[] => {
-  const chosen = new Set<Step>()
-  const choose = (by: 'relevance' | 'surprise', room: number): void => {
-    const ranked = rated.filter((one) => one[by] >= MIN_RELEVANCE).sort((a, b) => b[by] - a[by])
-    for (const { step } of ranked)
-      if (chosen.size < room) for (const one of [step, step.partner ?? step]) chosen.add(one)
-  }
-  // A replicated write has many steps. They must leave room for an election or a transfer that never names its value.
-  choose('relevance', limit * (1 - RARE_SHARE))
-  choose('surprise', limit)
-  choose('relevance', limit)
-  return rated.flatMap(({ step }) => (chosen.has(step) ? [step] : []))
+  const rated = steps.map((step) => ({ step, relevance: rate(step) })).sort((a, b) => b.relevance - a.relevance)
+  const least = Math.max(MIN_RELEVANCE, MIN_SHARE * (rated[2]?.relevance ?? 0))
+  return rated.flatMap(({ step, relevance }) => (relevance >= least ? step : []))
 }

@@ -14,6 +14,8 @@ export interface Step extends MessageLine {
   readonly causes: Step[]
   /** The answer of a request, or the request of an answer. */
   partner?: Step
+  /** What a later power failure has done to a disk call. */
+  loss?: 'lost' | 'partly lost'
 }
 
 /** A node that acts this soon after a message has arrived probably reacts to it, ns. */
@@ -30,6 +32,10 @@ const MAX_PIECES = 8
 const MAX_MENTIONS = 100
 
 export const isHitByFault = ({ isLost, at, sentAt }: Step): boolean => isLost || at - sentAt > LATE_NS
+
+/** Whether it is a message that is no answer, and no mere opening or closing of a connection. */
+export const isRequest = ({ to, fate, text }: Step): boolean =>
+  to !== undefined && !fate.endsWith(' back') && !/^(connects|closes|resets)\b/.test(text)
 
 const toStep = (line: MessageLine): Step => ({
   ...line,
@@ -125,4 +131,4 @@ const slackOf = (step: Step): number => (step.to === undefined || findConnection
 
 /** Is the same for steps that differ only in their numbers. */
 export const toStepPattern = ({ from, to, text }: Step): string =>
-  `${from} ${to} ${text.slice(0, 80).replaceAll(/[\da-f]*\d[\da-f]*/g, '#')}`
+  `${from} ${to} ${text.slice(0, 80).replaceAll(/[\da-f]*\d[\da-f]*(\.\d+)?/g, '#')}`

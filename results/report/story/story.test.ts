@@ -35,10 +35,20 @@ const failing = [
   [1.0005, 'payments -x api (dropped by a fault, #3 back) 201 charge 7'] as const,
   ...retry,
 ]
-const passing = [[0, 'schism : note the same run passes'] as const, ...others, ...listOrderLines(7, 1)]
+const passing = [[0, 'schism : without-episode 0'] as const, ...others, ...listOrderLines(7, 1)]
+
+const toFaultEvents = (episode: number, atS: number, hit: object | null): readonly EventInput[] => {
+  const evidence = { held: hit !== null, summary: hit ? 'lost the answer to "POST /charges"' : 'no such request came' }
+  const event = { process: 'nemesis', f: 'request:lose-answer', time: atS * 1e9 } as const
+  return [
+    { ...event, type: 'invoke', time: 1e9, value: { phase: 'inject', episode, planned: { request: 'POST' } } },
+    { ...event, type: hit ? 'ok' : 'fail', value: { phase: 'injected', episode, done: { hit }, evidence } },
+  ]
+}
 
 const events: readonly EventInput[] = [
   { type: 'invoke', process: 0, f: 'add', value: 'order-7', time: 1e9 },
+  ...toFaultEvents(0, 1.0005, { from: 'api', to: 'payments' }),
   { type: 'ok', process: 0, f: 'add', value: 'order-7', time: 1.001e9 },
   { type: 'invoke', process: 1, f: 'read', value: null, time: 3.1e9 },
   {
@@ -55,32 +65,68 @@ const anomaly = {
   checker: 'set',
   type: 'duplicated',
   summary: '[@all](https://localhost) <b>',
-  ops: [0, 2],
+  ops: [0, 4],
   elements: ['order-7'],
 }
 const verdict = { ...sample, anomalies: [anomaly] }
 
-const tell = (evidence: Evidence, limit = 8) =>
-  buildStory(buildReportInput(run, verdict, history), history, evidence, { limit, width: 80 })
+const tell = (evidence: Evidence) => buildStory(buildReportInput(run, verdict, history), history, evidence, 80)
 
-test('a story has the call, what it has caused, the retry and the wrong read, and no other order', () => {
-  expect(tell({ messages: toPieces(failing) }, 6)!.rows.map(describeRow)).toEqual([
+test('a story has the call, the fault, the retry and the wrong read, and no other order', () => {
+  expect(tell({ messages: toPieces(failing), passing: toPieces(passing) })!.rows.map(describeRow)).toEqual([
     'process 0: add "order-7"; ok after 1.00 ms',
-    'clients → api #1: POST /orders order-7',
     'api → db #2: INSERT row 1007 ⇒ INSERT 0 1',
     'api → payments #3: POST /charges',
+    'request:lose-answer #1: lost the answer to "POST /charges"',
     'payments → api #3 (lost: dropped by a fault): 201 charge 7',
     'api → payments #4: POST /charges order-7',
     'process 1: read "order-7" twice (5 items); ok after 100 ms ← wrong',
   ])
 })
 
-test('it marks the first row that the passing run lacks', () => {
-  const story = tell({ messages: toPieces(failing), passing: toPieces(passing) })!
-  expect(story.comparison).toBe('the same run passes')
-  expect(story.rows.filter(({ parting }) => parting)).toMatchObject([
-    { text: '201 charge 7', parting: 'in the passing run, this arrives at once' },
+test('the runs part at the fault that the passing run lacks, and the story names what that run does next', () => {
+  const next = [1.0006, 'api -> db (0.100 ms, #2) UPDATE paid'] as const
+  const { rows } = tell({ messages: toPieces(failing), passing: toPieces([...passing, next]) })!
+  expect(rows.filter(({ parting }) => parting)).toMatchObject([
+    { kind: 'fault', parting: 'without this fault, the run passes, and goes on with UPDATE paid' },
   ])
+})
+
+test('a fault that has missed its request is not told', () => {
+  const missed = History.from([...toFaultEvents(1, 1, null), ...events])
+  const input = buildReportInput(run, { ...verdict, anomalies: [{ ...anomaly, ops: [2, 6] }] }, missed)
+  const { rows } = buildStory(input, missed, { messages: toPieces(failing) }, 80)!
+  expect(rows.flatMap(({ kind, text }) => (kind === 'fault' ? text.split(': ')[0] : []))).toEqual([
+    'request:lose-answer #1',
+  ])
+})
+
+test('a power failure marks the writes that it has lost, and no earlier write to the same page', () => {
+  const change = (detail: string, fate: string) => ({ action: 'write', file: 'log', detail, fate })
+  const done = { losses: [{ node: 'n0', changes: [change('0', 'kept'), change('1', 'lost'), change('0', 'lost')] }] }
+  const fault = { process: 'nemesis', f: 'lose-unsynced', time: 2e9 } as const
+  const failed = History.from([
+    events[0]!,
+    events[3]!,
+    { ...fault, type: 'invoke', value: { phase: 'inject', episode: 0, planned: {}, harm: 'tears-data' } },
+    { ...fault, type: 'ok', value: { phase: 'injected', episode: 0, targets: ['n0'], done } },
+    ...events.slice(4),
+  ])
+  const writes = ['1 bytes at 0: order-7', '5000 bytes at 0: b', '1 bytes at 9: c']
+  const messages = toPieces(writes.map((text, nth) => [1.9 + nth / 100, `n0 : disk write log, ${text}`]))
+  const { rows } = buildStory(buildReportInput(run, verdict, failed), failed, { messages }, 80)!
+  expect(rows.filter(({ kind }) => kind === 'event').map(({ harm }) => harm)).toEqual([
+    undefined,
+    'later partly lost',
+    'later lost',
+  ])
+})
+
+test('a long statement loses its columns before its table and its condition', () => {
+  const columns = Array.from({ length: 30 }, (_, nth) => `"t"."column_${nth}"`).join(', ')
+  expect(shortenAroundTerms(`SELECT ${columns} FROM "teams" WHERE name = $1 [red]`, [], 80)).toBe(
+    'SELECT … FROM teams WHERE name = $1 [red]',
+  )
 })
 
 test('it chooses a log line by its value, whatever its words and however many others there are', () => {
@@ -143,17 +189,17 @@ test('on the Markdown page, nothing that the system says becomes markup', () => 
   expect(page).toMatch(/^`````text\n.*order-7 ```` !\[x\]\(y\)\n.*^`````$/ms)
 })
 
-test('the story of a race in a visit has both statements, however short it is, and nothing of the final reads', () => {
+test('the story of a race has both statements, and nothing of the final reads', () => {
   const lines: readonly Line[] = [
     ...others,
-    [1.3, 'api -> db (299 ms, held, #8) INSERT INTO teams 1'],
-    [1.2, 'api -> db (0.100 ms, #9) INSERT INTO teams 2'],
+    [1.3, 'api -> payments (299.6 ms, held, #8) INSERT INTO teams 1'],
+    [1.2, 'api -> payments (0.100 ms, #9) INSERT INTO teams 2'],
     [3.15, 'api -> db (0.100 ms, #9) SELECT order-7'],
   ]
-  const input = buildReportInput(run, { ...verdict, anomalies: [{ ...anomaly, type: 'race' }] }, history)
-  const texts = buildStory(input, history, { messages: toPieces(lines) }, { limit: 1, width: 80 })!.rows.map(
-    describeRow,
-  )
+  const final = { type: 'info', process: 'nemesis', f: 'observe', value: { kind: 'phase', phase: 'final' } } as const
+  const ended = History.from(events.toSpliced(4, 0, { ...final, time: 3.1e9 }))
+  const input = buildReportInput(run, { ...verdict, anomalies: [{ ...anomaly, ops: [0, 5] }] }, ended)
+  const texts = buildStory(input, ended, { messages: toPieces(lines) }, 80)!.rows.map(describeRow)
   expect(texts.join().match(/INTO teams \d|SELECT/g)).toEqual(['INTO teams 2', 'INTO teams 1'])
 })
 
@@ -169,7 +215,11 @@ test('the story of a whole run has its planned calls, and not those of its warm 
   } as const
   const warmed = History.from([...call('warm', 1), main, ...call('planned', 3), ...events])
   const schedule = { episodes: [], calls: ['planned', 'add'].map((f) => ({ at: 0, thread: 0, f, value: null })) }
-  const input = buildReportInput({ ...run, schedule }, { ...verdict, anomalies: [{ ...anomaly, ops: [5, 7] }] }, warmed)
-  const { rows } = buildStory(input, warmed, {}, { limit: 8, width: 80 })!
-  expect(rows.map(({ text }) => text.match(/: (\w+)/)![1])).toEqual(['planned', 'add', 'read'])
+  const input = buildReportInput({ ...run, schedule }, { ...verdict, anomalies: [{ ...anomaly, ops: [5, 9] }] }, warmed)
+  const { rows } = buildStory(input, warmed, {}, 80)!
+  expect(rows.filter(({ kind }) => kind !== 'fault').map(({ text }) => text.match(/: (\w+)/)![1])).toEqual([
+    'planned',
+    'add',
+    'read',
+  ])
 })

@@ -59,11 +59,26 @@ export const findTerms = (text: string, terms: readonly string[]): readonly stri
     ? [...new Set(splitAtTerms(text, terms).filter((_, at) => at % 2 === 1))]
     : []
 
+/** The lists that make up most of a generated statement of SQL, each with what stands for it. */
+const SQL_LISTS: readonly (readonly [RegExp, string])[] = [
+  [/^(select) .{40,}? (from )/is, '$1 … $2'],
+  [/ (returning) [^[]{20,}(?=\[|$)/i, ' $1 … '],
+  [/\(([$?]\d*, ?){3,}[$?]\d*\)/g, '(…)'],
+  [/^(insert [^(]{1,80})\([^)]{40,}\)/i, '$1(…)'],
+]
+
+/** Leaves out what says least about a long statement of SQL: its columns and its quotes. Other texts stay as they are. */
+export const compactStatement = (text: string): string =>
+  /^(select|insert|update|delete) /i.test(text)
+    ? SQL_LISTS.reduce((rest, [list, mark]) => rest.replace(list, mark), text.replaceAll(/["`](\w+)["`]/g, '$1'))
+    : text
+
 /** Characters that a shortened text keeps on each side of a term. */
 const CONTEXT = 24
 
 /** Shortens a text to about `max` characters. It keeps the start, and the surroundings of the first terms. */
-export const shortenAroundTerms = (text: string, terms: readonly string[], max: number): string => {
+export const shortenAroundTerms = (whole: string, terms: readonly string[], max: number): string => {
+  const text = whole.length <= max ? whole : compactStatement(whole)
   if (text.length <= max) return printableLine(text, max)
   const head = Math.floor(max / 2)
   const pieces = [{ from: 0, to: head }]

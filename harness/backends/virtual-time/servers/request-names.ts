@@ -1,4 +1,4 @@
-/** Names a request as its author would: `POST /charges`, `INSERT INTO orders`. Names are for people; plans use words. */
+/** Names a request as its author would: `POST /charges`, `INSERT INTO orders`. Plans find a request by its words. */
 import { isPartOfSecret } from '../../../base/secrets.ts'
 
 /** The name of a request in an unknown protocol has this many of its words. */
@@ -40,7 +40,11 @@ const findStatement = (start: Buffer): string => {
 const nameWords = (words: string): string => {
   const [own = '', previous] = words.replace(/ #[\da-f]{4}\b/g, '').split(' after ', 2)
   const name = nameStatement(own) ?? own.split(' ').slice(0, MAX_WORDS).join(' ')
-  return previous === undefined ? name : `${name} after ${nameWords(previous)}`
+  // Before a commit, the words of anything but a statement are those of its parameters.
+  const before = /^(commit|rollback|begin)$/i.test(own)
+    ? nameStatement(previous ?? '')
+    : previous && nameWords(previous)
+  return before ? `${name} after ${before}` : name
 }
 
 /**

@@ -1,14 +1,13 @@
 /** Shows how the violation came about, as a sequence diagram that has only what concerns the proof. */
 import './story.css'
 import { Fragment } from 'preact'
-import type { Story, StoryRow } from '../../story/story.ts'
-import { describeActor, describeStory } from '../../story/story-text.ts'
+import { describeActor, describeStory, type Story, type StoryRow } from '../../story/story-text.ts'
 import { splitAtTerms } from '../../story/terms.ts'
 import { formatSeconds } from '../../text.ts'
 import { Arrow, CLIENTS, Heads } from './sequence.tsx'
 
 export const StoryDiagram = ({ story }: { readonly story: Story }) => {
-  const { rows, terms, comparison } = story
+  const { rows, terms } = story
   const ends = rows.flatMap(({ from, to }) => [from, to ?? from]).filter((name) => name !== '')
   // Services stand in the order in which they take part, and numbered nodes in their own.
   const nodes = ends.every((name) => name === CLIENTS || /\d$/.test(name)) ? ends.toSorted() : ends
@@ -16,7 +15,6 @@ export const StoryDiagram = ({ story }: { readonly story: Story }) => {
   return (
     <section class="story">
       <h2>{describeStory(story)}</h2>
-      {comparison === undefined ? null : <p>{`${comparison}.`}</p>}
       <div class="log">
         {columns.length === 0 ? null : <Heads columns={columns} />}
         {rows.map((row, place) => (
@@ -42,7 +40,7 @@ interface RowProps {
 
 const Row = ({ row, columns, terms }: RowProps) => {
   const { at, kind, from, to, text, answer, harm } = row
-  const time = <span class="log-time">{`${formatSeconds(at, 4)} s`}</span>
+  const time = <span class="log-time">{`${formatSeconds(at)} s`}</span>
   const mark = (words: string) =>
     splitAtTerms(words, terms).map((part, nth) => (nth % 2 ? <mark key={nth}>{part}</mark> : part))
   if (from === '')

@@ -1,6 +1,6 @@
 /**
- * The first screen: the verdict in one sentence, what was promised, kept and broken, the proof as a small drawing
- * with the faults around it, and the command that repeats the run. If there is no verdict, the reason and what to do
+ * The first screen: the verdict in one sentence, what was promised, kept and broken, the story of the cause,
+ * the command that repeats the run, and the proof as a small drawing. If there is no verdict, the reason and what to do
  * come first.
  */
 import './verdict.css'
@@ -21,6 +21,15 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
   const isSettled = page.outcome === 'valid' || page.outcome === 'violation'
   const reasons = <Reasons {...page} />
   const isInHeadline = proof !== undefined && page.found.length === 1 && headline.sentence.includes(proof.summary)
+  // A cycle of transactions is its own cause. Any other proof only shows the harm.
+  const isStoryFirst = page.story !== undefined && drawn?.graph === undefined
+  const isFoundShown = (drawn === undefined || isStoryFirst) && page.found.length > 0 && !isInHeadline
+  const cause = (
+    <>
+      {page.story === undefined ? null : <StoryDiagram story={page.story} />}
+      {page.command === undefined ? null : <Command command={page.command} />}
+    </>
+  )
   const claims = [
     { name: 'Promised', text: page.promised },
     { name: 'Broken rule', text: listIfAny(page.brokenRules) },
@@ -30,7 +39,7 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
     { name: 'Open', text: standing.open },
     {
       name: isSettled ? 'Found' : 'Until then',
-      text: drawn === undefined && page.found.length > 0 && !isInHeadline ? <LineList texts={page.found} /> : undefined,
+      text: isFoundShown ? <LineList texts={page.found.slice(0, drawn === undefined ? undefined : 1)} /> : undefined,
     },
   ]
   return (
@@ -47,6 +56,7 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
       {page.fates !== undefined && page.timeline.isTimed && showsLoss(page) ? (
         <FateChart timeline={page.timeline} view={view} fates={page.fates} height={150} />
       ) : null}
+      {isStoryFirst ? cause : null}
       {drawn === undefined ? null : (
         <figure class="evidence">
           {drawn.graph === undefined ? (
@@ -56,7 +66,7 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
           )}
           <figcaption>
             {/* The graph of a cycle already has the reason for each edge. */}
-            {drawn.graph === undefined ? (
+            {drawn.graph === undefined && !isStoryFirst ? (
               <p>
                 <strong>{`${drawn.title}:`}</strong> <bdi>{drawn.summary}</bdi>
               </p>
@@ -78,8 +88,7 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
       )}
       {/* A crash has no operations to draw, but its faults still belong on the first screen. */}
       {proof === undefined || drawn !== undefined ? null : <ProofContext {...proof.context} />}
-      {page.story === undefined ? null : <StoryDiagram story={page.story} />}
-      {page.command === undefined ? null : <Command command={page.command} />}
+      {isStoryFirst ? null : cause}
       <FactList class="figures" facts={figures} />
       {isSettled ? reasons : null}
       {notes.length === 0 ? null : (

@@ -1,0 +1,54 @@
+/** The status line of a hunt: how much of the level is done, the time left, and what it is trying. */
+import { pluralize } from '../../../results/report/text.ts'
+import { monotonicMs } from '../../base/clock.ts'
+import { describeRun } from '../../executor/executor.ts'
+import type { ChosenRun } from '../hunt/scheduler.ts'
+import type { Level } from '../sweep/agenda.ts'
+import type { Coverage } from './coverage.ts'
+import { describeOpenLevel, formatEffort, type LevelCoverage } from './levels.ts'
+import type { RunChooser } from './search.ts'
+
+/** Counting the cases of all levels takes some time, ms. */
+const RECOUNT_MS = 1000
+
+export interface StatusOptions {
+  readonly chooser: Pick<RunChooser, 'summarize'>
+  readonly budgetMs: number
+  /** The level with which the hunt ends. */
+  readonly level: Level | undefined
+  readonly jobs: number
+}
+
+export class HuntStatus {
+  coverage: Coverage | undefined
+  /** The newest run. */
+  chosen: ChosenRun | undefined
+  private readonly begunMs = monotonicMs()
+  private levels: readonly LevelCoverage[] = []
+  private countedMs = -Infinity
+
+  constructor(private readonly options: StatusOptions) {}
+
+  /** @example 'level 1: 13 of 193, about 2 min left' */
+  describeRest(): readonly string[] {
+    const { chooser, budgetMs, level, jobs } = this.options
+    if (monotonicMs() - this.countedMs >= RECOUNT_MS) {
+      this.levels = chooser.summarize().sweep?.levels ?? []
+      this.countedMs = monotonicMs()
+    }
+    const budgetLeftMs = Math.max(0, budgetMs - (monotonicMs() - this.begunMs))
+    const neededMs = this.levels.slice(0, level ?? 0).reduce((sum, { leftMs }) => sum + leftMs / jobs, 0) || Infinity
+    const left = neededMs < budgetLeftMs ? `about ${formatEffort(neededMs)}` : formatEffort(budgetLeftMs)
+    return [...describeOpenLevel(this.levels), ...(Math.min(neededMs, budgetLeftMs) < Infinity ? [`${left} left`] : [])]
+  }
+
+  describe(): string {
+    const { chosen, coverage: { runs = [] } = {} } = this
+    const violations = runs.filter(({ outcome }) => outcome === 'violation').length
+    return [
+      `${pluralize(runs.length, 'run')}${violations === 0 ? '' : `, ${pluralize(violations, 'violation')}`}`,
+      ...this.describeRest(),
+      ...(chosen ? [`trying ${chosen.title ?? describeRun(chosen.run)}`] : []),
+    ].join('; ')
+  }
+}
