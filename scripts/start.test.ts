@@ -27,7 +27,7 @@ test('without Docker, npm start shows a stale read in a simulation, and its stor
   const env = { DOCKER_HOST: 'unix:///nowhere/docker.sock', SCHISM_INSTALL_DOCKER: '' }
   const { exitCode, text } = await runInTerminal('npm start', clone, env)
   expect(exitCode, text).toBe(0)
-  expect(text).toMatch(/^VIOLATION {2}raft .*^what happened.* n\d → n\d.*^run {2}/ms)
+  expect(text).toMatch(/^VIOLATION {2}raft .*^what happened.* n\d → n\d.*^report {2}/ms)
 })
 
 test('npm start falls back to a simulation, with a one-line reason, if Docker responds but does not work', async ({

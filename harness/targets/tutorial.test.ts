@@ -54,7 +54,7 @@ test('every command of the tutorial prints the output that the page shows', asyn
   symlinkSync(join(root, 'bin/schism.mjs'), join(cwd, 'node_modules/.bin/schism'))
   const page = readFileSync(join(root, 'docs/tutorials/find-and-fix-a-bug.md'), 'utf8')
   const blocks = [...page.matchAll(/^```(\w+) ?(\S*)\n([\s\S]*?)^```$/gm)]
-  expect(blocks.filter(([, language]) => language === 'text')).toHaveLength(8)
+  expect(blocks.filter(([, language]) => language === 'text')).toHaveLength(7)
   let output = ''
   for (const [, language, file = '', text = ''] of blocks) {
     if (language === 'sh') output = await runCommand(text)

@@ -29,7 +29,7 @@ test.each(SHOP_SEEDED_BUGS.slice(0, -1))(
     const { stdout, all } = await schism(bug, 'hunt --jobs 1 --budget 1h --shrink-runs 1 -o settle=3s')
     const output = stdout.replaceAll(/\s+/g, ' ')
     expect(output, all).toMatch(new RegExp(`^VIOLATION \\S+ broke the invariant "${invariant}"`))
-    expect(output).toContain('exact: 2 of 2')
+    expect(output).toContain('exact in 2 of 2')
     expect(output, all).toMatch(/what happened .* api → db #\d+/)
     // The sample may already show a mistake without any fault, and so may a later run, with slow links or after a
     // delay.

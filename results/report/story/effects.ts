@@ -91,8 +91,8 @@ const dropIncidentals = (text: string): string =>
     .replaceAll(/"(msg_id|in_reply_to)":\d+/g, '')
     .replaceAll(/[\w.-]{10,}/g, (word) => (/^[\da-f.-]+$/.test(word) ? '' : word))
 
-const toKey = ({ from, to = '', text }: Step): string =>
-  `${[from, to].map((name) => (isClient(name) ? '' : name))} ${dropIncidentals(text)}`
+const toKey = ({ from, to = '', text, isLost }: Step): string =>
+  `${[from, to].map((name) => (isClient(name) ? '' : name))} ${isLost} ${dropIncidentals(text)}`
 
 /**
  * Returns the steps that are left if each step of `others` cancels the first equal one. It compares what the nodes say,

@@ -4,7 +4,7 @@ import { isClient, OMITTED_EPISODE } from '../message-lines.ts'
 import type { MessageLogChunk } from '../message-pieces.ts'
 import type { FaultView } from '../run-events.ts'
 import { subtractSteps } from './effects.ts'
-import { fitsReadLimit, isRequest, linkSteps, readSteps, type Step, toStepPattern } from './steps.ts'
+import { fitsReadLimit, isRequest, isUnreadable, linkSteps, readSteps, type Step, toStepPattern } from './steps.ts'
 
 export interface Comparison {
   /** The fault that the passing run lacks. Undefined if it makes the calls one after the other instead. */
@@ -46,6 +46,7 @@ export const compareRuns = (
       one.from === fault?.link?.from &&
       !isClient(one.from) &&
       !isRoutine(one) &&
+      !isUnreadable(one) &&
       !shapes.has(toStepPattern(one)),
   )
   return { fault, extra: subtractSteps(sent, others).filter(isLater), lacking }

@@ -5,8 +5,8 @@
 import { tally } from '../../tally.ts'
 import type { Span } from '../log-excerpt.ts'
 import { isClient } from '../message-lines.ts'
-import { isHitByFault, type Step, toStepPattern } from './steps.ts'
-import { compactStatement, findTerms } from './terms.ts'
+import { isHitByFault, isUnreadable, type Step, toStepPattern } from './steps.ts'
+import { findTerms } from './terms.ts'
 
 export interface FocusCall {
   /** When it has begun and ended, in ns. */
@@ -26,6 +26,8 @@ export interface Focus {
   readonly node?: string | undefined
   /** Whether a fault has cut the power, or has acted at a system call. */
   readonly isAboutDisks: boolean
+  /** Whether a passing run has shown what differs. */
+  readonly isCompared: boolean
   readonly isRoutine: (step: Step) => boolean
   /** How much each step has to do with the faults. */
   readonly effects: ReadonlyMap<Step, number>
@@ -44,10 +46,10 @@ const MIN_RELEVANCE = 0.3
 const MIN_SHARE = 0.5
 /** A step with such a link counts fully, however often its shape recurs. */
 const CLOSE_LINK = 0.7
-/** A longer request, unless it is SQL, is mostly a script or a dump, which tells little in one row. */
-const READABLE_LENGTH = 250
-/** The share of its relevance that such a step keeps, as do a poll, and a disk call in a story that is not about disks. */
+/** The share of its relevance that a detail keeps: a script, a poll, or a disk call in a story without disks. */
 const DETAIL_SHARE = 0.4
+/** The same for a step that the faults have not changed, if that is known. */
+const UNCHANGED_SHARE = 0.55
 /** A shape that recurs this often within a few seconds is a poll or a heartbeat. */
 const ROUTINE_COUNT = 5
 /** The logs round their times, so a request may seem to precede its call by this much, ns. */
@@ -182,10 +184,11 @@ export const rankSteps = (steps: readonly Step[], focus: Focus, all: readonly St
     repeats.set(pattern, nth)
     const share = step.isLost ? REPEAT_SHARE ** (nth - 1) : isClose ? 1 : REPEAT_SHARE ** Math.max(0, nth - 2)
     const request = step.fate.endsWith(' back') ? (step.partner ?? step) : step
-    const isLong = request.text.length > READABLE_LENGTH && compactStatement(request.text) === request.text
     const isPoll = !step.isPrinted && !focus.effects.has(request) && focus.isRoutine(request)
-    const isDetail = isLong || isPoll || (step.type === 'disk' && !focus.isAboutDisks)
-    return share * (isDetail ? DETAIL_SHARE : 1) * (own + findBonus(step))
+    const isDetail =
+      isUnreadable(request) || isPoll || step.from === step.to || (step.type === 'disk' && !focus.isAboutDisks)
+    const isUnchanged = focus.isCompared && !step.isPrinted && !focus.effects.has(step)
+    return share * (isDetail ? DETAIL_SHARE : isUnchanged ? UNCHANGED_SHARE : 1) * (own + findBonus(step))
   }
   const rated = steps.map((step) => ({ step, relevance: rate(step) })).sort((a, b) => b.relevance - a.relevance)
   const least = Math.max(MIN_RELEVANCE, MIN_SHARE * (rated[2]?.relevance ?? 0))

@@ -4,7 +4,7 @@ import type { LogLine, Span } from '../log-excerpt.ts'
 import { dropRepeats, isClient, type MessageLine, parseMessageLine } from '../message-lines.ts'
 import type { MessageLogChunk } from '../message-pieces.ts'
 import { lowerBound } from '../numbers.ts'
-import { findTerms } from './terms.ts'
+import { compactStatement, findTerms } from './terms.ts'
 
 export interface Step extends MessageLine {
   /** Whether it is a line of a node's log. */
@@ -36,6 +36,13 @@ export const isHitByFault = ({ isLost, at, sentAt }: Step): boolean => isLost ||
 /** Whether it is a message that is no answer, and no mere opening or closing of a connection. */
 export const isRequest = ({ to, fate, text }: Step): boolean =>
   to !== undefined && !fate.endsWith(' back') && !/^(connects|closes|resets)\b/.test(text)
+
+/** A longer request, unless it is SQL, is mostly a script or a dump. */
+const READABLE_LENGTH = 250
+
+/** Whether a request tells little in one row. */
+export const isUnreadable = ({ text }: Step): boolean =>
+  text.length > READABLE_LENGTH && compactStatement(text) === text
 
 const toStep = (line: MessageLine): Step => ({
   ...line,

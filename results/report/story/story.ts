@@ -141,6 +141,7 @@ const analyze = (anomaly: FoundAnomaly, input: ReportInput, history: History, ev
     node: proof.total === 0 ? anomaly.node : undefined,
     isAboutDisks: faults.some(({ tearsData, isAtOnePlace, link }) => tearsData || (isAtOnePlace && !link)),
     isRoutine,
+    isCompared: comparison !== undefined,
     effects: weighEffects(steps, faults, comparison?.extra ?? [], isRoutine),
   }
   const crashLines = proof.total === 0 ? selectCrashLines(anomaly, logs).map(toPrintedStep) : []
