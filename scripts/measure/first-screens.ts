@@ -6,7 +6,6 @@ import { mkdirSync, realpathSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { execa } from 'execa'
-import { pathInPackage } from '../../harness/base/version.ts'
 import { renderPage } from '../../harness/judge/report.ts'
 import { readStoredRun, verdictForReport } from '../../results/archive/stored.ts'
 import { readStoredHistory } from '../../results/archive/stored-history.ts'
@@ -20,7 +19,7 @@ const browser = await launchChromium()
 const rows: Record<string, object> = {}
 for (const name of runs) {
   const folder = realpathSync(name)
-  const show = [pathInPackage('bin/schism.mjs'), 'show', folder]
+  const show = [join(import.meta.dirname, '../../bin/schism.mjs'), 'show', folder]
   // The paths in the result are as long as those of a user in the project's folder.
   const options = { cwd: join(folder, '../../..'), env: { COLUMNS: '100', NO_COLOR: '1' }, reject: false }
   const lines = (await execa(process.execPath, show, options)).stdout.split('\n')

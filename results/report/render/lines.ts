@@ -97,7 +97,7 @@ export const contextLines = (found: Proof, isRecorded: boolean): readonly string
 }
 
 export const indented = (text: string, indent: number): readonly string[] =>
-  wrap(text, WIDTH - indent).map((part) => ' '.repeat(indent) + part)
+  wrapHard(text, WIDTH - indent).map((part) => ' '.repeat(indent) + part)
 
 /** The proof of the first anomaly, in the size of a table on the console. */
 export const buildConsoleProof = ({ verdict, events }: ReportInput, history: History): Proof | undefined => {

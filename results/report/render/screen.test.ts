@@ -21,8 +21,10 @@ test('a violation begins with its rule, ends with its report, and leaves the sta
 })
 
 test('however much the system and the checkers say, a violation leaves room on 40 lines of 100 columns', () => {
-  const text = fc.array(fc.stringMatching(/^\w{1,150}$/), { maxLength: 40 }).map((words) => words.join(' '))
-  const texts = fc.array(text, { maxLength: 30 })
+  const text = fc
+    .array(fc.integer({ min: 1, max: 150 }), { maxLength: 40, size: 'max' })
+    .map((lengths) => lengths.map((length) => 'x'.repeat(length)).join(' '))
+  const texts = fc.array(text, { maxLength: 30, size: 'max' })
   const property = fc.property(text, texts, fc.option(texts), texts, (summary, notes, reasoning, sent) => {
     const anomaly = { ...sample.verdict.anomalies[0]!, summary, ...(reasoning && { reasoning }) }
     const log = sent.map((one, nth) => `${(nth * 2) / 3} n1 -> n2 (0.100 ms, #${nth}) ${one}\n`).join('')

@@ -12,7 +12,7 @@ import { collectVerdictNotes } from '../first-screen.ts'
 import { isInHeadline, listFindingSummaries } from '../headline.ts'
 import { listBrokenRules } from '../rules.ts'
 import { buildStory } from '../story/story.ts'
-import { joinBlocks } from '../terminal.ts'
+import { joinBlocks, wrapHard } from '../terminal.ts'
 import { pluralize, printableLine } from '../text.ts'
 import type { ConsoleReport } from './console.ts'
 import {
@@ -52,7 +52,7 @@ const limitLines = (lines: readonly string[], max: number): readonly string[] =>
 export const formatFact = (name: string, text: string | undefined, max = 1): readonly string[] => {
   if (text === undefined) return []
   const cut = (length: number): readonly string[] => {
-    const lines = labelled(name, [printableLine(text, length)])
+    const lines = labelled(name, wrapHard(printableLine(text, length), VALUE_COLUMNS))
     return lines.length <= max || length < 20 ? lines : cut(length - 10)
   }
   return cut(max * VALUE_COLUMNS)
