@@ -3,7 +3,7 @@
  * assertions, out-of-memory errors. Like Jepsen's `log-file-pattern`, with a list of patterns instead of one.
  */
 import type { Limits } from '../core/checker.ts'
-import { ExceptionReader } from './exceptions.ts'
+import { ExceptionReader, findLastMessage, MAX_TRAILING_LINES, PYTHON_CHAIN, readJsonException } from './exceptions.ts'
 import { pluralize } from './format.ts'
 
 /** One line of a node's log. */
@@ -46,7 +46,8 @@ const patterns: readonly { readonly name: string; readonly pattern: RegExp }[] =
   },
   {
     name: 'panic',
-    pattern: /^panic: |"level":"(panic|fatal|dpanic)"|thread '.*' panicked at|^fatal error: |kernel panic|\bPANIC: /,
+    pattern:
+      /^panic: |"level":"(panic|fatal|dpanic)"|thread '.*' (\(\d+\) )?panicked at|^fatal error: |kernel panic|\bPANIC: /,
   },
   {
     name: 'segmentation-fault',
@@ -100,42 +101,45 @@ export interface LoggedError {
 /** Matches the exceptions that a healthy Python server logs when a client times out and disconnects. */
 const CLIENT_DISCONNECT = /^(BrokenPipeError|ConnectionResetError|ConnectionAbortedError)\b/
 
-/**
- * A Python traceback counts as fatal if at most this many lines follow it before the process exits. Python does not
- * mark uncaught exceptions in the main thread.
- */
-const MAX_TRAILING_LINES = 3
-
-/** A frame of a stack trace of Node, the JVM or .NET. */
-const STACK_FRAME = /^\s+(at |\.\.\. \d+ )/
+/** Whether a line only shows code, as Node does above a caret and Python does below the name of a file. */
+const isCode = (lines: readonly string[], at: number): boolean =>
+  /^\s+at /.test(lines[at]!) ||
+  /^\s*\^+$/.test(lines[at + 1] ?? '') ||
+  (/^ {4}/.test(lines[at]!) && /^ {2}File "/.test(lines[at - 1] ?? ''))
 
 /**
  * Returns the first fatal error in the output of one process or, if there is none, the last non-fatal error. The first
  * is preferred because later errors are usually its consequences. O(lines × patterns).
- * @param hasEnded whether the process has ended; if so, its last line before a stack trace is the fallback
+ * @param hasEnded whether the process has ended; if so, the end of its log is the fallback
  */
 export const findLoggedError = (output: readonly string[], hasEnded: boolean): LoggedError | undefined => {
   const lines = output.map((line) => line.trimEnd()).filter((line) => line !== '')
   const reader = new ExceptionReader()
   const fatal: string[] = []
   let other: string | undefined
+  let last: { text: string; at: number } | undefined
   for (const [at, line] of lines.entries()) {
     const exception = reader.read(line)
+    // Python does not mark an uncaught exception in the main thread.
     const isLast = hasEnded && at >= lines.length - 1 - MAX_TRAILING_LINES
     if (exception !== undefined) {
+      if (PYTHON_CHAIN.test(lines[at + 1] ?? '')) continue
+      last = { text: exception.text, at }
       if (exception.isUncaught || isLast) fatal.push(exception.text)
       else if (!CLIENT_DISCONNECT.test(exception.text)) other = exception.text
       continue
     }
     const name = matchPattern(line)
-    if (name === undefined) continue
+    if (name === undefined || isCode(lines, at)) continue
     if (SURVIVABLE.includes(name)) other = line
     // Redis prints a banner first and Rust a source location; the message is on the next line.
     else fatal.push(/ASSERTION FAILED|BUG REPORT START|panicked at .*:$/.test(line) ? joinNext(lines, at) : line)
   }
   const cause = fatal.find((text) => !CLIENT_DISCONNECT.test(text)) ?? (hasEnded ? fatal[0] : undefined)
-  const text = cause ?? (hasEnded ? lines.findLast((line) => !STACK_FRAME.test(line)) : other)
-  return text === undefined ? undefined : { logLine: quote(text), isFatal: cause !== undefined }
+  const text = cause ?? (hasEnded ? findLastMessage(lines, last) : other)
+  return text === undefined
+    ? undefined
+    : { logLine: quote(readJsonException(text) ?? text), isFatal: cause !== undefined }
 }
 
 const joinNext = (lines: readonly string[], at: number): string => lines.slice(at, at + 2).join(' ')
