@@ -106,10 +106,18 @@ const describeCrashes = (crashes: readonly Exit[], episodes: readonly Episode[])
   return { type: 'crash', summary: describeExit(first) + more + restart, ops: [], node, time }
 }
 
-const describeExit = ({ node, time, signal, exitCode, logLine }: Exit): string => {
+/** Returns the words after "ended with": `SIGSEGV in replay_log (libstore.so)`. */
+export const describeEnding = ({ signal, exitCode, site }: Pick<Exit, 'signal' | 'exitCode' | 'site'>): string => {
   const status = signal ?? (exitCode === undefined ? 'an exception' : `exit code ${exitCode}`)
+  if (site === undefined) return status
+  const place = site.function ? `${site.function} (${site.file})` : `${site.file}+0x${site.offset.toString(16)}`
+  return `${status}${signal === undefined ? ` after ${site.signal}` : ''} in ${place}`
+}
+
+const describeExit = (exit: Exit): string => {
+  const { node, time, logLine } = exit
   const log = logLine === undefined ? '' : `; its log says: ${logLine}`
-  return `${node} ended with ${status} at ${formatTime(time)}${log}`
+  return `${node} ended with ${describeEnding(exit)} at ${formatTime(time)}${log}`
 }
 
 /** Returns the reason why even a correct system might exit like this, or undefined if there is none. */

@@ -3,7 +3,9 @@
  * healed, and the last two events carry evidence that they worked. Observations, such as leader changes and phases of
  * the run, are separate events.
  */
+
 import type { History } from '../core/history/history.ts'
+import type { CrashSite } from './crash-site.ts'
 
 export type Json = string | number | boolean | null | readonly Json[] | { readonly [k: string]: Json }
 
@@ -35,6 +37,8 @@ export interface Exit {
   /** The exit code or signal. Both are absent if a simulated program threw an error. */
   readonly exitCode?: number
   readonly signal?: string
+  /** Only virtual time records it. Without `signal`, a child has crashed, and `exitCode` passes that on. */
+  readonly site?: CrashSite
   /** How long the process had run. */
   readonly upMs?: number
   /** The exception in the process's log or, if there is none, the log's last line. */

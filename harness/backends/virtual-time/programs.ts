@@ -166,9 +166,9 @@ class SupervisedHost implements ProgramHost {
       onCrash: () => {
         isPlanned = true
       },
-      onExit: (code, signal) => {
+      onExit: (code, signal, site) => {
         const hadDiskErrors = this.disks?.hasFailedSince(node, startedAt) ?? false
-        listener.onExit({ code, signal, isOutOfMemory: false, isPlanned, hadDiskErrors })
+        listener.onExit({ code, signal, site, isOutOfMemory: false, isPlanned, hadDiskErrors })
       },
     }
     const spare = this.spares.get(node)?.(watcher)

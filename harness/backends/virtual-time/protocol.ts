@@ -3,6 +3,7 @@
  * each row, and `supervisor/protocol/protocol.h` describes the encoding. Fields travel in the order in which they are
  * listed. All times are in ns.
  */
+import type { CrashSite } from '../../../checkers/shared/crash-site.ts'
 
 interface FieldTypes {
   integer: number
@@ -152,6 +153,7 @@ export const EVENTS = {
   unknown_host: { node: 'integer', host: 'text' },
   crash: TREE,
   exit: { ...TREE, code: 'integer' },
+  fatal_signal: { ...TREE, signal: 'integer', tid: 'integer', registers: 'bytes', handledPc: 'integer', fd: 'integer' },
   sync: { node: 'integer', call: 'text', file: 'text', changes: 'bytes' },
   unsynced: { node: 'integer', changes: 'bytes' },
   boot: { node: 'integer', followsBreakpoint: 'flag' },
@@ -183,6 +185,8 @@ export interface Message {
   readonly name: Event | SupervisorQuery
   readonly time: number
   readonly values: Values<Fields>
+  /** Where a `fatal_signal` has hit. It is part of the message, so that the journal remembers it. */
+  readonly place?: Omit<CrashSite, 'signal'> | undefined
 }
 
 /** A run has a dozen messages for each operation, so their fields are listed only once. */

@@ -12,3 +12,6 @@ export const findSignalNumber = (name: string): number => {
 
 export const nameSignal = (number: number): NodeJS.Signals | null =>
   (Object.entries(constants.signals).find(([, value]) => value === number)?.[0] as NodeJS.Signals) ?? null
+
+/** If a signal kills a process, a shell or a container reports this number plus the signal's as the exit code. */
+export const SIGNAL_EXIT_BASE = 128

@@ -19,9 +19,9 @@ export const parkSpare = async (
       onOutput: (fd, bytes) => owner?.onOutput(fd, bytes),
       onStuck: (reason) => owner?.onStuck(reason),
       onCrash: () => owner?.onCrash?.(),
-      onExit: (code, signal) => {
+      onExit: (...ending) => {
         hasEnded = true
-        owner?.onExit(code, signal)
+        owner?.onExit(...ending)
       },
     },
   )

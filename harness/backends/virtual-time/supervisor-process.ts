@@ -1,6 +1,7 @@
 /** One process of the supervisor, as a channel of requests and replies. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
+import { readCrashSite } from './code/crash-site.ts'
 import { sendPlaces } from './code/place-tables.ts'
 import { type EventFields, type Message, MessageReader } from './protocol.ts'
 
@@ -82,21 +83,26 @@ export class SupervisorProcess {
     return this.closed
   }
 
-  /**
-   * Answers the supervisor's request for code locations to probe. No caller needs that request, so the reply omits it.
-   */
-  private sendPlaces({ values }: Message): void {
+  /** Answers an event for which the supervisor waits in the middle of a turn. */
+  private readCode<T>(answer: (proc: string) => T): T | undefined {
     try {
-      sendPlaces(`/proc/${this.pid}/root/proc`, values as EventFields<'find_places'>)
+      return answer(`/proc/${this.pid}/root/proc`)
     } catch (error) {
       this.errors += `cannot read the code of a program: ${messageOf(error)}`
       this.child.kill('SIGKILL')
+      return undefined
     }
   }
 
   private receive(message: Message): void {
     if (message.name === 'find_places') {
-      this.sendPlaces(message)
+      // No caller needs this request, so the reply omits it.
+      this.readCode((proc) => sendPlaces(proc, message.values as EventFields<'find_places'>))
+      return
+    }
+    if (message.name === 'fatal_signal') {
+      const place = this.readCode((proc) => readCrashSite(proc, message.values as EventFields<'fatal_signal'>))
+      this.messages.push({ ...message, place })
       return
     }
     this.messages.push(message)

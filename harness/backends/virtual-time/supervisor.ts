@@ -4,6 +4,7 @@
  * output.
  */
 import { totalmem } from 'node:os'
+import type { CrashSite } from '../../../checkers/shared/crash-site.ts'
 import type { RunCost, StoppedNode } from '../controls.ts'
 import type { ClockedProcess, Scheduler } from '../shared/simulated/scheduler.ts'
 import { mapHostPids } from './host-pids.ts'
@@ -20,7 +21,7 @@ import {
   type QueryReply,
   type SupervisorQuery,
 } from './protocol.ts'
-import { findSignalNumber, nameSignal } from './signals.ts'
+import { findSignalNumber, nameSignal, SIGNAL_EXIT_BASE } from './signals.ts'
 import { Timeline } from './timeline.ts'
 import type { ProcessTree, TreeListener, TreeSpec } from './trees.ts'
 
@@ -93,7 +94,10 @@ export class Supervisor implements ClockedProcess {
   digest = ''
   readonly startDate: Date
   private readonly timeline: Timeline
-  private readonly trees = new Map<number, { listener: TreeListener; backlogBytes: number }>()
+  private readonly trees = new Map<
+    number,
+    { listener: TreeListener; backlogBytes: number; site?: CrashSite | undefined }
+  >()
   private readonly questions: ((answer: never) => void)[] = []
   private startedTrees = 0
   private readonly owners = new Map<number, NonNullable<TreeSpec['owner']>>()
@@ -322,10 +326,13 @@ export class Supervisor implements ClockedProcess {
     }
   }
 
-  private receive({ name, time, values }: Message): void {
+  private receive({ name, time, values, place }: Message): void {
     if (isSupervisorQuery(name)) {
       const resolve = this.questions.shift()!
       this.at(time, () => resolve(values as never))
+    } else if (name === 'fatal_signal') {
+      const { tree, signal } = values as EventFields<'fatal_signal'>
+      this.trees.get(tree)!.site = place && { signal: nameSignal(signal)!, ...place }
     } else this.handlers[name]?.(values as never, time)
   }
 
@@ -348,7 +355,12 @@ export class Supervisor implements ClockedProcess {
     stuck: ({ tree, reason }, time) => this.notify(tree, time, (listener) => listener.onStuck(reason)),
     crash: ({ tree }, time) => this.notify(tree, time, (listener) => listener.onCrash?.()),
     exit: ({ tree, code }, time) => {
-      this.notify(tree, time, (listener) => listener.onExit(code < 0 ? null : code, nameSignal(-code)))
+      const { site } = this.trees.get(tree)!
+      // A process tree may outlive the crash of a child, and then end for another reason.
+      const isCause = site && findSignalNumber(site.signal) === (code < 0 ? -code : code - SIGNAL_EXIT_BASE)
+      this.notify(tree, time, (listener) =>
+        listener.onExit(code < 0 ? null : code, nameSignal(-code), isCause ? site : undefined),
+      )
       this.trees.delete(tree)
     },
   }

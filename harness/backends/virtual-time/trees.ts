@@ -1,4 +1,5 @@
 /** A process tree is a command that runs under the supervisor, with all its descendants. */
+import type { CrashSite } from '../../../checkers/shared/crash-site.ts'
 
 export interface TreeSpec {
   /** The index of the node whose clock the process tree sees. */
@@ -23,7 +24,8 @@ export interface TreeListener {
   onStuck(reason: string): void
   /** A breakpoint kills the process tree, as planned. `onExit` follows. */
   onCrash?(): void
-  onExit(code: number | null, signal: NodeJS.Signals | null): void
+  /** @param site where the signal has hit that ended the first process, or a child whose status it passes on */
+  onExit(code: number | null, signal: NodeJS.Signals | null, site?: CrashSite): void
 }
 
 /** A running command with all its descendants. */

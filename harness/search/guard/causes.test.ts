@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { loadCatalog } from '../../base/catalog.ts'
 import type { Violation } from '../minimize/violation.ts'
-import { Causes } from './causes.ts'
+import { Causes, nameCrash } from './causes.ts'
 
 const catalog = await loadCatalog()
 
@@ -27,4 +27,14 @@ test.each([
 ])('"%s" explains "%s": %s', async (earlier, later, isSame) => {
   const causes = new Causes({ catalog, executor: { run: () => expect.unreachable() }, signal: AbortSignal.abort() })
   expect(await causes.explains(createViolation(earlier), createViolation(later))).toBe(isSame)
+})
+
+test.each([
+  ['SIGSEGV', 'SIGSEGV in replay_log (libstore.so)'],
+  ['SIGABRT', 'SIGABRT in <store::Log as core::ops::Drop>::drop (store)'],
+  ['exit code 139', 'exit code 139 after SIGSEGV in store+0x11af'],
+])('a crash with "%s" is the same as one with "%s"', (before, now) => {
+  const name = (ending: string) => nameCrash(`n0 ended with ${ending} at 1.200 s; its log says: stuck in redo at 7`)
+  expect(name(now)).toBe(name(before))
+  expect(name(now)).toContain('stuck in redo')
 })

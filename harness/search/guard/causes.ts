@@ -45,9 +45,17 @@ export const isSameRule = (one: BrokenRule, other: BrokenRule): boolean =>
 const mayOverlap = (some: readonly string[], others: readonly string[]): boolean =>
   some.length === 0 || others.length === 0 || some.some((one) => others.includes(one))
 
+/** Only virtual time knows the function of a crash, older findings lack it, and a new build may rename it. */
+const CRASH_SITE = /^(\S+ ended with (?:SIG\w+|exit code \d+))(?: after SIG\w+)? in .*?(?= at \d)/
+
 /** The service, the exit code and the last log line, without numbers and folders. */
 export const nameCrash = (summary: string): string =>
-  maskIds(summary.replace(/; (?!its log says).*/, '').replaceAll(/\S*\//g, '')).replaceAll(/-?#/g, '')
+  maskIds(
+    summary
+      .replace(CRASH_SITE, '$1')
+      .replace(/; (?!its log says).*/, '')
+      .replaceAll(/\S*\//g, ''),
+  ).replaceAll(/-?#/g, '')
 
 const isSmall = ({ schedule: { calls } }: RunRecord): boolean => calls !== undefined && calls.length <= MAX_CALLS
 

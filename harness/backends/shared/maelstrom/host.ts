@@ -1,10 +1,12 @@
 /** Where the nodes of a user's program run: as plain processes in real time (`real-time.ts`), or on virtual time. */
+import type { CrashSite } from '../../../../checkers/shared/crash-site.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { ConnectionMonitor } from '../../cluster.ts'
 
 export interface ProgramExit {
   readonly code: number | null
   readonly signal: string | null
+  readonly site?: CrashSite | undefined
   readonly isOutOfMemory: boolean
   /** Whether a fault has killed the program. */
   readonly isPlanned?: boolean

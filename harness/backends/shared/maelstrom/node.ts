@@ -2,6 +2,7 @@
  * One node of a user's program: a process that reads messages on standard input and prints messages on standard output.
  */
 import { mkdirSync, rmSync } from 'node:fs'
+import { describeEnding } from '../../../../checkers/run/processes.ts'
 import type { Exit, Observation } from '../../../../checkers/shared/fault-events.ts'
 import { milliseconds, sleep } from '../../../base/clock.ts'
 import type { Ending, ProcessState } from '../../../plugin/capabilities/processes.ts'
@@ -204,16 +205,17 @@ export class ProgramNode {
     void this.end()
   }
 
-  private reportExit({ code, signal, isOutOfMemory, isPlanned, hadDiskErrors }: ProgramExit): void {
+  private reportExit({ code, signal, site, isOutOfMemory, isPlanned, hadDiskErrors }: ProgramExit): void {
     if (this.isEnding || isPlanned) return
     const exit: Exit = {
       kind: 'exit',
       node: this.name,
       ...(signal === null ? { exitCode: code! } : { signal }),
+      ...(site && { site }),
       ...(isOutOfMemory ? { killedBy: 'lack-of-memory' } : {}),
       ...quoteLoggedError(this.output),
     }
-    const message = this.describe(`ended with ${signal ?? `exit code ${code}`}`)
+    const message = this.describe(`ended with ${describeEnding(exit)}`)
     if (hadDiskErrors) this.context.exited(exit)
     else this.context.failed({ ...exit, isNeverIntended: true }, message)
   }

@@ -40,6 +40,7 @@ const MAX_SECTION = 2 ** 28
 const HEADER_SIZE = 64
 const PROCESSORS: Readonly<Record<number, Processor>> = { 62: 'x86-64', 183: 'arm64' }
 const NO_BITS = 8
+const EXECUTABLE = 4
 const COMPRESSED = 0x800
 const COMPRESSION_HEADER_SIZE = 24
 
@@ -75,6 +76,16 @@ export class Elf {
     const header = this.headers.get(name)
     if (header === undefined) return { address: 0, bytes: Buffer.alloc(0) }
     return { address: readWord(header, 16), bytes: this.readContent(header) }
+  }
+
+  /** Converts a position in the file to the address that symbols use. @throws RangeError if it is not in code */
+  toAddress(position: number): number {
+    for (const header of this.headers.values()) {
+      const distance = position - readWord(header, 24)
+      if (header.readUInt32LE(8) & EXECUTABLE && distance >= 0 && distance < readWord(header, 32))
+        return readWord(header, 16) + distance
+    }
+    throw new RangeError('a position is outside the code')
   }
 
   private readContent(header: Buffer): Buffer {

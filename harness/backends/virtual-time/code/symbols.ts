@@ -4,7 +4,7 @@
  */
 import { binarySearch } from '../../../../checkers/shared/sorting.ts'
 import { readLineRows } from './dwarf.ts'
-import { type CodeFunction, Cursor, type Elf, type FunctionList, readString, readWord } from './elf.ts'
+import { type CodeFunction, Cursor, type Elf, type FunctionList, readString, readWord, type Section } from './elf.ts'
 
 const SYMBOL_SIZE = 24
 const FUNCTION_SYMBOL = 2
@@ -20,8 +20,9 @@ const RUST_ESCAPES: Readonly<Record<string, string>> = { LT: '<', GT: '>', RF: '
 
 /**
  * Joins the names in a symbol of C++ or Rust: `_ZN5store5Cache3getEi` becomes `store::Cache::get`. Types are left out.
+ * @param hasStatics whether a static function in a namespace gets its own name. Stored pauses use the namespace's.
  */
-export const demangle = (symbol: string): string => {
+export const demangle = (symbol: string, hasStatics = false): string => {
   const [start, isStandard] = /^_Z[ZLN]*[KVRO]*(S[a-z])?|^_R.*?Cs\w*?_/.exec(symbol) ?? []
   if (start === undefined) return symbol
   const names = isStandard ? ['std'] : []
@@ -30,6 +31,7 @@ export const demangle = (symbol: string): string => {
     at += digits.length + Number(digits)
     names.push(symbol.slice(at - Number(digits), at))
     if (/^_ZL?\d/.test(symbol)) break
+    if (hasStatics && symbol[at] === 'L') at++
   }
   const readable = names
     .filter((name) => !/^h[\da-f]{16}$/.test(name))
@@ -41,14 +43,18 @@ export const demangle = (symbol: string): string => {
   return readable || symbol
 }
 
-const readSymbols = (elf: Elf, table: string, strings: string): readonly CodeFunction[] => {
+/** @param address asks only for the first function that contains it */
+const readSymbols = (elf: Elf, table: string, strings: string, address?: number): readonly CodeFunction[] => {
   const { bytes } = elf.readSection(table)
   const names = elf.readSection(strings).bytes
   const functions: CodeFunction[] = []
   for (let at = 0; at + SYMBOL_SIZE <= bytes.length; at += SYMBOL_SIZE) {
     const [start, size] = [readWord(bytes, at + 8), readWord(bytes, at + 16)]
     if ((bytes[at + 4]! & 15) !== FUNCTION_SYMBOL || size === 0) continue
-    functions.push({ name: demangle(readString(names, bytes.readUInt32LE(at))), start, size })
+    if (address !== undefined && (address < start || address >= start + size)) continue
+    const symbol = readString(names, bytes.readUInt32LE(at))
+    if (address !== undefined) return [{ name: demangle(symbol, true), start, size }]
+    functions.push({ name: demangle(symbol), start, size })
   }
   return functions
 }
@@ -67,22 +73,33 @@ const isUsualFrame = (cursor: Cursor): boolean => {
   return cursor.bytes[cursor.at + size - 1] === RELATIVE_ADDRESSES
 }
 
-/**
- * A function without a symbol is named by its address, which `addr2line` can look up in a build that is not stripped.
- */
-const readFrames = (elf: Elf): readonly CodeFunction[] => {
-  const { address, bytes } = elf.readSection('.eh_frame')
+/** Lists the functions in `.eh_frame`. `at` is the position of a function's entry. */
+export function* listFrameEntries({ address, bytes }: Section): Generator<{ start: number; size: number; at: number }> {
   const usual = new Set<number>()
-  const functions: CodeFunction[] = []
   for (let at = 0; at + 16 <= bytes.length; at += 4 + bytes.readUInt32LE(at)) {
     const distanceToCommon = bytes.readUInt32LE(at + 4)
     if (bytes.readUInt32LE(at) === 0) continue
     if (distanceToCommon === 0 && isUsualFrame(new Cursor(bytes, at + 8))) usual.add(at)
-    if (!usual.has(at + 4 - distanceToCommon)) continue
-    const start = address + at + 8 + bytes.readInt32LE(at + 8)
-    functions.push({ name: `0x${start.toString(16)}`, start, size: bytes.readUInt32LE(at + 12) })
+    if (usual.has(at + 4 - distanceToCommon))
+      yield { start: address + at + 8 + bytes.readInt32LE(at + 8), size: bytes.readUInt32LE(at + 12), at }
   }
-  return functions
+}
+
+/**
+ * A function without a symbol is named by its address, which `addr2line` can look up in a build that is not stripped.
+ */
+const readFrames = (elf: Elf): readonly CodeFunction[] =>
+  Array.from(listFrameEntries(elf.readSection('.eh_frame')), ({ start, size }) => ({
+    name: `0x${start.toString(16)}`,
+    start,
+    size,
+  }))
+
+/** Returns the name of the function that contains an address. */
+export const findSymbol = (elf: Elf, address: number): string | undefined => {
+  const [table, strings] = elf.has('.symtab') ? ['.symtab', '.strtab'] : ['.dynsym', '.dynstr']
+  // The compiler moves unlikely code, such as a call of `abort`, into a part with this suffix.
+  return readSymbols(elf, table, strings, address)[0]?.name.replace(/\.cold(\.\d+)?$/, '')
 }
 
 export const listNativeFunctions = (elf: Elf): FunctionList => {

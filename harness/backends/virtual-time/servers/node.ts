@@ -1,5 +1,6 @@
 /** One node or helper of a real system under the supervisor: its process, its log, and commands that run beside it. */
 import { readdirSync } from 'node:fs'
+import type { CrashSite } from '../../../../checkers/shared/crash-site.ts'
 import type { Exit } from '../../../../checkers/shared/fault-events.ts'
 import { omitUndefined } from '../../../../results/defined.ts'
 import { milliseconds } from '../../../base/clock.ts'
@@ -10,7 +11,7 @@ import { quoteLoggedError, SEARCHED_LINES } from '../../shared/logged-error.ts'
 import type { StartingNode } from '../../shared/ready.ts'
 import { chooseRestartPolicy, type RestartPolicy } from '../../shared/restarts.ts'
 import type { World } from '../environment.ts'
-import { findSignalNumber } from '../signals.ts'
+import { findSignalNumber, SIGNAL_EXIT_BASE } from '../signals.ts'
 import type { ProcessTree } from '../trees.ts'
 import { emptyFolder, type Jail, type JailPlan, NO_DATA_FOLDER } from './jail.ts'
 import { NodeLog } from './log.ts'
@@ -22,9 +23,6 @@ export interface NodeContext extends World {
   /** Reports an exit that schism has not asked for. */
   onExit(exit: Exit): void
 }
-
-/** If a signal kills a process, its exit code is this number plus the signal's, as in a container. */
-const SIGNAL_EXIT_BASE = 128
 
 const toExitCode = (code: number | null, signal: NodeJS.Signals | null): number =>
   code ?? SIGNAL_EXIT_BASE + (signal ? findSignalNumber(signal) : 0)
@@ -82,8 +80,8 @@ export class ServerNode implements StartingNode {
         onCrash: () => {
           this.isEnding = true
         },
-        onExit: (code, signal) => {
-          this.handleExit(toExitCode(code, signal), signal, clock.now() - begun)
+        onExit: (code, signal, site) => {
+          this.handleExit(toExitCode(code, signal), signal, site, clock.now() - begun)
           resolve()
         },
       })
@@ -198,7 +196,7 @@ export class ServerNode implements StartingNode {
     throw new EnvironmentError(`cannot wipe ${this.name}: ${NO_DATA_FOLDER}`, 'unsupported')
   }
 
-  private handleExit(exitCode: number, signal: NodeJS.Signals | null, upNs: number): void {
+  private handleExit(exitCode: number, signal: NodeJS.Signals | null, site: CrashSite | undefined, upNs: number): void {
     const wasAsked = this.isEnding
     this.tree = undefined
     this.exitCode = exitCode
@@ -210,7 +208,7 @@ export class ServerNode implements StartingNode {
       kind: 'exit',
       node: this.name,
       exitCode,
-      ...omitUndefined({ signal: signal ?? undefined, isSupervised: this.plan.spec.isSupervised }),
+      ...omitUndefined({ signal: signal ?? undefined, site, isSupervised: this.plan.spec.isSupervised }),
       ...quoteLoggedError(this.readOutput()),
       upMs: Math.round(upNs / 1e6),
     }

@@ -1,5 +1,6 @@
 /** Runs one command under a supervisor of its own, for tests. */
 import { existsSync } from 'node:fs'
+import type { CrashSite } from '../../../../checkers/shared/crash-site.ts'
 import { seconds } from '../../../base/clock.ts'
 import { Scheduler } from '../../shared/simulated/scheduler.ts'
 import { ensureSupervisor } from '../build.ts'
@@ -52,6 +53,7 @@ export interface SupervisedResult {
   readonly errors: string
   /** The exit code, or the signal that killed the process tree. */
   readonly exit: number | NodeJS.Signals | null
+  readonly site: CrashSite | undefined
   /** Why the supervisor gave the process tree up, if it did. */
   readonly stuck: string | undefined
   /** The virtual time at which the process tree ended. */
@@ -78,6 +80,7 @@ export const runSupervised = async (
 
   const printed = { 1: '', 2: '' }
   let stuck: string | undefined
+  let site: CrashSite | undefined
   const ended = new Promise<SupervisedResult['exit']>((resolve) => {
     const tree = supervisor.startTree(
       { node: 0, env: ENV, folder: '/tmp', ...options, argv },
@@ -89,7 +92,10 @@ export const runSupervised = async (
         onStuck: (reason) => {
           stuck = reason
         },
-        onExit: (code, signal) => resolve(code ?? signal),
+        onExit: (code, signal, found) => {
+          site = found
+          resolve(code ?? signal)
+        },
       },
     )
     options.onStart?.(tree, supervisor, clock)
@@ -103,6 +109,7 @@ export const runSupervised = async (
     output: printed[1],
     errors: printed[2],
     exit,
+    site,
     stuck,
     ns: clock.now(),
     digest,

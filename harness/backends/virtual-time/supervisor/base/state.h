@@ -47,7 +47,8 @@ typedef struct Tree {
   int id;
   Node *node;
   pid_t first_pid;
-  int status; /* of the first process as from `waitpid`, or -1 while it runs */
+  int status;       /* of the first process as from `waitpid`, or -1 while it runs */
+  int fatal_signal; /* the last that fatal.c has reported, or 0 */
   bool is_paused;
   bool is_spare;   /* see faults/spares.c */
   uint64_t random; /* the state of the generator behind `getrandom` and /dev/urandom */
@@ -193,6 +194,10 @@ typedef struct Thread {
   FifoWait fifo;
   Spin spin;
   Pause pause;
+  struct {
+    long pc;
+    bool is_fault;
+  } handled; /* where it last got a signal that only a handler kept from being fatal (fatal.c) */
 
   int signal;           /* to deliver when it continues */
   bool may_have_signal; /* false only if no signal is pending */

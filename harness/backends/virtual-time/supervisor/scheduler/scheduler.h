@@ -21,5 +21,8 @@ void end_all_trees(void);
 void feed_trees(void);
 bool report_ended_trees(void);
 
+/* fatal.c */
+void report_fatal_signal(Thread *thread, int signal);
+
 /* exec.c */
 void prepare_program(Thread *thread);

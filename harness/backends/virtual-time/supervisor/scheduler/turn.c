@@ -95,6 +95,7 @@ static bool receive_signal(Thread *thread, int signal) {
     if (rests) count_step(thread, "spin");
     return rests;
   }
+  report_fatal_signal(thread, signal);
   /*
    * A real stop would confuse ptrace. `notice_signal` has already taken the process out of the
    * schedule.
