@@ -23,6 +23,23 @@ const refused = file('refused.edn', [
 const stale = file('stale.edn', staleRead)
 const set = file('set.edn', [ok(0, 'add', '1'), ok(1, 'read', 'nil', '#{1}')])
 
+describe('--html', () => {
+  test('writes the report of a history file', async () => {
+    const page = join(folder, 'stale.html')
+    expect((await schism('check', stale, '--html', page)).exitCode).toBe(1)
+    expect(readFileSync(page, 'utf8')).toContain('"outcome":"violation"')
+  })
+
+  test('keeps the verdict if the file cannot be written', async () => {
+    const { exitCode, stderr } = await schism('check', set, '--json', '--html', join(folder, 'missing/set.html'))
+    expect([exitCode, stderr]).toEqual([0, expect.stringContaining('could not write the report')])
+  })
+
+  test('never overwrites a history', async () => {
+    expect((await schism('check', '--html', set, stale)).exitCode).toBe(254)
+  })
+})
+
 describe('a model with settings', () => {
   const valid = async (...args: string[]) => (await judged(...args)).results[0].valid
 

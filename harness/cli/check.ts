@@ -75,6 +75,7 @@ const options = {
     type: 'flag',
     summary: 'with --json: a linearization for each key, or the longest partial one',
   },
+  html: { type: 'text', summary: 'write the HTML report to this file' },
   follow: {
     type: 'flag',
     summary: 'check a history while it grows, until its first violation, its end or Ctrl-C',
@@ -91,11 +92,12 @@ type CheckArguments = Arguments<typeof positional & typeof options>
 export const checkCommand = defineCommand({
   positional,
   options,
-  common: ['model', 'promise', 'workload', 'initial', 'follow', 'check-timeout', 'memory', 'json'],
+  common: ['model', 'promise', 'workload', 'initial', 'html', 'follow', 'check-timeout', 'memory', 'json'],
   examples: [
     ['check latest', 'the last run again, with the current checkers'],
     ['check history.edn --model cas-register --initial 0', 'a history from Jepsen'],
     ['check history.jsonl --promise sequential,causal --json', 'two consistency levels, output for programs'],
+    ['check history.edn --html report.html', 'draw the history and its proof'],
     ['check txns.edn --model list-append --promise snapshot-isolation', 'list-append transactions, as in Elle'],
   ],
   interrupted: 'interrupted (press Ctrl-C again to quit now)',
@@ -109,7 +111,9 @@ async function checkHistories(args: CheckArguments, signal: AbortSignal): Promis
   const show = args.witness ? ('witness' as const) : undefined
   const how = { ...parseReadOptions(args), ...omitUndefined({ choice, show, ownFiles }) }
   const paths = await Promise.all(args.input.map((text) => findHistory(args, text)))
-  const inputs = paths.map((path): JudgeInput => ({ path, ...how }))
+  const htmlFile = args.html === undefined ? undefined : await import('./check-html.ts')
+  const savePage = htmlFile?.openHtmlFile(args.html!, paths, args.follow)
+  const inputs = paths.map((path): JudgeInput => ({ path, ...how, ...(savePage && { withHtml: true }) }))
   const threads = Math.min(inputs.length, availableParallelism())
   const output = args.json ? 'json' : args.quiet ? 'headline' : 'report'
   const limits = parseCheckLimits({
@@ -133,11 +137,10 @@ async function checkHistories(args: CheckArguments, signal: AbortSignal): Promis
     return { verdict: makeUnjudgedVerdict(input.path, { code: 'not-run', message }) }
   }
   try {
-    return await printVerdicts(
-      inputs.map((input, nth) => slots.use(1, () => check(input, nth))),
-      output,
-      args,
-    )
+    const checks = inputs.map((input, nth) => slots.use(1, () => check(input, nth)))
+    const conclusions = await printVerdicts(checks, output, args)
+    savePage?.(await checks[0]!, output === 'report')
+    return conclusions
   } finally {
     pool.close()
   }

@@ -49,6 +49,8 @@ export interface JudgeResult {
   /** Absent if no report was requested, or if the limits did not suffice for it. */
   readonly report?: ReportText
   readonly activity?: Activity
+  /** With `withHtml`: the report page, or why it could not be made. */
+  readonly page?: { readonly html: string } | { readonly failure: string }
   /** Set if a growing history has its end marker. */
   readonly hasEnded?: true
 }
@@ -65,12 +67,22 @@ const judgeTask = async (task: JudgeTask): Promise<JudgeResult> => {
   const { verdict, replaces } = input.verdict
     ? { verdict: input.verdict, replaces: true }
     : await runCheckers(task, history, notes, say)
-  if (reportMode === 'verdict') return { verdict }
+  const drawn = input.withHtml && { page: await drawPage(input, verdict, history) }
+  if (reportMode === 'verdict') return { verdict, ...drawn }
   const { reportVerdict } = await import('./report.ts')
-  return reportVerdict(input, verdict, history, {
-    reportMode,
-    isStored: replaces && !input.isReadOnly,
-  })
+  const isStored = replaces && !input.isReadOnly
+  return { ...(await reportVerdict(input, verdict, history, { reportMode, isStored })), ...drawn }
+}
+
+const drawPage = async ({ path, choice }: JudgeInput, verdict: VerdictRecord, history: History) => {
+  try {
+    const { renderPage } = await import('./report.ts')
+    // A run's own promise does not describe a verdict under another model.
+    const found = choice === undefined ? await findRun(path) : undefined
+    return { html: await renderPage({ folder: path, run: undefined, ...found, verdict }, history) }
+  } catch (error) {
+    return { failure: messageOf(error) }
+  }
 }
 
 const judgeGrowing = async (
