@@ -131,6 +131,8 @@ export interface FaultPoint<P extends Json = Json> {
   readonly place: string
   /** What happens there, if the search tries several things at one place: `lost`, `delayed`. */
   readonly way?: string
+  /** Its row and column in the map on a hunt's page. Points may share both. Default: `place` and `way`. */
+  readonly label?: { readonly row: string; readonly column?: string }
   /**
    * The search tries points with a lower rank first. 0 is for the likeliest, and 2 for those that seldom find a bug.
    */

@@ -102,6 +102,25 @@ const namePlace = (run: RecordedRun, moment: Moment): string => {
   return `${role} ${when}${first}${restart}; unsynced: ${kinds.toSorted().join(', ') || 'nothing'}${sectors}`
 }
 
+const CHANGES = {
+  write: 'writes to',
+  resize: 'new size of',
+  create: 'creation of',
+  remove: 'removal of',
+  rename: 'renaming of',
+}
+
+/** Names a moment for people. Places that differ only in the number of their changes get the same name. */
+const labelMoment = (run: RecordedRun, moment: Moment): string => {
+  const member = findMember(run, moment.node)
+  const what = moment.type === 'sync' ? `syncs ${maskIds(moment.file) || 'its data folder'}` : 'is idle'
+  const subject = `${maskIds(member.service ?? member.role)} ${what}`
+  if (isBacking(run, member)) return subject
+  const when = findLastBoot(run) ? ' after a restart' : isFirstWrite(run, moment) ? ' for its first write' : ''
+  const changes = new Set(moment.changes.map(({ action, file }) => `${CHANGES[action]} ${maskIds(file)}`))
+  return `${subject}${when} (unsynced: ${[...changes].toSorted().join(', ') || 'nothing'})`
+}
+
 /**
  * One operation may sync a file twice in the same way, such as a record and then its header. These are different
  * places.
@@ -144,8 +163,9 @@ const listFailures = (run: RecordedRun, moment: Moment) => {
   const penalty = isAlone ? 2 : Number(isFirstWrite(run, moment))
   return listDiskStates(changes, mayLoseAcknowledged)
     .slice(0, isAlone ? 2 : RANKS.length)
-    .map(({ name, keeps }, index) => ({
+    .map(({ name, kind, keeps }, index) => ({
       name,
+      kind,
       rank: Math.min(2, RANKS[index]! + penalty) as FaultPoint['rank'],
       failure: { targets, keeps: { ...others, [node]: keeps } },
     }))
@@ -160,11 +180,13 @@ const listPoints = <M extends Moment, P extends Failure>(
   return [...groupByPlace(run, moments)].flatMap(([place, similar]) => {
     const moment = pickMoment(run, similar)
     const isLimited = isBacking(run, findMember(run, moment.node))
+    const row = labelMoment(run, moment)
     return listFailures(run, moment)
       .filter(() => !isLimited || ++backingStates <= MAX_BACKING_STATES)
-      .map(({ name, rank, failure }) => ({
+      .map(({ name, kind, rank, failure }) => ({
         unit: 'crash state',
         place: `${place}; ${name}`,
+        label: { row, column: kind },
         rank,
         isBasic: !isLimited,
         ...plan(moment, failure),
@@ -238,11 +260,13 @@ export const listErrorPoints = (run: RecordedRun) => {
     const { at } = findStart(run, sync, own)
     const before = own.filter((one) => one.at > at && one.at <= sync.at && one !== sync)
     const isFollowed = own.some((one) => one.at > sync.at + BURST_S)
+    const row = labelMoment(run, sync)
     const toPoint = (call: 'write' | 'fsync', nth: number, what: string, rank: number) => ({
       unit: 'disk call',
       place: `${name}; ${what}${isFollowed ? '; more writes follow' : ''}`,
       family: `${call} ${maskIds(sync.file)} ${isFollowed}`,
       way: 'with an error',
+      label: { row, column: `${what} fails` },
       rank: rank + (isFollowed ? 0 : 1),
       at,
       for: roundDown(sync.at - at + AFTER_ERROR_S),

@@ -44,12 +44,16 @@ const MAX_NAMED = 6
 export interface DiskState {
   /** Is the same for similar states, even if other changes came before. */
   readonly name: string
+  /** Its group of states, such as `one change lost`. */
+  readonly kind: string
   /** The surviving changes, as in a `CrashState`. */
   readonly keeps: string
 }
 
 interface Choice {
   readonly name: string
+  /** Default: its name. */
+  readonly kind?: string
   readonly kept: readonly UnsyncedChange[]
   readonly torn?: UnsyncedChange
 }
@@ -80,10 +84,10 @@ const listChoices = (changes: readonly UnsyncedChange[]): readonly Choice[] => {
   const singles = newest.flatMap((change, age) => {
     const name = `change ${age + 1} from the end`
     return [
-      { name: `only ${name} kept`, kept: [change] },
-      { name: `${name} lost`, kept: listSurvivors(changes, [change]) },
-      ...(change.canTear ? [{ name: `${name} torn`, kept: before(change), torn: change }] : []),
-      { name: `lost from ${name}`, kept: before(change) },
+      { name: `only ${name} kept`, kind: 'only one change kept', kept: [change] },
+      { name: `${name} lost`, kind: 'one change lost', kept: listSurvivors(changes, [change]) },
+      ...(change.canTear ? [{ name: `${name} torn`, kind: 'one write torn', kept: before(change), torn: change }] : []),
+      { name: `lost from ${name}`, kind: 'last changes lost', kept: before(change) },
     ]
   })
   const setCount = changes.length <= MAX_FOR_ALL_SETS ? 2 ** changes.length : 0
@@ -92,13 +96,14 @@ const listChoices = (changes: readonly UnsyncedChange[]): readonly Choice[] => {
     { name: 'all kept', kept: changes },
     ...[...files]
       .flatMap(([file, own]) => [
-        { name: `${file} lost`, kept: listSurvivors(changes, own) },
-        { name: `only ${file} kept`, kept: own },
+        { name: `${file} lost`, kind: 'one file’s changes lost', kept: listSurvivors(changes, own) },
+        { name: `only ${file} kept`, kind: 'only one file’s changes kept', kept: own },
       ])
       .slice(0, MAX_SINGLES),
     ...singles,
     ...Array.from({ length: setCount }, (_, bits) => ({
       name: `set ${bits} kept`,
+      kind: 'some changes kept',
       kept: changes.filter((_, index) => (bits >> index) & 1),
     })),
   ]
@@ -147,7 +152,7 @@ const computeDiskStates = (changes: readonly UnsyncedChange[], mayLoseAcknowledg
     let keeps = formatChoice(changes, { ...choice, kept: [...safe, ...choice.kept] })
     const older = (changes[0]?.position ?? 1) - 1
     if (keeps === 'none' && older > 0 && !mayLoseAcknowledged) keeps = `1-${older}`
-    if (!states.has(keeps)) states.set(keeps, { name: choice.name, keeps })
+    if (!states.has(keeps)) states.set(keeps, { name: choice.name, kind: choice.kind ?? choice.name, keeps })
   }
   return [...states.values()]
 }

@@ -170,6 +170,7 @@ export const listDistinctRequests = (
       // What came before the first request of a call belongs to another call.
       family: number === 1 ? kind.replace(/ after .*/, '') : kind,
       way,
+      label: { row: `${from} → ${to}: ${request.name ?? request.words}` },
       rank: rank + findRank(),
       ...(pairRank !== undefined && { pairRank: pairRank + findRank() }),
       at,

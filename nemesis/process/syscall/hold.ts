@@ -39,10 +39,12 @@ const listHeldSyncs = ({ events, topology, fromS, untilS }: RecordedRun) => {
     const { node } = sync
     const request = requests.findLast(({ to, at }) => to === node && at <= sync.at)
     if (request === undefined || sync.at - request.at > RESPONSE_S || !sync.call.includes('sync')) continue
-    const place = `${topology.members.find(({ name }) => name === node)!.role}: ${request.words}`
+    const { role, service = role } = topology.members.find(({ name }) => name === node)!
+    const place = `${role}: ${request.words}`
+    const label = { row: `${service}: the sync for ${request.name ?? request.words}` }
     const nth = syncs.filter((one) => one.node === node && one.at > fromS).indexOf(sync) + 1
-    if (!points.has(place))
-      points.set(place, toPoint('kind of sync', place, fromS, sync.at, { targets: [node], call: 'fsync', nth }))
+    const point = toPoint('kind of sync', place, fromS, sync.at, { targets: [node], call: 'fsync', nth })
+    if (!points.has(place)) points.set(place, { ...point, label })
   }
   return [...points.values()]
 }
