@@ -40,14 +40,14 @@ export const DEFAULT_STORE = 'results/runs'
 
 /** Folders in a store that are not runs. */
 export const storeFolders = {
-  campaigns: 'campaigns',
+  pages: 'pages',
   hunts: 'hunts',
   ci: 'ci',
   bisect: 'bisect',
   checks: 'checks',
 } as const
 
-/** Marks the folders in which hunts and campaigns keep their state. */
+/** Marks the folders in which hunts keep their state and their pages. */
 export const HUNTS_MARK = '.schism-hunts'
 
 /** The names of a run's files. */

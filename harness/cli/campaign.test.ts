@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { validateWorkflow } from '@action-validator/core'
 import { execa } from 'execa'
@@ -7,8 +7,8 @@ import { Service } from 'kubernetes-models/v1'
 import { expect, test } from 'vitest'
 import { parseAllDocuments } from 'yaml'
 import { jsonOutputSchemas } from '../../results/archive/documents.ts'
-import type { CampaignRecord } from '../../results/campaign.ts'
 import { createTestFolder } from '../../results/testing/folders.ts'
+import type { CampaignFinding } from '../search/campaign/campaign.ts'
 import { commandIn } from '../testing/command.ts'
 
 const cwd = createTestFolder()
@@ -24,13 +24,26 @@ test('a campaign counts one bug as one finding, which ends no hunt once it is kn
     return { exitCode, ...document }
   }
   const first = await play('--all', '--shrink-runs', '40', '--keep', 'findings')
-  const { findings } = first.campaign as CampaignRecord
+  const findings: readonly CampaignFinding[] = first.campaign.findings
   expect([first.exitCode, findings.length]).toEqual([1, 1])
   expect(findings[0]!.count).toBeGreaterThan(2)
+  const page = readFileSync(first.page, 'utf8')
+  const [, report] = /<th>partition<\/th><td class="m-broken"[^>]*>✗\d* <a href="([^"]+)">F1</.exec(page)!
+  expect(existsSync(join(first.page, '..', report!))).toBe(true)
+  expect((await schism('show', 'F1')).stdout).toContain(findings[0]!.run)
   writeFileSync(join(first.finding, 'plan.json'), JSON.stringify({ ...findings[0]!.plan, known: 'later' }))
   // After a violation, the next hunt has the same seeds. After a valid hunt, it goes on.
-  expect(await play()).toMatchObject({ exitCode: 0, coverage: { knownRuns: findings[0]!.count } })
+  const second = await play()
+  expect(second).toMatchObject({ exitCode: 0, coverage: { knownRuns: findings[0]!.count } })
+  expect(readFileSync(second.page, 'utf8')).toContain('<th>partition</th><td class="m-known"')
   expect((await play()).trials[0].seed).toBe(9)
+})
+
+test('a hunt whose page cannot be written warns, and keeps its verdict', async () => {
+  mkdirSync(join(cwd, 'blocked'))
+  writeFileSync(join(cwd, 'blocked/pages'), '')
+  const { exitCode, stderr } = await schism(...'hunt raft --seeds 1..1 --time-limit 2 --store blocked'.split(' '))
+  expect([exitCode, stderr]).toEqual([0, expect.stringContaining('could not write the page of this hunt')])
 })
 
 /**

@@ -160,6 +160,8 @@ test('an entry may be a hunt, which fails with its minimized run', async () => {
   expect(valid).toMatchObject({ name: 'hunt simulated-store no faults', place: 'runs.1', result: 'passed' })
   expect(broken).toMatchObject({ place: 'runs.0', result: 'violation' })
   expect(existsSync(join(folder, 'hunts', broken!.run!, 'report.html'))).toBe(true)
+  expect(existsSync(join(folder, 'hunts', valid!.page!))).toBe(true)
+  expect(readFileSync(join(folder, 'hunts/summary.md'), 'utf8')).toContain('- Page: <code>runs&#47;pages&#47;')
   expect(stdout).toMatch(/that prove it.*new {2}hunts.new-findings.\S+json.*copy its file/s)
   expect(exitCode).toBe(1)
 })

@@ -61,7 +61,7 @@ export const commandGroups: Readonly<Record<string, Readonly<Record<string, Entr
     },
     serve: {
       command: 'serve',
-      describe: 'browse, compare and watch runs and campaigns in a browser, until Ctrl-C',
+      describe: 'browse, compare and watch runs and hunts in a browser, until Ctrl-C',
       load: async () => (await import('./serve.ts')).serveCommand,
     },
   },

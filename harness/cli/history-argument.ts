@@ -22,10 +22,8 @@ export const findHistory = async (args: ParsedOptionValues<typeof storeOption>, 
   return findRunFolder(resolveStore(args), text)
 }
 
-/**
- * Whether an argument is a file path. `CAMPAIGN/F1` and `STORE/latest` contain a slash, but name a finding and a run.
- */
-const looksLikePath = (text: string): boolean => basename(text) !== LATEST && /[./\\]/.test(text.replace(/\/F\d+$/, ''))
+/** Whether an argument is a file path. `STORE/latest` contains a slash, but names a run. */
+const looksLikePath = (text: string): boolean => basename(text) !== LATEST && /[./\\]/.test(text)
 
 const isBesideHistory = (name: string): boolean =>
   name === FINDING_PLAN_FILE || (isFileOfRun(name) && name !== files.history)

@@ -75,12 +75,6 @@ const options = {
     summary: 'go on after a violation, and report each cause once',
     group: 'search',
   },
-  campaign: {
-    type: 'text',
-    summary: 'like --all, under this name in "schism serve"',
-    usually: 'that of the system',
-    group: 'search',
-  },
   ...junitOption,
 } as const
 
@@ -108,7 +102,6 @@ export const huntCommand = defineCommand({
       level: args.level as Level | undefined,
       remembers: true,
       all: args.all,
-      campaign: args.campaign,
       keep: args.keep,
       onStart,
       budgetMs: args.budget,
@@ -125,13 +118,14 @@ export const huntCommand = defineCommand({
   },
 })
 
-const printDocument = ({ coverage, summary, minimized, campaign }: HuntReport): void =>
+const printDocument = ({ coverage, summary, minimized, campaign, page }: HuntReport): void =>
   printJson({
     outcome: summary.outcome,
     reasons: summary.reasons,
     tookMs: Math.round(coverage.tookMs),
     ...(minimized && minimizedRunToJson(minimized)),
-    ...(campaign && { campaign: campaign.options.record }),
+    ...(campaign && { campaign: { findings: [...campaign.findings.keys()] } }),
+    page,
     coverage: coverageToJson(coverage),
     // Several strategies share seeds, so their runs stay in the order of their ends.
     trials:

@@ -17,7 +17,7 @@ export const resolveStore = ({ store }: ParsedOptionValues<typeof storeOption>):
 export const runArgument = {
   type: 'text',
   summary:
-    'ID of a run or a part of it, latest, the folder of a run or a finding, a finding of a campaign (F1), or a known bug',
+    'ID of a run or a part of it, latest, the folder of a run or a finding, a finding of the last hunt (F1), or a known bug',
   isRequired: true,
 } as const satisfies CommandOption
 

@@ -6,38 +6,26 @@ import { formatScreen } from '../../results/report/render/screen.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
-import type { Campaign } from '../search/campaign/campaign.ts'
+import { Campaign } from '../search/campaign/campaign.ts'
 import type { Hunt } from '../search/hunt/draw.ts'
 import { createChooser } from '../search/hunt/strategies.ts'
-import { describeCounts, describeCoverage, describeHuntSaturation } from '../search/loop/coverage.ts'
+import { Coverage, describeCounts, describeCoverage, describeHuntSaturation } from '../search/loop/coverage.ts'
 import { type HuntResult, runHunt } from '../search/loop/hunt.ts'
 import { describeLevel, formatHeadline } from '../search/loop/levels.ts'
 import { HuntStatus } from '../search/loop/status.ts'
 import { HuntMemory } from '../search/memory/memory.ts'
-import { restrictToShard, type Shard } from '../search/memory/order.ts'
+import { restrictToShard } from '../search/memory/order.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
-import { describeCauses, openCampaign } from './campaign.ts'
+import { describeCauses } from './campaign.ts'
 import { doubtDurability } from './durability.ts'
 import type { CommandContext } from './execution.ts'
 import { describeMinimizedRun, listMinimizedFacts } from './minimized.ts'
-import { type HuntRequest, type OpenedHunt, withHunt } from './open-hunt.ts'
+import { HuntPageWriter } from './hunt-page.ts'
+import { formatHuntCommand, type SingleHuntRequest } from './hunt-request.ts'
+import { type OpenedHunt, withHunt } from './open-hunt.ts'
 import { parseSeeds } from './ranges.ts'
 
 const PROGRESS_MS = 5000
-
-export interface SingleHuntRequest extends HuntRequest {
-  /** A range such as `1..1000`. Each seed generates one run. */
-  readonly seeds?: string | undefined
-  /** Whether to continue after a violation. */
-  readonly all?: boolean | undefined
-  /** The name under which `schism serve` shows the hunt; default: that of the system. It implies `all`. */
-  readonly campaign?: string | undefined
-  /** Whether the hunt continues earlier ones. With a seed or an expected violation, it never does. */
-  readonly remembers?: boolean | undefined
-  readonly shard?: Shard | undefined
-  /** Called after the request is validated, before the first run. */
-  readonly onStart?: () => void
-}
 
 export interface HuntReport extends HuntResult {
   readonly hunt: Hunt
@@ -45,6 +33,8 @@ export interface HuntReport extends HuntResult {
   readonly campaign: Campaign | undefined
   /** The first minimized run. Undefined if there was no new violation, or if the minimized run could not be stored. */
   readonly minimized: MinimizedFinding | undefined
+  /** The absolute path of the hunt's page. Undefined if it could not be written. */
+  readonly page: string | undefined
 }
 
 /** Searches for a violation and minimizes it. @throws UsageError, StoreError, EnvironmentError before any run starts */
@@ -54,16 +44,14 @@ export const executeHunt = async (request: SingleHuntRequest, context: CommandCo
   if (seeds && (request.runs ?? seed) !== undefined)
     throw new UsageError(`--seeds: cannot be combined with --${request.runs ? 'runs' : 'seed'}`)
   const runs = seeds?.count ?? request.runs
-  const goesOn = request.all || request.campaign !== undefined
-  if (goesOn && request.keep?.endsWith('.json'))
+  if (request.all && request.keep?.endsWith('.json'))
     throw new UsageError(`--keep ${request.keep}: expected a folder with --all`)
   if (seeds && request.level) throw new UsageError('--seeds: cannot be combined with --level')
-  if (!/^\w[\w.-]*$/.test(request.campaign ?? 'none'))
-    throw new UsageError(`--campaign ${request.campaign}: expected letters, digits, ., - and _`)
+  let writer: HuntPageWriter | undefined
   return withHunt({ ...request, runs }, context, async (opened) => {
     const { hunt, catalog, known, level, printLine, replicaAdvice } = opened
     const { shard } = request
-    const campaign = goesOn ? openCampaign(opened, request.campaign ?? hunt.system, context.warn) : undefined
+    const campaign = request.all ? new Campaign({ ...opened, hasWorkers: opened.queue !== undefined }) : undefined
     request.onStart?.()
     const choosing = { level, isTimeLimitOpen: request.parameters.timeLimitS === undefined, hasFixedSeeds: !!seeds }
     const excuses = JSON.stringify(known.map(({ rule, run }) => [rule, run.schedule]))
@@ -74,10 +62,14 @@ export const executeHunt = async (request: SingleHuntRequest, context: CommandCo
       (await memory?.open()) ?? createChooser(hunt, state, catalog, { ...choosing, ...restrictToShard(shard) })
     const status = new HuntStatus({ ...opened, chooser, jobs: opened.executor.backlog(opened.backend) })
     const hasStatusLine = context.progress?.showSearch(() => status.describe())
+    const coverage = new Coverage()
+    const command = formatHuntCommand(hunt, request)
+    writer = new HuntPageWriter({ ...opened, command, coverage, chooser, campaign, warn: context.warn })
     let printedAt = monotonicMs()
     const hunted = await runHunt({
       ...opened,
       chooser,
+      coverage,
       campaign,
       expect,
       isShard: shard !== undefined,
@@ -96,8 +88,9 @@ export const executeHunt = async (request: SingleHuntRequest, context: CommandCo
     const summary = await examineValidHunt(hunted, opened)
     memory?.close(hunted.coverage.hasEnded && summary.outcome === 'valid')
     const minimized = campaign ? [...campaign.findings.values()][0] : await minimizeFound(hunted, opened, context)
-    return { ...hunted, summary, hunt, replicaAdvice, campaign, minimized }
-  })
+    const page = await writer.finish({ ...hunted, summary, minimized })
+    return { ...hunted, summary, hunt, replicaAdvice, campaign, minimized, page }
+  }).finally(() => writer?.stop())
 }
 
 /**

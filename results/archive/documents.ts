@@ -6,9 +6,9 @@
 
 import { z } from 'zod'
 import { branchesRecord } from '../branches.ts'
-import { campaignRecord } from '../campaign.ts'
 import { ciRecord } from '../ci/record.ts'
 import { findingPlan, findingStatus, huntRecord } from '../finding.ts'
+import { huntFinding } from '../hunt-page.ts'
 import { outcomes } from '../outcome.ts'
 import { judgedRule } from '../rules.ts'
 import { runRecord } from '../run.ts'
@@ -103,7 +103,11 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
     ...conclusion,
     tookMs: z.number().describe('duration of the hunt'),
     ...minimized,
-    campaign: campaignRecord.exactOptional().describe('with --all: the causes of the violations'),
+    campaign: z
+      .object({ findings: z.array(huntFinding.extend({ plan: findingPlan })) })
+      .exactOptional()
+      .describe('with --all: the causes of the violations'),
+    page: z.string().exactOptional().describe('path of the hunt’s HTML page; absent if it could not be written'),
     coverage: z.object({
       situations: count.describe(
         'distinct pairs of a message type (in containers: an outcome) and a set of active faults',

@@ -172,8 +172,8 @@ describe('opening a store', () => {
     refused(join(store, 'file'), /is not a store: part of the path is not a folder/)
   })
   test('accepts an empty folder', () => expect(outcomes()).toEqual([]))
-  test('accepts a folder that has only the output of campaigns and CI', () => {
-    for (const name of ['campaigns', 'ci', 'ci-2']) mkdirSync(join(store, name))
+  test('accepts a folder that has only the output of hunts and CI', () => {
+    for (const name of ['pages', 'ci', 'ci-2']) mkdirSync(join(store, name))
     expect(outcomes()).toEqual([])
   })
 })

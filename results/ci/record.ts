@@ -60,6 +60,7 @@ export const caseRecord = z.object({
   expected: z.string().optional().describe('expected violation, and whether it was found'),
   findings: z.array(findingStatus).optional().describe('the finding that was checked, or those that a hunt has made'),
   levels: z.array(z.string()).optional().describe('for a hunt: how far each level was searched'),
+  page: z.string().optional().describe('for a hunt: its HTML page, relative to this file'),
   detail: z.string().optional().describe('text report, if the test did not pass'),
   tookMs: z.number().nonnegative().describe('duration, including retries'),
   retried: z.array(z.string()).describe('infrastructure failures after which the test was retried'),

@@ -32,9 +32,7 @@ export const formatMarkdownSummary = (record: CiRecord, bytes = MAX_SUMMARY_BYTE
         `${nth === 0 ? FINDINGS_TABLE : ''}| **${label}** | ${code(file)} | ${escapeMarkdown(says, 600)} |\n`,
     ),
     ...adviseOnFindings(record).map((text) => `\n${text}\n`),
-    ...record.cases.flatMap(({ name, levels }) =>
-      levels ? `\n**${escapeMarkdown(name)}**\n\n${levels.map((line) => `- ${escapeMarkdown(line)}\n`).join('')}` : [],
-    ),
+    ...record.cases.flatMap(renderHunt),
     ...bad.map((one, at) => renderCase(one, at < MAX_DETAILED_CASES)),
     ...describeSkippedCases(record).map(
       (text) => `\n### ${resultLabels['not-run']}\n\n${escapeMarkdown(text, MAX_SKIPPED_LENGTH)}\n`,
@@ -87,6 +85,11 @@ const resultLabels: Readonly<Record<CaseRecord['result'], string>> = {
   unknown: '❔ unknown',
   'not-run': '⏭️ not run',
   passed: '✅ passed',
+}
+
+const renderHunt = ({ name, levels = [], page }: CaseRecord): readonly string[] => {
+  const lines = [...levels.map((line) => escapeMarkdown(line)), ...(page ? [`Page: ${code(page)}`] : [])]
+  return lines.length === 0 ? [] : [`\n**${escapeMarkdown(name)}**\n\n${lines.map((line) => `- ${line}\n`).join('')}`]
 }
 
 /** Renders a case that did not pass. */

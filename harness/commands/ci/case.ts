@@ -13,7 +13,7 @@ import type { Catalog } from '../../base/catalog.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import { formatFaults, type RunRequest } from '../../run/request.ts'
 import type { PlannedFinding } from '../../search/guard/check.ts'
-import type { SingleHuntRequest } from '../hunt.ts'
+import type { SingleHuntRequest } from '../hunt-request.ts'
 import type { CiConfig } from './config.ts'
 
 export interface Case {

@@ -19,11 +19,11 @@ import {
 import { drawRun } from '../../search/hunt/draw.ts'
 import type { Shard } from '../../search/memory/order.ts'
 import type { ResolvedSystem } from '../../targets/resolve.ts'
+import { formatHuntCommand } from '../hunt-request.ts'
 import { specifyHunt } from '../open-hunt.ts'
 import { requireImageChoice } from '../system.ts'
 import { type Case, type CaseContext, describeFaults, findBackendPreferences } from './case.ts'
 import type { MatrixEntry } from './config.ts'
-import { formatHuntCommand } from './hunt-case.ts'
 
 /** An entry with one of its systems. */
 type Entry = MatrixEntry & { readonly userSystem: UserSystem }

@@ -52,13 +52,14 @@ export const mergeRecords = (all: readonly StoredCiRecord[], folder: string): Ci
 }
 
 /**
- * Returns the cases with run paths relative to another folder. Results and exit codes are recomputed from the outcomes.
+ * Returns the cases with paths relative to another folder. Results and exit codes are recomputed from the outcomes.
  */
 const collectCases = ({ folder: from, record }: StoredCiRecord, folder: string): readonly CaseRecord[] =>
   record.cases.map((one) => ({
     ...one,
     ...deriveOutcomeFields(one),
     ...(one.run !== undefined && { run: relativePath(folder, resolve(from, one.run)) }),
+    ...(one.page !== undefined && { page: relativePath(folder, resolve(from, one.page)) }),
   }))
 
 /** Appends a number to duplicate case names, which occur if a shard ran twice. No case is dropped. */

@@ -9,11 +9,13 @@ import type { RunIndex } from '../../../results/archive/index.ts'
 import type { RunRow } from '../../../results/archive/row.ts'
 import { configurationKey } from '../../../results/archive/select.ts'
 import { readStoredRun } from '../../../results/archive/stored.ts'
+import { listHuntIds } from '../../../results/hunt-page.ts'
 import { readRegularFile } from '../../../results/regular-file.ts'
 import { checkInlineCode, contentPolicy, htmlPage } from '../../../results/report/html-page.ts'
 import type { PageFiles } from '../../../results/report/page-build.ts'
 import { pageFiles } from '../../../results/report/page-files.ts'
 import { reportPolicy } from '../../../results/report/render/html.ts'
+import { renderHuntPage } from '../../../results/report/render/hunt.ts'
 import { files, writeAtomically } from '../../../results/store.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
@@ -21,9 +23,9 @@ import { workerPool } from '../../base/worker-pool.ts'
 import type { CheckLimits } from '../../judge/limits.ts'
 import { JudgePool } from '../../judge/pool.ts'
 import { errorResponse, type HttpResponse, jsonResponse } from './answer.ts'
-import { listCampaignOverviews } from './campaigns.ts'
 import { resolveFileInRun, resolveRunInStore } from './confine.ts'
 import { HistoryFollowers } from './follow.ts'
+import { listHunts, readHunt } from './hunts.ts'
 import { selectTablePage } from './query.ts'
 import { fileResponse, listRunFiles, zipResponse } from './run-files.ts'
 
@@ -66,10 +68,13 @@ export class Site {
     if (method === 'POST') return this.checkAgain(path, id)
     if (path === '/') return indexPage()
     if (path === '/api/runs') return jsonResponse(selectTablePage(this.knownRows(), query))
-    if (path === '/api/campaigns') return jsonResponse(listCampaignOverviews(this.options.store))
+    if (path === '/api/hunts') return jsonResponse(listHunts(this.options.store))
     if (path === '/api/diff') return this.compare(query)
     if (first === 'api' && second === 'history') return this.configurationHistory(id)
     if (first === 'api' && second === 'runs') return this.runDetails(id, rest.join('/'))
+    if (first === 'pages' && parts.length === 2) return this.huntPage(second!)
+    // The page of a hunt links to reports by their paths in the store.
+    if (second === files.report && parts.length === 2) return this.runFile(first!, ['report'])
     return first === 'runs' ? this.runFile(second ?? '', [id, ...rest]) : notFound
   }
 
@@ -77,6 +82,14 @@ export class Site {
     this.followers.close()
     this.pool.close()
     await this.background.destroy()
+  }
+
+  private async huntPage(name: string): Promise<HttpResponse> {
+    const { store } = this.options
+    const id = listHuntIds(store).find((one) => `${one}.html` === name)
+    if (id === undefined) return errorResponse(404, 'no such hunt in this store')
+    const { html, policy } = await renderHuntPage(readHunt(store, id))
+    return htmlAnswer(html, `frame-ancestors 'none'; ${policy}`)
   }
 
   private knownRows(): readonly RunRow[] {

@@ -7,7 +7,6 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { QueueEvents } from 'bullmq'
 import type { Redis } from 'ioredis'
 import type { BackendName } from '../../../results/backends.ts'
-import type { WorkerState } from '../../../results/campaign.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { INTERRUPTION, type Reason } from '../../../results/outcome.ts'
 import { backends, isQuick } from '../../backends/index.ts'
@@ -29,6 +28,7 @@ import {
   type JobResultPayload,
   jobResultKey,
   type Session,
+  type WorkerState,
 } from './protocol.ts'
 import {
   hidePassword,

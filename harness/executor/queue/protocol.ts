@@ -6,7 +6,6 @@
  */
 import { z } from 'zod'
 import { type BackendName, backendNames } from '../../../results/backends.ts'
-import { type WorkerState, workerState } from '../../../results/campaign.ts'
 import { outcomes } from '../../../results/outcome.ts'
 import type { RunResult } from '../executor.ts'
 import type { RunInputs } from './inputs.ts'
@@ -56,6 +55,16 @@ export const sessionSchema = z.object({
   sentJobs: z.int(),
   openJobs: z.array(z.string()),
 }) satisfies z.ZodType<Session>
+
+const workerState = z.object({
+  id: z.string(),
+  name: z.string(),
+  schism: z.string().describe('version, with a digest of the code'),
+  runs: z.int().nonnegative().describe('runs that it has finished, for all commands'),
+  running: z.array(z.string()),
+  trouble: z.string().exactOptional().describe('why it takes no runs'),
+})
+export type WorkerState = z.infer<typeof workerState>
 
 /** A worker's heartbeat. */
 export interface Heartbeat extends WorkerState {

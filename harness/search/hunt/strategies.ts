@@ -116,6 +116,7 @@ export const createChooser = (
       if (level) return samples.hasSampled && (sweep.hasEnded(level) || sweep.calls.length === 0)
       return canEnd && (sweep.hasEnded() || knowledge.lacksData) && samples.isExhausted && !rounds.hasUntried
     },
+    listCases: () => sweep.agenda.listCases(),
     summarize: () => ({
       strategies: scheduler.accounts,
       sweep: measureSweep(sweep, samples.lacksSamples),

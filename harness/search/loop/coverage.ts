@@ -10,6 +10,7 @@ import { describeResult, type RunResult } from '../../executor/executor.ts'
 import type { Activity } from '../../judge/activity.ts'
 import { parseActiveFaults, parseMessageKind } from '../../judge/situations.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
+import { type Attempt, toAttempt } from '../sweep/agenda.ts'
 import { describeLevels, describeSweep } from './levels.ts'
 import { describeOutcomes, type SearchSummary } from './search.ts'
 import { FunctionCoverage } from './unreached.ts'
@@ -29,6 +30,8 @@ export interface RunSummary
 
 export class Coverage {
   readonly runs: RunSummary[] = []
+  /** The runs that are not small, with the faults that took effect. It includes those of earlier hunts. */
+  readonly fullRuns: { readonly workload: string; readonly faults: readonly string[]; readonly attempt: Attempt }[] = []
   /** The distinct situations seen so far. A situation is a message type together with the faults that were active. */
   readonly situations = new Set<string>()
   /** The number of runs that reached each assertion that the system has declared. */
@@ -57,7 +60,9 @@ export class Coverage {
   /** The time of the systematic runs that have no fault, and only record requests; ms. */
   probesMs = 0
 
-  add({ run, strategy }: ChosenRun, result: RunResult, tookMs: number): void {
+  add(chosen: ChosenRun, result: RunResult, tookMs: number): void {
+    const { run, strategy } = chosen
+    this.addFullRun(chosen, result)
     const { seed, workload, nodes } = run
     const { verdict, simulatedS, cost, activity = NO_ACTIVITY } = result
     const { situations, assertions = [], operations, faults, together, leaderChanges } = activity
@@ -80,10 +85,12 @@ export class Coverage {
     this.tookMs = tookMs
   }
 
-  addEarlier({ run }: ChosenRun, { verdict, isKnown }: RunResult): void {
+  addEarlier(chosen: ChosenRun, result: RunResult): void {
+    const { verdict, isKnown } = result
+    this.addFullRun(chosen, result)
     this.earlierRuns++
     this.knownRuns += Number(isKnown === true)
-    if (verdict.outcome === 'unknown') this.addUnknown(run, verdict.reasons)
+    if (verdict.outcome === 'unknown') this.addUnknown(chosen.run, verdict.reasons)
   }
 
   addStarts(cost: RunResult['cost']): void {
@@ -91,6 +98,11 @@ export class Coverage {
     this.starts.restores += cost?.restores ?? 0
     const problem = cost?.snapshotProblem
     if (problem !== undefined) this.snapshotProblems.set(problem, (this.snapshotProblems.get(problem) ?? 0) + 1)
+  }
+
+  private addFullRun({ run: { workload }, isSmall }: ChosenRun, result: RunResult): void {
+    const faults = Object.keys(result.activity?.faults ?? {})
+    if (!isSmall) this.fullRuns.push({ workload, faults, attempt: toAttempt(result) })
   }
 
   private addUnknown({ seed, schedule }: RunRecord, reasons: readonly Reason[]): void {

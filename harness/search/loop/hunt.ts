@@ -6,11 +6,13 @@ import type { ChosenRun } from '../hunt/scheduler.ts'
 import type { EarlierRun } from '../memory/run-log.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
 import type { Level } from '../sweep/agenda.ts'
-import { Coverage } from './coverage.ts'
+import type { Coverage } from './coverage.ts'
 import { type RunChooser, Search, type SearchOptions } from './search.ts'
 
 export interface HuntOptions extends SearchOptions {
   readonly chooser: RunChooser
+  /** The hunt adds its runs to this. */
+  readonly coverage: Coverage
   /** Executes the runs to the end of the budget, and returns its own reasons why the hunt is not valid. */
   readonly campaign?: { run(search: Search, chooser: RunChooser): Promise<readonly Reason[]> } | undefined
   /** The runs of earlier hunts of the same build. They count towards the outcome. */
@@ -34,9 +36,8 @@ export interface HuntResult {
 
 /** Executes runs until the first violation or the end of the budget. @throws UsageError if a run cannot be planned */
 export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
-  const { chooser, campaign, maxRuns, level, expect, onProgress } = options
+  const { chooser, coverage, campaign, maxRuns, level, expect, onProgress } = options
   const search = new Search(options)
-  const coverage = new Coverage()
   for (const [chosen, result] of options.earlier ?? []) {
     search.count(chosen, result)
     coverage.addEarlier(chosen, result)

@@ -24,6 +24,7 @@ import type { PrintLine } from '../../run/progress.ts'
 import { type Hunt, hasPerformanceGoals } from '../hunt/draw.ts'
 import type { ChosenRun, StrategyAccount } from '../hunt/scheduler.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
+import type { MapCase } from '../sweep/agenda.ts'
 import type { SweepCoverage } from './levels.ts'
 
 /** Plans the runs of a search: see `../hunt/strategies.ts`. */
@@ -34,6 +35,8 @@ export interface RunChooser {
   /** The number of runs that have ended and wait in `learn`, without using a core. */
   countWaiting?(): number
   summarize(): SearchSummary
+  /** The cases of its systematic search. */
+  listCases?(): readonly MapCase[]
 }
 
 export interface SearchSummary {

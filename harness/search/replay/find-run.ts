@@ -2,8 +2,8 @@
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { resolveRun } from '../../../results/archive/resolve.ts'
-import { listCampaignFolders, readCampaign } from '../../../results/campaign.ts'
 import { findingFiles } from '../../../results/finding.ts'
+import { listHuntIds, readHuntPage } from '../../../results/hunt-page.ts'
 import { type KnownBug, readKnownBugs } from '../../../results/known-bug.ts'
 import { isFileOfRun, StoreError } from '../../../results/store.ts'
 import { UsageError } from '../../base/errors.ts'
@@ -27,7 +27,7 @@ export const findRunArgument = (store: string, text: string): FoundRun => {
   }
   if (existsSync(join(text, findingFiles.plan))) return withPlan(resolve(text))
   try {
-    return withPlan(resolveRun(store, findCampaignRun(store, text) ?? text))
+    return withPlan(resolveRun(store, findRunOfFinding(store, text) ?? text))
   } catch (error) {
     if (!(error instanceof StoreError) || !/^[a-z][a-z\d]*(-[\w.]+)+$/.test(text)) throw error
     const known = listKnownBugs()
@@ -52,15 +52,15 @@ const withPlan = (folder: string): FoundRun => {
   return existsSync(planFile) ? { folder, planFile } : { folder }
 }
 
-/** The id of the minimized run of `F1` or `CAMPAIGN/F1`; undefined for any other text. */
-const findCampaignRun = (store: string, text: string): string | undefined => {
-  const [, name, id] = /^(?:([^/]+)\/)?(F\d+)$/.exec(text) ?? []
-  if (id === undefined || existsSync(text)) return undefined
-  const found = listCampaignFolders(store)
-    .flatMap((folder) => readCampaign(folder) ?? [])
-    .filter((campaign) => campaign.name === (name ?? campaign.name))
-    .flatMap(({ findings }) => findings.filter((finding) => finding.id === id))
-  if (found.length === 1) return found[0]!.run
-  if (found.length === 0) throw new UsageError(`${text}: no campaign in ${store} has this finding`)
-  throw new UsageError(`${text}: ${found.length} campaigns have this finding; expected one, as CAMPAIGN/${id}`)
+/** The id of the minimized run of `F1` in the latest hunt with findings; undefined for any other text. */
+const findRunOfFinding = (store: string, text: string): string | undefined => {
+  if (!/^F\d+$/.test(text) || existsSync(text)) return undefined
+  for (const hunt of listHuntIds(store)) {
+    const { findings } = readHuntPage(store, hunt)
+    if (findings.length === 0) continue
+    const found = findings.find(({ id }) => id === text)
+    if (found) return found.run
+    throw new UsageError(`${text}: the latest hunt with findings has only ${findings.map(({ id }) => id).join(', ')}`)
+  }
+  throw new UsageError(`${text}: no hunt in ${store} has a finding`)
 }

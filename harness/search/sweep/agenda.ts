@@ -1,5 +1,7 @@
 /** The runs that a systematic search has yet to make, and what it has covered. */
+import type { Mark } from '../../../results/hunt-page.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
+import type { RunResult } from '../../executor/executor.ts'
 import type { FaultPoint } from '../../plugin/recording.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
 import { findLeast } from '../hunt/variety.ts'
@@ -8,7 +10,28 @@ export const LEVELS = [1, 2, 3] as const
 export type Level = (typeof LEVELS)[number]
 
 /** What a run covers, if its fault takes effect. */
-export type CoverageGoal = Pick<FaultPoint, 'unit' | 'place' | 'way'>
+export type CoverageGoal = Pick<FaultPoint, 'unit' | 'place' | 'way' | 'label'>
+
+/** How a run has ended. A violation also keeps its verdict and its folder, which lead to its finding. */
+export interface Attempt extends Partial<Pick<RunResult, 'verdict' | 'folder'>> {
+  readonly mark: Mark
+}
+
+export const toAttempt = ({ verdict, folder, isKnown, isDoubted }: RunResult): Attempt => {
+  if (verdict.outcome === 'violation') return { mark: 'broken', verdict, ...(folder !== undefined && { folder }) }
+  return { mark: isKnown ? 'known' : verdict.outcome === 'valid' && !isDoubted ? 'survived' : 'undecided' }
+}
+
+/** A case in the map on a hunt's page. */
+export interface MapCase {
+  readonly unit: string
+  readonly row: string
+  readonly column: string
+  /** Whether another fault has led to its place. */
+  readonly isSecond?: boolean
+  readonly mark: Mark
+  readonly attempt?: Attempt | undefined
+}
 
 export interface Task {
   /** The tasks with one number start from the same snapshot. */
@@ -20,6 +43,8 @@ export interface Task {
   readonly groups: readonly (readonly [name: string, step: number])[]
   readonly goal: CoverageGoal
   readonly episodes: readonly PlannedEpisode[]
+  /** Whether another fault has led to its place. */
+  readonly isSecond?: boolean
   /** A `probe` adds no fault. An `aside` is a fault in background work, in the whole sample or in a first use. */
   readonly kind: 'probe' | 'fault' | 'aside'
   /** Plans its run. That may take further tasks along. */
@@ -41,6 +66,7 @@ export class SweepQueue {
   private readonly waiting = new Set<Task>()
   private readonly weights = new Map<Task, number>()
   private readonly done = new Map<Task, 'covered' | 'impossible'>()
+  private readonly attempts = new Map<Task, Attempt>()
   private readonly groupRanks = new Map<string, number>()
   private turns = 0
 
@@ -92,6 +118,24 @@ export class SweepQueue {
   finish(task: Task, couldAct = true): void {
     this.done.set(task, couldAct ? 'covered' : 'impossible')
     this.policy.onDone?.(task)
+  }
+
+  /** Records how a run of the task has ended. A later run without a violation does not erase an earlier violation. */
+  noteResult(task: Task, result: RunResult): void {
+    const attempt = toAttempt(result)
+    if (attempt.mark === 'broken' || this.attempts.get(task)?.mark !== 'broken') this.attempts.set(task, attempt)
+  }
+
+  /** Lists the possible faults. A valid run counts as survived only if its fault has hit its place. */
+  listCases(): readonly MapCase[] {
+    return [...this.tasks.values()].flatMap((task) => {
+      const { goal, kind, isSecond = false } = task
+      const [state, attempt] = [this.done.get(task), this.attempts.get(task)]
+      if (kind === 'probe' || state === 'impossible') return []
+      const mark = attempt?.mark === 'survived' && state !== 'covered' ? 'undecided' : (attempt?.mark ?? 'untried')
+      const { row = goal.place, column = goal.way ?? 'fault' } = goal.label ?? {}
+      return { unit: goal.unit, row, column, isSecond, mark, attempt }
+    })
   }
 
   /** A task is `undecided` if its fault has missed its place, or if its run has no verdict or is still under way. */

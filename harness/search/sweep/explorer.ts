@@ -261,6 +261,7 @@ export class Explorer {
     const { goal, script, rank, isBasic } = branch
     const { probe, point, probed } = place
     const learn = (result: RunResult): void => {
+      agenda.noteResult(task, result)
       if (isImpossible(script, result)) agenda.finish(task, false)
       if (countEffects(result) < script.episodes.length || isLastCallUnsent(script, result)) return
       agenda.finish(task)
@@ -289,6 +290,7 @@ export class Explorer {
       ],
       goal,
       episodes: script.episodes,
+      isSecond: probe.script.episodes.length > 0,
       kind: isAside ? 'aside' : 'fault',
       start: () => this.packer?.pack(task) ?? { run: this.plan(toSchedule(script, findEndOfFaults(script))), learn },
     }

@@ -25,6 +25,11 @@ const holdFor = (point: NamedFaultPoint, holdS: number): PlannedEpisode => ({
   for: roundToTenthMs((point.actsAt ?? point.at) - point.at + holdS),
 })
 
+const labelHold = (call: string, { label, place }: NamedFaultPoint, column: string) => ({
+  row: `${call}, held at ${label?.row ?? place}`,
+  column,
+})
+
 /** A request that is held while the sample goes on meets many rivals, and more state than a small set has. */
 export const holdUnderLoad = (script: Script, point: NamedFaultPoint, seen: readonly RecordedOperation[]): Branch => {
   const { at, actsAt = at, fault, place, family = place, pairRank = 0 } = point
@@ -33,7 +38,8 @@ export const holdUnderLoad = (script: Script, point: NamedFaultPoint, seen: read
   const calls = script.calls.filter(
     (one) => one.at < actsAt + (waiting.includes(one.thread) ? 0 : 0.9 * HOLD_S.underLoad),
   )
-  const goal = { unit: ORDER, place: `${fault}\n${family}`, way: 'under load' }
+  const label = labelHold('any call', point, 'the whole workload')
+  const goal = { unit: ORDER, place: `${fault}\n${family}`, way: 'under load', label }
   return { goal, script: { ...script, calls, episodes: [holdFor(point, HOLD_S.underLoad)] }, rank: pairRank }
 }
 
@@ -60,7 +66,7 @@ export const listRivalCallRaces = (
       const after = script.after.filter((one) => one !== rival || sample.isRead(rival) || isRepeat(set.call, rival))
       const penalty = (isRelated ? 0 : PENALTY.unrelatedRival) + (sample.isRead(rival) ? PENALTY.readingRival : 0)
       return {
-        goal: { unit: ORDER, place, way: `${first} and ${second}` },
+        goal: { unit: ORDER, place, way: `${first} and ${second}`, label: labelHold(first, point, second) },
         script: { ...script, calls, after, episodes: [holdFor(point, holdS)] },
         isBasic: point.isBasic && rival.f === set.call.f && !isLong && !isBackground,
         rank: pairRank + penalty + (isLong && !isOfTimer ? PENALTY.longHold : 0),
@@ -80,7 +86,8 @@ export const listRestartRaces = (script: Script, point: NamedFaultPoint, topolog
   return [...nodes].map(([service, node]) => {
     const kill = { at: roundToTenthMs(actsAt + RIVAL_S.early), for: 0.1, fault: 'kill', plan: { targets: [node] } }
     const place = [service, point.fault, point.place].join('\n')
-    const goal = { unit: 'order of a call and a restart', place, way: `with a restart of ${service}` }
+    const label = labelHold(script.calls.at(-1)!.f, point, `${service} restarts`)
+    const goal = { unit: 'order of a call and a restart', place, way: `with a restart of ${service}`, label }
     return { goal, script: { ...script, episodes: [holdFor(point, HOLD_S.long), kill] }, rank }
   })
 }

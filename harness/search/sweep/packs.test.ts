@@ -34,18 +34,18 @@ const packTwo = () => {
   )
   const probed = record([USUAL, { ...USUAL, answer: 'nothing' }])
   for (const key of 'ab') {
-    const task = { level: 1, rank: 0, groups: [] } as unknown as Task
+    const task = { level: 1, rank: 0, groups: [], goal: { place: key } } as unknown as Task
     agenda.add(key, task)
     packer.add(task, { script, point: { actsAt: 0.1 } as FaultPoint, probed, learn() {} })
   }
-  const { run, learn } = packer.pack(agenda.takeNext()!)!
+  const { run, learn, listParts } = packer.pack(agenda.takeNext()!)!
   const finish = (parts: readonly (typeof USUAL)[], outcome = 'valid') =>
     learn!({
       verdict: { outcome },
       activity: { effectiveEpisodes: [0, 1] },
       recording: record(parts),
     } as unknown as RunResult)
-  return { agenda, packer, run, finish }
+  return { agenda, packer, run, finish, learn, listParts }
 }
 
 test('the second script follows a checkpoint, and its calls refer to each other by fresh IDs', () => {
@@ -65,6 +65,20 @@ test.each([
   const { agenda, finish } = packTwo()
   void finish([USUAL, ...second])
   expect(agenda.list().map(({ state }) => state)).toEqual(['covered', done === 2 ? 'covered' : 'waiting'])
+})
+
+test('a violation marks only the script that has shown it alone as broken', () => {
+  const { agenda, run, learn, listParts } = packTwo()
+  const violation = {
+    run,
+    verdict: { outcome: 'violation', anomalies: [{ ops: [] }] },
+    activity: { calls: [] },
+    executed: { episodes: [], executed: [] },
+    recording: record([USUAL, USUAL]),
+  } as unknown as RunResult
+  const [alone] = listParts!(violation)
+  void learn!({ ...violation, run: alone! })
+  expect(agenda.listCases().map(({ mark }) => mark)).toEqual(['untried', 'broken'])
 })
 
 test('after a run without a verdict, each script runs alone', () => {

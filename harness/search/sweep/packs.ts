@@ -5,6 +5,7 @@
  * A script counts only if it has gone as it does alone: its fault has hit the same request in time, and no call was
  * refused that succeeds there. Otherwise it runs again, in the end alone.
  */
+import { isDeepStrictEqual } from 'node:util'
 import type { RunRecord } from '../../../results/run.ts'
 import type { PlannedCall } from '../../../results/schedule.ts'
 import type { RunResult } from '../../executor/executor.ts'
@@ -124,6 +125,16 @@ const hasGoneAsAlone = (packed: PackedScript, seen: Recording, isRead: (f: strin
   return packed.script.calls.every(hasSameOutcome) && hasHitSameRequest(packed, seen)
 }
 
+/** The positions of the scripts with calls of the proof, and that of the last one reached. */
+const findSuspects = (result: RunResult): readonly number[] => {
+  const found = findViolation(result)
+  if (found === undefined || result.recording === undefined) return []
+  const starts = listStarts(result.recording)
+  const proving = found.calls.filter(({ index }) => found.anomaly.ops?.includes(index))
+  const suspects = [...proving.map(({ at }) => starts.findLastIndex((start) => start <= at)), starts.length - 1]
+  return [...new Set(suspects)].slice(-MAX_SUSPECTS)
+}
+
 export class Packer {
   private readonly scripts = new Map<Task, PackedScript & { misses: number }>()
 
@@ -151,14 +162,34 @@ export class Packer {
     }
     if (tasks.length === 1) return undefined
     const packed = tasks.map((task) => scripts.get(task)!)
+    let suspects: readonly number[] = []
     return {
       run: this.plan(joinScripts(packed)),
-      listParts: (result) => this.listSuspects(packed, result),
-      learn: (result) => this.learn(tasks, result),
+      listParts: (result) => {
+        suspects = findSuspects(result)
+        return this.planParts(
+          suspects.map((nth) => packed[nth]!),
+          result,
+        )
+      },
+      learn: (result) => {
+        if (result.verdict.outcome === 'violation')
+          for (const nth of this.narrowSuspects(suspects, packed, result)) agenda.noteResult(tasks[nth]!, result)
+        this.learn(tasks, result)
+      },
     }
   }
 
-  private learn(tasks: readonly Task[], { verdict, recording, activity, isKnown }: RunResult): void {
+  /** If a script has shown the violation alone, the result is that of its own run, and the others are cleared. */
+  private narrowSuspects(suspects: readonly number[], packed: readonly PackedScript[], { run }: RunResult) {
+    const listSteps = (one?: RunRecord) => [one?.schedule.episodes, one?.schedule.calls]
+    const isSame = (nth: number) => isDeepStrictEqual(listSteps(this.plan(planAlone(packed[nth]!))), listSteps(run))
+    const alone = suspects.filter(isSame)
+    return alone.length > 0 ? alone : suspects
+  }
+
+  private learn(tasks: readonly Task[], result: RunResult): void {
+    const { verdict, recording, activity, isKnown } = result
     const isClean = verdict.outcome === 'valid' && !isKnown
     const starts = recording ? listStarts(recording) : []
     for (const [nth, task] of tasks.entries()) {
@@ -171,6 +202,7 @@ export class Packer {
         activity?.effectiveEpisodes?.includes(nth) &&
         (nth === 0 || hasGoneAsAlone(packed, seen, this.isRead))
       ) {
+        this.agenda.noteResult(task, result)
         this.agenda.finish(task)
         packed.learn(seen)
         continue
@@ -180,14 +212,11 @@ export class Packer {
     }
   }
 
-  /** The scripts with calls of the proof and the last one, each alone; and then the run without its checkpoints. */
-  private listSuspects(packed: readonly PackedScript[], result: RunResult): readonly RunRecord[] {
+  /** Each suspect alone, and then the run without its checkpoints. */
+  private planParts(suspects: readonly PackedScript[], result: RunResult): readonly RunRecord[] {
     const found = findViolation(result)
     if (found === undefined || result.recording === undefined) return []
-    const starts = listStarts(result.recording)
-    const proving = found.calls.filter(({ index }) => found.anomaly.ops?.includes(index))
-    const suspects = [...proving.map(({ at }) => starts.findLastIndex((start) => start <= at)), starts.length - 1]
-    const alone = [...new Set(suspects)].slice(-MAX_SUSPECTS).map((nth) => planAlone(packed[nth]!))
+    const alone = suspects.map(planAlone)
     const { episodes, calls = [] } = toTimeline(found, 'planned').schedule
     const timeLimitS = Math.ceil(Math.max(findEndOfFaults({ episodes }), calls.at(-1)?.at ?? 0) + 1)
     return [...alone, { schedule: { episodes, calls }, timeLimitS }].map(this.plan)

@@ -25,7 +25,7 @@ export const writeAfterRecovery = ({ goal, script }: Branch, reserve: readonly P
   const plan = { targets: 'all', keeps: {} }
   const failure = { at: findTime(reserve.length), for: 0.1, fault: 'lose-unsynced', plan }
   return {
-    goal: { unit: 'recovered state', place: goal.place, way: 'with more writes and another power failure' },
+    goal: { ...goal, unit: 'recovered state', way: 'with more writes and another power failure' },
     script: { ...script, calls, episodes: [...script.episodes, failure] },
     rank: goal.place.endsWith('torn') ? -4 : 0,
   }

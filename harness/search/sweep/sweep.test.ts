@@ -48,13 +48,22 @@ const record = (run: RunRecord): Recording => {
   return {
     calls: calls.map((call) => ({ ...call, endS: call.at + 0.01, outcome: 'ok' })),
     events: sent.flatMap(({ words, at }, number) => [
-      { type: 'request', number, from: 'w1', to: 'p1', words, at, isRead: words === 'READ' } as const,
+      {
+        type: 'request',
+        number,
+        from: 'w1',
+        to: 'p1',
+        words,
+        name: words.toLowerCase(),
+        at,
+        isRead: words === 'READ',
+      } as const,
       { type: 'answer', number, words: 'done', at: at + 0.0005 } as const,
     ]),
   }
 }
 
-const search = (faults: readonly string[], takesEffect = (_: RunRecord) => true, see = record) => {
+const search = (faults: readonly string[], takesEffect = (_: RunRecord) => true, see = record, ending = {}) => {
   const knowledge = new Knowledge({ ...hunt, faults }, catalog)
   const sweep = new Sweep(knowledge)
   const seeds = { shared: 1, takeNew: () => 2 }
@@ -65,10 +74,17 @@ const search = (faults: readonly string[], takesEffect = (_: RunRecord) => true,
     runs.push(run)
     const activity = { faults: { any: takesEffect(run) ? run.schedule.episodes.length : 0 } }
     const verdict = { valid: true, outcome: 'valid', reasons: [] }
-    void learn!({ verdict, activity, tookMs: 1, recording: see(run) } as unknown as RunResult)
+    void learn!({
+      verdict,
+      activity,
+      tookMs: 1,
+      recording: see(run),
+      ...(run.schedule.episodes.length > 0 && ending),
+    } as unknown as RunResult)
   }
   return {
     runs: runs.filter(({ schedule }) => schedule.episodes.length > 0),
+    cases: sweep.agenda.listCases(),
     levels: measureSweep(sweep)!.levels,
     lines: describeSweep(measureSweep(sweep)!.units).slice(1),
   }
@@ -81,6 +97,21 @@ test('each distinct request is lost once, the last one of a call first, and back
   // The second call replaces the first, so it has more to lose.
   expect(runs.map(({ schedule }) => schedule.calls!.length).slice(0, 2)).toEqual([2, 2])
   expect(lines).toEqual(['  3 kinds of requests: 3 lost, 3 lost many times; none left'])
+})
+
+test.each([
+  ['survived', 'is valid', true, {}],
+  ['undecided', 'is valid, but the fault has missed', false, {}],
+  ['undecided', 'has no verdict', true, { verdict: { valid: 'unknown', outcome: 'unknown', reasons: [] } }],
+  ['undecided', 'had a violation only as a branch', true, { isDoubted: true }],
+  ['known', 'shows a known finding', true, { isKnown: true }],
+  ['broken', 'has a violation', true, { verdict: { valid: false, outcome: 'violation', reasons: [] } }],
+])('the map marks a request as %s if its run %s', (mark, _, takesEffect, ending) => {
+  const { cases } = search(['request:lose'], () => takesEffect, record, ending)
+  expect(new Set(cases.map((one) => one.mark))).toEqual(new Set([mark]))
+  expect(cases).toContainEqual(
+    expect.objectContaining({ row: expect.stringMatching(/^\w+ → \w+: write$/), column: 'lost' }),
+  )
 })
 
 test('a request that only a fault reveals gets a second fault', () => {

@@ -3,9 +3,9 @@ import '../../../../results/report/page/style.css'
 import './style.css'
 import { render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { CampaignsView } from './campaign-view.tsx'
 import { CompareView } from './compare-view.tsx'
 import { HistoryView } from './history-view.tsx'
+import { HuntsView } from './hunts-view.tsx'
 import { RunView } from './run-view.tsx'
 import { RunTable } from './table-view.tsx'
 
@@ -27,12 +27,12 @@ const App = () => {
   return (
     <>
       <nav>
-        <a href="#/">schism: all runs</a> · <a href="#/campaigns">campaigns</a>
+        <a href="#/">schism: all runs</a> · <a href="#/hunts">hunts</a>
       </nav>
       <main>
         {view === 'run' ? <RunView id={id} key={id} /> : null}
         {view === 'compare' ? <CompareView a={searchParams.get('a') ?? ''} b={searchParams.get('b') ?? ''} /> : null}
-        {view === 'campaigns' ? <CampaignsView /> : null}
+        {view === 'hunts' ? <HuntsView /> : null}
         {view === 'history' ? <HistoryView id={id} /> : null}
         {view === '' ? <RunTable query={searchParams} /> : null}
       </main>

@@ -1,4 +1,4 @@
-/** A real campaign on a real queue, as the page of `schism serve` shows it. */
+/** The page of a running hunt on a real queue, as `schism serve` shows it. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -29,21 +29,21 @@ afterAll(async () => {
   rmSync(cwd, { recursive: true })
 })
 
-test('shows workers, findings and coverage live', async () => {
+test('shows workers and findings while the hunt runs, and leads to their reports', async () => {
   await queue.startWorker('<b>one</b>', { cwd }, '--backend', 'sim', '--jobs', '1')
   await server.awaitText(/token=\S+\n/)
   const url = new URL(/http\S+/.exec(server.printed())![0])
   const page = await browser.newPage()
   page.setDefaultTimeout(90_000)
-  const complaints = collectBrowserErrors(page, (address) => new URL(address).origin === url.origin)
+  // A report starts its worker from a blob.
+  const isOwn = (address: string) => address.startsWith('blob:') || new URL(address).origin === url.origin
+  const complaints = collectBrowserErrors(page, isOwn)
   await page.goto(url.href)
-  await page.click('a:text("campaigns")')
-  await page.waitForSelector('h1:text("Campaign raft: running")')
-  await page.waitForSelector('#workers-raft :text("<b>one</b>")')
-  await page.waitForSelector('.trying li')
-  await page.click('.finding summary')
-  expect(await page.innerText('.finding')).toMatch(/^F1 .* found by /)
-  expect(await page.innerText('.curves')).toMatch(/\d+ situations; the last new one after/)
-  const report = await page.request.get(url.origin + (await page.getAttribute('.finding a', 'href')))
-  expect([report.status(), complaints]).toEqual([200, []])
+  await page.click('a:text("hunts")')
+  await page.click('.hunt a')
+  await page.waitForSelector('.badge:text("RUNNING")')
+  await page.waitForSelector('td:text("<b>one</b>")')
+  await page.click('.hunt-finding a')
+  await page.waitForSelector('.badge:text("VIOLATION")')
+  expect(complaints).toEqual([])
 })

@@ -1,0 +1,165 @@
+/** Writes the page of a hunt: now and then while it runs, and once at its end. */
+import { randomBytes } from 'node:crypto'
+import { existsSync, mkdirSync } from 'node:fs'
+import { basename, join, resolve } from 'node:path'
+import { type HuntPage, locatePages, type MapCell, REFRESH_MS } from '../../results/hunt-page.ts'
+import { formatReplayCommand } from '../../results/replay-command.ts'
+import { renderHuntPage } from '../../results/report/render/hunt.ts'
+import { pluralize } from '../../results/report/text.ts'
+import { files, HUNTS_MARK, withFileError, writeAtomically } from '../../results/store.ts'
+import { monotonicMs, wallTime } from '../base/clock.ts'
+import { messageOf } from '../base/errors.ts'
+import { createSerialQueue } from '../base/promises.ts'
+import { maskSecrets } from '../base/secrets.ts'
+import { type Campaign, type CampaignFinding, summarizeFinding } from '../search/campaign/campaign.ts'
+import { type Coverage, describeCounts, describeCoverage, describeHuntSaturation } from '../search/loop/coverage.ts'
+import type { HuntResult } from '../search/loop/hunt.ts'
+import { describeLevel, formatHeadline } from '../search/loop/levels.ts'
+import { buildMap, FULL_RUNS } from '../search/loop/map.ts'
+import type { RunChooser } from '../search/loop/search.ts'
+import type { MinimizedFinding } from '../search/minimize/minimize.ts'
+import type { Attempt, MapCase } from '../search/sweep/agenda.ts'
+import type { OpenedHunt } from './open-hunt.ts'
+
+export interface HuntPageOptions extends Pick<OpenedHunt, 'hunt' | 'store' | 'queue'> {
+  readonly command: string
+  readonly coverage: Coverage
+  readonly chooser: RunChooser
+  readonly campaign: Campaign | undefined
+  readonly warn: (line: string) => void
+}
+
+type HuntEnd = Pick<HuntResult, 'summary' | 'violation'> & { readonly minimized: MinimizedFinding | undefined }
+type Findings = readonly (readonly [CampaignFinding, MinimizedFinding])[]
+
+/** The page of a large hunt is written less often, so that it takes at most this share of the time. */
+const MAX_SHARE = 0.002
+
+export class HuntPageWriter {
+  private readonly id: string
+  private readonly inTurn = createSerialQueue()
+  private timer: NodeJS.Timeout | undefined
+  private isStopped = false
+  private hasWarned = false
+
+  constructor(private readonly options: HuntPageOptions) {
+    const time = wallTime()
+      .toISOString()
+      .replaceAll(/[-:.Z]/g, '')
+    this.id = `${time}-${options.hunt.system.replaceAll(/\W+/g, '-').slice(0, 40)}-${randomBytes(2).toString('hex')}`
+    this.refreshAfter(REFRESH_MS.usual)
+  }
+
+  /** Writes the final page, and returns its path. A failure is only a warning. */
+  finish(end: HuntEnd): Promise<string | undefined> {
+    this.stop()
+    return this.inTurn(() => this.write(end))
+  }
+
+  stop(): void {
+    this.isStopped = true
+    clearTimeout(this.timer)
+  }
+
+  private refreshAfter(ms: number): void {
+    const refresh = async (): Promise<void> => {
+      const begun = monotonicMs()
+      await this.inTurn(() => this.write())
+      const pauseMs = Math.max(REFRESH_MS.usual, (monotonicMs() - begun) / MAX_SHARE)
+      if (!this.isStopped) this.refreshAfter(Math.min(pauseMs, REFRESH_MS.longest))
+    }
+    this.timer = setTimeout(() => void refresh(), ms).unref()
+  }
+
+  private async write(end?: HuntEnd): Promise<string | undefined> {
+    const folder = resolve(locatePages(this.options.store))
+    try {
+      const mask = (_: string, value: unknown) => (typeof value === 'string' ? maskSecrets(value) : value)
+      const record = JSON.stringify(describeHunt(this.options, end), mask)
+      const { html } = await renderHuntPage(JSON.parse(record))
+      withFileError(folder, 'cannot be made', () => mkdirSync(folder, { recursive: true }))
+      if (!existsSync(join(folder, HUNTS_MARK))) writeAtomically(folder, HUNTS_MARK, '')
+      writeAtomically(folder, `${this.id}.json`, record)
+      writeAtomically(folder, `${this.id}.html`, html)
+      return join(folder, `${this.id}.html`)
+    } catch (error) {
+      if (end || !this.hasWarned) this.options.warn(`could not write the page of this hunt: ${messageOf(error)}`)
+      this.hasWarned = true
+      return undefined
+    }
+  }
+}
+
+const describeHunt = (options: HuntPageOptions, end: HuntEnd | undefined): HuntPage => {
+  const { hunt, command, coverage, chooser, campaign, queue } = options
+  if (end === undefined) coverage.search = chooser.summarize()
+  const only: Findings = end?.minimized
+    ? [[{ id: 'F1', count: 1, ...summarizeFinding(end.minimized) }, end.minimized]]
+    : []
+  const findings = campaign ? [...campaign.findings] : only
+  const findLinks = ({ verdict, folder }: Attempt): MapCell['links'] => {
+    const isMinimized = verdict === end?.violation?.result.verdict
+    const causes = campaign ? campaign.listCauses(verdict!) : isMinimized ? only.map(([finding]) => finding) : []
+    if (causes.length > 0) return causes.map(({ id, run }) => ({ text: id, run }))
+    return folder && existsSync(join(folder, files.report)) ? [{ text: 'run', run: basename(folder) }] : []
+  }
+  const hasRuns = coverage.runs.length > 0
+  return {
+    version: 1,
+    system: hunt.system,
+    command,
+    updatedAt: wallTime().toISOString(),
+    outcome: end?.summary.outcome ?? 'running',
+    headline: chooseHeadline(coverage, findings, end),
+    totals: describeCounts(coverage),
+    remarks: [
+      ...(end?.summary.reasons.flatMap(({ code, message }) => (code === 'interrupted' ? [] : message)) ?? []),
+      ...(end?.summary.expected === undefined ? [] : [end.summary.expected]),
+      ...(hasRuns && (end?.summary.outcome ?? 'valid') === 'valid' ? [describeHuntSaturation(coverage)] : []),
+    ],
+    levels: (coverage.search.sweep?.levels ?? []).map((level) => ({
+      text: describeLevel(level),
+      done: level.done,
+      total: level.done + level.waiting + level.undecided,
+    })),
+    findings: findings.map(([{ plan, ...finding }, { folder, savedTo }]) => ({
+      ...finding,
+      summary: plan.violates.summary,
+      replay: formatReplayCommand(savedTo ?? folder),
+    })),
+    tables: buildMap([...(chooser.listCases?.() ?? []), ...listFullRunCases(options)], findLinks),
+    rules: [...coverage.rules],
+    coverage: hasRuns || coverage.earlierRuns > 0 ? [...describeCoverage(coverage)] : [],
+    workers: (end ? undefined : queue)?.listWorkers().map(({ name, schism, runs, running, trouble }) => ({
+      name,
+      schism,
+      runs,
+      now: trouble ? `takes no runs: ${trouble}` : running.join('; ') || 'idle',
+    })),
+  }
+}
+
+const chooseHeadline = (coverage: Coverage, findings: Findings, end: HuntEnd | undefined): string => {
+  const { search, knownRuns, runs } = coverage
+  if (findings.length > 1) return `violations with ${pluralize(findings.length, 'cause')}`
+  const found = findings[0]?.[1].report.says ?? runs.find(({ outcome }) => outcome === 'violation')?.says
+  if (found !== undefined) return found
+  const outcome = end?.summary.outcome ?? 'valid'
+  if (outcome !== 'valid') return outcome === 'interrupted' ? 'interrupted before a verdict' : 'no verdict'
+  if (search.sweep) return formatHeadline(search.sweep.levels, knownRuns > 0)
+  return `no ${knownRuns > 0 ? 'new ' : ''}violation ${end ? `in ${pluralize(runs.length, 'run')}` : 'so far'}`
+}
+
+/** A fault that the user has named is untried in each workload in which it never took effect. */
+const listFullRunCases = ({ coverage: { fullRuns }, hunt }: HuntPageOptions): readonly MapCase[] => {
+  const unit = FULL_RUNS
+  const tried = fullRuns.flatMap(({ workload: column, faults, attempt }) =>
+    (faults.length > 0 ? faults : ['no fault']).map((row) => ({ unit, row, column, mark: attempt.mark, attempt })),
+  )
+  const untried = [...new Set(fullRuns.map(({ workload }) => workload))].flatMap((column) =>
+    (hunt.faults ?? [])
+      .filter((row) => !tried.some((one) => one.row === row && one.column === column))
+      .map((row) => ({ unit, row, column, mark: 'untried' as const })),
+  )
+  return [...tried, ...untried]
+}

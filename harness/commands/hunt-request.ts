@@ -1,0 +1,41 @@
+/** The request for one hunt, and the command that repeats it. */
+import { quote } from '../../results/command-line.ts'
+import { omitUndefined } from '../../results/defined.ts'
+import { formatParameters } from '../../results/run-parameters.ts'
+import { formatSystem } from '../../results/user-system.ts'
+import { formatPlugIns } from '../run/own-files.ts'
+import type { Hunt } from '../search/hunt/draw.ts'
+import type { Shard } from '../search/memory/order.ts'
+import type { HuntRequest } from './open-hunt.ts'
+
+export interface SingleHuntRequest extends HuntRequest {
+  /** A range such as `1..1000`. Each seed generates one run. */
+  readonly seeds?: string | undefined
+  /** Whether to continue after a violation. */
+  readonly all?: boolean | undefined
+  /** Whether the hunt continues earlier ones. With a seed or an expected violation, it never does. */
+  readonly remembers?: boolean | undefined
+  readonly shard?: Shard | undefined
+  /** Called after the request is validated, before the first run. */
+  readonly onStart?: () => void
+}
+
+/** The command that repeats a hunt. Its system and options come from `hunt`, because the request may have secrets. */
+export const formatHuntCommand = (hunt: Hunt, request: SingleHuntRequest): string => {
+  const { parameters, planFile: plan, seeds, runs, budgetMs, level, all } = request
+  const { expect } = parameters
+  const budget = budgetMs && `${budgetMs / 1000}s`
+  const search = Object.entries(omitUndefined({ plan, seeds, runs, budget, level }))
+  const words = [
+    ...formatSystem(hunt.userSystem ?? hunt.system),
+    ...formatPlugIns(hunt.plugIns),
+    ...formatParameters(parameters),
+    ...(parameters.faults?.length === 0 ? ['--faults', 'none'] : []),
+    ...Object.entries(hunt.options).flatMap(([name, value]) => ['--option', `${name}=${value}`]),
+    ...search.flatMap(([name, value]) => [`--${name}`, String(value)]),
+    ...(hunt.withoutFaults ? ['--without-faults', hunt.withoutFaults.join()] : []),
+    ...(all ? ['--all'] : []),
+    ...(expect === undefined ? [] : ['--expect', expect ? `violation:${expect}` : 'violation']),
+  ]
+  return `npx schism hunt ${words.map(quote).join(' ')}`
+}

@@ -1,0 +1,30 @@
+/** Lists the latest hunts, each with a link to its page. */
+import { LineList } from '../../../../results/report/page/elements.tsx'
+import type { HuntsResponse } from '../hunts.ts'
+import { useRequest } from './api.ts'
+import { OutcomeBadge, WhenLoaded } from './elements.tsx'
+
+export const HuntsView = () => (
+  <WhenLoaded response={useRequest<HuntsResponse>('/api/hunts', 5000)}>
+    {({ hunts, problems }) => (
+      <>
+        <h1>Hunts</h1>
+        {hunts.length === 0 ? (
+          <p>
+            No hunt has run here. Start one: <code>npx schism hunt raft --option bug=RA3</code>
+          </p>
+        ) : null}
+        {problems.length === 0 ? null : <LineList class="missing" texts={problems} />}
+        {hunts.map(({ id, system, updatedAt, outcome, headline }) => (
+          <p key={id} class="hunt">
+            <OutcomeBadge of={outcome === 'running' ? 'unfinished' : outcome} />{' '}
+            <a href={`/pages/${id}.html`}>
+              {system}: {headline}
+            </a>{' '}
+            <span class="quiet">{updatedAt.slice(0, 19).replace('T', ' ')} UTC</span>
+          </p>
+        ))}
+      </>
+    )}
+  </WhenLoaded>
+)
