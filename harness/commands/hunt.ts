@@ -2,6 +2,8 @@
 
 import chalk from 'chalk'
 import { deriveConclusion } from '../../results/outcome.ts'
+import { shortenPath } from '../../results/replay-command.ts'
+import { label } from '../../results/report/render/lines.ts'
 import { formatScreen } from '../../results/report/render/screen.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { monotonicMs } from '../base/clock.ts'
@@ -19,9 +21,9 @@ import type { MinimizedFinding } from '../search/minimize/minimize.ts'
 import { describeCauses } from './campaign.ts'
 import { doubtDurability } from './durability.ts'
 import type { CommandContext } from './execution.ts'
-import { describeMinimizedRun, listMinimizedFacts } from './minimized.ts'
 import { HuntPageWriter } from './hunt-page.ts'
 import { formatHuntCommand, type SingleHuntRequest } from './hunt-request.ts'
+import { describeMinimizedRun, listMinimizedFacts } from './minimized.ts'
 import { type OpenedHunt, withHunt } from './open-hunt.ts'
 import { parseSeeds } from './ranges.ts'
 
@@ -60,9 +62,9 @@ export const executeHunt = async (request: SingleHuntRequest, context: CommandCo
     const state = { nextSeed: seeds?.first ?? seed ?? 1 }
     const chooser =
       (await memory?.open()) ?? createChooser(hunt, state, catalog, { ...choosing, ...restrictToShard(shard) })
-    const status = new HuntStatus({ ...opened, chooser, jobs: opened.executor.backlog(opened.backend) })
-    const hasStatusLine = context.progress?.showSearch(() => status.describe())
     const coverage = new Coverage()
+    const status = new HuntStatus({ ...opened, chooser, coverage, jobs: opened.executor.backlog(opened.backend) })
+    const hasStatusLine = context.progress?.showSearch(() => status.describe())
     const command = formatHuntCommand(hunt, request)
     writer = new HuntPageWriter({ ...opened, command, coverage, chooser, campaign, warn: context.warn })
     let printedAt = monotonicMs()
@@ -77,8 +79,7 @@ export const executeHunt = async (request: SingleHuntRequest, context: CommandCo
       onChoice: (chosen) => {
         status.chosen = chosen
       },
-      onProgress: (coverage) => {
-        status.coverage = coverage
+      onProgress: () => {
         if (hasStatusLine || monotonicMs() - printedAt < PROGRESS_MS) return
         printedAt = monotonicMs()
         printLine([describeCounts(coverage), ...status.describeRest()].join('; '))
@@ -135,18 +136,14 @@ const listReasons = ({ reasons, expected }: HuntReport['summary']): readonly str
   ...(expected === undefined ? [] : [expected]),
 ]
 
+const listPage = (page: string | undefined): readonly string[] => (page ? [`${label('hunt')}${shortenPath(page)}`] : [])
+
 /** A hunt with a violation ends with it, and leaves its coverage to its page. */
-const describeBriefly = ({ coverage, summary, campaign }: HuntReport, minimized: MinimizedFinding): string => {
-  if (campaign === undefined)
-    return formatScreen(minimized.report.screen!, [...listMinimizedFacts(minimized), ...listReasons(summary)])
+const describeBriefly = ({ coverage, summary, campaign, page }: HuntReport, minimized: MinimizedFinding): string => {
+  const more = [...listReasons(summary), ...listPage(page)]
+  if (campaign === undefined) return formatScreen(minimized.report.screen!, [...listMinimizedFacts(minimized), ...more])
   const levels = coverage.search.sweep?.levels.filter(({ done }) => done > 0) ?? []
-  return [
-    describeCounts(coverage),
-    ...levels.map(describeLevel),
-    ...listReasons(summary),
-    '',
-    ...describeCauses(campaign),
-  ].join('\n')
+  return [describeCounts(coverage), ...levels.map(describeLevel), ...more, '', ...describeCauses(campaign)].join('\n')
 }
 
 /**
@@ -166,6 +163,7 @@ export const describeHuntReport = (report: HuntReport, isBrief = false): string 
     ...(coverage.runs.length + coverage.earlierRuns > 0 ? describeCoverage(coverage) : []),
     ...(summary.outcome === 'valid' && coverage.runs.length > 0 ? [describeHuntSaturation(coverage)] : []),
     ...(summary.outcome === 'valid' && replicaAdvice !== undefined ? [replicaAdvice] : []),
+    ...listPage(report.page),
     ...listReasons(summary),
   ].join('\n')
 }

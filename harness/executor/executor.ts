@@ -4,10 +4,10 @@
  * which specifications they send, and in what they conclude from the results.
  */
 
-import { pluralize } from '../../results/report/text.ts'
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { BackendName } from '../../results/backends.ts'
 import type { Reason } from '../../results/outcome.ts'
+import { pluralize } from '../../results/report/text.ts'
 import type { RunRecord, RunSpec, VerdictRecord } from '../../results/run.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
 import { makeUnjudgedVerdict } from '../../results/unjudged.ts'

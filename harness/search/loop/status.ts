@@ -13,6 +13,7 @@ const RECOUNT_MS = 1000
 
 export interface StatusOptions {
   readonly chooser: Pick<RunChooser, 'summarize'>
+  readonly coverage: Pick<Coverage, 'runs'>
   readonly budgetMs: number
   /** The level with which the hunt ends. */
   readonly level: Level | undefined
@@ -20,7 +21,6 @@ export interface StatusOptions {
 }
 
 export class HuntStatus {
-  coverage: Coverage | undefined
   /** The newest run. */
   chosen: ChosenRun | undefined
   private readonly begunMs = monotonicMs()
@@ -29,7 +29,7 @@ export class HuntStatus {
 
   constructor(private readonly options: StatusOptions) {}
 
-  /** @example 'level 1: 13 of 193, about 2 min left' */
+  /** @example ['level 1: 13 of 193', 'about 2 min left'] */
   describeRest(): readonly string[] {
     const { chooser, budgetMs, level, jobs } = this.options
     if (monotonicMs() - this.countedMs >= RECOUNT_MS) {
@@ -43,7 +43,8 @@ export class HuntStatus {
   }
 
   describe(): string {
-    const { chosen, coverage: { runs = [] } = {} } = this
+    const { chosen } = this
+    const { runs } = this.options.coverage
     const violations = runs.filter(({ outcome }) => outcome === 'violation').length
     return [
       `${pluralize(runs.length, 'run')}${violations === 0 ? '' : `, ${pluralize(violations, 'violation')}`}`,

@@ -1,5 +1,5 @@
 /** Minimizes a violation on any backend, and stores the smallest run as a finding. */
-import type { PrintLine } from '../../run/progress.ts'
+
 import { existsSync, rmSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import { hasReason, listErrorReasons } from '../../../results/outcome.ts'
@@ -19,6 +19,7 @@ import {
   type RunResult,
 } from '../../executor/executor.ts'
 import { measureReproduction, repeatJob, reproduces } from '../../executor/reproduction.ts'
+import type { PrintLine } from '../../run/progress.ts'
 import { checkSchedule } from '../../run/schedule/check.ts'
 import { buildRunTopology } from '../../run/schedule/topology.ts'
 import { applyExcuse, type SearchOptions } from '../loop/search.ts'

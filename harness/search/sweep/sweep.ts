@@ -2,6 +2,7 @@
  * The systematic search of a hunt on virtual time. It lets an `Explorer` search each sampled configuration. All
  * their runs wait in one agenda, level by level, and the likeliest come first.
  */
+import { pluralize } from '../../../results/report/text.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { backends } from '../../backends/index.ts'
 import type { RunResult } from '../../executor/executor.ts'
@@ -15,6 +16,14 @@ const MAX_CONFIGURATIONS = 12
 
 const nameConfiguration = ({ workload, nodes, options }: RunRecord): string =>
   JSON.stringify([workload, nodes, options])
+
+/** @example 'worker → payments: POST /charges, answered in vain, and 23 more faults' */
+const describeTask = ({ kind, goal: { label, place, way }, episodes }: Task, { run }: ChosenRun): string => {
+  if (kind === 'probe') return 'a few calls, to record their requests and syncs'
+  const others = run.schedule.episodes.length - episodes.length
+  const more = others > 0 ? [`and ${pluralize(others, 'more fault')}`] : []
+  return [label?.row ?? place, label?.column ?? way, ...more].filter(Boolean).join(', ')
+}
 
 export class Sweep {
   readonly agenda: SweepQueue
@@ -79,6 +88,6 @@ export class Sweep {
       this.tookMs[task.level] += result.tookMs
       return chosen.learn?.(result)
     }
-    return { ...chosen, isSmall: true, learn }
+    return { ...chosen, title: describeTask(task, chosen), isSmall: true, learn }
   }
 }

@@ -2,9 +2,10 @@
  * Finds the steps that a fault has hit, and those that differ because of it. The passing run is the same as the failing
  * one up to the fault, so whatever only one of them has after that moment is an effect of the fault.
  */
-import type { SettledChangeView } from '../power-losses.ts'
+
 import { tally } from '../../tally.ts'
 import { isClient } from '../message-lines.ts'
+import type { SettledChangeView } from '../power-losses.ts'
 import type { FaultView } from '../run-events.ts'
 import { isHitByFault, isRequest, type Step, toStepPattern } from './steps.ts'
 
