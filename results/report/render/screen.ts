@@ -114,10 +114,8 @@ export const screenReport = (report: ConsoleReport): Screen | undefined => {
   const room = ACCOUNT_LINES - head.flat().length - head.length
   const cause = causeLines(report, findings, room - Math.min(NOTE_LINES, notes.flat().length))
   // Whatever fits joins the facts.
-  const shown = notes.reduce<readonly string[]>(
-    (lines, note) => (cause.length + lines.length + note.length <= room ? [...lines, ...note] : lines),
-    [],
-  )
+  const shown: string[] = []
+  for (const note of notes) if (cause.length + shown.length + note.length <= room) shown.push(...note)
   const isShort = run && run.command.length <= VALUE_COLUMNS
   const paths = {
     repeat: run && (isShort ? run.command : formatReplayCommand(folder)),

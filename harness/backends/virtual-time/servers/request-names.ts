@@ -16,7 +16,7 @@ const nameHttpRequest = (text: string): string | undefined => {
 
 const NAME = String.raw`["\x60]?[a-z_][\w$]*["\x60]?`
 const TABLE = String.raw`\s+(${NAME}(?:\.${NAME})?)`
-const WRITE = new RegExp(String.raw`^(insert(?: ignore)? into|replace into|merge into|update|delete from)${TABLE}`, 'i')
+const WRITE = new RegExp(`^(insert(?: ignore)? into|replace into|merge into|update|delete from)${TABLE}`, 'i')
 const READ = new RegExp(String.raw`^select\b.*?\bfrom${TABLE}`, 'is')
 /** What may come before the verb of a statement: comments, and the first part of a query with `WITH`. */
 const PREFIX = /^(\s+|\/\*.*?\*\/|--.*?\n|with\b.*?\bas\s*\()*/is
