@@ -38,7 +38,7 @@ export const compareRuns = (
   linkSteps(others)
   const isLater = ({ at }: Step): boolean => at >= (fault?.actedNs ?? 0)
   const sent = steps.filter(({ isPrinted }) => !isPrinted)
-  const shapes = new Set(sent.filter(isLater).map(toStepPattern))
+  const shapes = new Set(sent.filter(({ at }) => at >= (fault?.fromNs ?? 0)).map(toStepPattern))
   const lacking = subtractSteps(others, sent).find(
     (one) =>
       isLater(one) &&
