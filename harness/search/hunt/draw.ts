@@ -78,8 +78,10 @@ export const possibleFaults = (
   if ((nodes ?? system.sizes.default) === 1 || system.spareDisks === 0) abilities.delete('files')
   const mayLoseData = userSystem === undefined || (system.spareDisks ?? 0) > 0
   return [...catalog.faults].flatMap(([name, { needs, harm, isOnlyIfNamed }]: [string, Fault]) => {
+    // A crash at a system call cuts the power, too.
+    const isSpared = name === 'syscall:crash' && withoutFaults.includes('lose-unsynced')
     const isUsual = !isOnlyIfNamed && (harm !== 'deletes-data' || mayLoseData)
-    const isWanted = (isUsual || named.includes(name)) && !withoutFaults.includes(name)
+    const isWanted = (isUsual || named.includes(name)) && !withoutFaults.includes(name) && !isSpared
     return isWanted && needs.every((need) => abilities.has(need)) ? [name] : []
   })
 }
