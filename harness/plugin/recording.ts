@@ -48,10 +48,12 @@ export interface RecordedSync extends Omit<RecordedUnsynced, 'type'> {
   readonly file: string
 }
 
-/** A thread is about to create, write, rename or remove a file. Only the nodes that serve a visit report that. */
+/** A thread is about to change or to lock a file. Only the nodes of a visit report that. */
 export interface RecordedFileChange {
   readonly type: 'file-change'
   readonly node: string
+  /** `name`: it may create, rename or remove the file. */
+  readonly action: 'name' | 'write' | 'lock' | 'unlock'
   /** The name without its folder. */
   readonly file: string
 }

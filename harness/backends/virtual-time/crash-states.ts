@@ -3,7 +3,7 @@
  * `disk-events.c`).
  */
 import type { CrashState, DiskChange, SettledChange } from '../../plugin/capabilities/disks.ts'
-import type { UnsyncedChange } from '../../plugin/recording.ts'
+import type { RecordedFileChange, UnsyncedChange } from '../../plugin/recording.ts'
 import type { SupervisedNodes } from './nodes.ts'
 
 /** Returns a node's list for the supervisor. An empty one lets the seed decide. */
@@ -56,8 +56,8 @@ export const forwardDiskEvents = (
   supervisor.listen('unsynced', ({ node, changes }, time) =>
     record({ type: 'unsynced', node: names[node]!, changes: readUnsyncedChanges(changes) }, time),
   )
-  supervisor.listen('file_change', ({ node, file }, time) =>
-    record({ type: 'file-change', node: names[node]!, file }, time),
+  supervisor.listen('file_change', ({ node, action, file }, time) =>
+    record({ type: 'file-change', node: names[node]!, action: action as RecordedFileChange['action'], file }, time),
   )
   supervisor.listen('boot', ({ node, followsBreakpoint }, time) =>
     record({ type: 'boot', node: names[node]!, followsBreakpoint }, time),

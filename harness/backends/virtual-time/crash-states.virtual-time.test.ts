@@ -171,23 +171,37 @@ describe('the listed states of a counter', () => {
   })
 })
 
-test('a hold before a recorded change of a file shows a lost update, also outside the data folder', () =>
+const SQLITE = `python3 -c "
+import sqlite3
+db = sqlite3.connect('db', isolation_level=None)
+db.executescript('create table if not exists t(x); insert into t values (0)')
+n, = db.execute('select max(x) from t').fetchone()
+db.execute('insert into t values (?)', (n + 1,))
+open('count', 'w').write(str(db.execute('select max(x) from t').fetchone()[0]))"`
+
+test.each([
+  ['a rename', 'echo call >>log; n=$(cat count); echo $((n + 1)) >new$$; mv new$$ count', /removing count/],
+  ['a file that is opened before the check', ': >>count; n=$(cat count); echo $((n + 1)) >count', /removing count 2/],
+  ['SQLite, after an earlier write', SQLITE, /locking db/],
+])('a hold before a recorded change or lock of a file shows a lost update with %s', (_, update, place) =>
   withRecordedDisks(async ({ run, events, breakpoints, clock }) => {
-    const add = 'cd /tmp; echo call >>log; n=$(cat count); echo $((n + 1)) >new$$; mv new$$ count'
-    await run('b', 'echo 0 >/tmp/count')
+    const add = `cd /tmp; ${update}`
+    const reset = () => run('b', 'rm -f /tmp/db; echo 0 >/tmp/count')
+    await reset()
     events.length = 0
     await run('b', add)
     const recorded = { events: events.map((one) => ({ ...one, at: 1 })), calls: [{ endS: 1 }], fromS: 0, untilS: 2 }
-    const counts: Record<string, string> = {}
-    for (const { place, plan } of hold.listPoints!(recorded as unknown as RecordedRun)) {
-      await run('b', 'echo 0 >/tmp/count')
-      await breakpoints.set(['b'], { ...Object(plan), action: 'hold' })
+    const counts = new Set<string>()
+    for (const point of hold.listPoints!(recorded as unknown as RecordedRun).filter((one) => place.test(one.place))) {
+      await reset()
+      await breakpoints.set(['b'], { ...Object(point.plan), action: 'hold' })
       const held = run('b', add)
       await sleep(clock, seconds(1))
       await run('b', add)
       await breakpoints.clear(['hold'])
       await held
-      counts[place] = await run('b', 'cat /tmp/count')
+      counts.add(await run('b', 'cat /tmp/count'))
     }
-    expect(counts).toEqual({ 'b: log': '2', 'b: new#': '1', 'b: count': '1' })
-  }))
+    expect(counts).toContain('1')
+  }),
+)

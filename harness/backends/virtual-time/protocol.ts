@@ -157,7 +157,7 @@ export const EVENTS = {
   sync: { node: 'integer', call: 'text', file: 'text', changes: 'bytes' },
   unsynced: { node: 'integer', changes: 'bytes' },
   boot: { node: 'integer', followsBreakpoint: 'flag' },
-  file_change: { node: 'integer', file: 'text' },
+  file_change: { node: 'integer', action: 'text', file: 'text' },
   packet: {
     connection: 'integer',
     isFromOpener: 'flag',

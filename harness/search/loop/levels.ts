@@ -84,6 +84,7 @@ const measureUnits = (tasks: Tasks): readonly UnitCoverage[] => {
 
 const BOUNDS: Readonly<Record<string, string>> = {
   'kind of request': `one request of each kind, within ${WATCH_S.usual} s of a call (${WATCH_S.longest} s while new kinds appear)`,
+  'changed file': 'up to 8 locks and changes of each kind of file in a step; no races within memory or a mapped file',
   'crash state': 'one sync of each kind after the first start, with up to 20 of its crash states',
 }
 

@@ -63,7 +63,7 @@ class ServerCluster {
   private readonly processes: Processes
   private readonly listeners = new Set<(line: PrintedLine) => void>()
   private observe: ((observation: Observation) => void) | undefined
-  /** The nodes that serve the steps of a visit. */
+  /** The nodes whose files the steps of a visit may race for. The one behind a proxy is among them. */
   private readonly visited: readonly string[]
   private hasStarted = false
   private readonly assertions = new AssertionLog()
@@ -74,7 +74,7 @@ class ServerCluster {
     { jails, ownNodes, program, seed, isVisit }: ClusterPlan,
   ) {
     const members = request.system.members(request.nodes)
-    this.visited = members.flatMap(({ name, serves }) => (isVisit && serves ? name : []))
+    this.visited = isVisit ? members.map(({ name }) => name) : []
     this.clientPath = program.sandbox?.env.PATH
     this.all = jails.map(
       (plan) =>

@@ -12,6 +12,12 @@ static bool always(const Thread *thread) {
   return true;
 }
 
+/* Such a lock stops only so that a fault can hold its thread. */
+static bool is_lock_without_wait(const Thread *thread) {
+  int command = argument(thread, 1);
+  return command == F_SETLK || command == F_OFD_SETLK;
+}
+
 #define CALL(name, ...) [SYS_##name] = {#name, __VA_ARGS__}
 
 static const Call calls[MAX_CALLS] = {
@@ -93,7 +99,7 @@ static const Call calls[MAX_CALLS] = {
     CALL(wait4, handle_child_wait),
     CALL(waitid, handle_child_wait),
     CALL(flock, handle_lock),
-    CALL(fcntl, handle_lock),
+    CALL(fcntl, handle_lock, is_lock_without_wait),
     CALL(semop, handle_semop),
     CALL(semtimedop, handle_semop),
     CALL(msgsnd, handle_message),

@@ -29,6 +29,8 @@ static const struct {
     {SYS_epoll_pwait, 3, BPF_JSET, ~0U},
     /* Only one handler matters (counter.c), and a shell sets dozens of others. */
     {SYS_rt_sigaction, 0, BPF_JEQ, COUNTER_SIGNAL},
+    {SYS_fcntl, 1, BPF_JEQ, F_SETLK},
+    {SYS_fcntl, 1, BPF_JEQ, F_OFD_SETLK},
     {SYS_fcntl, 1, BPF_JEQ, F_SETLKW},
     {SYS_fcntl, 1, BPF_JEQ, F_OFD_SETLKW},
     {SYS_mmap, 3, BPF_JSET, MAP_SHARED},

@@ -3,6 +3,7 @@
  * at the nodes. It also tells where a thread changes a file. Nothing here changes a run.
  */
 #include "faults/faults.h"
+#include <sys/file.h>
 
 static Bytes changes;
 /* No node from this index on is recorded. */
@@ -32,27 +33,43 @@ void report_sync(Disk *disk, const char *call, int fd) {
 
 SERVE(record_file_changes) { find_disk(in.node)->records_file_changes = true; }
 
-/* Whether the call may change a file or a folder, also outside the data folder. */
-bool find_changed_file(const Thread *thread, char name[NAME_MAX + 1]) {
+/* Returns "lock" or "unlock" for a call that does that to a file, and otherwise NULL. */
+static const char *name_lock_action(const Thread *thread) {
+  long call = thread->registers.call;
+  if (call == SYS_flock) return argument(thread, 1) & LOCK_UN ? "unlock" : "lock";
+  struct flock lock;
+  if (call != SYS_fcntl || !peek(thread, argument(thread, 2), &lock, sizeof lock)) return NULL;
+  return lock.l_type == F_UNLCK ? "unlock" : "lock";
+}
+
+/*
+ * Says how the call may change or lock a file or a folder, also outside the data folder. Returns
+ * NULL if it does not.
+ */
+const char *find_changed_file(const Thread *thread, char name[NAME_MAX + 1]) {
   NameArgument names[2];
   size_t count = list_names(thread, names);
   if (count > 0) {
     int folder = names[0].effect == OPENS ? -1 : open_parent(thread, names[count - 1], name);
     if (folder >= 0) close(folder);
-    return folder >= 0;
+    return folder >= 0 ? "name" : NULL;
   }
-  const Target *target = is_write_call(thread->registers.call) ? find_target(thread) : NULL;
+  long call = thread->registers.call;
+  const char *action =
+      is_write_call(call) || call == SYS_ftruncate ? "write" : name_lock_action(thread);
+  const Target *target = action ? find_target(thread) : NULL;
   char path[PATH_MAX];
-  if (!target || !S_ISREG(target->file.st_mode) || target->file.st_nlink == 0) return false;
-  if (!find_path(target->copy, path)) return false;
+  if (!target || !S_ISREG(target->file.st_mode) || target->file.st_nlink == 0) return NULL;
+  if (!find_path(target->copy, path)) return NULL;
   snprintf(name, NAME_MAX + 1, "%s", basename(path));
-  return true;
+  return action;
 }
 
 void report_file_change(const Thread *thread) {
   char name[NAME_MAX + 1];
-  if (find_changed_file(thread, name))
-    SEND(file_change, .node = thread->process->tree->node - nodes, .file = name);
+  const char *action = find_changed_file(thread, name);
+  if (action)
+    SEND(file_change, .node = thread->process->tree->node - nodes, .action = action, .file = name);
 }
 
 /* Reports each disk whose unsynced changes differ from its last report. */

@@ -153,7 +153,7 @@ Loss cut_power_keeping(Disk *disk, const char *list);
 /* disk-events.c */
 void note_call_for_disk(const Thread *thread, Disk *disk);
 void report_sync(Disk *disk, const char *call, int fd);
-bool find_changed_file(const Thread *thread, char name[NAME_MAX + 1]);
+const char *find_changed_file(const Thread *thread, char name[NAME_MAX + 1]);
 void report_file_change(const Thread *thread);
 void report_unsynced(void);
 void report_boot(const Node *node);
