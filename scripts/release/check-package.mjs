@@ -1,8 +1,7 @@
 /**
  * `npm run release:check`: builds and packs both packages, and checks them with publint and attw ("Are the types
  * wrong?"). It also requires that every check of the acceptance run has passed on this engine, builds the image
- * `schism:VERSION`, and finds a bug with it. `--only-packages` skips these steps, and NODE_IMAGE names another base
- * image.
+ * `schism:VERSION`, and finds a bug with it. `--only-packages` skips these steps.
  */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -35,8 +34,7 @@ for (const source of ['.', './packages/check']) {
 if (isRelease) {
   const { version } = JSON.parse(readFileSync(join(root, 'package.json')))
   const image = `schism:${version}`
-  const base = process.env.NODE_IMAGE ? ['--build-arg', 'NODE_IMAGE'] : []
-  run('docker', ['build', '--network', 'host', ...base, '--tag', image, '.'])
+  run(process.execPath, ['scripts/release/build-image.mjs'])
   // Docker's default profile forbids the supervisor's namespaces, so this also tries virtual time in the engine.
   const socket = '/var/run/docker.sock:/var/run/docker.sock'
   const replay = 'replay etcd-stale-read --backend virtual-time --expect violation:stale-read'.split(' ')
