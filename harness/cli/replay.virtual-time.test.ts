@@ -49,10 +49,10 @@ test("CI replays a finding on virtual time, and runs entries on the configuratio
 test('a hunt calls its finding exact only if the replays agree', async () => {
   const hunt = async (first: string) =>
     (await schism('hunt', ...writeScript(first), '-f', 'none', '--shrink-runs', '1', '--jobs', '1')).stdout
-  expect(await hunt('')).toMatch(/^exact: 2 of 2 replays.*\nconfirmed in real time: run 1 /m)
+  expect(await hunt('')).toMatch(/^replays +exact in 2 of 2 replays; confirmed in real time: run 1 /m)
   // The project's folder keeps its files from one run to the next.
   expect(await hunt('echo >> starts; id=$(wc -l < starts)')).toMatch(
-    /^not exact: the nodes' output first differs at system call \d+: write by thread/m,
+    /^replays +not exact: the nodes' output first differs at system call \d+: write by\s+thread/m,
   )
   expect((await schism('replay', 'latest', '--runs', '2', '--jobs', '1')).stderr).toMatch(
     /the replays differ from each other: .* system call \d+/,
@@ -88,7 +88,7 @@ test('if its seed misses the bug, a replay tries others, and does not call a lon
 
 test('a hunt says why it could not try its finding in real time', async () => {
   const program = writeScript('[ $(date +%Y) = 2030 ] || exit')
-  const { stdout } = await schism('hunt', ...program, '-f', 'none', '--shrink-runs', '1', '--jobs', '1')
+  const { stdout } = await schism('hunt', ...program, '-f', 'none', '--shrink-runs=1', '--jobs=1', '--verbose')
   expect(stdout).toMatch(/^not tried in real time: .*n0/m)
 })
 

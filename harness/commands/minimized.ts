@@ -12,8 +12,9 @@ import { describeSize } from '../search/minimize/size.ts'
 /** The lines about a minimized run on the screen of its violation. They keep whatever weakens the finding. */
 export const listMinimizedFacts = (minimized: MinimizedFinding): readonly string[] => {
   const { record, repeated, exactness, confirmation, savedTo, mayHaveNeedlessFaults } = minimized
-  const { operations, episodes } = record.after
-  const size = `to ${pluralize(operations, 'operation')} and ${pluralize(episodes, 'fault')}`
+  const { before, after } = record
+  const size = `${pluralize(after.operations, 'operation')} and ${pluralize(after.episodes, 'fault')}`
+  const isSmaller = after.operations < before.operations || after.episodes < before.episodes
   const needless = mayHaveNeedlessFaults ? '; it may have faults that it does not need' : ''
   const trials = [
     repeated && describeViolationRate(repeated, 'showed it'),
@@ -23,7 +24,9 @@ export const listMinimizedFacts = (minimized: MinimizedFinding): readonly string
     ),
   ].filter(Boolean)
   return [
-    ...formatFact('minimized', `${size}, from ${record.before.operations} and ${record.before.episodes}${needless}`),
+    ...(isSmaller
+      ? formatFact('minimized', `to ${size}, from ${before.operations} and ${before.episodes}${needless}`)
+      : formatFact('size', size + needless)),
     ...formatFact('replays', trials.join('; ') || undefined, 2),
     ...(savedTo === undefined ? [] : [`${label('saved to')}${shortenPath(savedTo)}`]),
   ]

@@ -9,7 +9,7 @@ import { formatReplayCommand, shortenPath } from '../../replay-command.ts'
 import type { RunRecord } from '../../run.ts'
 import { buildReportInput, describeSystem, hasFaultRecords, type ReportInput } from '../findings.ts'
 import { collectVerdictNotes } from '../first-screen.ts'
-import { isInHeadline, listFindingSummaries } from '../headline.ts'
+import { listFindingSummaries } from '../headline.ts'
 import { listBrokenRules } from '../rules.ts'
 import { buildStory } from '../story/story.ts'
 import { joinBlocks, wrapHard } from '../terminal.ts'
@@ -67,11 +67,12 @@ const describeRun = (run: RunRecord): string => {
 
 const factLines = (findings: ReportInput): readonly string[] => {
   const { run, verdict } = findings
-  const isRepeated = isInHeadline(findings, `: ${verdict.anomalies[0]!.summary}`)
+  const others = new Set(verdict.anomalies.slice(1).map(({ type }) => type))
   return [
     ...formatFact('tested', run && describeRun(run)),
     ...formatFact('broken', listBrokenRules(verdict)[0], 2),
-    ...formatFact('found', isRepeated ? undefined : listFindingSummaries(findings)[0], 5),
+    ...formatFact('found', listFindingSummaries(findings)[0], 5),
+    ...formatFact('also', [...others].join(', ') || undefined),
     ...formatFact('problem', listErrorReasons(verdict)[0]?.message, 2),
   ]
 }
