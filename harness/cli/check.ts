@@ -161,10 +161,9 @@ const printVerdicts = async (
     results.push(verdict)
     if (hasReason(verdict, 'malformed-input')) warn(verdict.reasons[0]!.message)
     else if (how !== 'json') {
-      const { text, screen } = (await withReport(judged)).report
-      const { formatScreen } = await import('../../results/report/render/screen.ts')
-      const whole = screen && !verbose ? formatScreen(screen) : text
-      console.log(how === 'report' ? whole : text.split('\n\n')[0])
+      const { report } = await withReport(judged)
+      const text = verbose ? report.text : (await import('../judge/report.ts')).formatBriefly(report)
+      console.log(how === 'report' ? text : text.split('\n\n')[0])
     }
   }
   if (how === 'json') printJson({ results })

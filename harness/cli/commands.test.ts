@@ -148,7 +148,7 @@ describe('--json prints a document that matches its schema', () => {
 
 /** The exit codes of the examples that need neither containers nor minutes, in the order of `--help`. */
 const exampleCodes = {
-  check: [1, 0, 0, 0],
+  check: [1, 0, 0, 0, 0],
   show: [0, 1, 1, 0],
   convert: [0, 0],
 }

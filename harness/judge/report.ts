@@ -10,7 +10,7 @@ import { MESSAGE_LOG, PASSING_LOG } from '../../results/report/message-lines.ts'
 import { readMessageLogChunks } from '../../results/report/message-pieces.ts'
 import { summarizeVerdict, type VerdictSummary } from '../../results/report/proof-context.ts'
 import { type ConsoleReport, consoleReport } from '../../results/report/render/console.ts'
-import { type Screen, screenReport } from '../../results/report/render/screen.ts'
+import { formatScreen, type Screen, screenReport } from '../../results/report/render/screen.ts'
 import type { Evidence } from '../../results/report/story/story.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import { files, StoreError, writeAtomically, writeVerdict } from '../../results/store.ts'
@@ -26,6 +26,9 @@ export interface ReportText extends VerdictSummary {
   /** The short form of a violation. */
   readonly screen?: Screen | undefined
 }
+
+/** The short form of a violation, and the long one of any other verdict. */
+export const formatBriefly = ({ screen, text }: ReportText): string => (screen ? formatScreen(screen) : text)
 
 const reportText = (report: ConsoleReport): ReportText => ({
   text: consoleReport(report),

@@ -115,7 +115,7 @@ test.each([
   ['does not answer', 'if (requests > 1) return', ' --operation-timeout 0.3', /^2 .*n0 answered none of its/],
   ['has no name', 'console.log(JSON.stringify({ src: "", dest, body }))', '', /^253 .*"n0", as "src"/],
   ['adds an extra field to its reply', 'answer.more = 1', '', /^0 .*extra field 'more', which Maelstrom would refuse/],
-  ['refuses', 'if (requests === 2) answer.type = "error"', ' --availability total', /^1 .*unavailable: 1 of/],
+  ['refuses', 'if (requests === 2) answer.type = "error"', ' --availability total', /^1 .* also unavailable /],
   [
     'answers twice, and ignores SIGTERM',
     'if (requests === 2) reply(), process.on("SIGTERM", () => {}), setInterval(() => {}, 1000)',

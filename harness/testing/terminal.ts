@@ -22,7 +22,7 @@ const render = async (bytes: string): Promise<string> => {
 }
 
 /** The folder of the run whose report a command has printed. */
-const REPORTED_RUN = /^run {2,}(\S+)$/m
+const REPORTED_RUN = /^report {5}(\S+)\/report\.html$/m
 
 const trimLines = (text: string): string => text.replaceAll(/ +$/gm, '')
 
@@ -49,7 +49,8 @@ export const runInTerminal = async (line: string, cwd: string, env: NodeJS.Proce
   if (run !== undefined) {
     expect(stdout, 'a report has colours').toContain('\u001b[1m')
     const piped = await commandIn({ cwd })('show', run)
-    expect(text, line).toContain(trimLines(piped.stdout))
+    // A command may put lines of its own between the blocks.
+    for (const block of trimLines(piped.stdout).split('\n\n')) expect(text, line).toContain(block)
   }
   return { exitCode, text }
 }

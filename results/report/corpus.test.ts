@@ -67,6 +67,6 @@ test('the story of a Redis Sentinel loss has the failover, and the old primary b
   const { story } = pageData(await recordedRun('redis-sentinel-set'))
   expect(story!.rows.length).toBeLessThanOrEqual(20)
   expect(story!.rows.map(({ text }) => text).join()).toMatch(
-    /partition #1 on r1 begins.*add 218.*sdown master.*turning into a replica.*read without 218/,
+    /partition #1 on r1.*add 218.*r1 and r3 now claim to lead.*turning into a replica.*Flushing old data.*read without 218/,
   )
 })

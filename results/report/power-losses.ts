@@ -1,4 +1,4 @@
-/** Reads what a power failure has done to the unsynced changes. A history may come from anywhere, so odd fields count as absent. */
+/** Reads what a power failure has done to the unsynced changes. Odd fields of a history count as absent. */
 import type { Episode } from '../../checkers/shared/fault-events.ts'
 
 export interface SettledChangeView {

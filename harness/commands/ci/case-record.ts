@@ -6,6 +6,7 @@ import { type Conclusion, deriveConclusion, exitCodeOf, type Reason } from '../.
 import { relativePath } from '../../../results/platform.ts'
 import { describeResult, type RunResult } from '../../executor/executor.ts'
 import { type CombinedConclusion, concludeRuns } from '../../judge/conclusions.ts'
+import { formatBriefly } from '../../judge/report.ts'
 import type { Case } from './case.ts'
 
 /** Derives a case's result and exit code from its outcome and reasons. */
@@ -24,7 +25,7 @@ export const recordCase = (
   summary: CombinedConclusion = concludeRuns([result.verdict], one.run.expect),
 ): CaseRecord => {
   const { run = one.run, report } = result
-  const detail = summary.outcome === 'valid' ? undefined : report && stripVTControlCharacters(report.text)
+  const detail = summary.outcome === 'valid' ? undefined : report && stripVTControlCharacters(formatBriefly(report))
   return {
     ...describeCase({ ...one, run }),
     ...deriveOutcomeFields(summary),

@@ -7,6 +7,7 @@ import { omitUndefined } from '../../../results/defined.ts'
 import { findingFiles } from '../../../results/finding.ts'
 import { relativePath } from '../../../results/platform.ts'
 import { pluralize } from '../../../results/report/text.ts'
+import { formatBriefly } from '../../judge/report.ts'
 import { describeViolation } from '../../search/guard/check.ts'
 import { describeCounts } from '../../search/loop/coverage.ts'
 import { describeLevel } from '../../search/loop/levels.ts'
@@ -43,7 +44,7 @@ export const recordHunt = (request: SingleHuntRequest, report: HuntReport, folde
       says: describeViolation({ ...one, tookMs }),
       file: relativePath(process.cwd(), one.savedTo ?? join(one.folder, findingFiles.plan)),
     }))
-    const reports = all.map(({ report }) => stripVTControlCharacters(report.text))
+    const reports = all.map(({ report }) => stripVTControlCharacters(formatBriefly(report)))
     const detail = [...reports, `found in ${pluralize(runs.length, 'run')} of ${place}`].join('\n\n')
     return { ...record, ...identity, findings, detail }
   }

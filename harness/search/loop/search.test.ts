@@ -3,7 +3,13 @@ import type { RunRecord } from '../../../results/run.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import { Search } from './search.ts'
 
-const run = { seed: 1, backend: 'virtual-time', schedule: { episodes: [] } } as unknown as RunRecord
+const run = {
+  seed: 1,
+  nodes: 1,
+  concurrency: 1,
+  backend: 'virtual-time',
+  schedule: { episodes: [] },
+} as unknown as RunRecord
 const valid = { valid: true, outcome: 'valid', reasons: [], anomalies: [] }
 const crashed = { valid: false, outcome: 'violation', reasons: [], anomalies: [{ type: 'crash', summary: 'n0' }] }
 

@@ -59,8 +59,8 @@ export const formatFact = (name: string, text: string | undefined, max = 1): rea
 }
 
 const describeRun = (run: RunRecord): string => {
-  const { place } = backendTraits[run.backend]
-  const where = run.backend === 'sim' ? ' in a simulation' : place ? ` ${place}` : ''
+  const { place, runsProcesses } = backendTraits[run.backend]
+  const where = !runsProcesses ? ' in a simulation' : place ? ` ${place}` : ''
   const faults = run.faults.length === 0 ? '; no faults' : ''
   return `${describeSystem(run)}, workload ${run.workload}, ${pluralize(run.nodes, 'node')}${where}, seed ${run.seed}${faults}`
 }

@@ -26,8 +26,8 @@ export const selectCrashLines = ({ node, time, summary }: Anomaly, logs: readonl
 }
 
 /**
- * Returns the first lines of the last further stack trace. The error that matters often comes after the whole trace of its
- * wrapper.
+ * Returns the first lines of the last further stack trace. The error that matters often comes after the whole trace
+ * of its wrapper.
  */
 const selectCauses = (lines: readonly LogLine[]): readonly LogLine[] =>
   lines.filter(({ text }, at) => CAUSE.test(text) || CAUSE.test(lines[at - 1]?.text ?? '')).slice(-2)

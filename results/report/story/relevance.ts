@@ -24,6 +24,8 @@ export interface Focus {
   readonly moments: readonly number[]
   /** The node that has crashed or hangs, if the anomaly is of that kind. */
   readonly node?: string | undefined
+  /** The nodes of the calls and of the faults. */
+  readonly involved: ReadonlySet<string>
   /** Whether a fault has cut the power, or has acted at a system call. */
   readonly isAboutDisks: boolean
   /** Whether a passing run has shown what differs. */
@@ -36,11 +38,13 @@ export interface Focus {
 /** The share of its relevance that a step passes on to its effects, to its cause, and to its request or answer. */
 const PASSED_ON = { effect: 0.97, cause: 0.85, partner: 0.99 }
 /** What a step can get without a link to the proof. */
-const BONUS = { hitByFault: 0.3, rarePrint: 0.7, rareOther: 0.35, atNode: 0.6, damage: 0.4 }
+const BONUS = { hitByFault: 0.3, rarePrint: 0.7, rareOther: 0.35, atNode: 0.6, damage: 0.5, involved: 0.25 }
 /** Log lines with these words tell of data that a node gives up, or of a failure. */
-const DAMAGE = /flush|discard|truncat|roll(ed|ing)? ?back|\bdrop|corrupt|error|exception|fail/i
+const DAMAGE = /flush|discard|truncat|roll(ed|ing)? ?back|\bdrop|corrupt|error|exception|\bfail(s|ed|ure)?\b/i
 /** The frames of a stack trace, and lines that only separate others. */
 const FILLER = /^\s*(at |File "|Traceback )|^\s{4}|^[-=*\s]*$/
+/** Further log lines would be guesses. */
+const PRINTS_MAX = 7
 const MIN_RELEVANCE = 0.3
 /** A step must have this share of the relevance of the third one. A story has no use for rows that only fill it. */
 const MIN_SHARE = 0.5
@@ -169,7 +173,8 @@ export const rankSteps = (steps: readonly Step[], focus: Focus, all: readonly St
       rarityOf(step) *
         (nearness * surprise +
           (isHitByFault(step) ? BONUS.hitByFault : 0) +
-          (isPrinted && DAMAGE.test(text) ? BONUS.damage : 0)) +
+          (isPrinted && DAMAGE.test(text) ? BONUS.damage : 0) +
+          (isPrinted && focus.involved.has(from) ? BONUS.involved : 0)) +
       (focus.node && [from, to].includes(focus.node) ? BONUS.atNode * (2 * nearness - 1) : 0)
     )
   }
@@ -192,5 +197,7 @@ export const rankSteps = (steps: readonly Step[], focus: Focus, all: readonly St
   }
   const rated = steps.map((step) => ({ step, relevance: rate(step) })).sort((a, b) => b.relevance - a.relevance)
   const least = Math.max(MIN_RELEVANCE, MIN_SHARE * (rated[2]?.relevance ?? 0))
-  return rated.flatMap(({ step, relevance }) => (relevance >= least ? step : []))
+  const ranked = rated.flatMap(({ step, relevance }) => (relevance >= least ? step : []))
+  const surplus = new Set(ranked.filter(({ isPrinted }) => isPrinted).slice(PRINTS_MAX))
+  return ranked.filter((step) => !surplus.has(step))
 }

@@ -139,6 +139,7 @@ const analyze = (anomaly: FoundAnomaly, input: ReportInput, history: History, ev
     calls: operations.map((one, nth) => toFocusCall(one, nth < proof.operations.length)),
     moments: [...frame.map(({ row }) => row.at), ...faults.map(({ toNs }) => toNs)],
     node: proof.total === 0 ? anomaly.node : undefined,
+    involved: new Set([...calls.map(({ node }) => node), ...faults.flatMap(({ nodes }) => nodes)]),
     isAboutDisks: faults.some(({ tearsData, isAtOnePlace, link }) => tearsData || (isAtOnePlace && !link)),
     isRoutine,
     isCompared: comparison !== undefined,

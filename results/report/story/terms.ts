@@ -67,7 +67,7 @@ const SQL_LISTS: readonly (readonly [RegExp, string])[] = [
   [/^(insert [^(]{1,80})\([^)]{40,}\)/i, '$1(…)'],
 ]
 
-/** Leaves out what says least about a long statement of SQL: its columns and its quotes. Other texts stay as they are. */
+/** Leaves out what says least about a long statement of SQL: its columns and its quotes. Other texts stay whole. */
 export const compactStatement = (text: string): string =>
   /^(select|insert|update|delete) /i.test(text)
     ? SQL_LISTS.reduce((rest, [list, mark]) => rest.replace(list, mark), text.replaceAll(/["`](\w+)["`]/g, '$1'))
