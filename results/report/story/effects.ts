@@ -112,11 +112,12 @@ export const subtractSteps = (steps: readonly Step[], others: readonly Step[]): 
 const PAGE_BYTES = 4096
 
 /** The changes of a disk that a line of the log stands for, as `write log 0` for the first page of that file. */
-const listChangeKeys = ({ text }: Step): readonly string[] => {
+const listChangeKeys = ({ text }: Step, lastNames: ReadonlyMap<string, string>): readonly string[] => {
   const [, file, size, offset] = /^disk write (.*?), (\d+) bytes? at (\d+)/.exec(text) ?? []
   if (file === undefined) return [/^disk ((?:create|remove|rename) \S+)/.exec(text)?.[1] ?? '']
   const [first = 0, last = 0] = [+offset!, +offset! + +size! - 1].map((byte) => Math.floor(byte / PAGE_BYTES))
-  return Array.from({ length: Math.min(last - first + 1, 256) }, (_, nth) => `write ${file} ${first + nth}`)
+  const name = lastNames.get(file) ?? file
+  return Array.from({ length: Math.min(last - first + 1, 256) }, (_, nth) => `write ${name} ${first + nth}`)
 }
 
 /** Sets `loss` of the disk calls that a power failure has undone. Its changes are the newest of their node. */
@@ -125,6 +126,8 @@ export const markLostWrites = ({ losses, actedNs }: FaultView, steps: readonly S
     action === 'write' ? `write ${file} ${detail}` : `${action} ${file}`
   for (const { node, changes } of losses) {
     const left = [...changes]
+    // A lost write names its file as it was called when the power failed. A replaced file has no name then.
+    const lastNames = new Map<string, string>()
     const takeFate = (key: string): readonly string[] => {
       const at = left.findLastIndex((change) => toChangeKey(change) === key)
       return at < 0 ? [] : [left.splice(at, 1)[0]!.fate]
@@ -132,7 +135,9 @@ export const markLostWrites = ({ losses, actedNs }: FaultView, steps: readonly S
     for (const step of steps
       .filter(({ from, type, at }) => from === node && type === 'disk' && at <= actedNs)
       .reverse()) {
-      const fates = listChangeKeys(step).flatMap(takeFate)
+      const [, from, to = ''] = /^disk rename (\S+) to (\S+)/.exec(step.text) ?? []
+      if (from !== undefined) lastNames.set(from, lastNames.get(to) ?? to).set(to, '')
+      const fates = listChangeKeys(step, lastNames).flatMap(takeFate)
       if (fates.some((fate) => fate !== 'kept'))
         step.loss = fates.every((fate) => fate === 'lost') ? 'lost' : 'partly lost'
     }

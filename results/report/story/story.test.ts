@@ -101,9 +101,10 @@ test('a fault that has missed its request is not told', () => {
   ])
 })
 
-test('a power failure marks the writes that it has lost, and no earlier write to the same page', () => {
-  const change = (detail: string, fate: string) => ({ action: 'write', file: 'log', detail, fate })
-  const done = { losses: [{ node: 'n0', changes: [change('0', 'kept'), change('1', 'lost'), change('0', 'lost')] }] }
+/** Returns what the story says of each disk call before a power failure with these fates of the pages of `log`. */
+const listHarms = (calls: readonly string[], fates: readonly (readonly [page: number, fate: string])[]) => {
+  const changes = fates.map(([page, fate]) => ({ action: 'write', file: 'log', detail: `${page}`, fate }))
+  const done = { losses: [{ node: 'n0', changes }] }
   const fault = { process: 'nemesis', f: 'lose-unsynced', time: 2e9 } as const
   const failed = History.from([
     events[0]!,
@@ -112,14 +113,25 @@ test('a power failure marks the writes that it has lost, and no earlier write to
     { ...fault, type: 'ok', value: { phase: 'injected', episode: 0, targets: ['n0'], done } },
     ...events.slice(4),
   ])
-  const writes = ['1 bytes at 0: order-7', '5000 bytes at 0: b', '1 bytes at 9: c']
-  const messages = toPieces(writes.map((text, nth) => [1.9 + nth / 100, `n0 : disk write log, ${text}`]))
+  const messages = toPieces(calls.map((text, nth) => [1.9 + nth / 100, `n0 : disk ${text}`]))
   const { rows } = buildStory(buildReportInput(run, verdict, failed), failed, { messages }, 80)!
-  expect(rows.filter(({ kind }) => kind === 'event').map(({ harm }) => harm)).toEqual([
-    undefined,
-    'later partly lost',
-    'later lost',
-  ])
+  return rows.filter(({ kind }) => kind === 'event').map(({ harm }) => harm)
+}
+
+test('a power failure marks the writes that it has lost, and no earlier write to the same page', () => {
+  const calls = ['1 bytes at 0: order-7', '5000 bytes at 0: b', '1 bytes at 9: c'].map((text) => `write log, ${text}`)
+  expect(
+    listHarms(calls, [
+      [0, 'kept'],
+      [1, 'lost'],
+      [0, 'lost'],
+    ]),
+  ).toEqual([undefined, 'later partly lost', 'later lost'])
+})
+
+test('a lost write belongs to the file that was renamed, not to the one that it replaced', () => {
+  const calls = ['write new, 1 bytes at 0: order-7', 'write log, 1 bytes at 0: order-7', 'rename new to log']
+  expect(listHarms(calls, [[0, 'lost']]).slice(0, 2)).toEqual(['later lost', undefined])
 })
 
 test('a long statement loses its columns before its table and its condition', () => {
