@@ -90,7 +90,7 @@ describe('a matrix with one case of each outcome', () => {
   test('explains each case with its proof, its problem or its retries', () => {
     const [, violation, unknown, environment, lost, unexpected, known, long] = cases
     expect(violation).toMatchObject({ again: { violations: 2, runs: 2 }, seed: 4 })
-    expect(violation!.detail).toContain('the operations that prove it')
+    expect(violation!.detail).toMatch(/^what happened.*read 1 .* ← wrong$/ms)
     expect(violation!.command).toMatch(/^npx schism test raft --plan .*RA3.plan\.json .*--seed 4 --option bug=RA3/)
     expect(unknown!.says).toMatch(/ok operation/)
     expect(environment!.retried).toHaveLength(1)
