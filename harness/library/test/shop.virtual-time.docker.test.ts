@@ -34,7 +34,7 @@ test.each(SHOP_SEEDED_BUGS.slice(0, -1))(
     // The sample may already show a mistake without any fault, and so may a later run, with slow links or after a
     // delay.
     expect(output, all).toMatch(
-      /; no faults broken |; faults: slow|the last one before, request:delay|the request "\w.*" from (api|worker) to \w+/,
+      /; no faults broken | slow #1 on |request:delay #1|the request "\w.*" from (api|worker) to \w+/,
     )
   },
   // A hunt takes about two minutes of a processor, which other tests share.
