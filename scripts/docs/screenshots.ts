@@ -1,6 +1,7 @@
 /**
- * `npx tsx scripts/docs/screenshots.ts [FOLDER]`: takes the documentation's screenshots of the report, in light and
- * dark mode, from recorded runs. Run it again whenever the report changes.
+ * `npx tsx scripts/docs/screenshots.ts [FOLDER] [HUNT_PAGE]`: takes the documentation's screenshots of the report, in
+ * light and dark mode, from recorded runs. Run it again whenever the report changes. With the absolute path of a hunt's
+ * page, it also takes `hunt.png`.
  */
 import { mkdir, mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -31,7 +32,7 @@ const pictures: readonly Picture[] = [
   { name: 'logs', run: 'redis-sentinel-set', address: 'from=9&to=14', section: '#logs' },
 ]
 
-const folder = process.argv[2] ?? join(import.meta.dirname, '../../docs/report')
+const [folder = join(import.meta.dirname, '../../docs/report'), huntPage] = process.argv.slice(2)
 /** A tall viewport, because charts render only when they are in view. */
 const HIGH = 4000
 /** Larger screenshots would bloat the repository. */
@@ -79,6 +80,11 @@ try {
     await writeFile(html, await htmlReport(await (run === 'shop' ? recordedDoubleCharge() : recordedRun(run))))
     for (const picture of pictures.filter((one) => one.run === run))
       for (const scheme of ['light', 'dark'] as const) await take(browser, picture, scheme, html)
+  }
+  if (huntPage !== undefined) {
+    const page = await browser.newPage({ viewport: { width: 1160, height: 820 } })
+    await page.goto(`file://${huntPage}`)
+    await page.screenshot({ path: join(folder, 'hunt.png') })
   }
 } finally {
   await browser.close()
