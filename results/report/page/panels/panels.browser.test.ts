@@ -62,17 +62,17 @@ describe('the report of a Redis run that lost acknowledged writes', () => {
 
   test('leads with the loss, its proof, the active faults and the repeat command', async () => {
     expect(await page.textContent('h1')).toContain('lost 615 of 833 acknowledged adds')
-    expect(await texts('#verdict .claims dt')).toEqual(['Promised', 'Broken rule'])
+    expect(await texts('#verdict .claims dt')).toEqual(['Promised', 'Broken rule', 'Found'])
     expect(await count('#verdict svg.drawing .bar')).toBe(2)
     expect(await count('#verdict svg.drawing .contradicts .cross')).toBe(1)
-    expect(await page.textContent('#verdict .evidence figcaption')).toContain('218 is missing from the read')
+    expect(await page.textContent('#verdict .claims')).toContain('218 is missing from the read')
     expect(await page.textContent('#verdict .meanwhile')).toContain('partition #1 on r1')
     expect(await page.textContent('.command code')).toContain('--workload set --faults partition')
     expect(complaints).toEqual([])
   })
 
   test.each([800, 1280, 1920])(
-    'fits the contradicting read and the fate chart on a first screen %d px wide',
+    'has the fate chart and the fault on a first screen %d px wide, and does not cut off the contradicting read',
     async (width) => {
       await page.setViewportSize({ width, height: 900 })
       const boxOf = async (what: string) => (await page.locator(what).boundingBox())!
@@ -82,11 +82,12 @@ describe('the report of a Redis run that lost acknowledged writes', () => {
           const cross = await boxOf('#verdict .contradicts .cross')
           const name = await boxOf('#verdict .contradicts .bar-name')
           const right = frame.x + frame.width
-          return [cross, name].every((box) => box.x + box.width <= right && box.y < 900)
+          return [cross, name].every((box) => box.x + box.width <= right)
         }, pollOptions)
         .toBe(true)
       const chart = await boxOf('#verdict #fate-plot')
       expect(chart.y + chart.height).toBeLessThan(900)
+      expect((await boxOf('#verdict .story :text("partition #1 on r1")')).y).toBeLessThan(900)
       expect(await page.textContent('#verdict .contradicts .bar-name')).toBe('read without 218')
       await page.setViewportSize({ width: 1200, height: 900 })
     },
