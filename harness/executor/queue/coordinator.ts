@@ -2,6 +2,7 @@
  * The executor behind `--queue`: sends runs to workers and collects exactly one result for each. The coordinator, not
  * Redis, tracks the open jobs. It re-adds a job that Redis has lost, and ignores duplicate results.
  */
+
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { QueueEvents } from 'bullmq'
@@ -9,11 +10,13 @@ import type { Redis } from 'ioredis'
 import type { BackendName } from '../../../results/backends.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { INTERRUPTION, type Reason } from '../../../results/outcome.ts'
+import { shortenPath } from '../../../results/replay-command.ts'
 import { backends, isQuick } from '../../backends/index.ts'
 import { classifyError } from '../../base/classify-error.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { succeeds } from '../../base/promises.ts'
 import { withReasons } from '../../judge/record.ts'
+import type { ReportText } from '../../judge/report.ts'
 import { type Executor, type ExecutorOptions, failedResult, type Job, type RunResult } from '../executor.ts'
 import { writeFiles } from '../run-files.ts'
 import { unpackJobResult } from './delivery.ts'
@@ -196,7 +199,8 @@ export class Coordinator implements Executor {
       return { ...rest, verdict: withReasons(verdict, [classifyError(error)]) }
     }
     const name = this.workers.find(({ id }) => id === worker)?.name
-    if (name === undefined || result.report !== undefined || verdict.outcome !== 'error') return result
+    if (result.report !== undefined) return { ...result, report: shortenEnding(result.report, this.options.store) }
+    if (name === undefined || verdict.outcome !== 'error') return result
     // Name the worker in each reason, because this run has no report that says where it failed.
     const reasons = verdict.reasons.map((one) => ({
       ...one,
@@ -381,4 +385,11 @@ export class Coordinator implements Executor {
     if (this.said.get(subject) !== line) print(line)
     this.said.set(subject, line)
   }
+}
+
+/** A worker cannot shorten paths, because it does not know the coordinator's working directory. */
+const shortenEnding = (report: ReportText, store: string): ReportText => {
+  const { screen } = report
+  if (screen === undefined) return report
+  return { ...report, screen: { ...screen, ending: screen.ending.replaceAll(store, () => shortenPath(store) || '.') } }
 }
