@@ -151,6 +151,9 @@ export const removeLabelled = async (
   return { containers, networks, volumes }
 }
 
+/** A build that is under way has a nameless image for each step, and fails if that is removed. */
+const LONGEST_BUILD_MS = 6 * 3_600_000
+
 /**
  * Removes images that schism built and no longer needs, because a later build has their name, their base image was
  * replaced, or their folder is gone. Images in use stay.
@@ -160,13 +163,15 @@ export const removeOldImages = async (engine: Engine): Promise<readonly string[]
   const found = await callEngine('list images', () =>
     engine.listImages({ filters: JSON.stringify({ label: [labelKeys.image] }) }),
   )
-  const isOld = ({ RepoTags, Labels }: (typeof found)[number]): boolean => {
-    const { [labelKeys.base]: builtOn, [labelKeys.folder]: folder } = Labels ?? {}
+  const isOld = ({ RepoTags, Labels, Created }: (typeof found)[number]): boolean => {
+    const { [labelKeys.image]: name, [labelKeys.base]: builtOn, [labelKeys.folder]: folder } = Labels ?? {}
+    const tags = (RepoTags ?? []).filter((tag) => tag !== '<none>:<none>')
+    if (tags.length === 0) return Date.now() - Created * 1000 > LONGEST_BUILD_MS
+    // A user's image inherits the labels of its base. Podman puts a registry before a name.
+    if (!tags.some((tag) => tag.endsWith(name!))) return false
     // Check the folder only if this machine built the image, because other machines may share the engine.
     const isOwn = (Labels?.[labelKeys.host] ?? hostname()) === hostname()
-    const isNamed = (RepoTags ?? []).some((tag) => tag !== '<none>:<none>')
     return (
-      !isNamed ||
       (builtOn !== undefined && baseIds.some(Boolean) && !baseIds.includes(builtOn)) ||
       (folder !== undefined && isOwn && !existsSync(folder))
     )

@@ -4,6 +4,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { execa } from 'execa'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createRunFolder, files } from '../../../../results/store.ts'
 import { removeOldImages } from '../../docker/remove.ts'
@@ -58,9 +59,13 @@ test('an image that copies the whole folder changes with the code, but not with 
   expect((await build()).id).not.toBe(first.id)
 })
 
-test('an image whose folder is gone is removed', async () => {
-  expect(await findImageId(engine, name)).toBeDefined()
+test('an image whose folder is gone is removed, but not what a user builds on it', async () => {
+  const buildOn = async (...argv: string[]) =>
+    (await execa('docker', ['build', '--quiet', ...argv, '-'], { input: `FROM ${name}\nENV A=${argv.length}` })).stdout
+  const own = [await buildOn(), await buildOn('--tag', `user/own:${process.pid}`)]
   rmSync(folder, { recursive: true })
-  expect(await removeOldImages(engine)).toContain(name)
+  await removeOldImages(engine)
+  await execa('docker', ['rmi', ...own])
+  await removeOldImages(engine)
   expect(await findImageId(engine, name)).toBeUndefined()
 })
