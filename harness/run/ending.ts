@@ -10,6 +10,7 @@ import type { Environment, RunningCluster } from '../backends/cluster.ts'
 import { milliseconds, sleep } from '../base/clock.ts'
 import { NotReady } from '../base/errors.ts'
 import type { Recorder } from '../base/recorder.ts'
+import { isStore } from '../judge/plan-workload.ts'
 import type { Generator } from '../plugin/generator.ts'
 import type { Plan } from '../plugin/workload.ts'
 import type { AnswerTracker } from './answers.ts'
@@ -156,7 +157,7 @@ export class FinalPhase {
 
   /** Reads the final state of every node, and retries until the system answers or the recovery timeout expires. */
   private async readFinalState(keys: readonly Key[]): Promise<void> {
-    const { recorder, plan, stall, answers, timeoutMs, environment } = this.context
+    const { run, recorder, plan, stall, answers, timeoutMs, environment } = this.context
     const { clock } = environment
     recorder.recordObservation({ kind: 'phase', phase: 'final' })
     const final = typeof plan.final === 'function' ? plan.final(keys) : plan.final
@@ -165,11 +166,14 @@ export class FinalPhase {
     this.stalled = stall.watch()
     const signal = AbortSignal.any([this.context.signal, this.stalled])
     const before = { calls: answers.calls, answers: answers.answers }
-    while (!signal.aborted) {
+    const deadline = this.readyAt + milliseconds(timeoutMs)
+    // A store has no election to wait for, and hundreds of its crash states may be unreadable.
+    const growth = isStore(run, plan) ? 8 : 1
+    for (let pauseNs = milliseconds(REPEAT_MS); !signal.aborted; pauseNs *= growth) {
       await interpreter.run(withIdleThreads(final, new PollingGate()), signal)
       if (answers.calls === before.calls || answers.answers > before.answers) return
-      if (!this.shouldWaitForRecovery || clock.now() >= this.readyAt + milliseconds(timeoutMs)) return
-      await sleep(clock, milliseconds(REPEAT_MS), signal)
+      if (!this.shouldWaitForRecovery || clock.now() >= deadline) return
+      await sleep(clock, Math.min(pauseNs, Math.max(milliseconds(REPEAT_MS), deadline - clock.now())), signal)
     }
   }
 
@@ -223,7 +227,7 @@ export class FinalPhase {
   private async probe(goal: ProbeRequest['goal'], deadline: number, goalDeadline = deadline): Promise<boolean> {
     const { interpreter, generators, safe, signal, recorder, timeoutMs, environment } = this.context
     const suspects = goal === 'each-node' ? undefined : this.context.suspects
-    const limits = { goal, deadline, goalDeadline }
+    const limits = { goal, deadline, goalDeadline, isStore: isStore(this.context.run, this.context.plan) }
     const result = await probe({ interpreter, generators, safe, suspects, signal, ...limits })
     if (signal.aborted) return false
     const silentMs = Math.ceil((environment.clock.now() - this.silentSince) / 1e6)

@@ -31,6 +31,8 @@ export interface ProbeRequest {
   readonly deadline: number
   /** When to give up if the goal is not reached, ns; default: `deadline`. */
   readonly goalDeadline?: number | undefined
+  /** A store is probed after each of its many crash states. It gets one call at a time, with a single write. */
+  readonly isStore?: boolean
   readonly signal: AbortSignal
 }
 
@@ -54,7 +56,8 @@ export const probe = async (request: ProbeRequest): Promise<ProbeResult> => {
   const either = AbortSignal.any([signal, tally.over.signal])
   for (const generator of generators) {
     if (either.aborted) break
-    const calls = new Backoff(stagger(INTERVAL_NS, stream(0), generator), tally)
+    const source = request.isStore ? withSingleWrites(generator) : generator
+    const calls = new Backoff(stagger(INTERVAL_NS, stream(0), source), tally)
     await interpreter.run(calls, either, {
       until: goalDeadline + OVERTIME_NS,
       record: (event) => tally.record(event),
@@ -62,6 +65,19 @@ export const probe = async (request: ProbeRequest): Promise<ProbeResult> => {
   }
   return tally.result()
 }
+
+/** Cuts each transaction down to its first write, if it has one. */
+const withSingleWrites = (inner: Generator): Generator => ({
+  step(context) {
+    const step = inner.step(context)
+    if (step.kind === 'done') return step
+    const next = withSingleWrites(step.next)
+    if (step.kind === 'pending' || step.call.f !== 'txn') return { ...step, next }
+    const write = (step.call.value as readonly (readonly unknown[])[]).find(([kind]) => kind !== 'r')
+    return { ...step, next, call: write ? { ...step.call, value: [write] } : step.call }
+  },
+  update: (context, event) => withSingleWrites(inner.update(context, event)),
+})
 
 /**
  * Sends one call at a time to a node whose last call got no answer. A server goes on working for calls that have timed
@@ -126,7 +142,8 @@ class Tally {
 
   mayCall(thread: number): boolean {
     const node = this.request.interpreter.findNode(thread)
-    return !this.failing.has(node) || this.calls.nodes.get(node) === this.nodes.get(node)!.attempts
+    const isBusy = this.calls.nodes.get(node) !== this.nodes.get(node)?.attempts
+    return !(isBusy && (this.request.isStore || this.failing.has(node)))
   }
 
   private isDone(): boolean {
