@@ -1,4 +1,4 @@
-/** Which violations of a visit count as one. */
+/** Which violations count as one. */
 import { expect, test } from 'vitest'
 import { loadCatalog } from '../../base/catalog.ts'
 import type { Violation } from '../minimize/violation.ts'
@@ -27,6 +27,21 @@ test.each([
 ])('"%s" explains "%s": %s', async (earlier, later, isSame) => {
   const causes = new Causes({ catalog, executor: { run: () => expect.unreachable() }, signal: AbortSignal.abort() })
   expect(await causes.explains(createViolation(earlier), createViolation(later))).toBe(isSame)
+})
+
+test.each([
+  ['lose-unsynced', 'garbage-read G1b', true],
+  ['lose-unsynced', 'G1b', false],
+  ['kill', 'garbage-read G1b', false],
+])('in a store after %s, a garbage read explains the last of "%s": %s', async (fault, types, isSame) => {
+  const create = (words: string): Violation => {
+    const anomalies = words.split(' ').map((type) => ({ checker: 'list-append', type, summary: '', ops: [] }))
+    const schedule = { episodes: [{ fault }] }
+    const run = { backend: 'programs', userSystem: { program: 'store' }, nodes: 1, faults: [fault], schedule }
+    return { anomaly: anomalies.at(-1), calls: [], run, result: { verdict: { anomalies } } } as unknown as Violation
+  }
+  const causes = new Causes({ catalog, executor: { run: () => expect.unreachable() }, signal: AbortSignal.abort() })
+  expect(await causes.explains(create('garbage-read'), create(types))).toBe(isSame)
 })
 
 test.each([

@@ -9,12 +9,14 @@
  *    its faults. A request is *disturbed* if a fault has hit it, or if it writes and was sent another number of times.
  *
  * Two races of a visit have the same cause if the same steps race, wherever one of them was held. But one that only
- * changes an answer must not hide one that damages the data.
+ * changes an answer must not hide one that damages the data. In a storage engine, one damaged read breaks several rules
+ * of a checker at once. After a fault of its disk, it is enough that the two runs share one of them.
  *
  * Example: a lost answer to `POST /charges` makes a worker send it again, and so does a kill at the next `UPDATE`. That
  * is one cause. A lost answer to `POST /fees`, after which only that request is repeated, is another one.
  */
 import { READS_AGREE, visitRules } from '../../../checkers/rules/visits.ts'
+import { testsProgram } from '../../../results/backends.ts'
 import type { FoundAnomaly, RunRecord } from '../../../results/run.ts'
 import { tally } from '../../../results/tally.ts'
 import { backends } from '../../backends/index.ts'
@@ -90,9 +92,14 @@ export class Causes {
 
   /** Whether one anomaly of a later violation has the cause of an earlier violation. */
   async explains(earlier: Violation, later: Violation, anomaly = later.anomaly): Promise<boolean> {
-    const isAlike = (one: FoundAnomaly): boolean =>
-      isSameRule(one, anomaly) && mayOverlap(listSubjects(earlier, one), listSubjects(later, anomaly))
     const classes = this.listFaultClasses(later)
+    const isDamaged = testsProgram(later.run) && later.run.nodes === 1 && classes.includes('disk')
+    const symptoms = isDamaged && anomaly.type !== 'crash' ? later.result.verdict.anomalies : [anomaly]
+    const isAlike = (one: FoundAnomaly): boolean =>
+      one.checker === anomaly.checker &&
+      symptoms.some(
+        (other) => isSameRule(one, other) && mayOverlap(listSubjects(earlier, one), listSubjects(later, other)),
+      )
     if (!earlier.result.verdict.anomalies.some(isAlike)) return false
     if (anomaly.type === visitRules.race.name) return true
     if (!this.listFaultClasses(earlier).every((one) => classes.includes(one))) return false
