@@ -43,6 +43,9 @@ async function applyToKey({ type, key, value, from, to }, { read, write }) {
  * - `begin(db)`, `commit(db)` and `rollback(db)` are optional. Without them, use the workload lin-kv.
  */
 export async function serve({ open, read, write, begin, commit, rollback }) {
+  // All crash states share the work that is done before `open`.
+  const { stdin, stdout } = process
+  const lines = createInterface({ input: stdin })[Symbol.asyncIterator]()
   const db = await open(process.env.SCHISM_DATA)
   const store = { read: (key) => read(db, key), write: (key, text) => write(db, key, text) }
   const apply = async (body) => {
@@ -62,10 +65,10 @@ export async function serve({ open, read, write, begin, commit, rollback }) {
     code: 10,
     text: 'the adapter has no commit: use --workload lin-kv',
   }
-  for await (const line of createInterface({ input: process.stdin })) {
+  for await (const line of lines) {
     const { src, dest, body } = JSON.parse(line)
     const answer = body.type === 'init' ? {} : body.txn && !commit ? refusal : await apply(body)
     const reply = { type: `${body.type}_ok`, ...answer, in_reply_to: body.msg_id }
-    console.log(JSON.stringify({ src: dest, dest: src, body: reply }))
+    stdout.write(`${JSON.stringify({ src: dest, dest: src, body: reply })}\n`)
   }
 }
