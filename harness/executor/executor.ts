@@ -72,6 +72,10 @@ export interface Job {
    * its report. With `never`, a simulation and a recorded branch stay in memory.
    */
   readonly keep: 'always' | 'unless-valid' | 'never'
+  /** Set if nobody will read its report. */
+  readonly withoutReport?: boolean
+  /** The messages of a similar run without a violation. The report shows where the two runs part. */
+  readonly passingLog?: string | undefined
   /** The command that repeats the run; absent: `schism replay` with its folder. */
   readonly command?: string
   /**

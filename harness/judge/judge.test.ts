@@ -22,13 +22,13 @@ const countThreads = async (between = () => {}, limits = DEFAULT_CHECK_LIMITS) =
   const judge = new RunJudge(startThread, hasUserFiles)
   await judge.judge({ path: 'first' }, DEFAULT_CHECK_LIMITS, 'report')
   between()
-  await judge.judge({ path: 'second' }, limits, 'report')
+  await judge.judge({ path: 'second' }, limits, 'report-unless-valid')
   judge.close()
   expect(threads.running).toBe(0)
   return threads.started
 }
 
-test('one thread checks consecutive runs', async () => {
+test('one thread checks consecutive runs, whichever reports they need', async () => {
   expect(await countThreads()).toBe(1)
 })
 

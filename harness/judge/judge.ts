@@ -29,8 +29,7 @@ export const judgeRun = async (
 
 type CheckerThread = Pick<JudgePool, 'judge' | 'close'>
 
-const startCheckerThread = (limits: CheckLimits, reportMode: ReportMode): CheckerThread =>
-  new JudgePool(limits, reportMode, 1)
+const startCheckerThread = (limits: CheckLimits): CheckerThread => new JudgePool(limits, 'report', 1)
 
 /**
  * Checks runs as `judgeRun` does, and keeps its thread for the next run. Starting a thread costs more than checking a
@@ -46,13 +45,13 @@ export class RunJudge {
 
   async judge(input: JudgeInput, limits: CheckLimits, reportMode: ReportMode): Promise<ReportedVerdict> {
     // A thread learns the secrets that it must mask from its copy of the environment.
-    const settings = JSON.stringify([limits, reportMode, process.env])
+    const settings = JSON.stringify([limits, process.env])
     // A user's checker may keep state in its module, and a thread may load only the files that were known at its start.
     const isReusable = !this.hasUserFiles()
     if (!isReusable || this.idle?.settings !== settings) this.close()
-    const pool = this.idle?.pool ?? this.startThread(limits, reportMode)
+    const pool = this.idle?.pool ?? this.startThread(limits)
     this.idle = undefined
-    const judged = await pool.judge(input).catch((error: unknown) => {
+    const judged = await pool.judge(input, limits.timeoutMs, reportMode).catch((error: unknown) => {
       pool.close()
       throw error
     })

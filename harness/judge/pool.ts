@@ -36,8 +36,11 @@ export class JudgePool {
    * Checks an input. Bad content gives a verdict, not an exception.
    * @throws UsageError for invalid options; an Error on a bug in a checker
    */
-  async judge(input: JudgeInput, timeoutMs = this.limits.timeoutMs): Promise<JudgeResult> {
-    const { reportMode } = this
+  async judge(
+    input: JudgeInput,
+    timeoutMs = this.limits.timeoutMs,
+    reportMode = this.reportMode,
+  ): Promise<JudgeResult> {
     const limits = { ...this.limits, timeoutMs }
     const { port1: steps, port2: port } = new MessageChannel()
     const expired = new AbortController()

@@ -27,9 +27,13 @@ export const checkReplayDeterminism = async (
   violation: Violation,
   executor: Pick<Executor, 'run'>,
   signal: AbortSignal,
+  passingLog?: string,
 ): Promise<DeterminismResult & { readonly replay?: RunResult }> => {
-  const replay = () => executor.run({ spec: violation.run, keep: 'always', isTraced: true }, signal)
-  const replays = await Promise.all([replay(), replay()])
+  const job = { spec: violation.run, keep: 'always', isTraced: true } as const
+  const replays = await Promise.all([
+    executor.run({ ...job, passingLog }, signal),
+    executor.run({ ...job, withoutReport: true }, signal),
+  ])
   if (signal.aborted) return { message: 'not checked whether it replays exactly: interrupted' }
   const difference = findDifference(violation, replays)
   if (difference !== undefined) return { isExact: false, message: `not exact: ${difference}` }

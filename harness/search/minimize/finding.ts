@@ -8,7 +8,6 @@ import { type FindingPlan, findingFiles, findingSpec, type HuntRecord } from '..
 import { INVARIANT_PREFIX } from '../../../results/outcome.ts'
 import { relativePath } from '../../../results/platform.ts'
 import { formatReplayCommand } from '../../../results/replay-command.ts'
-import { PASSING_LOG } from '../../../results/report/message-lines.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../../../results/run.ts'
 import { files, withFileError, writeAtomically, writeRun, writeVerdict } from '../../../results/store.ts'
 import { mapPaths } from '../../../results/user-system.ts'
@@ -16,8 +15,6 @@ import { computeDigest } from '../../base/digest.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import { version } from '../../base/version.ts'
 import { describeResult, type Executor, type RunResult } from '../../executor/executor.ts'
-import { judgeRun } from '../../judge/judge.ts'
-import { DEFAULT_CHECK_LIMITS } from '../../judge/limits.ts'
 import { readFinding } from '../../run/request.ts'
 import { measureRunSize } from './size.ts'
 import type { Violation } from './violation.ts'
@@ -40,7 +37,7 @@ interface Minimized {
   readonly first: Violation
   readonly smallest: Violation
   readonly shrinkMs: number
-  /** The messages of the nearest run without a violation. */
+  /** The messages of the nearest run without a violation, unless the report of `smallest` shows them already. */
   readonly passingLog?: string | undefined
 }
 
@@ -61,8 +58,8 @@ export const storeFinding = async (
   { executor, effort, findings, hunted }: StoreOptions,
 ): Promise<Finding> => {
   const result =
-    smallest.result.folder === undefined
-      ? await executor.run({ spec: smallest.run, keep: 'always' }, new AbortController().signal)
+    smallest.result.folder === undefined || passingLog !== undefined
+      ? await executor.run({ spec: smallest.run, keep: 'always', passingLog }, new AbortController().signal)
       : smallest.result
   const { run, verdict, folder, report } = result
   if (!run || !folder || !report || verdict.outcome !== 'violation')
@@ -80,8 +77,7 @@ export const storeFinding = async (
   }
   writeAtomically(folder, findingFiles.plan, formatPlan(plan))
   writeAtomically(folder, findingFiles.hunt, `${JSON.stringify(record, null, 2)}\n`)
-  const compared = passingLog === undefined ? report : await addPassingLog(folder, verdict, passingLog)
-  const finding = { run, verdict, folder, report: compared, plan, record }
+  const finding = { run, verdict, folder, report, plan, record }
   if (findings === undefined) return finding
   const savedTo = findings.endsWith('.json') ? findings : join(findings, plan.system, nameFinding(plan))
   if (savedTo.endsWith('.json')) writeFinding(plan, savedTo)
@@ -116,13 +112,6 @@ const toSharedPath = (word: string): string => {
   if (!isAbsolute(word) || SYSTEM_PATH.test(word)) return word
   const path = relativePath(process.cwd(), word)
   return `./${path.startsWith('../..') ? basename(word) : path}`
-}
-
-/** Saves the log, and writes the reports again, so that they show where the two runs part. */
-const addPassingLog = async (folder: string, verdict: VerdictRecord, log: string) => {
-  writeAtomically(join(folder, files.logs), PASSING_LOG, log)
-  const { report } = await judgeRun({ path: folder, verdict }, DEFAULT_CHECK_LIMITS, 'report')
-  return report
 }
 
 /** Creates the plan that replays a run. */

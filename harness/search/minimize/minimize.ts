@@ -134,14 +134,13 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
         isEnough: () => now() >= begun + limitMs,
         signal,
       })
-  const [checked, passingLog] = await Promise.all([
-    dependsOnMachine ? checkReplayDeterminism(smallest, candidates, signal) : undefined,
-    isDeterministic ? findPassingLog(smallest.run, candidates, signal) : undefined,
-  ])
+  const passingLog = isDeterministic ? await findPassingLog(smallest.run, candidates, signal) : undefined
+  const checked = dependsOnMachine ? await checkReplayDeterminism(smallest, candidates, signal, passingLog) : undefined
   const { replay: result = smallest.result, ...exactness } = checked ?? { message: '' }
   candidates.removeFoldersExcept(result.folder)
   const shrinkMs = monotonicMs() - begunMs
-  const finding = await storeFinding({ first, smallest: { ...smallest, result }, shrinkMs, passingLog }, options)
+  const minimized = { first, smallest: { ...smallest, result }, shrinkMs, ...(!checked && { passingLog }) }
+  const finding = await storeFinding(minimized, options)
   const confirmation = dependsOnMachine ? await confirmFinding(smallest, executor, signal) : undefined
   if (isLate && !isCheap) printLine(`minimizing ran out of time; to continue: schism shrink ${finding.folder}`)
   return {

@@ -58,7 +58,7 @@ export const findPassingLog = async (
 ): Promise<string | undefined> => {
   const neighbours = listNeighbours(finding).filter(({ run }) => runner.isPossible(run))
   for (const { omitted, run } of neighbours.slice(0, MAX_TRIES)) {
-    const { verdict, folder } = await runner.run({ spec: run, keep: 'always' }, signal)
+    const { verdict, folder } = await runner.run({ spec: run, keep: 'always', withoutReport: true }, signal)
     const log = join(folder ?? '', files.logs, MESSAGE_LOG)
     // So small a run often tests too little to be valid. It is enough that its checkers have ended without an anomaly.
     const isJudged = verdict.reasons.every(({ code }) => VACUOUS.includes(code))
