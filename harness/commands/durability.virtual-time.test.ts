@@ -1,5 +1,5 @@
 /** Hunts and tests of storage engines, through the adapter of `schism init storage`. */
-import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { listFindings } from '../../results/finding.ts'
@@ -95,6 +95,23 @@ test('the adapter for SQLite passes power failures', async () => {
   const words = '-w txn-list-append --nodes 1 --faults lose-unsynced --time-limit 6 --rate 20 --seed 1'.split(' ')
   const { exitCode, stdout } = await commandIn({ cwd })('test', '--program', `${locatePython()} store.py`, ...words)
   expect(exitCode, stdout).toBe(0)
+})
+
+test('a store that takes no write after its recovery is not valid, although its transactions can read', async () => {
+  const source = readFileSync(join(cwd, 'store.py'), 'utf8')
+  const mistake = `
+import os
+class ReadOnly(Store):
+    def __init__(self, folder):
+        is_recovered = bool(os.listdir(folder))
+        super().__init__(folder)
+        if is_recovered: self.write = None
+serve(ReadOnly)`
+  writeFileSync(join(cwd, 'read-only.py'), source.replace('serve(Store)', mistake))
+  const words = '-w txn-list-append -o txn-length=1 --nodes 1 --runs 7 --jobs 1 --seed 1'.split(' ')
+  const { exitCode, stdout } = await commandIn({ cwd })('hunt', '--program', `${locatePython()} read-only.py`, ...words)
+  expect(exitCode, stdout).toBe(2)
+  expect(stdout.replaceAll(/\s+/g, ' ')).toContain('answered reads but no write')
 })
 
 test('docs/tutorials/storage.md finds a missing sync, fixes it, and guards against its return', async () => {

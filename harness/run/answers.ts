@@ -1,5 +1,5 @@
 /** Tracks which calls the system has answered, so that the final phase knows what to wait for. */
-import type { HistoryEvent } from '../../checkers/core/history/history.ts'
+import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
 
 /**
  * Whether the system answered the operation. A `fail` without an error, such as a refused compare-and-set, counts as an
@@ -7,6 +7,14 @@ import type { HistoryEvent } from '../../checkers/core/history/history.ts'
  */
 export const isAnswered = ({ type, error }: HistoryEvent): boolean =>
   type === 'ok' || (type === 'fail' && error === undefined)
+
+/** The steps of a transaction that change something. Undefined for other calls. */
+export const listWriteSteps = ({ f, value }: Pick<Call, 'f' | 'value'>): readonly unknown[] | undefined =>
+  f === 'txn' && Array.isArray(value) && value.every(Array.isArray) ? value.filter(([kind]) => kind !== 'r') : undefined
+
+/** A transaction that only reads says nothing about whether the system takes writes. */
+export const isWrite = (event: HistoryEvent, safe: ReadonlySet<string>): boolean =>
+  !safe.has(event.f) && listWriteSteps(event)?.length !== 0
 
 export class AnswerTracker {
   calls = 0
@@ -32,14 +40,13 @@ export class AnswerTracker {
     if (event.type === 'invoke') {
       this.calls++
       this.calledAt.set(event.process, event.time)
-      this.hasTriedWrite ||= !this.safe.has(event.f)
+      this.hasTriedWrite ||= isWrite(event, this.safe)
     } else if (isAnswered(event)) {
       this.answers++
       this.lastAnswerAt = event.time
       if (event.type !== 'ok') return
-      const isWrite = !this.safe.has(event.f)
-      this.hasWritten ||= isWrite
-      if (isWrite || !this.hasTriedWrite)
+      this.hasWritten ||= isWrite(event, this.safe)
+      if (!this.safe.has(event.f) || !this.hasTriedWrite)
         this.lastWriteAt = Math.max(this.lastWriteAt, this.calledAt.get(event.process)!)
     }
   }

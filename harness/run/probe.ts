@@ -10,7 +10,7 @@ import { omitUndefined } from '../../results/defined.ts'
 import { milliseconds, seconds } from '../base/clock.ts'
 import type { NewEvent } from '../base/recorder.ts'
 import type { Context, Generator, Step } from '../plugin/generator.ts'
-import { isAnswered } from './answers.ts'
+import { isAnswered, isWrite, listWriteSteps } from './answers.ts'
 import { stagger, stream } from './generators/index.ts'
 import type { Interpreter } from './interpreter.ts'
 import type { UnresponsiveTracker } from './suspects.ts'
@@ -72,8 +72,8 @@ const withSingleWrites = (inner: Generator): Generator => ({
     const step = inner.step(context)
     if (step.kind === 'done') return step
     const next = withSingleWrites(step.next)
-    if (step.kind === 'pending' || step.call.f !== 'txn') return { ...step, next }
-    const write = (step.call.value as readonly (readonly unknown[])[]).find(([kind]) => kind !== 'r')
+    if (step.kind === 'pending') return { ...step, next }
+    const write = listWriteSteps(step.call)?.[0]
     return { ...step, next, call: write ? { ...step.call, value: [write] } : step.call }
   },
   update: (context, event) => withSingleWrites(inner.update(context, event)),
@@ -130,7 +130,7 @@ class Tally {
     if (isAnswered(event)) node.answers++
     if (isAnswered(event)) this.failing.delete(event.node!)
     else this.failing.add(event.node!)
-    this.hasWritten ||= event.type === 'ok' && !this.request.safe.has(event.f)
+    this.hasWritten ||= event.type === 'ok' && isWrite(event, this.request.safe)
     this.error = event.error ?? this.error
     const { deadline, goalDeadline = deadline } = this.request
     const giveUpAt = this.hasReachedGoal() ? deadline : goalDeadline
