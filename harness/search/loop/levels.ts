@@ -108,7 +108,7 @@ export const countPlaces = ({ unit, places }: Pick<UnitCoverage, 'unit' | 'place
 
 /**
  * Says what a systematic search has covered, with one line for each unit.
- * @example '  34 kinds of requests: 34 lost, 30 answered in vain; 12 cases left'
+ * @example '  34 kinds of requests: 34 lost, 30 with a lost answer; 12 cases left'
  */
 export const describeSweep = (units: readonly UnitCoverage[]): readonly string[] =>
   units.map(({ unit, places, tried, left }) => {

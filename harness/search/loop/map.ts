@@ -12,10 +12,7 @@ export const FULL_RUNS = 'fault'
 
 /** The title and the caption of each unit's table, in the order of the page. */
 const UNITS: Readonly<Record<string, readonly [title: string, caption: string]>> = {
-  'kind of request': [
-    'Requests',
-    'Each row is a request, and each column a way in which it fails. “Answered in vain” means that the answer is lost.',
-  ],
+  'kind of request': ['Requests', 'Each row is a request, and each column a way in which it fails.'],
   'crash state': [
     'Power failures',
     'Each row is a moment at which the power fails. Each column says what becomes of the unsynced changes.',

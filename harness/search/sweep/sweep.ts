@@ -17,7 +17,7 @@ const MAX_CONFIGURATIONS = 12
 const nameConfiguration = ({ workload, nodes, options }: RunRecord): string =>
   JSON.stringify([workload, nodes, options])
 
-/** @example 'worker → payments: POST /charges, answered in vain, and 23 more faults' */
+/** @example 'worker → payments: POST /charges, with a lost answer, and 23 more faults' */
 const describeTask = ({ kind, goal: { label, place, way }, episodes }: Task, { run }: ChosenRun): string => {
   if (kind === 'probe') return 'a few calls, to record their requests and syncs'
   const others = run.schedule.episodes.length - episodes.length

@@ -62,7 +62,7 @@ const loseAnswer = defineTrap({ part: 'answer', action: 'lose' }, (request) => `
   summary: 'drops the answer and resets its connection',
   listPoints: (run) =>
     listDistinctRequests(run, 'answer').map(({ toPoint, isRead }) => ({
-      ...toPoint('answered in vain', 0, 0),
+      ...toPoint('with a lost answer', 0, 0),
       isBasic: !isRead,
     })),
 })
