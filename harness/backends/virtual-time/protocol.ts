@@ -33,7 +33,7 @@ export const COMMANDS = {
   avoid_dead_end: DEAD_END,
 
   snapshot: { id: 'integer', limit: 'integer' },
-  restore: { id: 'integer' },
+  restore: { id: 'integer', idleProcessor: 'integer' },
   forget: { id: 'integer' },
   bind: { source: 'text', target: 'text' },
   start: { id: 'integer', ...NODE, folder: 'text', argv: 'texts', env: 'texts', isSpare: 'flag' },

@@ -1,11 +1,14 @@
 /** A process of the supervisor, with the snapshots that it holds (`supervisor/snapshot/`). */
 import { availableParallelism, totalmem } from 'node:os'
+import { IdleProcessors } from './idle-processor.ts'
 import { type EventFields, encodeMessage } from './protocol.ts'
 import type { Step } from './steps.ts'
 import { SupervisorProcess } from './supervisor-process.ts'
 
 const MAX_SNAPSHOTS = 48
 const MAX_BYTES = 2 ** 31
+
+const idleProcessors = new IdleProcessors()
 
 /** The memory that the snapshots of one journal may take. Each processor may have a journal. */
 export const findSnapshotBudget = (): number => Math.min(MAX_BYTES, totalmem() / availableParallelism() / 4)
@@ -75,7 +78,7 @@ export class SnapshottingSupervisor extends SupervisorProcess {
     const id = this.ids.get(step)!
     this.ids.delete(step)
     this.ids.set(step, id)
-    return this.command(encodeMessage('restore', { id }))
+    return this.command(encodeMessage('restore', { id, idleProcessor: idleProcessors.find() }))
   }
 
   private async command(message: readonly Buffer[]) {

@@ -229,10 +229,27 @@ static Snapshot *find_snapshot(long id) {
   fail("there is no snapshot %ld", id);
 }
 
+/*
+ * A process that wakes up stays on its processor if that is free. So of two supervisors that share
+ * one, only the first moves. The restored processes inherit the choice.
+ */
+static void offer_processor(int idle) {
+  cpu_set_t set;
+  CPU_ZERO(&set);
+  CPU_SET(sched_getcpu(), &set);
+  CPU_SET(idle, &set);
+  if (sched_setaffinity(0, sizeof set, &set)) return;
+  usleep(100);
+  CPU_ZERO(&set);
+  CPU_SET(sched_getcpu(), &set);
+  sched_setaffinity(0, sizeof set, &set);
+}
+
 SERVE(restore) {
   snapshot = find_snapshot(in.id);
   /* This includes every new jail. */
   if (snapshot->mount_count != mount_count) return report("the mounts have changed");
+  if (in.idle_processor >= 0) offer_processor(in.idle_processor);
   restore_run();
   report(NULL);
 }
