@@ -32,10 +32,14 @@ test.each([
 test.each([
   ['lose-unsynced', 'garbage-read G1b', true],
   ['lose-unsynced', 'G1b', false],
+  ['lose-unsynced', 'garbage-read G1b@2', false],
   ['kill', 'garbage-read G1b', false],
 ])('in a store after %s, a garbage read explains the last of "%s": %s', async (fault, types, isSame) => {
   const create = (words: string): Violation => {
-    const anomalies = words.split(' ').map((type) => ({ checker: 'list-append', type, summary: '', ops: [] }))
+    const anomalies = words.split(' ').map((word) => {
+      const [type, op = 1] = word.split('@')
+      return { checker: 'list-append', type, summary: '', ops: [Number(op)] }
+    })
     const schedule = { episodes: [{ fault }] }
     const run = { backend: 'programs', userSystem: { program: 'store' }, nodes: 1, faults: [fault], schedule }
     return { anomaly: anomalies.at(-1), calls: [], run, result: { verdict: { anomalies } } } as unknown as Violation

@@ -9,8 +9,8 @@
  *    its faults. A request is *disturbed* if a fault has hit it, or if it writes and was sent another number of times.
  *
  * Two races of a visit have the same cause if the same steps race, wherever one of them was held. But one that only
- * changes an answer must not hide one that damages the data. In a storage engine, one damaged read breaks several rules
- * of a checker at once. After a fault of its disk, it is enough that the two runs share one of them.
+ * changes an answer must not hide one that damages the data. In a storage engine, a read of garbage after a fault of
+ * the disk breaks several rules at once. They all count as that read.
  *
  * Example: a lost answer to `POST /charges` makes a worker send it again, and so does a kill at the next `UPDATE`. That
  * is one cause. A lost answer to `POST /fees`, after which only that request is repeated, is another one.
@@ -94,7 +94,9 @@ export class Causes {
   async explains(earlier: Violation, later: Violation, anomaly = later.anomaly): Promise<boolean> {
     const classes = this.listFaultClasses(later)
     const isDamaged = testsProgram(later.run) && later.run.nodes === 1 && classes.includes('disk')
-    const symptoms = isDamaged && anomaly.type !== 'crash' ? later.result.verdict.anomalies : [anomaly]
+    const isItsGarbage = ({ type, ops }: FoundAnomaly): boolean =>
+      isDamaged && type === 'garbage-read' && ops.some((op) => anomaly.ops.includes(op))
+    const symptoms = [anomaly, ...later.result.verdict.anomalies.filter(isItsGarbage)]
     const isAlike = (one: FoundAnomaly): boolean =>
       one.checker === anomaly.checker &&
       symptoms.some(
