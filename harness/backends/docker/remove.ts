@@ -163,10 +163,11 @@ export const removeOldImages = async (engine: Engine): Promise<readonly string[]
   const found = await callEngine('list images', () =>
     engine.listImages({ filters: JSON.stringify({ label: [labelKeys.image] }) }),
   )
+  const { SystemTime } = await callEngine('read the time', () => engine.info())
   const isOld = ({ RepoTags, Labels, Created }: (typeof found)[number]): boolean => {
     const { [labelKeys.image]: name, [labelKeys.base]: builtOn, [labelKeys.folder]: folder } = Labels ?? {}
     const tags = (RepoTags ?? []).filter((tag) => tag !== '<none>:<none>')
-    if (tags.length === 0) return Date.now() - Created * 1000 > LONGEST_BUILD_MS
+    if (tags.length === 0) return Date.parse(SystemTime) - Created * 1000 > LONGEST_BUILD_MS
     // A user's image inherits the labels of its base. Podman puts a registry before a name.
     if (!tags.some((tag) => tag.endsWith(name!))) return false
     // Check the folder only if this machine built the image, because other machines may share the engine.
