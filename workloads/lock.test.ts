@@ -1,9 +1,11 @@
 import { expect, test } from 'vitest'
-import { milliseconds, seconds } from '../harness/base/clock.ts'
+import type { Call, HistoryEvent } from '../checkers/core/history/history.ts'
+import { milliseconds, realClock, seconds } from '../harness/base/clock.ts'
 import type { OptionValues } from '../harness/index.ts'
 import { DefiniteError, type LockCall, random } from '../harness/index.ts'
 import type { Generator } from '../harness/plugin/generator.ts'
-import { timeLimit } from '../harness/run/generators/index.ts'
+import { once, sequence, timeLimit } from '../harness/run/generators/index.ts'
+import { Interpreter } from '../harness/run/interpreter.ts'
 import { simulate } from '../harness/run/simulate-calls.ts'
 import lock from './lock.ts'
 
@@ -95,6 +97,33 @@ test('a guarded client names the node that served a call, but none for a call th
   const { signal } = new AbortController()
   await client.invoke(acquire, signal)
   expect(client.servedBy?.()).toBe('n2')
-  await expect(client.invoke(acquire, signal)).rejects.toThrow('not sent')
+  await expect(client.invoke(acquire, signal)).rejects.toThrow('this client holds lock 0')
   expect(client.servedBy?.()).toBeUndefined()
+})
+
+test('a holder keeps its session if it is asked to acquire again, and releases its own lock at the end', async () => {
+  const context = { random: random(1), threads: 1, claimed: 'best-effort', level: 'linearizable-writes' } as const
+  const plan = lock.plan({ ...context, options: { ...defaults, 'ttl-ms': 60_000 } })
+  const seen: string[] = []
+  const interpreter = new Interpreter<Call>({
+    threads: 1,
+    clock: realClock(),
+    open: async () =>
+      plan.guard!({
+        invoke: async ({ f, key }) => void seen.push(`${f} ${key}`),
+        close: async () => void seen.push('close'),
+      }),
+    nodeOf: () => 'n1',
+    safe: new Set(),
+    timeoutMs: 10_000,
+    record: (event) => {
+      plan.observe!(event as HistoryEvent)
+      return event as HistoryEvent
+    },
+  })
+  const acquire = once<LockCall>({ f: 'acquire', key: 7, value: { ttlMs: 100 } })
+  const { signal } = new AbortController()
+  await interpreter.run(sequence(acquire, acquire, once<LockCall>({ f: 'release', key: 0, value: null })), signal)
+  await interpreter.run(plan.final as Generator<LockCall>, signal)
+  expect(seen).toEqual(['acquire 7', 'release 7'])
 })

@@ -14,13 +14,12 @@ import {
   type Checker,
   type Client,
   type Context,
-  DefiniteError,
   defineWorkload,
   type Generator,
   type Key,
   type LockCall,
 } from '../harness/index.ts'
-import { done, eachThread, milliseconds, once, phases, sequence } from '../harness/run/generators/index.ts'
+import { done, eachThread, milliseconds, NotSent, once, phases, sequence } from '../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 /**
@@ -98,8 +97,8 @@ export default defineWorkload({
     const holders = new Map<number, Key>()
     return {
       observe: ({ type, f, process, key }) => {
-        if (f === 'release') holders.delete(process as number)
-        else if (type === 'ok') holders.set(process as number, key!)
+        if (f === 'release' && holders.get(process as number) === key) holders.delete(process as number)
+        else if (f === 'acquire' && type === 'ok') holders.set(process as number, key!)
       },
       keepsClients: true,
       final: planTakeovers(holders, options.locks, ttlMs),
@@ -126,8 +125,8 @@ const holdAtMostOneLock = (client: Client<LockCall>): Client<LockCall> => {
     invoke: async (call, signal) => {
       isSent = false
       if (held !== undefined && (call.f === 'acquire' || call.key !== held.key))
-        throw new DefiniteError(`not sent: this client holds lock ${held.key}`)
-      if (held === undefined && call.f === 'release') throw new DefiniteError('not sent: this client holds no lock')
+        throw new NotSent(`this client holds lock ${held.key}`)
+      if (held === undefined && call.f === 'release') throw new NotSent('this client holds no lock')
       held = undefined
       // After an error, the run closes the client, which ends its session and its renewals.
       if (call.f === 'release' && call.value !== null) throw new Error('the holder dies on purpose, without a release')
@@ -222,11 +221,11 @@ const planTakeovers = (holders: ReadonlyMap<number, Key>, locks: number, ttlMs: 
         return this
       },
     })
-  const release = forThisThread((key, thread, { threadOf }) =>
-    [...holders.keys()].some((process) => threadOf(process) === thread)
-      ? once({ f: 'release', key, value: null })
-      : done,
-  )
+  const release = forThisThread((_, thread, { threadOf }) => {
+    // In a planned run, a thread may hold any lock.
+    const [, key] = [...holders].find(([process]) => threadOf(process) === thread) ?? []
+    return key === undefined ? done : once({ f: 'release', key, value: null })
+  })
   const takeOver = forThisThread((key, thread) => {
     if (thread >= Math.min(locks, MAX_TAKEOVERS) || ttlMs > MAX_AWAITED_LEASE_MS) return done
     const acquireAnd = (next: Generator<LockCall>) => acquireWithin({ f: 'acquire', key, value: { ttlMs } }, next)

@@ -7,6 +7,9 @@ export class DefiniteError extends Error {
   override readonly name = 'DefiniteError'
 }
 
+/** Thrown by a workload that keeps a call from its client. The client stays open, with its session and its locks. */
+export class NotSent extends DefiniteError {}
+
 /**
  * Thrown by a client if the system refused the operation and returned the current value: `value` completes the
  * operation as `fail` and counts as an observation (a failed compare-and-set is also a read).

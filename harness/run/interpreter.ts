@@ -102,6 +102,7 @@ export class Interpreter<C extends Call> {
       completion: undefined,
       invocation: undefined,
       malformed: undefined,
+      keepsClient: false,
       sent: undefined,
       callCount: 0,
       deadline: 0,
@@ -282,7 +283,7 @@ export class Interpreter<C extends Call> {
     return connection
   }
 
-  private completeCall(thread: Thread<C>, { type, value, error, malformed }: Outcome): void {
+  private completeCall(thread: Thread<C>, { type, value, error, malformed, keepsClient = false }: Outcome): void {
     const { call } = thread
     if (call === undefined) return
     thread.call = undefined
@@ -294,6 +295,7 @@ export class Interpreter<C extends Call> {
     if (typeof servedBy === 'string') Object.assign(event, { servedBy })
     thread.completion = error === undefined ? event : { ...event, error }
     thread.malformed = malformed
+    thread.keepsClient = keepsClient
     thread.sent = thread.connection?.client.sent?.().slice()
     this.completedThreads.push(thread)
     if (this.isWaking) return
@@ -371,7 +373,7 @@ export class Interpreter<C extends Call> {
         this.options.onSent?.(thread.invocation!, thread.sent)
       const { type, error } = event
       // After an error the client may be broken, and after an indeterminate result its state is unknown.
-      if (type === 'info' || error !== undefined) void this.closeClient(thread)
+      if (type === 'info' || (error !== undefined && !thread.keepsClient)) void this.closeClient(thread)
       if (type === 'info') {
         thread.process += this.threads.length
         thread.session = new Map()

@@ -1,6 +1,6 @@
 /** Classifies what a client returns or throws as ok, fail or info. This is the only place that does so. */
 import type { Call } from '../../checkers/core/history/history.ts'
-import { codedMessageOf, DefiniteError, MalformedAnswer, Refused } from '../base/errors.ts'
+import { codedMessageOf, DefiniteError, MalformedAnswer, NotSent, Refused } from '../base/errors.ts'
 import type { ShapeCheck } from './shapes.ts'
 
 export interface Outcome {
@@ -10,6 +10,8 @@ export interface Outcome {
   readonly error?: string
   /** What was wrong with the answer, if it was malformed. */
   readonly malformed?: string | undefined
+  /** Set if the error says nothing about the client. */
+  readonly keepsClient?: boolean
 }
 
 interface Rules {
@@ -30,6 +32,7 @@ export const outcomeOfAnswer = (rules: Rules, call: Call, type: 'ok' | 'fail', v
 
 export const outcomeOfError = (rules: Rules, call: Call, error: unknown): Outcome => {
   if (error instanceof Refused) return outcomeOfAnswer(rules, call, 'fail', error.value)
+  if (error instanceof NotSent) return { type: 'fail', error: `not sent: ${error.message}`, keepsClient: true }
   const outcome: Outcome =
     error instanceof DefiniteError
       ? { type: 'fail', error: error.message }

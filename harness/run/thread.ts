@@ -28,6 +28,7 @@ export interface Thread<C extends Call> {
   /** The invocation of the last call, and the error message if its answer was malformed. */
   invocation: HistoryEvent<C> | undefined
   malformed: string | undefined
+  keepsClient: boolean
   /** The statements of the last call, if the client reports them. */
   sent: readonly string[] | undefined
   /** Counts calls, to detect clients that open only after their call has timed out. */

@@ -1,6 +1,7 @@
 /** The generators used by built-in workloads. `library/generators/` exports the public ones. */
 
 export { milliseconds } from '../../base/clock.ts'
+export { NotSent } from '../../base/errors.ts'
 export { stream } from '../../base/random.ts'
 export type { Stream } from '../../plugin/random.ts'
 export { Draws, done, iterate, iterateRandomly, once, repeat, sequence } from './basic.ts'
