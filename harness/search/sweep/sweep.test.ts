@@ -137,6 +137,15 @@ test('a second call runs while the first one waits for each of its answers', () 
   }
 })
 
+/** The runs with the calls of two clients. */
+const listRaces = (...faults: string[]) =>
+  search(faults).runs.filter(({ schedule }) => new Set(schedule.calls!.map(({ thread }) => thread)).size === 2)
+
+test('a second call overtakes each write of the first one, and later each read', () => {
+  const held = listRaces('request:delay').filter(({ schedule }) => schedule.calls![1]!.at < schedule.calls![0]!.at + 0.02)
+  expect([...new Set(held.map(describeFaults))]).toEqual(['request:delay WRITE', 'request:delay READ'])
+})
+
 test('a second call runs while the database holds the sync of the first', () => {
   const see = (run: RunRecord): Recording => {
     const { calls, events } = record(run)

@@ -100,8 +100,9 @@ const delay = defineTrap({ part: 'request', action: 'hold' }, (request) => `held
       from === CLIENTS
         ? [toPoint('delayed past a timeout', 2, DELAYS_S.usual)]
         : [
-            // A rival that overtakes a read does the same as one that comes while the answer before it is held.
-            { ...toPoint('delayed', 0.7, DELAYS_S.brief, isHarmless ? undefined : 0.3), isBasic: !isRead },
+            // A rival that overtakes a read mostly does the same as one that comes while the answer before it is held.
+            // But a call may send several reads at once, so these orders only come later.
+            { ...toPoint('delayed', 0.7, DELAYS_S.brief, isHarmless ? 3 : 0.3), isBasic: !isRead },
             toPoint('delayed past a timeout', 0.25, DELAYS_S.usual),
           ],
     ),
