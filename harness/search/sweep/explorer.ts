@@ -6,7 +6,7 @@
  * 2. Each set runs without faults, and each fault lists the points at which it could have acted.
  * 3. The set runs again for each new point. At a point that holds something back, it also runs with each rival call
  *    (`orders.ts`). Each such point is also held once while the whole sample goes on.
- * 4. If a fault reveals new points, such as those of a retry or a recovery, these get a second fault.
+ * 4. If a fault reveals new points, such as those of a retry or a recovery, these get a second fault, and rivals.
  *
  * Each run has a level. The scripts of an application share their runs (`packs.ts`).
  *
@@ -15,7 +15,7 @@
  */
 import { testsProgram } from '../../../results/backends.ts'
 import type { RunRecord } from '../../../results/run.ts'
-import { type PlannedEpisode, toPlannedCall } from '../../../results/schedule.ts'
+import { toPlannedCall } from '../../../results/schedule.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import { isStore, planWorkload } from '../../judge/plan-workload.ts'
 import type { Recording } from '../../plugin/recording.ts'
@@ -88,6 +88,8 @@ interface Probe {
   /** How long to record, s from the start of the main phase. */
   readonly untilS: number
   readonly set?: CallSet
+  /** The places that only the script's fault has revealed, and the set whose rivals race with them. */
+  readonly recovery?: { readonly places: readonly string[]; readonly set: CallSet }
 }
 
 /** A point, as one probe has shown it. */
@@ -196,7 +198,7 @@ export class Explorer {
   }
 
   private addPoints(probe: Probe, recording: Recording): void {
-    const { script, set, untilS } = probe
+    const { script, set, recovery, untilS } = probe
     const points = this.listPoints(recording, script, untilS)
     const late = points.filter(({ at, actsAt = at }) => actsAt > (script.fromS + 2 * untilS) / 3)
     const watchedS = untilS - script.fromS
@@ -204,7 +206,7 @@ export class Explorer {
       this.addProbe({ ...probe, untilS: untilS + watchedS })
     for (const { place } of this.listPoints(recording, script, Infinity)) this.known.add(place)
     if (script.calls.length === 0) for (const { place } of points) this.background.add(place)
-    for (const point of points) {
+    for (const point of points.filter((one) => !overlapsOwnFault(one, script))) {
       const isBackground = this.background.has(point.place)
       const rank = probe.rank + (isBackground ? PENALTY.background : 0)
       const place = { probe, point, rank, probed: recording }
@@ -212,6 +214,10 @@ export class Explorer {
       if (point.pairRank === undefined) continue
       const races = set ? listRivalCallRaces(set, script, point, isBackground, this.sample) : []
       for (const race of races) this.addBranch(race, place)
+      // A worker that starts may miss a call between its first look at the data and its subscription.
+      if (recovery?.places.includes(point.place))
+        for (const race of listRivalCallRaces(recovery.set, script, point, true, this.sample))
+          this.addBranch(race, { ...place, rank: rank + PENALTY.background })
       if (set && !isBackground && this.options.knowledge.mayPlace('kill'))
         for (const race of listRestartRaces(script, point, this.topology))
           this.addBranch(race, { ...place, rank: rank + PENALTY.secondFault })
@@ -227,24 +233,20 @@ export class Explorer {
   }
 
   private addFault(place: Place): void {
-    const { probe, point, rank } = place
+    const { probe, point } = place
     const before = probe.script
     const { at, actsAt = at } = point
-    // Two episodes of one fault cannot overlap.
-    const overlaps = ({ fault, at: from = 0, for: length }: PlannedEpisode): boolean =>
-      fault === point.fault && isBefore(at, from + length)
-    if (before.episodes.some(overlaps)) return
     const script = { ...before, episodes: [...before.episodes, toEpisode(point)], fromS: actsAt }
     const isBasic = point.isBasic && point.pairRank === undefined
     const isCrashState = this.isStore && !this.options.sets && isBasic
     const branch = { goal: point, script: isCrashState ? endAtFault(script) : script, rank: point.rank, isBasic }
-    this.addBranch(branch, place, (seen) => this.followUp(script, seen, rank))
+    this.addBranch(branch, place, (seen) => this.followUp(script, seen, place))
     if (isCrashState && probe.level === 1 && this.options.faults.includes('lose-unsynced'))
       this.addBranch(writeAfterRecovery(branch, this.reserve, this.options.sample.operationTimeoutMs), place)
   }
 
   /** Probes a run again if its fault has revealed new places. Its main phase has ended too early for a second fault. */
-  private followUp(script: Script, recording: Recording, rank: number): void {
+  private followUp(script: Script, recording: Recording, { probe: { set }, rank }: Place): void {
     if (script.episodes.length === MAX_FAULTS) return
     const fresh = this.listPoints(recording, script, Infinity).filter(({ place }) => !this.known.has(place))
     // The check of a finding also lets a plain retry fail.
@@ -253,7 +255,8 @@ export class Explorer {
     const endS = findEndOfFaults(script)
     const lastS = Math.max(endS, ...fresh.map(({ at, actsAt = at }) => actsAt))
     const untilS = Math.min(lastS, endS + WATCH_S.longest) + 1
-    this.addProbe({ script, level: 3, rank: rank + PENALTY.secondFault, untilS })
+    const races = set && !this.options.sets && { recovery: { set, places: fresh.map(({ place }) => place) } }
+    this.addProbe({ script, level: 3, rank: rank + PENALTY.secondFault, untilS, ...races })
   }
 
   private addBranch(branch: Branch, place: Place, onValid: (seen: Recording) => void = () => {}): void {
@@ -321,6 +324,10 @@ export class Explorer {
     return planRun({ ...sample, timeLimitS, schedule: { start, ...schedule } }, knowledge.catalog)
   }
 }
+
+/** Two episodes of one fault cannot overlap. */
+const overlapsOwnFault = (point: NamedFaultPoint, { episodes }: Script): boolean =>
+  episodes.some(({ fault, at = 0, for: length }) => fault === point.fault && isBefore(point.at, at + length))
 
 /** How many episodes have taken effect. Those of a run without a verdict do not count. */
 const countEffects = ({ verdict, activity }: RunResult): number =>

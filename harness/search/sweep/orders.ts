@@ -67,7 +67,7 @@ export const listRivalCallRaces = (
       const penalty = (isRelated ? 0 : PENALTY.unrelatedRival) + (sample.isRead(rival) ? PENALTY.readingRival : 0)
       return {
         goal: { unit: ORDER, place, way: `${first} and ${second}`, label: labelHold(first, point, second) },
-        script: { ...script, calls, after, episodes: [holdFor(point, holdS)] },
+        script: { ...script, calls, after, episodes: [...script.episodes, holdFor(point, holdS)] },
         isBasic: point.isBasic && rival.f === set.call.f && !isLong && !isBackground,
         rank: pairRank + penalty + (isLong && !isOfTimer ? PENALTY.longHold : 0),
       }

@@ -142,8 +142,20 @@ const listRaces = (...faults: string[]) =>
   search(faults).runs.filter(({ schedule }) => new Set(schedule.calls!.map(({ thread }) => thread)).size === 2)
 
 test('a second call overtakes each write of the first one, and later each read', () => {
-  const held = listRaces('request:delay').filter(({ schedule }) => schedule.calls![1]!.at < schedule.calls![0]!.at + 0.02)
+  const held = listRaces('request:delay').filter(
+    ({ schedule }) => schedule.calls![1]!.at < schedule.calls![0]!.at + 0.02,
+  )
   expect([...new Set(held.map(describeFaults))]).toEqual(['request:delay WRITE', 'request:delay READ'])
+})
+
+test('a second call also overtakes a request that only a fault reveals', () => {
+  // The second call of the sample needs a rival too.
+  const sample = [...SAMPLE, { ...SAMPLE[0]!, thread: 2, at: 1.3 }]
+  const see = (run: RunRecord) => record({ ...run, schedule: { calls: sample, ...run.schedule } })
+  const races = search(['request:lose-answer', 'request:delay'], undefined, see).runs.filter(
+    ({ schedule: { calls, episodes } }) => episodes.length === 2 && calls!.at(-1)!.at > episodes[1]!.at!,
+  )
+  expect(new Set(races.map(describeFaults))).toEqual(new Set(['request:lose-answer WRITE + request:delay RETRY']))
 })
 
 test('a second call runs while the database holds the sync of the first', () => {
