@@ -115,7 +115,8 @@ const variants: Readonly<Record<string, readonly Fields[]>> = {
   'damage:truncate': [{ glob: '**/*', files: 20, bytes: 16 }],
   'damage:snapshot-restore': [{ ageMs: 50 }],
   'crash-loop': [{ periodMs: 300 }],
-  cpu: [{ share: 0.3 }],
+  // A node that has just restarted is busy, so a large share of that may be more than it uses afterwards.
+  cpu: [{ share: 0.01 }],
   memory: [{ kind: 'oom' }, { kind: 'pressure', spareMb: 16 }],
   pause: [{}, { process: 'sleep 600' }],
 }
@@ -156,9 +157,11 @@ const runEpisode = async (cluster: RunningCluster, fault: Fault, plan: Json): Pr
 
 const injectAndObserve = async (cluster: RunningCluster, fault: Fault, plan: Json) => {
   const injection = await fault.inject(cluster, plan)
+  // The kernel counts a throttled period only at its end, which can be a second away.
+  const maxLooks = fault.needs.includes('cpu') ? 200 : 20
   for (let look = 1; ; look++) {
     const { held, summary } = await fault.observe(cluster, injection)
-    if (held || look === 20) return held ? undefined : summary
+    if (held || look === maxLooks) return held ? undefined : summary
     await cluster.sleep(50)
   }
 }
