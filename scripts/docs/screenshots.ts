@@ -1,13 +1,14 @@
 /**
- * `npx tsx scripts/docs/screenshots.ts [FOLDER] [HUNT_PAGE]`: takes the documentation's screenshots of the report, in
- * light and dark mode, from recorded runs. Run it again whenever the report changes. With the absolute path of a hunt's
- * page, it also takes `hunt.png`.
+ * `npx tsx scripts/docs/screenshots.ts [FOLDER]`: takes the documentation's screenshots of the report and of a hunt's
+ * page, from recorded runs. Run it again whenever one of them changes.
  */
 import { mkdir, mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
+import { readHuntPage } from '../../results/hunt-page.ts'
 import { htmlReport } from '../../results/report/render/html.ts'
+import { renderHuntPage } from '../../results/report/render/hunt.ts'
 import { launchChromium } from '../../results/report/testing/chromium.ts'
 import { type RecordedRunName, recordedDoubleCharge, recordedRun } from '../../results/report/testing/recorded-runs.ts'
 
@@ -32,7 +33,7 @@ const pictures: readonly Picture[] = [
   { name: 'logs', run: 'redis-sentinel-set', address: 'from=9&to=14', section: '#logs' },
 ]
 
-const [folder = join(import.meta.dirname, '../../docs/report'), huntPage] = process.argv.slice(2)
+const [folder = join(import.meta.dirname, '../../docs/report')] = process.argv.slice(2)
 /** A tall viewport, because charts render only when they are in view. */
 const HIGH = 4000
 /** Larger screenshots would bloat the repository. */
@@ -81,11 +82,10 @@ try {
     for (const picture of pictures.filter((one) => one.run === run))
       for (const scheme of ['light', 'dark'] as const) await take(browser, picture, scheme, html)
   }
-  if (huntPage !== undefined) {
-    const page = await browser.newPage({ viewport: { width: 1160, height: 820 } })
-    await page.goto(`file://${huntPage}`)
-    await page.screenshot({ path: join(folder, 'hunt.png') })
-  }
+  const page = await browser.newPage({ viewport: { width: 1160, height: 820 } })
+  const hunt = readHuntPage(join(import.meta.dirname, '../../corpus/histories/recorded'), 'shop')
+  await page.setContent((await renderHuntPage(hunt)).html)
+  await page.screenshot({ path: join(folder, 'hunt.png') })
 } finally {
   await browser.close()
   await rm(scratch, { recursive: true })
