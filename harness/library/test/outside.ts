@@ -1,10 +1,13 @@
 /** Answers for the outside hosts of a test. Their names lead to the clients' process. */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import { createServer as createTcpServer, type Socket } from 'node:net'
+import { Duplex, Transform } from 'node:stream'
 import { text as readText } from 'node:stream/consumers'
 import { createCertificates } from '../../base/certificates.ts'
 import { BrokenClient, messageOf } from '../../base/errors.ts'
 import { describeErrorLocation, GUEST_PROGRAM } from '../../base/source-places.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'
+import { encodeRefusal } from '../../plugin/capabilities/requests.ts'
 import type { OutsideHost, ReceivedRequest } from './types.ts'
 
 const parseBody = (text: string, type = ''): unknown => {
@@ -16,8 +19,24 @@ const parseBody = (text: string, type = ''): unknown => {
   }
 }
 
+/** Takes the marks of the fault `request:error` out of the bytes that arrive. */
+const withoutRefusals = (socket: Socket, onRefusal: (status: number) => void): Duplex => {
+  const readable = new Transform({
+    transform(chunk: Buffer, _, done) {
+      const status = ([429, 503] as const).find((one) => chunk.includes(encodeRefusal(one)))
+      if (status === undefined) return done(null, chunk)
+      onRefusal(status)
+      const rest = chunk.toString('latin1').replaceAll(encodeRefusal(status).toString('latin1'), '')
+      done(null, Buffer.from(rest, 'latin1'))
+    },
+  })
+  return Duplex.from({ readable: socket.pipe(readable), writable: socket })
+}
+
 export class OutsideHosts {
   private readonly received: ReadonlyMap<string, ReceivedRequest[]>
+  /** The status that a fault has chosen for the request on a connection. */
+  private readonly refusals = new WeakMap<Socket, number>()
   private mistake: BrokenClient | undefined
 
   constructor(private readonly hosts: Readonly<Record<string, OutsideHost>>) {
@@ -42,17 +61,25 @@ export class OutsideHosts {
       void this.answer(request, response).catch(() => response.destroy())
     // A server that closes an idle connection may cut a request off, and that would be a fault which no plan has.
     const options = { keepAliveTimeout: 0, requestTimeout: 0, headersTimeout: 0 }
-    createServer(options, handle).listen(80, '0.0.0.0')
+    const server = createServer(options, handle).listen(80, '0.0.0.0')
     const { key, cert } = createCertificates(Object.keys(this.hosts))
-    const https = await import('node:https')
+    const { createSecureContext, TLSSocket } = await import('node:tls')
     // Later versions send tickets at any time, which a fault would take for the answer.
-    https.createServer({ ...options, key, cert, maxVersion: 'TLSv1.2' }, handle).listen(443, '0.0.0.0')
+    const secureContext = createSecureContext({ key, cert, maxVersion: 'TLSv1.2' })
+    createTcpServer({ noDelay: true }, (socket) => {
+      const bytes = withoutRefusals(socket, (status) => this.refusals.set(secure, status))
+      const secure: Socket = new TLSSocket(bytes, { isServer: true, secureContext, ALPNProtocols: ['http/1.1'] })
+      server.emit('connection', secure)
+    }).listen(443, '0.0.0.0')
   }
 
   private async answer(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
     const { method = '', url: path = '', headers } = incoming
     const host = new URL(`http://${headers.host}`).hostname
     const body = parseBody(await readText(incoming), headers['content-type'])
+    const refusal = this.refusals.get(incoming.socket)
+    if (refusal)
+      return void response.writeHead(refusal, { 'retry-after': '1', 'content-length': 0, connection: 'close' }).end()
     // Headers carry keys and counts of retries. So a read gets them only if it asks for them.
     const request = Object.defineProperty({ method, path, body }, 'headers', { value: headers }) as ReceivedRequest
     this.received.get(host)!.push(request)

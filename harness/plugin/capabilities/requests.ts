@@ -15,9 +15,15 @@ export type SentRequest = {
   readonly words: string
   /** What its author would call it, such as `POST /charges` or `INSERT INTO orders`. Default: its words. */
   readonly name?: string
-  /** Set for a request of HTTP/1 and for a statement to PostgreSQL, unless they are encrypted. */
-  readonly protocol?: 'http' | 'postgres'
+  /** Set for plain HTTP/1, for a plain statement to PostgreSQL, and for HTTPS to an outside host of the test. */
+  readonly protocol?: 'http' | 'postgres' | 'https'
 }
+
+/**
+ * A fault cannot write an encrypted answer. So it puts these bytes before a request of HTTPS, and the outside host then
+ * refuses that request with the status. They look like a record of TLS, but no real one is so short.
+ */
+export const encodeRefusal = (status: 429 | 503): Buffer => Buffer.of(23, 3, 3, 0, 2, status >> 8, status & 255)
 
 /** What happens in place of a packet. */
 export interface PacketChange {

@@ -3,7 +3,7 @@
  * answer for a success, and code that retries only a part of a transaction.
  */
 import { z } from 'zod'
-import { CLIENTS, defineFault, type PacketChange, type SentRequest } from '../../../harness/index.ts'
+import { CLIENTS, defineFault, encodeRefusal, type PacketChange, type SentRequest } from '../../../harness/index.ts'
 import {
   describeHit,
   type Hit,
@@ -81,10 +81,11 @@ export default defineFault<Plan, Hit & { readonly error: string }, 'requests'>({
       action: (packet, request) => {
         if (request.protocol === undefined)
           throw new Error(`the request "${request.name}" is neither HTTP/1 nor for PostgreSQL`)
+        if (request.protocol === 'https') return { forward: Buffer.concat([encodeRefusal(status), packet]) }
         return request.protocol === 'http' ? refuseHttp(status) : failStatement(packet, request)
       },
     })
-    const error = done.hit?.protocol === 'http' ? `HTTP ${status}` : 'a serialization failure'
+    const error = done.hit?.protocol === 'postgres' ? 'a serialization failure' : `HTTP ${status}`
     return { targets, done: { ...done, error } }
   },
   observe: async (_, { done }) => describeHit(done, (request) => `gave ${done.error} as the answer to ${request}`),

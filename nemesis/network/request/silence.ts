@@ -29,7 +29,7 @@ export default defineFault<RequestPlan, Hit & { readonly waitedMs: number }, 're
   // Almost no driver of a database has a timeout by default, so a hunt tries other protocols only on request.
   listPoints: (run) =>
     listDistinctRequests(run, 'answer')
-      .filter(({ from, protocol }) => from !== CLIENTS && (protocol === 'http' || run.isNamed))
+      .filter(({ from, protocol }) => from !== CLIENTS && (protocol?.startsWith('http') || run.isNamed))
       .map(({ toPoint }) => toPoint('never answered', 0.5, 0)),
   async inject(cluster, plan) {
     const { targets, done } = await trapRequest(cluster, NAME, plan, {

@@ -4,6 +4,7 @@ import { omitUndefined } from '../../../../results/defined.ts'
 import { type Clock, milliseconds } from '../../../base/clock.ts'
 import { isPartOfSecret } from '../../../base/secrets.ts'
 import type { Requests, RequestTrap, SentRequest } from '../../../plugin/capabilities/requests.ts'
+import { CLIENTS } from '../../../plugin/capabilities/traffic.ts'
 import type { World } from '../environment.ts'
 import type { EventFields } from '../protocol.ts'
 import { isReadRequest } from './reads.ts'
@@ -15,8 +16,12 @@ const ACTIONS: readonly RequestTrap['action'][] = ['pass', 'lose', 'hold']
 const ENDINGS = [undefined, 'close', 'silence']
 const NOTHING = Buffer.alloc(0)
 
+/** The first byte of a record of TLS. */
+const TLS = { handshake: 22, data: 23 }
+
 /** @param start the first bytes of a request. Those for PostgreSQL are the type and the length of a message */
-const findProtocol = (start: Buffer): SentRequest['protocol'] => {
+const findProtocol = (start: Buffer, isToOutside: boolean): SentRequest['protocol'] => {
+  if (isToOutside && start[0] === TLS.data) return 'https'
   const text = start.toString('latin1')
   if (/^(GET|HEAD|POST|PUT|PATCH|DELETE) \//.test(text)) return 'http'
   // In a packet for MySQL, the length comes first, and the fifth byte is a small number.
@@ -44,19 +49,17 @@ export class SupervisedRequests implements Requests {
     private readonly names: readonly string[],
   ) {
     const { supervisor, clock, record } = world
-    const describe = ({
-      from,
-      to,
-      words,
-      start,
-    }: Omit<EventFields<'request'>, 'number' | 'connection'>): SentRequest => ({
+    const describe = (
+      { from, to, words, start }: Omit<EventFields<'request'>, 'number' | 'connection'>,
+      isToOutside: boolean,
+    ): SentRequest => ({
       from: names[from]!,
       to: names[to]!,
       words: withoutSecrets(words),
-      ...omitUndefined({ protocol: findProtocol(start) }),
+      ...omitUndefined({ protocol: findProtocol(start, isToOutside) }),
     })
     supervisor.listen('trapped', ({ id, packet, ...request }, time) => {
-      const sent = describe(request)
+      const sent = describe(request, names[request.to] === CLIENTS)
       const named = { ...sent, name: nameRequest(request.start, sent.words) }
       record?.({ type: 'trap', request: named }, time)
       clock.after(time - clock.now(), () => this.waiting.get(id)?.([named, packet]))
@@ -66,10 +69,13 @@ export class SupervisedRequests implements Requests {
     // Most requests repeat an earlier kind.
     const knownNames = new Map<string, string>()
     const preparedReads: Set<string>[] = []
+    // Outside hosts live with the clients, but a node may also send something on a connection that a client has opened.
+    const leadsOutside: boolean[] = []
     supervisor.listen('request', ({ number, connection, ...request }, time) => {
       preparedReads[connection] ??= new Set()
       const isRead = isReadRequest(request.start, preparedReads[connection])
-      const sent = describe(request)
+      leadsOutside[connection] ??= names[request.to] === CLIENTS && request.start[0] === TLS.handshake
+      const sent = describe(request, leadsOutside[connection])
       if (!knownNames.has(sent.words)) knownNames.set(sent.words, nameRequest(request.start, sent.words))
       record({ type: 'request', number, ...sent, name: knownNames.get(sent.words)!, isRead }, time)
     })

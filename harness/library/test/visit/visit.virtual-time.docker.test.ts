@@ -21,7 +21,10 @@ await query('CREATE TABLE IF NOT EXISTS teams (id serial, made time DEFAULT now(
 lookup('statistics.test', () => {})
 
 const charge = (key) => new Promise((resolve, reject) =>
-  request('https://pay.test/charges', { method: 'POST', headers: { key } }, resolve).on('error', reject).end())
+  request('https://pay.test/charges', { method: 'POST', headers: { key } }, resolve).on('error', reject).end(),
+).then(({ statusCode }) => {
+  if (statusCode !== 200 && BUGS !== 'no-status') throw new Error('refused')
+})
 
 const routes = {
   'GET /teams': async () => [200, await query('SELECT * FROM teams')],
@@ -99,4 +102,9 @@ test('a race is shown as a difference, checked offline, and known to be fixed', 
 
 test('a lost answer of an outside host shows a retry that pays twice', options, async () => {
   expect(await schism('new-key', HUNT)).toMatch(/^1 .*missing or repeated effect.*charges is 2 instead of 1/)
+})
+
+test('an outside host refuses a request of HTTPS, which shows code that ignores the status', options, async () => {
+  const hunt = 'hunt ./teams.js --level 2 --jobs 1 --shrink-runs 0 --faults request:error'
+  expect(await schism('no-status', hunt)).toMatch(/^1 .*charges is 0 instead of 1.*gave HTTP 503/)
 })
