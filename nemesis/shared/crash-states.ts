@@ -159,7 +159,7 @@ const computeDiskStates = (changes: readonly UnsyncedChange[], mayLoseAcknowledg
 
 const describeChange = ({ action, file, detail }: DiskChange): string =>
   ({
-    write: `page ${detail} of ${file}`,
+    write: `page ${detail} of ${/^\d+$/.test(file) ? `the file ${file}` : file}`,
     resize: `the new size of ${file} (${detail} bytes)`,
     create: `the creation of ${file}`,
     remove: `the removal of ${file}`,

@@ -82,7 +82,9 @@ export const weighEffects = (
     else if (fault.isAtOnePlace || fault.tearsData) weighInterrupted(fault, steps, add)
   }
   for (const step of extra) if (!isRoutine(step)) add(step, WEIGHT.differs)
-  for (const step of steps) if (step.loss !== undefined) add(step, WEIGHT.lostWrite)
+  const lost = steps.filter(({ loss }) => loss !== undefined)
+  for (const step of new Set([...lost, ...lost.flatMap(({ renamedBy }) => renamedBy ?? [])]))
+    add(step, WEIGHT.lostWrite)
   return weights
 }
 
@@ -128,6 +130,7 @@ export const markLostWrites = ({ losses, actedNs }: FaultView, steps: readonly S
     const left = [...changes]
     // A lost write names its file as it was called when the power failed. A replaced file has no name then.
     const lastNames = new Map<string, string>()
+    const renames = new Map<string | undefined, Step>()
     const takeFate = (key: string): readonly string[] => {
       const at = left.findLastIndex((change) => toChangeKey(change) === key)
       return at < 0 ? [] : [left.splice(at, 1)[0]!.fate]
@@ -137,6 +140,8 @@ export const markLostWrites = ({ losses, actedNs }: FaultView, steps: readonly S
       .reverse()) {
       const [, from, to = ''] = /^disk rename (\S+) to (\S+)/.exec(step.text) ?? []
       if (from !== undefined) lastNames.set(from, lastNames.get(to) ?? to).set(to, '')
+      if (from !== undefined) renames.set(from, step)
+      step.renamedBy ??= renames.get(/^disk write (.*?), /.exec(step.text)?.[1])
       const fates = listChangeKeys(step, lastNames).flatMap(takeFate)
       if (fates.some((fate) => fate !== 'kept'))
         step.loss = fates.every((fate) => fate === 'lost') ? 'lost' : 'partly lost'

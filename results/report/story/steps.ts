@@ -16,6 +16,8 @@ export interface Step extends MessageLine {
   partner?: Step
   /** What a later power failure has done to a disk call. */
   loss?: 'lost' | 'partly lost'
+  /** The call that has renamed the file of this write before a power failure. */
+  renamedBy?: Step | undefined
 }
 
 /** A node that acts this soon after a message has arrived probably reacts to it, ns. */

@@ -102,7 +102,7 @@ test('a fault that has missed its request is not told', () => {
 })
 
 /** Returns what the story says of each disk call before a power failure with these fates of the pages of `log`. */
-const listHarms = (calls: readonly string[], fates: readonly (readonly [page: number, fate: string])[]) => {
+const listDiskRows = (calls: readonly string[], fates: readonly (readonly [page: number, fate: string])[]) => {
   const changes = fates.map(([page, fate]) => ({ action: 'write', file: 'log', detail: `${page}`, fate }))
   const done = { losses: [{ node: 'n0', changes }] }
   const fault = { process: 'nemesis', f: 'lose-unsynced', time: 2e9 } as const
@@ -115,8 +115,10 @@ const listHarms = (calls: readonly string[], fates: readonly (readonly [page: nu
   ])
   const messages = toPieces(calls.map((text, nth) => [1.9 + nth / 100, `n0 : disk ${text}`]))
   const { rows } = buildStory(buildReportInput(run, verdict, failed), failed, { messages }, 80)!
-  return rows.filter(({ kind }) => kind === 'event').map(({ harm }) => harm)
+  return rows.filter(({ kind }) => kind === 'event')
 }
+
+const listHarms = (...inputs: Parameters<typeof listDiskRows>) => listDiskRows(...inputs).map(({ harm }) => harm)
 
 test('a power failure marks the writes that it has lost, and no earlier write to the same page', () => {
   const calls = ['1 bytes at 0: order-7', '5000 bytes at 0: b', '1 bytes at 9: c'].map((text) => `write log, ${text}`)
@@ -132,6 +134,12 @@ test('a power failure marks the writes that it has lost, and no earlier write to
 test('a lost write belongs to the file that was renamed, not to the one that it replaced', () => {
   const calls = ['write new, 1 bytes at 0: order-7', 'write log, 1 bytes at 0: order-7', 'rename new to log']
   expect(listHarms(calls, [[0, 'lost']]).slice(0, 2)).toEqual(['later lost', undefined])
+})
+
+test('the story has the renaming that has put a lost write in place', () => {
+  const others = [...'ghijklm'].map((name) => `write log-${name}x, 1 bytes at 0: order-7`)
+  const rows = listDiskRows(['write new, 1 bytes at 0: order-7', 'rename new to log', ...others], [[0, 'lost']])
+  expect(JSON.stringify(rows)).toContain('rename new to log')
 })
 
 test('a long statement loses its columns before its table and its condition', () => {
