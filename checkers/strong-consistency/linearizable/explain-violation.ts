@@ -137,7 +137,7 @@ class ViolationExplainer<S, O> extends OperationFormatter<S, O> {
         ? `${show(value)} is the value before the first write`
         : end[last]! < start[x]!
           ? `${show(value)} was last written before that, by process ${this.process(last)}, ${this.describeCompletion(last)}`
-          : `in every order that came after process ${this.process(last)} left ${show(value)}`
+          : `that must have happened after process ${this.process(last)} wrote ${show(value)}`
     return `${this.describeWithTimes(read)}, although ${this.describeAction(x)}, ${this.describeCompletion(x)}; ${origin}`
   }
 

@@ -107,7 +107,7 @@ describe('a register is not linearizable when', () => {
         '2 ok read 1',
         '0 ok write 1',
       ],
-      message: /although process 1 did compare-and-set 1 to 2.* in every order that came after process 0/,
+      message: /although process 1 did compare-and-set 1 to 2.* that must have happened after process 0/,
       type: 'stale-read',
     },
     'a read sees a value after an earlier read showed that a concurrent write had replaced it': {
@@ -135,7 +135,7 @@ describe('a register is not linearizable when', () => {
         '2 invoke read',
         '2 ok read 2',
       ],
-      message: /^process 2 read 2 .* although process 0 wrote 3, .*; in every order that came after/,
+      message: /^process 2 read 2 .* although process 0 wrote 3, .*; that must have happened after/,
       type: 'stale-read',
     },
     'a read sees a value before it was written': {
