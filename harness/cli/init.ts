@@ -87,6 +87,7 @@ const initTest = (
     `  databases, whose links take faults: ${databases.join(', ') || 'none'}`,
     ...(jobs.length > 0 ? [`  jobs, which must end before the clients begin: ${jobs.join(', ')}`] : []),
     '',
+    ...(har ? [`Do not commit ${har}: a recording has your passwords and cookies.`] : []),
     har
       ? `Read ${file}, and remove the steps and the reads that do not matter. Then:`
       : `Fill in the three numbered places in ${file}: the set-up, the steps and the reads. Then:`,
