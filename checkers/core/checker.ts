@@ -67,6 +67,7 @@ export const suspiciousCodes = [
   'references-disagree',
   /** Such a run is missing, or has not reached its end. */
   'no-reference',
+  'background-work',
 ] as const
 
 /** Machine-readable reasons for an `unknown` verdict. Programs should test these codes instead of parsing `reason`. */

@@ -30,6 +30,7 @@ const toEvents = (script: string, teams: readonly object[]): object[] => {
   const open = new Map<string, string>()
   const events = script.split(', ').flatMap((line): object[] => {
     if (line === 'fault') return FAULT
+    if (line === 'hold') return [{ ...FAULT[0], f: 'request:delay' }]
     const [client = '', word = '', body] = line.split(' ')
     const [process, status, f] = [Number(client), Number(word), open.get(client)]
     open.set(client, word)
@@ -72,6 +73,8 @@ test.each([
   ['race', RACE, [team(1), team(2)]],
   ['race', RACE, [team(2)]],
   ['partial-effect', 'fault, 0 create, 0 500', [team(1, null)]],
+  ['race', 'hold, 0 create, 1 create, 1 422, 0 500', [team(1, null)]],
+  ['partial-effect', 'fault, 0 create, 1 create, 1 422, 0 500', [team(1, null)]],
   ['refused-with-effect', 'fault, 0 create, 0 409', [team(1)]],
   ['wrong-effect', 'fault, 0 create, 0 201 1', []],
   ['wrong-effect', 'fault, 0 create, 0 201 2', [team(1), team(2)]],
@@ -136,6 +139,31 @@ test('a race of background work is no noise, although calls in a hurry have it t
       request.calls[1] && { reads: { teams: { status: 200, body: [team(1, 'bob')] } } }),
   })
   expect(judge('0 create, 1 create, 1 201 1, 0 422', [team(1, 'bob')], {}, racy)).toMatchObject({ valid: false })
+})
+
+/** A job pays what `create` has ordered, and `ping` cancels it. @param isSlow whether a hurried call comes first */
+const runShop =
+  (isSlow: boolean) =>
+  (request: ReferenceRequest): View => {
+    const state = !request.calls[1] ? 'paid' : isSlow && request.variant === 'hurried' ? 'cancelled' : 'refunded'
+    const body = [{ state, charges: state === 'cancelled' ? 0 : 1 }]
+    return { ...runInTurn(request), reads: { teams: { status: 200, body } } }
+  }
+
+test.each([
+  ['refunded', 1, true],
+  ['cancelled', 0, true],
+  ['paid', 1, false],
+  ['cancelled', 1, 'unknown'],
+])('two legal outcomes are no noise: %s with %i charges is %s', (state, charges, valid) =>
+  expect(judge(`hold, ${VISIT}`, [{ state, charges }], {}, runShop(true))).toMatchObject({ valid }),
+)
+
+test('a step that overtakes a job is not blamed if no reference can overtake that job', () => {
+  const judgeAfter = (fault: string) =>
+    judge(`${fault}, ${VISIT}`, [{ state: 'cancelled', charges: 0 }], {}, runShop(false))
+  expect(judgeAfter('hold')).toMatchObject({ valid: 'unknown', reason: expect.stringContaining('"cancelled"') })
+  expect(judgeAfter('fault')).toMatchObject({ valid: false })
 })
 
 const listCalls = (script: string) => [...toHistory(toEvents(script, [])).operations()].slice(0, -1)

@@ -28,6 +28,8 @@ const USUAL: Variants = ['plain', 'shifted']
 const BRIEF_S = 4
 /** schism cannot shift a counter in Redis or in a process, and that may skip numbers too. */
 const OTHER_ID = /([._]id|Id|ID) is "?\d+"? instead of "?\d+"?$/
+/** These faults only change the order of events. */
+const HOLDS = ['request:delay', 'request:delay-answer', 'syscall:hold']
 const MAX_ORDERS = 24
 const SHOWN_DIFFERENCES = 3
 
@@ -62,6 +64,7 @@ class VisitJudge {
     const problem = isUndisturbed && this.findBrokenPart()
     if (problem) return { valid: 'unknown', code: 'unexpected-error', reason: `without any fault, ${problem}` }
     const fits: Fit[] = []
+    let mixture: Fit | undefined
     const tookS = (findPhaseStart(this.history, 'final')! - (findPhaseStart(this.history, 'main') ?? 0)) / 1e9
     const late = tookS > BRIEF_S ? [2 ** Math.ceil(Math.log2(tookS))] : []
     // Only a run that seems wrong pays for further references.
@@ -71,16 +74,30 @@ class VisitJudge {
         if (fits.length === MAX_ORDERS) return { valid: 'unknown', reason: `its calls have over ${MAX_ORDERS} orders` }
         const fit = yield* this.fit(order, variants)
         const isDoubtful = isUndisturbed && fit.noise.disagreements.length > 0
-        if (countDifferences(fit) === 0 && !isDoubtful) return yield* this.pass(fit, isUndisturbed)
-        fits.push(fit)
+        const isFitting = countDifferences(fit) === 0 && !isDoubtful
+        const mixed = isFitting ? yield* this.findMixture(order, variants) : undefined
+        if (isFitting && !mixed) return yield* this.pass(fit, isUndisturbed)
+        mixture ??= mixed
+        fits.push(mixed ?? fit)
       }
     }
+    if (mixture && (yield* this.hasLostLastCall(mixture))) return this.fail(fits)
+    return this.judgeMismatch(fits, isUndisturbed, mixture ?? (this.hasOvertakenWork() ? fits[0] : undefined))
+  }
+
+  /** @param amidWork set if the last call may have met background work that was half done */
+  private judgeMismatch(fits: readonly Fit[], isUndisturbed: boolean, amidWork: Fit | undefined): Verdict {
     // An undisturbed run is itself a reference.
     const own = isUndisturbed ? [...fits[0]!.answers, ...fits[0]!.reads] : []
     const disagreements = [...new Set([...fits.flatMap(({ noise }) => noise.disagreements), ...own])]
     const skips = fits
       .map(({ answers, reads }) => [...answers, ...reads])
       .find((all) => all.every((one) => OTHER_ID.test(one)))
+    if (amidWork && !isUndisturbed) {
+      const found = listSome([...amidWork.reads, ...amidWork.answers])
+      const reason = `${this.calls.at(-1)!.invoke.f} came during background work, and then ${found}. That may be a race`
+      return { valid: 'unknown', code: 'background-work', reason }
+    }
     if (disagreements.length === 0 && !skips) return this.fail(fits)
     const doubt = disagreements[0]
       ? `runs without faults disagree: ${listSome(disagreements)}`
@@ -95,6 +112,42 @@ class VisitJudge {
 
   private *fit(order: readonly Operation[], variants: Variants): WithReferences<Fit> {
     return fitViews(order, this.seen.reads, yield* this.fetchViews(order, variants), this.settings.ignore)
+  }
+
+  /**
+   * A hurried call may have another outcome, such as an order that is cancelled before it is paid. That is no noise: a
+   * run must have one outcome or the other as a whole. Returns its differences from the usual one if it has neither.
+   */
+  private *findMixture(order: readonly Operation[], variants: Variants): WithReferences<Fit | undefined> {
+    if (!variants.includes('hurried')) return undefined
+    const calm = yield* this.fetchViews(
+      order,
+      variants.filter((one) => one !== 'hurried'),
+    )
+    const [, hurried] = yield* this.fetchViews(order, ['plain', 'hurried'])
+    const [own, other] = [this.seen, hurried!].map(({ reads }) => fitViews([], reads, calm, this.settings.ignore).reads)
+    return own!.length === 0 || `${own}` === `${other}`
+      ? undefined
+      : fitViews(order, this.seen.reads, calm, this.settings.ignore)
+  }
+
+  /** A call that has an effect before background work, and also after it, must not vanish in between. */
+  private *hasLostLastCall({ order }: Fit): WithReferences<boolean> {
+    return order.at(-1)?.outcome === 'ok' && countDifferences(yield* this.fit(order.slice(0, -1), USUAL)) === 0
+  }
+
+  /**
+   * Whether a new step began while the work of a finished one was held. A job may have legal states between its start
+   * and its end, and it may be too quick for a hurried call. So no reference need have the same outcome.
+   */
+  private hasOvertakenWork(): boolean {
+    const invocations = this.calls.map(({ invoke }) => invoke)
+    const [last, previous] = invocations.toReversed()
+    if (!last || !previous || this.racing.length > 0 || isRepetition(invocations, invocations.length - 1)) return false
+    return readEpisodes(this.history).some(
+      ({ fault, requestedAt, installedAt = Infinity, endedAt = Infinity }) =>
+        HOLDS.includes(fault) && (requestedAt < previous.time || installedAt < last.time) && last.time < endedAt,
+    )
   }
 
   private *fetchViews(order: readonly Operation[], variants: Variants): WithReferences<readonly View[]> {
@@ -169,8 +222,9 @@ class VisitJudge {
   private chooseRule(fits: readonly Fit[]): VisitRule {
     const { calls, racing } = this
     const unknown = calls.filter(({ outcome }) => outcome === 'info')
-    // A server may cancel a call whose client has given up, and that is no race.
-    if (racing.length > 0 && unknown.every((call) => readAnswer(call).status !== NO_ANSWER)) return 'race'
+    const isOnlyHeld = readEpisodes(this.history).every(({ fault }) => HOLDS.includes(fault))
+    // Another fault may cause an error, and a server may cancel a call whose client has given up. Neither is a race.
+    if (racing.length > 0 && unknown.every((call) => isOnlyHeld && readAnswer(call).status !== NO_ANSWER)) return 'race'
     if (unknown.length > 0) return 'partial-effect'
     if (this.listDisturbed()[0]?.outcome === 'fail') return 'refused-with-effect'
     return fits.some(({ reads }) => reads.length === 0) ? 'wrong-answer' : 'wrong-effect'
