@@ -7,7 +7,7 @@ import { createCertificates } from '../../base/certificates.ts'
 import { BrokenClient, messageOf } from '../../base/errors.ts'
 import { describeErrorLocation, GUEST_PROGRAM } from '../../base/source-places.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'
-import { encodeRefusal } from '../../plugin/capabilities/requests.ts'
+import { REFUSAL_MARKS } from '../../plugin/capabilities/requests.ts'
 import type { OutsideHost, ReceivedRequest } from './types.ts'
 
 const parseBody = (text: string, type = ''): unknown => {
@@ -23,10 +23,10 @@ const parseBody = (text: string, type = ''): unknown => {
 const withoutRefusals = (socket: Socket, onRefusal: (status: number) => void): Duplex => {
   const readable = new Transform({
     transform(chunk: Buffer, _, done) {
-      const status = ([429, 503] as const).find((one) => chunk.includes(encodeRefusal(one)))
+      const status = ([429, 503] as const).find((one) => chunk.includes(REFUSAL_MARKS[one]))
       if (status === undefined) return done(null, chunk)
       onRefusal(status)
-      const rest = chunk.toString('latin1').replaceAll(encodeRefusal(status).toString('latin1'), '')
+      const rest = chunk.toString('latin1').replaceAll(REFUSAL_MARKS[status], '')
       done(null, Buffer.from(rest, 'latin1'))
     },
   })

@@ -23,7 +23,10 @@ export type SentRequest = {
  * A fault cannot write an encrypted answer. So it puts these bytes before a request of HTTPS, and the outside host then
  * refuses that request with the status. They look like a record of TLS, but no real one is so short.
  */
-export const encodeRefusal = (status: 429 | 503): Buffer => Buffer.of(23, 3, 3, 0, 2, status >> 8, status & 255)
+export const REFUSAL_MARKS: Readonly<Record<429 | 503, string>> = {
+  429: '\x17\x03\x03\x00\x03429',
+  503: '\x17\x03\x03\x00\x03503',
+}
 
 /** What happens in place of a packet. */
 export interface PacketChange {

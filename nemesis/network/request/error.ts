@@ -3,7 +3,7 @@
  * answer for a success, and code that retries only a part of a transaction.
  */
 import { z } from 'zod'
-import { CLIENTS, defineFault, encodeRefusal, type PacketChange, type SentRequest } from '../../../harness/index.ts'
+import { CLIENTS, defineFault, type PacketChange, REFUSAL_MARKS, type SentRequest } from '../../../harness/index.ts'
 import {
   describeHit,
   type Hit,
@@ -81,7 +81,8 @@ export default defineFault<Plan, Hit & { readonly error: string }, 'requests'>({
       action: (packet, request) => {
         if (request.protocol === undefined)
           throw new Error(`the request "${request.name}" is neither HTTP/1 nor for PostgreSQL`)
-        if (request.protocol === 'https') return { forward: Buffer.concat([encodeRefusal(status), packet]) }
+        if (request.protocol === 'https')
+          return { forward: Buffer.concat([Buffer.from(REFUSAL_MARKS[status]), packet]) }
         return request.protocol === 'http' ? refuseHttp(status) : failStatement(packet, request)
       },
     })

@@ -31,6 +31,8 @@ const MANY_TIMES = 12
 const LEAD_S = 2
 /** A poll is another request when it finds work. But answers also vary for no reason, so only a few of them count. */
 const MAX_ANSWERS = 3
+/** Encrypted requests of one size may do different things. Those to outside hosts are few, so this many count. */
+const MAX_ENCRYPTED = 8
 
 /**
  * The last requests on a link come first, because a call has done little before its first ones. So the links also take
@@ -150,11 +152,12 @@ export const listDistinctRequests = (
     const answer = answers.get(request.number)
     const link = `${from} to ${to}`
     const kind = `${link}: ${request.words}`
-    const place = `${kind} -> ${answer?.words ?? ''}`
     const places = seen.get(kind) ?? new Set()
+    const [detail, max] = request.protocol === 'https' ? [places.size, MAX_ENCRYPTED] : [answer?.words, MAX_ANSWERS]
+    const place = `${kind} -> ${detail ?? ''}`
     const actsAt = part === 'request' ? request.at : (answer?.at ?? Infinity)
     const at = fromS + LEAD_S * Math.floor((request.at - fromS) / LEAD_S)
-    if (places.has(place) || places.size === MAX_ANSWERS || actsAt >= Math.min(untilS, at + WAIT_S)) return []
+    if (places.has(place) || places.size >= max || actsAt >= Math.min(untilS, at + WAIT_S)) return []
     seen.set(kind, places.add(place))
     const number = (totals.get(link) ?? 0) + 1
     totals.set(link, number)

@@ -51,7 +51,8 @@ const nameWords = (words: string): string => {
  * @param start the first bytes of the request
  * @param words its words, without secrets (`SentRequest.words`)
  */
-export const nameRequest = (start: Buffer, words: string): string => {
+export const nameRequest = (start: Buffer, words: string, protocol?: string): string => {
+  if (protocol === 'https') return `HTTPS to an outside host, ${words.replace(/ after .*/, '')}`
   const name = nameHttpRequest(start.toString('latin1', 0, 500)) ?? nameStatement(findStatement(start))
   const isSafe = name !== undefined && !name.split(/[^\w-]+/).some((word) => word !== '' && isPartOfSecret(word))
   return (isSafe ? name : nameWords(words)).slice(0, MAX_LENGTH)

@@ -60,7 +60,7 @@ export class SupervisedRequests implements Requests {
     })
     supervisor.listen('trapped', ({ id, packet, ...request }, time) => {
       const sent = describe(request, names[request.to] === CLIENTS)
-      const named = { ...sent, name: nameRequest(request.start, sent.words) }
+      const named = { ...sent, name: nameRequest(request.start, sent.words, sent.protocol) }
       record?.({ type: 'trap', request: named }, time)
       clock.after(time - clock.now(), () => this.waiting.get(id)?.([named, packet]))
     })
@@ -76,8 +76,9 @@ export class SupervisedRequests implements Requests {
       const isRead = isReadRequest(request.start, preparedReads[connection])
       leadsOutside[connection] ??= names[request.to] === CLIENTS && request.start[0] === TLS.handshake
       const sent = describe(request, leadsOutside[connection])
-      if (!knownNames.has(sent.words)) knownNames.set(sent.words, nameRequest(request.start, sent.words))
-      record({ type: 'request', number, ...sent, name: knownNames.get(sent.words)!, isRead }, time)
+      const kind = `${sent.protocol} ${sent.words}`
+      if (!knownNames.has(kind)) knownNames.set(kind, nameRequest(request.start, sent.words, sent.protocol))
+      record({ type: 'request', number, ...sent, name: knownNames.get(kind)!, isRead }, time)
     })
     supervisor.listen('answer', ({ number, words }, time) =>
       record({ type: 'answer', number, words: withoutSecrets(words) }, time),
