@@ -18,6 +18,7 @@ export class RunRecorder {
   /** When the main phase began, ns. */
   private start = 0
   private lastCall = 0
+  private finalCallS: number | undefined
 
   /** @param threads the number of client threads */
   constructor(private readonly threads: number) {}
@@ -35,6 +36,7 @@ export class RunRecorder {
       handleEvent: (event) => {
         if (event.process === 'nemesis') this.noteObservation(event)
         else if (this.isInMainPhase) this.noteCall(event.process, event)
+        else if (event.type === 'invoke' && this.calls.length > 0) this.finalCallS ??= this.toSeconds(event.time)
         if (event.process !== 'nemesis') this.lastCall = event.time
         progress.handleEvent(event)
       },
@@ -54,6 +56,7 @@ export class RunRecorder {
     const byTime = (a: { at: number }, b: { at: number }): number => a.at - b.at
     return {
       startS: this.start / 1e9,
+      ...omitUndefined({ finalCallS: this.finalCallS }),
       endS: this.toSeconds(this.lastCall),
       events: events.sort(byTime),
       calls: this.calls.sort(byTime),

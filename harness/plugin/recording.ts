@@ -53,7 +53,7 @@ export interface RecordedFileChange {
   readonly type: 'file-change'
   readonly node: string
   /** `name`: it may create, rename or remove the file. */
-  readonly action: 'name' | 'write' | 'lock' | 'unlock'
+  readonly action: 'name' | 'write' | 'lock' | 'lock-part' | 'unlock'
   /** The name without its folder. */
   readonly file: string
 }
@@ -98,6 +98,8 @@ export interface RecordedOperation extends PlannedCall {
 export interface Recording {
   /** How long the cluster took to start, s. */
   readonly startS?: number
+  /** When the first call after the main phase began, s. */
+  readonly finalCallS?: number
   /** When the last call of the history ended, s. Later requests belong to the probe at the end of the run. */
   readonly endS?: number
   /** In the order of their starts. */
@@ -121,6 +123,8 @@ export interface RecordedRun extends Recording {
   readonly mayLoseWrites?: boolean
   /** Whether the user has asked for the fault by its name. */
   readonly isNamed?: boolean
+  /** Whether the user has left power failures out. */
+  readonly keepsPower?: boolean
 }
 
 /**

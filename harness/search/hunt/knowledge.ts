@@ -76,7 +76,9 @@ export class Knowledge {
     // Many replicas know each other by address on purpose.
     const usual = fault === 'new-address' && this.isReplicated ? [] : [fault]
     const { faults = usual, abilities = [] } = this.given
-    const hunt = { ...this.given, faults, abilities: [...abilities, ...RESTART_ABILITIES] }
+    // A visit also gets plain kills at system calls, which stay if the user leaves power failures out.
+    const spared = this.isVisit && { withoutFaults: this.given.withoutFaults?.filter((one) => one === fault) ?? [] }
+    const hunt = { ...this.given, ...spared, faults, abilities: [...abilities, ...RESTART_ABILITIES] }
     return faults.includes(fault) && possibleFaults(hunt, this.system, this.catalog).includes(fault)
   }
 

@@ -25,7 +25,7 @@ const UNITS: Readonly<Record<string, readonly [title: string, caption: string]>>
   'order of two calls': ['Orders of two calls', 'The call of the row is held while the call of the column runs.'],
   'order of a call and a restart': ['Restarts during a call', 'The call of the row is held while a service restarts.'],
   'kind of sync': ['Slow syncs', 'Each row is a sync that a request waits for.'],
-  'changed file': ['Slow file changes', 'Each row is a file that a call changes.'],
+  'changed file': ['File changes', 'Each row is a file that a call changes.'],
   service: ['Services', 'Each row is a service that restarts.'],
   [FULL_RUNS]: [
     'Faults in full runs',

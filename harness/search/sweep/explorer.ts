@@ -204,6 +204,7 @@ export class Explorer {
     const watchedS = untilS - script.fromS
     if (set && watchedS < WATCH_S.longest && late.some(({ place }) => !this.known.has(place)))
       this.addProbe({ ...probe, untilS: untilS + watchedS })
+    if (set && this.options.knowledge.isVisit) this.addLateProbe(probe, recording)
     for (const { place } of this.listPoints(recording, script, Infinity)) this.known.add(place)
     if (script.calls.length === 0) for (const { place } of points) this.background.add(place)
     for (const point of points.filter((one) => !overlapsOwnFault(one, script))) {
@@ -224,6 +225,15 @@ export class Explorer {
       if (script.isBusy && script.episodes.length === 0)
         this.addBranch(holdUnderLoad(script, point, recording.calls), place)
     }
+  }
+
+  /** A visit settles before its reads, so its recording also has the work of late timers. */
+  private addLateProbe(probe: Probe, recording: Recording): void {
+    const { script, untilS } = probe
+    const { finalCallS = untilS } = recording
+    const fresh = this.listPoints(recording, script, finalCallS).filter(({ place }) => !this.known.has(place))
+    const lastS = Math.max(...fresh.map(({ at, actsAt = at }) => actsAt))
+    if (lastS > untilS) this.addProbe({ ...probe, level: 2, untilS: Math.ceil(lastS) + 1 })
   }
 
   private findPenalty({ script, set }: Probe, isBackground: boolean): number {
@@ -305,7 +315,8 @@ export class Explorer {
     const { faults, sample, knowledge } = this.options
     const mayLoseWrites = sample.userSystem === undefined && sample.claim.model === 'best-effort'
     const isNamed = knowledge.hunt.faults !== undefined
-    const run = { ...recording, topology: this.topology, fromS, untilS, mayLoseWrites, isNamed }
+    const keepsPower = knowledge.hunt.withoutFaults?.includes('lose-unsynced') === true
+    const run = { ...recording, topology: this.topology, fromS, untilS, mayLoseWrites, isNamed, keepsPower }
     return faults.flatMap((fault) => {
       const { listPoints, needs } = knowledge.catalog.faults.get(fault)!
       const more = knowledge.isReplicated && needs.includes('requests') ? PENALTY.requestOfReplica : 0

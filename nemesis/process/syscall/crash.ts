@@ -3,7 +3,7 @@
  * fault hits it between two steps that belong together: two writes, a write and its sync, or a sync and the reply.
  */
 import { z } from 'zod'
-import { type ClusterWith, type Evidence, planTargets } from '../../../harness/index.ts'
+import { type ClusterWith, type Evidence, planTargets, type RecordedRun } from '../../../harness/index.ts'
 import { listSyncCrashPoints } from '../../shared/crash-points.ts'
 import { crashState, describeLoss, rejectUnknownNodes } from '../../shared/crash-states.ts'
 import { checkProcessesRunning, defineNodeFault, startNodes } from '../../shared/nodes.ts'
@@ -14,6 +14,26 @@ import {
   checkBreakpoints,
   findBreakpointWarning,
 } from './breakpoints.ts'
+import { listFileChanges } from './file-changes.ts'
+
+const DOWN_S = 0.1
+
+/** A program that never syncs has no crash states, but a kill can still come between two of its changes. */
+const listKills = (run: RecordedRun) =>
+  listFileChanges(run)
+    .filter(({ action }) => action === 'name' || action === 'write')
+    .map(({ row, place, at, plan }) => ({
+      unit: 'changed file',
+      place,
+      family: row,
+      way: 'with a kill',
+      label: { row },
+      rank: 0.3,
+      at: run.fromS,
+      for: at - run.fromS + DOWN_S,
+      actsAt: at,
+      plan,
+    }))
 
 /** A plan with `keeps` means one exact state, so it has an effect only once the power has failed. */
 const describePowerFailure = async (
@@ -66,7 +86,7 @@ export default defineNodeFault({
     nth: random.int(1, random.pick([3, 3, 20])),
     ...(random.int(0, 1) === 1 && { losesUnsynced: true as const }),
   }),
-  listPoints: listSyncCrashPoints,
+  listPoints: (run) => [...(run.keepsPower ? [] : listSyncCrashPoints(run)), ...listKills(run)],
   replacesFor: ({ duringRecovery }) => duringRecovery === true,
   choose: async (_, wanted, { caller }) =>
     caller === undefined || wanted.includes(caller) ? wanted : [...wanted, caller],

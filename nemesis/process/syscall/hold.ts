@@ -4,16 +4,14 @@
  * outdated check.
  */
 import { z } from 'zod'
-import { type FaultPoint, maskIds, planTargets, type RecordedRun } from '../../../harness/index.ts'
-import { groupBy } from '../../shared/crash-states.ts'
+import { type FaultPoint, planTargets, type RecordedRun } from '../../../harness/index.ts'
 import { defineNodeFault } from '../../shared/nodes.ts'
 import { awaitBreakpoints, breakpointPlanFields, checkBreakpoints, findBreakpointWarning } from './breakpoints.ts'
+import { listFileChanges } from './file-changes.ts'
 
 /** A sync belongs to the last request to its node, if that came this recently; s. */
 const RESPONSE_S = 0.01
 const HOLD_S = 1
-/** Calls of one kind on one file that are closer than this belong together, s. */
-const BURST_S = 0.001
 
 type Plan = z.infer<typeof schema>
 
@@ -52,36 +50,13 @@ const listHeldSyncs = ({ events, topology, fromS, untilS }: RecordedRun) => {
   return [...points.values()]
 }
 
-/** How often one way to change one kind of file is held in a run. */
-const MAX_REPEATS = 8
-const ACTIONS = { name: 'creating, renaming or removing', write: 'writing', lock: 'locking' } as const
-
-/**
- * Lists the changes and locks of files. A program that keeps its data in files, or in an embedded database, sends no
- * request between its check and its write. The first change of a file may come before the check, so later ones count
- * too. But a rival can only overtake a thread outside its locks, and one write is as good a place as the next.
- */
-const listHeldFileChanges = ({ events, calls, fromS, untilS }: RecordedRun) => {
-  const points: FaultPoint<Plan>[] = []
-  const repeats = new Map<string, number>()
-  const changes = events.filter((event) => event.type === 'file-change').filter(({ at }) => at > fromS && at < untilS)
-  for (const [node, own] of groupBy(changes, (change) => change.node))
-    for (const [index, { action, file, at }] of own.entries()) {
-      const before = own[index - 1]
-      const continues =
-        before?.file === file && before.action === action && action !== 'name' && at - before.at < BURST_S
-      if (action === 'unlock' || continues) continue
-      // Work in the background may change the same files, and must not take the places of a call.
-      const when = calls.some(({ endS }) => at <= endS) ? '' : ' in the background'
-      const row = `${node}: ${ACTIONS[action]} ${maskIds(file)}${when}`
-      const count = (repeats.get(row) ?? 0) + 1
-      repeats.set(row, count)
-      const plan: Plan = { targets: [node], call: 'file-change', nth: index + 1 }
-      if (count <= MAX_REPEATS)
-        points.push({ ...toPoint('changed file', `${row} ${count}`, fromS, at, plan), family: row, label: { row } })
-    }
-  return points
-}
+/** A program with its data in files, or in an embedded database, sends no request between its check and its write. */
+const listHeldFileChanges = (run: RecordedRun) =>
+  listFileChanges(run).map(({ row, place, at, plan }) => ({
+    ...toPoint('changed file', place, run.fromS, at, plan),
+    family: row,
+    label: { row },
+  }))
 
 const schema = z.strictObject(breakpointPlanFields)
 

@@ -35,7 +35,8 @@ const routes = {
   async 'POST /pay'({ cookie }) {
     if (cookie !== 'user=ada') return [401]
     const key = randomUUID()
-    await charge(key).catch(() => charge(BUGS === 'new-key' ? randomUUID() : key))
+    if (BUGS === 'no-status') setTimeout(() => charge(key), 5000)
+    else await charge(key).catch(() => charge(BUGS === 'new-key' ? randomUUID() : key))
     return [200]
   },
 }
@@ -60,7 +61,7 @@ const COMPOSE = `services:
 const TEST = `import { atomic, defineTest } from 'schism/test'
 export default defineTest({
   compose: 'teams.yaml',
-  settle: '2s',
+  settle: '6s',
   faults: ['request:delay', 'request:lose-answer'],
   outside: { 'pay.test': () => ({ paid: true }) },
   visit: { create: (app) => app.post('/teams'), pay: (app) => app.post('/pay') },
@@ -104,7 +105,7 @@ test('a lost answer of an outside host shows a retry that pays twice', options, 
   expect(await schism('new-key', HUNT)).toMatch(/^1 .*missing or repeated effect.*charges is 2 instead of 1/)
 })
 
-test('an outside host refuses a request of HTTPS, which shows code that ignores the status', options, async () => {
+test('an outside host refuses a late request of HTTPS, which shows code that ignores the status', options, async () => {
   const hunt = 'hunt ./teams.js --level 2 --jobs 1 --shrink-runs 0 --faults request:error'
   expect(await schism('no-status', hunt)).toMatch(/^1 .*charges is 0 instead of 1.*gave HTTP 503/)
 })

@@ -33,13 +33,13 @@ void report_sync(Disk *disk, const char *call, int fd) {
 
 SERVE(record_file_changes) { find_disk(in.node)->records_file_changes = true; }
 
-/* Returns "lock" or "unlock" for a call that does that to a file, and otherwise NULL. */
+/* Returns "lock", "lock-part" or "unlock" for a call that does that to a file, or else NULL. */
 static const char *name_lock_action(const Thread *thread) {
   long call = thread->registers.call;
   if (call == SYS_flock) return argument(thread, 1) & LOCK_UN ? "unlock" : "lock";
   struct flock lock;
   if (call != SYS_fcntl || !peek(thread, argument(thread, 2), &lock, sizeof lock)) return NULL;
-  return lock.l_type == F_UNLCK ? "unlock" : "lock";
+  return lock.l_type == F_UNLCK ? "unlock" : lock.l_len ? "lock-part" : "lock";
 }
 
 /*
