@@ -78,8 +78,8 @@ const watchStore = (store: string) => {
         const sighting = outcome === 'violation' && (before?.sighting || sight())
         seen.set(folder, { changedMs, sighting })
       } catch (error) {
-        // A hunt removes valid runs.
-        if (existsSync(join(folder, files.verdict))) throw error
+        // A hunt removes runs, one file after the other.
+        if (Object(error).code !== 'ENOENT') throw error
       }
     }
     return [...seen]
