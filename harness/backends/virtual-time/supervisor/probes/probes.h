@@ -41,5 +41,6 @@ void require_dead_ends(Thread *thread);
 void avoid_dead_ends(Thread *thread);
 bool is_at_loop(const Thread *thread);
 bool count_pass(Thread *thread);
+void end_spin(Thread *thread);
 int leave_loop_address(Thread *thread);
 void look_for_dead_end(Thread *thread, bool is_overdue);

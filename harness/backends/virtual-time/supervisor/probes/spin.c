@@ -104,6 +104,16 @@ bool count_pass(Thread *thread) {
   return true;
 }
 
+/*
+ * Call this when a thread enters a system call. A loop may hold a mutex wherever it rests. Its call
+ * then wakes a waiter, which must get a turn before the loop takes the mutex again.
+ */
+void end_spin(Thread *thread) {
+  if (thread->spin.passes >= PASSES_PER_REST && thread->registers.call == SYS_futex)
+    thread->yields = true;
+  thread->spin.passes = 0;
+}
+
 /* Call this right before a thread continues. Returns 0, or the status if it has stopped again. */
 int leave_loop_address(Thread *thread) {
   int status = thread->spin.stands_at_loop && !thread->signal

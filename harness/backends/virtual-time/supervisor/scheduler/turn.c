@@ -61,7 +61,7 @@ static bool enter_call(Thread *thread) {
                  ++thread->file_calls > MAX_FILE_CALLS_PER_STEP;
   if (is_step) count_step(thread, call->name ?: "other");
   thread->call_name = call->name;
-  thread->spin.passes = 0;
+  end_spin(thread);
   thread->is_in_call = true;
   thread->entered = now();
   thread->written = 0;

@@ -1,4 +1,4 @@
-/* Threads that loop without a system call. spin.virtual-time.test.ts runs them. */
+/* Threads that loop without a system call. calls.virtual-time.test.ts runs them. */
 #include "cases.h"
 
 static volatile bool is_set;
@@ -24,6 +24,28 @@ SOLO_CASE(spin_and_count) {
   start_thread(set_later);
   while (!is_set) __atomic_add_fetch(&rounds, 1, __ATOMIC_SEQ_CST);
   printf("%lu\n", rounds);
+}
+
+static pthread_mutex_t flag_mutex = PTHREAD_MUTEX_INITIALIZER;
+
+static void *set_under_mutex(void *unused) {
+  sleep_ms(BRIEF);
+  pthread_mutex_lock(&flag_mutex);
+  is_set = true;
+  pthread_mutex_unlock(&flag_mutex);
+  return unused;
+}
+
+/* MongoDB stops its listener so. The mutex is free only between two rests of the loop. */
+SOLO_CASE(spin_with_a_mutex) {
+  pthread_mutex_lock(&flag_mutex);
+  start_thread(set_under_mutex);
+  long rounds = 0;
+  for (; !is_set; rounds++) {
+    pthread_mutex_unlock(&flag_mutex);
+    pthread_mutex_lock(&flag_mutex);
+  }
+  printf("%ld\n", rounds);
 }
 
 SOLO_CASE(spin_for_a_signal) {
