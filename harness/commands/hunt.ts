@@ -107,7 +107,7 @@ const examineValidHunt = async (
   queue?.withdrawAfter(coverage.tookMs)
   const doubt = summary.expected === undefined && (await doubtDurability(coverage, opened))
   if (doubt) return deriveConclusion([{ code: 'rule-not-tested', message: doubt }])
-  const found = await coverage.functions.measureNode(executor, coverage.tookMs, signal)
+  const found = await coverage.functions.measureNode(executor, coverage.tookMs, signal, opened.printLine)
   if (found === undefined) return summary
   const message = `a run with Node's coverage on has a violation, which does not replay without it: ${found}`
   return deriveConclusion([{ code: 'too-few-verdicts', message }])

@@ -37,8 +37,15 @@ export class FunctionCoverage {
    * @param huntMs how long the hunt has taken
    * @returns the violation that one of these runs has shown, if any
    */
-  async measureNode(executor: Pick<Executor, 'run'>, huntMs: number, signal: AbortSignal): Promise<string | undefined> {
+  async measureNode(
+    executor: Pick<Executor, 'run'>,
+    huntMs: number,
+    signal: AbortSignal,
+    printLine: (line: string) => void,
+  ): Promise<string | undefined> {
     const end = monotonicMs() + REPEATING_SHARE * huntMs
+    if (this.candidates.length > 0)
+      printLine('the search has ended; repeating some runs, to see which functions they reach')
     for (const { run } of this.candidates) {
       const job = { ...makeSearchJob(run), keep: 'never', isPlanned: true, startsAnew: true, coversNode: true } as const
       const { code, verdict } = await executor.run(job, signal)
