@@ -166,6 +166,14 @@ test('a step that overtakes a job is not blamed if no reference can overtake tha
   expect(judgeAfter('fault')).toMatchObject({ valid: false })
 })
 
+test('a hurried reference that loses the last call does not make a run valid', () => {
+  const run = (request: ReferenceRequest): View => {
+    const calls = request.variant === 'hurried' ? request.calls.slice(0, 1) : request.calls
+    return { ...runInTurn(request), reads: runShop(false)({ ...request, calls }).reads }
+  }
+  expect(judge(`hold, ${VISIT}`, [{ state: 'paid', charges: 1 }], {}, run)).toMatchObject({ code: 'background-work' })
+})
+
 const listCalls = (script: string) => [...toHistory(toEvents(script, [])).operations()].slice(0, -1)
 
 test.each([

@@ -73,6 +73,8 @@ class VisitJudge {
       for (const order of listOrders(this.calls)) {
         if (fits.length === MAX_ORDERS) return { valid: 'unknown', reason: `its calls have over ${MAX_ORDERS} orders` }
         const fit = yield* this.fit(order, variants)
+        const lost = variants !== USUAL && !isUndisturbed && (yield* this.findHurriedLoss(fit, variants))
+        if (lost) return this.judgeMismatch([lost], false, lost)
         const isDoubtful = isUndisturbed && fit.noise.disagreements.length > 0
         const isFitting = countDifferences(fit) === 0 && !isDoubtful
         const mixed = isFitting ? yield* this.findMixture(order, variants) : undefined
@@ -129,6 +131,16 @@ class VisitJudge {
     return own!.length === 0 || `${own}` === `${other}`
       ? undefined
       : fitViews(order, this.seen.reads, calm, this.settings.ignore)
+  }
+
+  /** A hurried reference may itself have a race. So it cannot excuse a run whose last call has left no effect. */
+  private *findHurriedLoss(fit: Fit, variants: Variants): WithReferences<Fit | undefined> {
+    if (countDifferences(fit) > 0 || (yield* this.findMixture(fit.order, variants))) return undefined
+    const calm = yield* this.fit(
+      fit.order,
+      variants.filter((one) => one !== 'hurried'),
+    )
+    return calm.reads.length > 0 && (yield* this.hasLostLastCall(fit)) ? calm : undefined
   }
 
   /** A call that has an effect before background work, and also after it, must not vanish in between. */
