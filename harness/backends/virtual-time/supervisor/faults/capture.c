@@ -45,7 +45,7 @@ void capture_change(const Unsynced *log, const Change *change) {
     const Disk *disk = find_disk(node);
     if (&disk->log != log || !disk->is_captured) continue;
     Bytes text = {0};
-    print_action(&text, disk, change);
+    print_action(&text, &(PathCache){disk}, change);
     append(&text, "", 1);
     char *rest = text.data, *action = strsep(&rest, "\t"), *file = strsep(&rest, "\t");
     SEND(disk_call, .node = node - nodes, .action = action, .file = file, .detail = rest);

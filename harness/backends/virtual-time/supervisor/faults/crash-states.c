@@ -92,9 +92,10 @@ __attribute__((format(printf, 2, 3))) static void print(Bytes *text, const char 
 }
 
 /* Adds a column with the path of a file, or with that of a name in a folder. */
-static void print_path(Bytes *text, const Disk *disk, const DataFile *file, const char *name) {
-  char buffer[PATH_MAX];
-  const char *path = name_on_disk(disk, file->fd, buffer);
+static void print_path(Bytes *text, PathCache *last, const DataFile *file, const char *name) {
+  if (last->file != file) last->path = name_on_disk(last->disk, file->fd, last->buffer);
+  last->file = file;
+  const char *path = last->path;
   print(text, "\t");
   size_t start = text->size;
   append(text, path, strlen(path));
@@ -105,16 +106,16 @@ static void print_path(Bytes *text, const Disk *disk, const DataFile *file, cons
 }
 
 /* Adds three columns: the action, the path, and the page or size or new path. */
-void print_action(Bytes *text, const Disk *disk, const Change *change) {
+void print_action(Bytes *text, PathCache *paths, const Change *change) {
   const Entry *from = change->entries, *to = from + 1;
   if (change->kind != NAMING) {
     print(text, change->kind == WRITE ? "write" : "resize");
-    print_path(text, disk, change->file, NULL);
+    print_path(text, paths, change->file, NULL);
     return print(text, "\t%ld", change->offset / (change->kind == WRITE ? PAGE : 1));
   }
   print(text, to->folder ? "rename" : from->after ? "create" : "remove");
-  print_path(text, disk, from->folder, from->name);
-  if (to->folder) print_path(text, disk, to->folder, to->name);
+  print_path(text, paths, from->folder, from->name);
+  if (to->folder) print_path(text, paths, to->folder, to->name);
   else print(text, "\t");
 }
 
@@ -138,11 +139,12 @@ static void describe(Bytes *text, const Disk *disk, const Change *changes, size_
                      const Change *torn) {
   size_t skipped = count > MAX_DESCRIBED ? count - MAX_DESCRIBED : 0;
   uint64_t needed[MAX_DESCRIBED];
+  PathCache paths = {disk};
   text->size = 0;
   for (size_t i = skipped; i < count; i++) {
     const Change *change = &changes[i];
     print(text, "%zu\t", i + 1);
-    print_action(text, disk, change);
+    print_action(text, &paths, change);
     print_needs(text, disk->log.rules, changes + skipped, i - skipped, skipped, needed);
     print(text, "\t%s%s%s%s\n", change->is_durable ? "kept " : "", change == torn ? "torn " : "",
           find_tear(change) ? "long " : "", change->number <= disk->sent_after ? "sent " : "");

@@ -146,7 +146,14 @@ void capture_sync(const Disk *disk, int fd);
 void capture_change(const Unsynced *log, const Change *change);
 
 /* crash-states.c */
-void print_action(Bytes *text, const Disk *disk, const Change *change);
+/* The path that was printed last. A run of changes usually belongs to one file. */
+typedef struct {
+  const Disk *disk;
+  const DataFile *file;
+  const char *path;
+  char buffer[PATH_MAX];
+} PathCache;
+void print_action(Bytes *text, PathCache *paths, const Change *change);
 void describe_unsynced(Bytes *text, const Disk *disk);
 Loss cut_power_keeping(Disk *disk, const char *list);
 

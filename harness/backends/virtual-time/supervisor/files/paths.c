@@ -125,10 +125,13 @@ static int find_base(const Thread *thread, NameArgument name) {
 static int open_as_thread(const Thread *thread, int base, const char *path, int flags) {
   char root_path[PATH_MAX], base_path[PATH_MAX], full[2 * PATH_MAX + 1];
   int root = open_thread_folder(thread, "root");
-  int start = path[0] == '/'     ? dup(root)
-              : base == AT_FDCWD ? open_thread_folder(thread, "cwd")
-                                 : borrow(thread->process, base);
   int fd = -1;
+  if (path[0] == '/') {
+    fd = open_in_root(root, path, O_PATH | flags, 0);
+    close(root);
+    return fd;
+  }
+  int start = base == AT_FDCWD ? open_thread_folder(thread, "cwd") : borrow(thread->process, base);
   if (find_path(root, root_path) && find_path(start, base_path)) {
     size_t root_length = strcmp(root_path, "/") ? earlier(strlen(root_path), strlen(base_path)) : 0;
     snprintf(full, sizeof full, "%s/%s", base_path + root_length, path);

@@ -9,8 +9,11 @@
 #define MILLION 1000000
 
 Link *find_link(const Node *from, const Node *to) {
-  static Link links[MAX_NODES][MAX_NODES];
-  return &links[from - nodes][to - nodes];
+  /* Each restore of a snapshot reads all variables, and the whole table would have 12 MB. */
+  static Link *rows[MAX_NODES];
+  Link **row = &rows[from - nodes];
+  if (!*row) *row = memset(resize(NULL, MAX_NODES * sizeof(Link)), 0, MAX_NODES * sizeof(Link));
+  return &(*row)[to - nodes];
 }
 
 static long last_receipts[MAX_NODES];

@@ -30,19 +30,15 @@ static bool write_set(pid_t tid, long set, const void *data, size_t size) {
 /* This also fails for a program of 32 bits, which the filter kills at its first call. */
 bool read_registers(pid_t tid, Registers *registers) {
   if (!read_set(tid, NT_PRSTATUS, registers, offsetof(Registers, call))) return false;
-  registers->call = read_call(tid);
+  int call = -1;
+  read_set(tid, NT_ARM_SYSTEM_CALL, &call, sizeof call);
+  registers->call = call;
   return true;
 }
 
 bool write_registers(pid_t tid, const Registers *registers) {
   return write_set(tid, NT_PRSTATUS, registers, offsetof(Registers, call)) &&
          write_set(tid, NT_ARM_SYSTEM_CALL, &(int){registers->call}, sizeof(int));
-}
-
-long read_call(pid_t tid) {
-  int call = -1;
-  read_set(tid, NT_ARM_SYSTEM_CALL, &call, sizeof call);
-  return call;
 }
 
 unsigned long *locate_argument(Registers *registers, int index) { return &registers->x[index]; }

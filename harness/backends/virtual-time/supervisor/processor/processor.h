@@ -18,8 +18,6 @@ long push_scratch(const Thread *thread, const void *data, size_t size);
 
 bool read_registers(pid_t tid, Registers *registers);
 bool write_registers(pid_t tid, const Registers *registers);
-/* Returns only `Registers.call`, which is faster. */
-long read_call(pid_t tid);
 unsigned long *locate_argument(Registers *registers, int index);
 
 /* What a program sees of the processor */

@@ -14,8 +14,6 @@ bool write_registers(pid_t tid, const Registers *registers) {
   return !ptrace(PTRACE_SETREGS, tid, 0, registers);
 }
 
-long read_call(pid_t tid) { return ptrace(PTRACE_PEEKUSER, tid, offsetof(Registers, call), 0); }
-
 unsigned long *locate_argument(Registers *r, int index) {
   unsigned long *in_order[] = {&r->rdi, &r->rsi, &r->rdx, &r->r10, &r->r8, &r->r9};
   return in_order[index];

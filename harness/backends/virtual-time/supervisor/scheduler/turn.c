@@ -132,13 +132,14 @@ static bool resume(Thread *thread) {
   check_missed_tick(thread);
   require_dead_ends(thread);
   if (thread->state == DEAD) return false;
-  read_registers(thread->tid, &thread->registers);
+  int event = status >> 16;
+  if (event != PTRACE_EVENT_SECCOMP || !thread->process->is_restored)
+    read_registers(thread->tid, &thread->registers);
   if (thread->pause.is_due) {
     count_step(thread, "pause");
     begin_pause(thread);
     return true;
   }
-  int event = status >> 16;
   if (event == PTRACE_EVENT_SECCOMP) return enter_call(thread);
   if (event == PTRACE_EVENT_EXEC) prepare_program(thread);
   else if (event) adopt_child(thread, event == PTRACE_EVENT_VFORK);

@@ -104,10 +104,12 @@ static void prepare_call(Thread *thread, Registers *call) {
 /* Takes the status of a restored process's thread, and returns that of its first real stop. */
 int pass_memory_calls(Thread *thread, int status) {
   while (status >> 16 == PTRACE_EVENT_SECCOMP) {
-    long number = read_call(thread->tid);
-    if (number != SYS_madvise && number != SYS_mremap) break;
     Registers call;
-    read_registers(thread->tid, &call);
+    if (!read_registers(thread->tid, &call)) break;
+    if (call.call != SYS_madvise && call.call != SYS_mremap) {
+      thread->registers = call;
+      break;
+    }
     prepare_call(thread, &call);
     ptrace(PTRACE_CONT, thread->tid, 0, 0);
     status = await_stop(thread);
