@@ -18,7 +18,7 @@ import { SHIFT_COUNTERS } from '../plugin/test.ts'
  * The pause before a call, s. In a shifted run, no two calls have the same second as their time. A step is repeated
  * only when its background work has probably ended.
  */
-const GAP_S = { usual: 0.05, shifted: 1.1, repeated: 5 }
+const GAP_S = { plain: 0.05, hurried: 0.05, shifted: 1.1, slow: 2.3, repeated: 5 }
 const SLOW_LINKS = { links: { of: 'all', with: 'all' }, ms: 5, jitterMs: 2 }
 /** A reference must not time out. */
 const TIMEOUT_MS = 60_000
@@ -28,7 +28,7 @@ const planReference = ({ quietTimeS: _, ...run }: RunRecord, { calls, variant }:
   const servers = run.members.flatMap(({ name, serves }) => (serves ? name : []))
   const steps = calls.map(({ node, ...call }) => ({ ...call, thread: Math.max(0, servers.indexOf(node)) }))
   const all = variant === 'shifted' ? [{ f: SHIFT_COUNTERS, value: null, thread: 0 }, ...steps] : steps
-  const gapS = variant === 'shifted' ? GAP_S.shifted : GAP_S.usual
+  const gapS = GAP_S[typeof variant === 'number' ? 'shifted' : variant]
   let at = 0
   const planned = all.map((call, nth) => {
     if (variant !== 'hurried' || nth < all.length - 1) at += gapS + (isRepetition(all, nth) ? GAP_S.repeated : 0)

@@ -152,10 +152,10 @@ const runShop =
 
 test.each([
   ['refunded', 1, true],
-  ['cancelled', 0, true],
+  ['cancelled', 0, 'unknown'],
   ['paid', 1, false],
   ['cancelled', 1, 'unknown'],
-])('two legal outcomes are no noise: %s with %i charges is %s', (state, charges, valid) =>
+])('only a reference that waits for a job excuses a run: %s with %i charges is %s', (state, charges, valid) =>
   expect(judge(`hold, ${VISIT}`, [{ state, charges }], {}, runShop(true))).toMatchObject({ valid }),
 )
 
@@ -172,6 +172,28 @@ test('a hurried reference that loses the last call does not make a run valid', (
     return { ...runInTurn(request), reads: runShop(false)({ ...request, calls }).reads }
   }
   expect(judge(`hold, ${VISIT}`, [{ state: 'paid', charges: 1 }], {}, run)).toMatchObject({ code: 'background-work' })
+})
+
+test.each([
+  ['hurried', `hold, ${VISIT}`],
+  ['plain hurried', `fault, ${VISIT}`],
+  ['plain hurried', VISIT],
+])('a race in the references "%s" does not excuse %s', (racy, script) => {
+  const run = (request: ReferenceRequest): View => {
+    const state = !request.calls[1] ? 'paid' : racy.includes(`${request.variant}`) ? 'cancelled' : 'refunded'
+    return { ...runInTurn(request), reads: { teams: { status: 200, body: [{ state, charges: 1 }] } } }
+  }
+  const teams = [{ state: 'cancelled', charges: 1 }]
+  expect(judge(script, teams, {}, run)).toMatchObject({ reason: expect.stringContaining('instead of "refunded"') })
+  expect(judge(script, teams, { allow: ['background-work'] }, run)).toMatchObject({ valid: true })
+})
+
+test('a duration is noise', () => {
+  const run = (request: ReferenceRequest): View => {
+    const took = ['plain', 'shifted', 'slow'].indexOf(`${request.variant}`)
+    return { ...runInTurn(request), reads: { teams: { status: 200, body: [{ took }] } } }
+  }
+  expect(judge(`fault, ${VISIT}`, [{ took: 9 }], {}, run)).toMatchObject({ valid: true })
 })
 
 const listCalls = (script: string) => [...toHistory(toEvents(script, [])).operations()].slice(0, -1)

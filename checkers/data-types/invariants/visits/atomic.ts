@@ -14,11 +14,14 @@ import { endsBefore, listOrders, NO_ANSWER, NOT_SENT, readAnswer, readView, toSe
 import type { Fit, ReferenceRequest, ReferenceResult, WithReferences } from './references.ts'
 import { countDifferences, fitViews, formatStatus, isRepetition } from './references.ts'
 
-export type VisitRule = keyof typeof visitRules
+type VisitRule = keyof typeof visitRules
+export const BACKGROUND_WORK = 'background-work'
+/** What a test can accept. */
+export type VisitAllowance = VisitRule | typeof BACKGROUND_WORK
 
 export interface AtomicSettings extends VisitNames {
   readonly ignore: readonly string[]
-  readonly allow: readonly VisitRule[]
+  readonly allow: readonly VisitAllowance[]
 }
 
 type Variants = readonly ReferenceRequest['variant'][]
@@ -64,7 +67,7 @@ class VisitJudge {
     const problem = isUndisturbed && this.findBrokenPart()
     if (problem) return { valid: 'unknown', code: 'unexpected-error', reason: `without any fault, ${problem}` }
     const fits: Fit[] = []
-    let mixture: Fit | undefined
+    let overtaking: Fit | undefined
     const tookS = (findPhaseStart(this.history, 'final')! - (findPhaseStart(this.history, 'main') ?? 0)) / 1e9
     const late = tookS > BRIEF_S ? [2 ** Math.ceil(Math.log2(tookS))] : []
     // Only a run that seems wrong pays for further references.
@@ -73,33 +76,38 @@ class VisitJudge {
       for (const order of listOrders(this.calls)) {
         if (fits.length === MAX_ORDERS) return { valid: 'unknown', reason: `its calls have over ${MAX_ORDERS} orders` }
         const fit = yield* this.fit(order, variants)
-        const lost = variants !== USUAL && !isUndisturbed && (yield* this.findHurriedLoss(fit, variants))
-        if (lost) return this.judgeMismatch([lost], false, lost)
         const isDoubtful = isUndisturbed && fit.noise.disagreements.length > 0
         const isFitting = countDifferences(fit) === 0 && !isDoubtful
-        const mixed = isFitting ? yield* this.findMixture(order, variants) : undefined
-        if (isFitting && !mixed) return yield* this.pass(fit, isUndisturbed)
-        mixture ??= mixed
-        fits.push(mixed ?? fit)
+        const calm = isFitting ? yield* this.findOvertaking(fit, variants) : undefined
+        if (isFitting && !calm) return yield* this.pass(fit, isUndisturbed)
+        overtaking ??= calm
+        fits.push(calm ?? fit)
       }
     }
-    if (mixture && (yield* this.hasLostLastCall(mixture))) return this.fail(fits)
-    return this.judgeMismatch(fits, isUndisturbed, mixture ?? (this.hasOvertakenWork() ? fits[0] : undefined))
+    if (overtaking && !isUndisturbed && (yield* this.hasLostLastCall(overtaking))) return this.fail(fits)
+    overtaking ??= this.hasOvertakenHeldWork() ? fits[0] : undefined
+    return overtaking ? yield* this.judgeOvertaking(overtaking, isUndisturbed) : this.judgeMismatch(fits, isUndisturbed)
   }
 
-  /** @param amidWork set if the last call may have met background work that was half done */
-  private judgeMismatch(fits: readonly Fit[], isUndisturbed: boolean, amidWork: Fit | undefined): Verdict {
+  /** A job may have legal states between its start and its end. Only the user can tell them from a race. */
+  private *judgeOvertaking(calm: Fit, isUndisturbed: boolean): WithReferences<Verdict> {
+    const step = this.calls.at(-1)!.invoke.f
+    if (this.settings.allow.includes(BACKGROUND_WORK)) {
+      const verdict = yield* this.pass(calm, isUndisturbed)
+      return { ...verdict, notes: [...(verdict.notes ?? []), `${LISTS.allowed}: ${BACKGROUND_WORK} before ${step}`] }
+    }
+    const found = listSome([...calm.reads, ...calm.answers])
+    const reason = `${step} or a step before it came during background work, and then ${found}. That may be a race`
+    return { valid: 'unknown', code: BACKGROUND_WORK, reason }
+  }
+
+  private judgeMismatch(fits: readonly Fit[], isUndisturbed: boolean): Verdict {
     // An undisturbed run is itself a reference.
     const own = isUndisturbed ? [...fits[0]!.answers, ...fits[0]!.reads] : []
     const disagreements = [...new Set([...fits.flatMap(({ noise }) => noise.disagreements), ...own])]
     const skips = fits
       .map(({ answers, reads }) => [...answers, ...reads])
       .find((all) => all.every((one) => OTHER_ID.test(one)))
-    if (amidWork && !isUndisturbed) {
-      const found = listSome([...amidWork.reads, ...amidWork.answers])
-      const reason = `${this.calls.at(-1)!.invoke.f} came during background work, and then ${found}. That may be a race`
-      return { valid: 'unknown', code: 'background-work', reason }
-    }
     if (disagreements.length === 0 && !skips) return this.fail(fits)
     const doubt = disagreements[0]
       ? `runs without faults disagree: ${listSome(disagreements)}`
@@ -117,42 +125,30 @@ class VisitJudge {
   }
 
   /**
-   * A hurried call may have another outcome, such as an order that is cancelled before it is paid. That is no noise: a
-   * run must have one outcome or the other as a whole. Returns its differences from the usual one if it has neither.
+   * A reference whose calls overtake background work may itself have a race. So a final state that only the pace
+   * explains is no noise. Returns the differences from calmer references, if the run has such a state.
    */
-  private *findMixture(order: readonly Operation[], variants: Variants): WithReferences<Fit | undefined> {
-    if (!variants.includes('hurried')) return undefined
-    const calm = yield* this.fetchViews(
-      order,
-      variants.filter((one) => one !== 'hurried'),
-    )
-    const [, hurried] = yield* this.fetchViews(order, ['plain', 'hurried'])
-    const [own, other] = [this.seen, hurried!].map(({ reads }) => fitViews([], reads, calm, this.settings.ignore).reads)
-    return own!.length === 0 || `${own}` === `${other}`
-      ? undefined
-      : fitViews(order, this.seen.reads, calm, this.settings.ignore)
+  private *findOvertaking({ order, noise }: Fit, variants: Variants): WithReferences<Fit | undefined> {
+    const unhurried = variants.filter((one) => one !== 'hurried')
+    const calmer: Variants[] = variants.includes('hurried') ? [unhurried] : []
+    if (order.length > 1 && noise.mayHideOutcome) calmer.push(unhurried.with(0, 'slow'))
+    for (const calm of calmer) {
+      const fit = yield* this.fit(order, calm)
+      if (fit.reads.length > 0) return fit
+    }
+    return undefined
   }
 
-  /** A hurried reference may itself have a race. So it cannot excuse a run whose last call has left no effect. */
-  private *findHurriedLoss(fit: Fit, variants: Variants): WithReferences<Fit | undefined> {
-    if (countDifferences(fit) > 0 || (yield* this.findMixture(fit.order, variants))) return undefined
-    const calm = yield* this.fit(
-      fit.order,
-      variants.filter((one) => one !== 'hurried'),
-    )
-    return calm.reads.length > 0 && (yield* this.hasLostLastCall(fit)) ? calm : undefined
-  }
-
-  /** A call that has an effect before background work, and also after it, must not vanish in between. */
+  /** A call that has an effect at every pace must not vanish. */
   private *hasLostLastCall({ order }: Fit): WithReferences<boolean> {
-    return order.at(-1)?.outcome === 'ok' && countDifferences(yield* this.fit(order.slice(0, -1), USUAL)) === 0
+    const without = yield* this.fetchViews(order.slice(0, -1), USUAL)
+    const lacksIt = ({ reads }: View) => countDifferences(fitViews([], reads, without, this.settings.ignore)) === 0
+    if (order.at(-1)?.outcome !== 'ok' || !lacksIt(this.seen)) return false
+    return !(yield* this.fetchViews(order, [...USUAL, 'hurried'])).some(lacksIt)
   }
 
-  /**
-   * Whether a new step began while the work of a finished one was held. A job may have legal states between its start
-   * and its end, and it may be too quick for a hurried call. So no reference need have the same outcome.
-   */
-  private hasOvertakenWork(): boolean {
+  /** Whether a new step began while the work of a finished one was held. References may be too slow for that. */
+  private hasOvertakenHeldWork(): boolean {
     const invocations = this.calls.map(({ invoke }) => invoke)
     const [last, previous] = invocations.toReversed()
     if (!last || !previous || this.racing.length > 0 || isRepetition(invocations, invocations.length - 1)) return false

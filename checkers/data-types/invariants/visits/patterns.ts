@@ -79,13 +79,20 @@ const TIME = /\d:\d\d|\d{8}[T_-]\d{6}|^20\d{12}$|^\W*\d+([-/.])\d+\1\d+\W*$/
 /** Shorter words that vary are often equal by chance. */
 const MIN_ID_LENGTH = 8
 
+const isClockShift = (shift: number): boolean =>
+  [1, 1e3, 1e6, 1e9].some((unit) => Math.abs(shift / unit / CLOCK_SHIFT_S - 1) < 0.01)
+
+/** Whether two values are times or random tokens. Others may be two outcomes, such as "paid" and "refunded". */
+const areTimesOrTokens = ([first, second]: readonly string[]): boolean =>
+  isClockShift(Math.abs(Number(second) - Number(first))) ||
+  [TIME, SECRET, /^(?=.*\d)\S{20,}$/].some((form) => form.test(first!) && form.test(second!))
+
 /** Returns the space of an ID, or undefined for a time, a duration or a small random value. */
 const findSpace = ([first, second]: readonly string[], path: string): string | undefined => {
   const shift = Math.abs(Number(second) - Number(first))
   if (TIME.test(first!)) return undefined
   if (Number.isNaN(shift)) return SECRET.test(first!) || second!.length >= MIN_ID_LENGTH ? path : undefined
-  const isTime = [1, 1e3, 1e6, 1e9].some((unit) => Math.abs(shift / unit / CLOCK_SHIFT_S - 1) < 0.01)
-  if (isTime || !Number.isInteger(shift) || shift < COUNTER_SHIFT) return undefined
+  if (isClockShift(shift) || !Number.isInteger(shift) || shift < COUNTER_SHIFT) return undefined
   return shift % COUNTER_SHIFT === 0 ? `counter ${shift}` : path
 }
 
@@ -95,6 +102,8 @@ export class NoiseLearner {
   readonly renamed = new Set<string>()
   /** Where the runs differ in a type, a length or a field. The pattern then demands what the first run has. */
   readonly disagreements: string[] = []
+  /** Whether a value that varies may be a state of the application. A further reference must then tell. */
+  mayHideOutcome = false
   /** The random IDs so far, by their values in the first run. They tell which items of two lists belong together. */
   private readonly ids = new Map<string, readonly string[]>()
 
@@ -124,6 +133,7 @@ export class NoiseLearner {
         return { kind: 'words', example, separator, items: this.learnColumns(words, path) }
     }
     const space = texts.some((text) => text === '' || SPACES.test(text)) ? undefined : findSpace(texts, path)
+    this.mayHideOutcome ||= !areTimesOrTokens(texts)
     if (space === path) this.ids.set(texts[0]!, texts)
     this[space === undefined ? 'masked' : 'renamed'].add(path)
     return space === undefined ? { kind: 'any', example } : { kind: 'id', example, values: texts, space }

@@ -10,10 +10,11 @@ export interface ReferenceRequest {
   /**
    * - `plain`: the run's own seed and start.
    * - `shifted`: another seed, later clocks, higher counters, slow links, and a pause after each call.
+   * - `slow`: a longer pause after each call.
    * - `hurried`: the last call follows at once, before any background work.
-   * - a number: the reads come this many seconds later, as they do after a long fault.
+   * - a number: the pauses of `shifted`, and the reads come this many seconds later, as they do after a long fault.
    */
-  readonly variant: 'plain' | 'shifted' | 'hurried' | number
+  readonly variant: 'plain' | 'shifted' | 'slow' | 'hurried' | number
 }
 
 /** Whether a call repeats a step. */

@@ -1,6 +1,10 @@
 /** The invariant of a visit, and the parts of a plan in which a visit differs from other tests. */
 import { quoteValue } from '../../../../checkers/data-types/invariants/calls.ts'
-import { createAtomicChecker, type VisitRule } from '../../../../checkers/data-types/invariants/visits/atomic.ts'
+import {
+  BACKGROUND_WORK,
+  createAtomicChecker,
+  type VisitAllowance,
+} from '../../../../checkers/data-types/invariants/visits/atomic.ts'
 import { visitRules } from '../../../../checkers/rules/visits.ts'
 import { milliseconds } from '../../../base/clock.ts'
 import { UsageError } from '../../../base/errors.ts'
@@ -13,8 +17,11 @@ import type { Invariant, TestWithActions } from '../types.ts'
 export interface AtomicOptions {
   /** Fields that do not count: a name such as `views`, or the end of a path such as `teams.owner.seen`. */
   readonly ignore?: readonly string[]
-  /** The rules that the application does not promise, such as `partial-effect`. */
-  readonly allow?: readonly VisitRule[]
+  /**
+   * The rules that the application does not promise, such as `partial-effect`. With `background-work`, a step that
+   * overtakes a job may have another result than one that waits.
+   */
+  readonly allow?: readonly VisitAllowance[]
 }
 
 /**
@@ -42,8 +49,9 @@ export const atomic = ({ ignore = [], allow = [], ...rest }: AtomicOptions = {})
     new UsageError(`atomic: expected ${expected}, found ${quoteValue(found)}`)
   if (Object.keys(rest).length > 0) throw refuse('the options ignore and allow', Object.keys(rest))
   if (!Array.isArray(ignore) || ignore.some((one) => typeof one !== 'string')) throw refuse('a list of fields', ignore)
-  if (!Array.isArray(allow) || allow.some((rule) => !Object.hasOwn(visitRules, rule)))
-    throw refuse(`a list with some of ${Object.keys(visitRules).join(', ')}`, allow)
+  const allowances = [...Object.keys(visitRules), BACKGROUND_WORK]
+  if (!Array.isArray(allow) || allow.some((rule) => !allowances.includes(rule)))
+    throw refuse(`a list with some of ${allowances.join(', ')}`, allow)
   return {
     actions: [],
     // The client makes the reads of the test in its place.
