@@ -111,7 +111,9 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
     printLine(
       `seed ${violation.run.seed} shows ${violation.anomaly.type} (${describeSize(measureRunSize(violation))}); minimizing`,
     )
-  const reducingMs = isDeterministic ? limitMs : limitMs * (1 - REPETITIONS.share)
+  // A candidate always runs to its end, so a limit that is shorter than one run allows none.
+  const isTooShort = !isCheap && maxRuns === undefined && limitMs < found.result.tookMs
+  const reducingMs = isTooShort ? 0 : limitMs * (isDeterministic ? 1 : 1 - REPETITIONS.share)
   if (!isCheap) announce(found)
   const minimizer = start(found, begun + reducingMs)
   const { first, smallest } = isCheap
