@@ -69,7 +69,7 @@ export interface PowerLoss {
   readonly isUnused?: true
   /** Only for a simulated disk, which has no files: the number of unsynced writes that it lost. */
   readonly writesBack?: number
-  /** Only for a chosen `CrashState`: the newest 64 of the changes that were unsynced. */
+  /** Only for a chosen `CrashState`: the newest 256 of the changes that were unsynced. */
   readonly changes?: readonly SettledChange[]
 }
 

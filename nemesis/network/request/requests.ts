@@ -87,6 +87,9 @@ export const trapRequest = async (
   }
 }
 
+/** The process of the clients answers for outside hosts. */
+const nameReceiver = (to: string): string => (to === CLIENTS ? 'outside' : to)
+
 /** @param say makes the sentence from a description of the request */
 export const describeHit = ({ hit, times = 1 }: Hit, say: (request: string) => string): Evidence =>
   hit === null
@@ -94,7 +97,7 @@ export const describeHit = ({ hit, times = 1 }: Hit, say: (request: string) => s
     : {
         held: true,
         summary: say(
-          `the request "${hit.name ?? hit.words}" from ${hit.from} to ${hit.to}${times > 1 ? `, ${times} times in a row` : ''}`,
+          `the request "${hit.name ?? hit.words}" from ${hit.from} to ${nameReceiver(hit.to)}${times > 1 ? `, ${times} times in a row` : ''}`,
         ),
       }
 

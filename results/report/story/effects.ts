@@ -7,7 +7,7 @@ import { tally } from '../../tally.ts'
 import { isClient } from '../message-lines.ts'
 import type { SettledChangeView } from '../power-losses.ts'
 import type { FaultView } from '../run-events.ts'
-import { isHitByFault, isRequest, type Step, toStepPattern } from './steps.ts'
+import { isHitByFault, isRequest, OUTSIDE, type Step, toStepPattern } from './steps.ts'
 
 /** The logs round their times, and a fault is recorded just after it has acted; ns. */
 const SLACK_NS = 1e5
@@ -17,14 +17,14 @@ const SAME_WORK_NS = 3e8
 const BEFORE_HIT = [1, 0.7]
 const AFTER_HIT = [1, 0.8, 0.6]
 /** What a step gets if it overtakes a held one, and if only the failing run has it. */
-const WEIGHT = { overtakes: 0.9, differs: 0.8, lostWrite: 1.5 }
+const WEIGHT = { overtakes: 0.9, differs: 0.8, lostWrite: 1.5, namedFile: 2.5 }
 
 type AddWeight = (step: Step, weight: number) => void
 
 /** Returns the request at which a fault has acted, if the log has it. */
 export const findHitRequest = ({ link, fromNs, actedNs }: FaultView, steps: readonly Step[]): Step | undefined => {
   if (link === undefined) return undefined
-  const isEnd = (name: string | undefined, end: string) => name === end || (isClient(end) && isClient(name ?? ''))
+  const isEnd = (name = '', end = '') => name === end || (isClient(end) && (isClient(name) || name === OUTSIDE))
   const requests = steps.filter(
     ({ from, to, sentAt }) =>
       isEnd(from, link.from) && isEnd(to, link.to) && fromNs - SLACK_NS <= sentAt && sentAt <= actedNs + SLACK_NS,
@@ -62,16 +62,20 @@ const weighInterrupted = ({ nodes, actedNs }: FaultView, steps: readonly Step[],
   for (const [nth, step] of before.toReversed().entries()) add(step, BEFORE_HIT[nth] ?? 0)
 }
 
+const splitWords = (text: string): readonly string[] => text.match(/[\p{L}\d]{3,}/gu) ?? []
+
 /**
  * Says how much each step has to do with the faults, from 0 up. O(faults × steps).
  * @param extra the steps that the passing run lacks
  * @param isRoutine whether a step is a poll or a heartbeat
+ * @param summary that of the anomaly
  */
 export const weighEffects = (
   steps: readonly Step[],
   faults: readonly FaultView[],
   extra: readonly Step[],
   isRoutine: (step: Step) => boolean,
+  summary: string,
 ): ReadonlyMap<Step, number> => {
   const weights = new Map<Step, number>()
   const add = (step: Step, weight: number): void => void weights.set(step, (weights.get(step) ?? 0) + weight)
@@ -85,6 +89,12 @@ export const weighEffects = (
   const lost = steps.filter(({ loss }) => loss !== undefined)
   for (const step of new Set([...lost, ...lost.flatMap(({ renamedBy }) => renamedBy ?? [])]))
     add(step, WEIGHT.lostWrite)
+  // An application may name a file after the thing that is now missing.
+  const quoted = new Set(summary.match(/"[^"]*":?/g)?.flatMap((text) => (text.endsWith(':') ? [] : splitWords(text))))
+  for (const step of lost) {
+    const file = /^disk write (.*?), /.exec(step.text)?.[1] ?? ''
+    if (splitWords(file).some((word) => quoted.has(word))) add(step, WEIGHT.namedFile)
+  }
   return weights
 }
 

@@ -46,8 +46,17 @@ const READABLE_LENGTH = 250
 export const isUnreadable = ({ text }: Step): boolean =>
   text.length > READABLE_LENGTH && compactStatement(text) === text
 
+export const OUTSIDE = 'outside'
+
+/** The process of the clients also answers for outside hosts. Only these get connections from a node. */
+const nameOutsideHost = ({ from, to, fate }: MessageLine) => ({
+  ...(to === 'clients' && /#\d+$/.test(fate) && { to: OUTSIDE }),
+  ...(from === 'clients' && fate.endsWith(' back') && { from: OUTSIDE }),
+})
+
 const toStep = (line: MessageLine): Step => ({
   ...line,
+  ...nameOutsideHost(line),
   causes: [],
   sentAt: line.at - 1e6 * (Number.parseFloat(line.fate) || 0),
 })

@@ -92,6 +92,11 @@ test('the runs part at the fault that the passing run lacks, and the story names
   ])
 })
 
+test('the requests to an outside host are told, although the process of the clients answers them', () => {
+  const messages = toPieces(failing.map(([at, text]) => [at, text.replace('payments', 'clients')]))
+  expect(tell({ messages })!.rows.map(describeRow)).toContain('api → outside #4: POST /charges order-7')
+})
+
 test('a fault that has missed its request is not told', () => {
   const missed = History.from([...toFaultEvents(1, 1, null), ...events])
   const input = buildReportInput(run, { ...verdict, anomalies: [{ ...anomaly, ops: [2, 6] }] }, missed)
@@ -102,8 +107,12 @@ test('a fault that has missed its request is not told', () => {
 })
 
 /** Returns what the story says of each disk call before a power failure with these fates of the pages of `log`. */
-const listDiskRows = (calls: readonly string[], fates: readonly (readonly [page: number, fate: string])[]) => {
-  const changes = fates.map(([page, fate]) => ({ action: 'write', file: 'log', detail: `${page}`, fate }))
+const listDiskRows = (
+  calls: readonly string[],
+  fates: readonly (readonly [page: number, fate: string, file?: string])[],
+  summary = anomaly.summary,
+) => {
+  const changes = fates.map(([page, fate, file = 'log']) => ({ action: 'write', file, detail: `${page}`, fate }))
   const done = { losses: [{ node: 'n0', changes }] }
   const fault = { process: 'nemesis', f: 'lose-unsynced', time: 2e9 } as const
   const failed = History.from([
@@ -113,8 +122,9 @@ const listDiskRows = (calls: readonly string[], fates: readonly (readonly [page:
     { ...fault, type: 'ok', value: { phase: 'injected', episode: 0, targets: ['n0'], done } },
     ...events.slice(4),
   ])
-  const messages = toPieces(calls.map((text, nth) => [1.9 + nth / 100, `n0 : disk ${text}`]))
-  const { rows } = buildStory(buildReportInput(run, verdict, failed), failed, { messages }, 80)!
+  const messages = toPieces(calls.map((text, nth) => [1.9 + nth / 300, `n0 : disk ${text}`]))
+  const input = buildReportInput(run, { ...verdict, anomalies: [{ ...anomaly, summary }] }, failed)
+  const { rows } = buildStory(input, failed, { messages }, 80)!
   return rows.filter(({ kind }) => kind === 'event')
 }
 
@@ -134,6 +144,14 @@ test('a power failure marks the writes that it has lost, and no earlier write to
 test('a lost write belongs to the file that was renamed, not to the one that it replaced', () => {
   const calls = ['write new, 1 bytes at 0: order-7', 'write log, 1 bytes at 0: order-7', 'rename new to log']
   expect(listHarms(calls, [[0, 'lost']]).slice(0, 2)).toEqual(['later lost', undefined])
+})
+
+test('of many lost files, the story has the one that is named after what is missing', () => {
+  const files = ['pages/cat.txt', ...[...'ghijklmnopqrstuvwxyz'].map((name) => `size/${name}x`)]
+  const calls = files.map((file) => `write ${file}, 1 bytes at 0`)
+  const fates = files.map((file) => [0, 'lost', file] as const)
+  const rows = listDiskRows(calls, fates, 'pages has 0 items instead of 1, without {"id":"cat","size":10}')
+  expect(rows[0]!.text).toContain('pages/cat.txt')
 })
 
 test('the story has the renaming that has put a lost write in place', () => {

@@ -143,7 +143,7 @@ const analyze = (anomaly: FoundAnomaly, input: ReportInput, history: History, ev
     isAboutDisks: faults.some(({ tearsData, isAtOnePlace, link }) => tearsData || (isAtOnePlace && !link)),
     isRoutine,
     isCompared: comparison !== undefined,
-    effects: weighEffects(steps, faults, comparison?.extra ?? [], isRoutine),
+    effects: weighEffects(steps, faults, comparison?.extra ?? [], isRoutine, anomaly.summary),
   }
   const crashLines = proof.total === 0 ? selectCrashLines(anomaly, logs).map(toPrintedStep) : []
   const source = findWrongSource(

@@ -9,6 +9,8 @@
 
 /* A description has the newest changes. Each of them has one bit in a word. */
 #define MAX_DESCRIBED 64
+/* A report must also show an older change that a power failure has lost. */
+#define MAX_SETTLED 256
 
 static bool is_append(const Change *change) {
   return change->kind == WRITE && change->old_size != KEEPS_SIZE;
@@ -137,7 +139,8 @@ static void print_needs(Bytes *text, Rules rules, const Change *changes, size_t 
  */
 static void describe(Bytes *text, const Disk *disk, const Change *changes, size_t count,
                      const Change *torn) {
-  size_t skipped = count > MAX_DESCRIBED ? count - MAX_DESCRIBED : 0;
+  bool is_settled = text == &disk->last_loss;
+  size_t skipped = count - earlier(count, is_settled ? MAX_SETTLED : MAX_DESCRIBED);
   uint64_t needed[MAX_DESCRIBED];
   PathCache paths = {disk};
   text->size = 0;
@@ -145,7 +148,8 @@ static void describe(Bytes *text, const Disk *disk, const Change *changes, size_
     const Change *change = &changes[i];
     print(text, "%zu\t", i + 1);
     print_action(text, &paths, change);
-    print_needs(text, disk->log.rules, changes + skipped, i - skipped, skipped, needed);
+    if (is_settled) print(text, "\t");
+    else print_needs(text, disk->log.rules, changes + skipped, i - skipped, skipped, needed);
     print(text, "\t%s%s%s%s\n", change->is_durable ? "kept " : "", change == torn ? "torn " : "",
           find_tear(change) ? "long " : "", change->number <= disk->sent_after ? "sent " : "");
   }
