@@ -9,8 +9,9 @@ import { planRun } from '../../run/plan.ts'
 import { Progress } from '../../run/progress.ts'
 import { runInMemory } from '../../run/simulate.ts'
 import { drawRun } from '../hunt/draw.ts'
-import { type CallSet, SampledRun } from './call-sets.ts'
-import { toSchedule, toScript } from './script.ts'
+import { type CallSet, listVisitSets, SampledRun } from './call-sets.ts'
+import { withFollowers } from './orders.ts'
+import { type NamedFaultPoint, toSchedule, toScript } from './script.ts'
 
 type Row = readonly [f: string, value: Json, result?: Json, key?: number]
 
@@ -134,4 +135,19 @@ test.each([...workloads])('the small runs of %s raise no false alarm for %s', as
       expect([verdict.anomalies, verdict.outcome === 'error'], JSON.stringify(run.schedule)).toEqual([[], false])
     }
   }
+})
+
+test('a step that needs a result races with the work that follows the answer, and not with the call', () => {
+  const [order, cancel, review] = toCalls([
+    ['order', null],
+    ['cancel', null],
+    ['review', null],
+  ])
+  const calls = [order!, { ...cancel!, uses: ['order'] }, { ...review!, uses: ['cancel'] }]
+  const listRivals = (at: number) =>
+    withFollowers(listVisitSets(calls)[0]!, { at } as NamedFaultPoint, { calls, events: [] }).rivals.map(
+      ({ call }) => call.f,
+    )
+  expect(listRivals(0.005)).toEqual(['order'])
+  expect(listRivals(0.02)).toEqual(['order', 'cancel'])
 })

@@ -17,6 +17,8 @@ export interface CallSet {
   readonly call: Call
   /** For each `f`, the call of another client that is likeliest to touch the same thing. */
   readonly rivals: readonly { readonly call: Call; readonly isRelated: boolean }[]
+  /** The steps of a visit that need its result. They can only race with the work that follows its answer. */
+  readonly followers?: CallSet['rivals']
   /** A retry, if the sample has one of this call, and reads. */
   readonly after: readonly Call[]
   /** 0 if the set is the first with its `f`, and more the less it adds to the sets before it. */
@@ -163,12 +165,17 @@ const listFeatures = ({ before, call, rivals }: CallSet): Map<string, number> =>
   return new Map(features.map(([name, rank]) => [`${f} ${outcome} ${name}`, rank + (outcome === 'ok' ? 0 : 0.5)]))
 }
 
-/** Each step of a visit races with each step that does not need its result. A second set retries it. */
+/** Each step of a visit races with each step that does not need a later result. A second set retries it. */
 export const listVisitSets = (steps: readonly Call[]): readonly CallSet[] =>
   steps.flatMap((call, nth) => {
-    const rivals = steps
+    const possible = steps
       .map((other, place) => ({ call: { ...other, thread: 1 }, isRelated: Math.abs(place - nth) <= 1 }))
-      .filter(({ call: { uses } }) => !steps.slice(nth).some(({ f }) => uses?.includes(f)))
-    const set = { readyS: 0, before: steps.slice(0, nth), call, rivals, after: [], rank: 0 }
-    return [set, { ...set, rivals: [], after: [call], rank: 2 }]
+      .filter(({ call: { uses } }) => !steps.slice(nth + 1).some(({ f }) => uses?.includes(f)))
+    const followers = possible.filter(({ call: { uses } }) => uses?.includes(call.f))
+    const rivals = possible.filter((one) => !followers.includes(one))
+    const set = { readyS: 0, before: steps.slice(0, nth), call, rivals: [], after: [], rank: 0 }
+    return [
+      { ...set, rivals, followers },
+      { ...set, after: [call], rank: 2 },
+    ]
   })

@@ -26,7 +26,7 @@ import { buildTopology } from '../../run/schedule/topology.ts'
 import type { Knowledge } from '../hunt/knowledge.ts'
 import { type Level, type SweepQueue, type Task, toGoalKey } from './agenda.ts'
 import { type CallSet, isOverwrite, listVisitSets, SampledRun } from './call-sets.ts'
-import { holdUnderLoad, listRestartRaces, listRivalCallRaces } from './orders.ts'
+import { holdUnderLoad, listRestartRaces, listRivalCallRaces, withFollowers } from './orders.ts'
 import { Packer } from './packs.ts'
 import type { Branch, NamedFaultPoint, Script } from './script.ts'
 import { findEndOfFaults, toEpisode, toSchedule, toScript } from './script.ts'
@@ -213,7 +213,8 @@ export class Explorer {
       const place = { probe, point, rank, probed: recording }
       this.addFault({ ...place, rank: rank + this.findPenalty(probe, isBackground) })
       if (point.pairRank === undefined) continue
-      const races = set ? listRivalCallRaces(set, script, point, isBackground, this.sample) : []
+      const racing = set && (isBackground ? set : withFollowers(set, point, recording))
+      const races = racing ? listRivalCallRaces(racing, script, point, isBackground, this.sample) : []
       for (const race of races) this.addBranch(race, place)
       // A worker that starts may miss a call between its first look at the data and its subscription.
       if (recovery?.places.includes(point.place))

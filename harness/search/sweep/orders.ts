@@ -1,6 +1,6 @@
 /** The runs in which other calls go on while one stands at a point. */
 import { type PlannedEpisode, toPlannedCall } from '../../../results/schedule.ts'
-import type { RecordedOperation } from '../../plugin/recording.ts'
+import type { RecordedOperation, Recording } from '../../plugin/recording.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import type { CallSet, SampledRun } from './call-sets.ts'
@@ -41,6 +41,12 @@ export const holdUnderLoad = (script: Script, point: NamedFaultPoint, seen: read
   const label = labelHold('any call', point, 'the whole workload')
   const goal = { unit: ORDER, place: `${fault}\n${family}`, way: 'under load', label }
   return { goal, script: { ...script, calls, episodes: [holdFor(point, HOLD_S.underLoad)] }, rank: pairRank }
+}
+
+/** Once a call has its answer, the steps that need its result are rivals too. */
+export const withFollowers = (set: CallSet, { at, actsAt = at }: NamedFaultPoint, { calls }: Recording): CallSet => {
+  const { rivals, followers = [], before } = set
+  return (calls[before.length]?.endS ?? Infinity) <= actsAt ? { ...set, rivals: [...rivals, ...followers] } : set
 }
 
 /** @param isBackground whether the point also exists without any call */
