@@ -48,6 +48,9 @@ export const suggestNextSteps = (findings: ReportInput): readonly string[] => {
   return [...new Set(texts)].map((text) => text.replace('RUN', () => name))
 }
 
+/** The advice for a reason of some run of a search. */
+export const adviseOnReason = (code: ReasonCode): string | undefined => advice[code]
+
 type AdviceTable = Readonly<Record<ReasonCode, string | undefined>>
 
 const RUN_AGAIN =

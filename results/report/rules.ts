@@ -68,9 +68,10 @@ export const listBrokenRules = (verdict: Pick<VerdictRecord, 'rules' | 'anomalie
 export const describeRuleCoverage = (rules: Iterable<JudgedRule>): readonly string[] => {
   const merged = mergeRules(rules)
   const missed = listRuleTexts(merged, 'not-tested')
+  const undecided = merged.filter(({ status }) => status === 'undecided').length
   if (merged.length === 0) return []
   return [
-    `rules: ${merged.length - missed.length} of ${merged.length} tested`,
+    `rules: ${merged.length - missed.length - undecided} of ${merged.length} tested${undecided > 0 ? `, ${undecided} undecided` : ''}`,
     ...missed.map((text) => `  never tested: ${text}`),
   ]
 }

@@ -2,6 +2,7 @@
 import { LISTS } from '../../../checkers/data-types/invariants/calls.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { isSuspicious, type Outcome, outcomes, type Reason } from '../../../results/outcome.ts'
+import { adviseOnReason } from '../../../results/report/advice.ts'
 import { describeRuleCoverage } from '../../../results/report/rules.ts'
 import { pluralize, printableLine } from '../../../results/report/text.ts'
 import type { JudgedRule } from '../../../results/rules.ts'
@@ -43,7 +44,7 @@ export class Coverage {
   /** How often runs on virtual time have started their cluster, and how often they have continued from a snapshot. */
   readonly starts = { boots: 0, restores: 0 }
   /** The runs without a verdict, by the code of their first reason. */
-  readonly unknown = new Map<string, { count: number; readonly example: string }>()
+  readonly unknown = new Map<string, { count: number; readonly example: string; advice: string | undefined }>()
   /** The items of the notes that are lists, by their titles. */
   readonly lists = new Map<string, Set<string>>(Object.values(LISTS).map((title) => [title, new Set()]))
   /** Why snapshots have failed, with the number of runs. */
@@ -108,8 +109,10 @@ export class Coverage {
   private addUnknown({ seed, schedule }: RunRecord, reasons: readonly Reason[]): void {
     // The run without calls only records the background traffic.
     if (schedule.calls?.length === 0 && schedule.episodes.length === 0) return
-    const { code, message } = reasons.find(isSuspicious) ?? reasons[0]!
-    const known = this.unknown.get(code) ?? { count: 0, example: `seed ${seed}: ${message}` }
+    const suspicion = reasons.find(isSuspicious)
+    const { code, message } = suspicion ?? reasons[0]!
+    const advice = suspicion && adviseOnReason(code)
+    const known = this.unknown.get(code) ?? { count: 0, example: `seed ${seed}: ${message}`, advice }
     this.unknown.set(code, { ...known, count: known.count + 1 })
   }
 }
@@ -148,9 +151,10 @@ export const describeCoverage = (coverage: Coverage): readonly string[] => {
   const isSimulated = runs.some(({ simulatedS }) => simulatedS !== undefined)
   const more = pairs.length > PAIRS ? ` and ${pairs.length - PAIRS} more pairs` : ''
   return [
-    ...[...coverage.unknown].map(
-      ([code, { count, example }]) => `${count} unknown (${code}), such as ${printableLine(example, 300)}`,
-    ),
+    ...[...coverage.unknown].flatMap(([code, { count, example, advice }]) => [
+      `${count} unknown (${code}), such as ${printableLine(example, 300)}`,
+      ...(advice ? [`  ${advice}`] : []),
+    ]),
     `coverage: ${operations} operations, leader changes: ${changes}`,
     `workloads: ${formatCounts(sumCounts(runs.map(({ workload }) => ({ [workload]: 1 }))))}`,
     ...(faults.length === 0 ? [] : [`faults: ${formatCounts(faults)}`]),

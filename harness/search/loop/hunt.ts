@@ -77,8 +77,10 @@ export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
   return { coverage, violation, summary: search.conclude([...more, ...unfinished], expect) }
 }
 
-const doubtLevel = (level: Level, hasEnded: boolean, { search: { sweep } }: Coverage, { isShard }: HuntOptions) => {
+const doubtLevel = (level: Level, hasEnded: boolean, { search, runs }: Coverage, { isShard }: HuntOptions) => {
+  const { sweep } = search
   if (!hasEnded) return 'the hunt ended first'
+  if (runs.length > 0 && runs.every(({ outcome }) => outcome !== 'valid')) return 'no run was valid'
   if (sweep === undefined) return !isShard && 'no sample has shown a place for a fault; hunt for a time instead'
   const isVain = sweep.levels.slice(0, level).some(({ done, undecided }) => undecided > done)
   return isVain && 'most of its faults missed their place or had no verdict'
