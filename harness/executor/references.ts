@@ -3,50 +3,43 @@ import type { History } from '../../checkers/core/history/history.ts'
 import { type AtomicSettings, judgeVisit } from '../../checkers/data-types/invariants/visits/atomic.ts'
 import { readView } from '../../checkers/data-types/invariants/visits/orders.ts'
 import { CLOCK_SHIFT_S } from '../../checkers/data-types/invariants/visits/patterns.ts'
-import {
-  isRepetition,
-  type ReferenceRequest,
-  type ReferenceResult,
-} from '../../checkers/data-types/invariants/visits/references.ts'
+import type { ReferenceResult } from '../../checkers/data-types/invariants/visits/references.ts'
+import { type ReferenceRequest, SHIFTED_SEED } from '../../checkers/data-types/invariants/visits/variants.ts'
 import type { Observation } from '../../checkers/shared/fault-events.ts'
 import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { MAX_SEED } from '../../results/run-parameters.ts'
 import { SHIFT_COUNTERS } from '../plugin/test.ts'
 
-/**
- * The pause before a call, s. In a shifted run, no two calls have the same second as their time. A step is repeated
- * only when its background work has probably ended.
- */
-const GAP_S = { plain: 0.05, hurried: 0.05, shifted: 1.1, slow: 2.3, repeated: 5 }
 const SLOW_LINKS = { links: { of: 'all', with: 'all' }, ms: 5, jitterMs: 2 }
 /** A reference must not time out. */
 const TIMEOUT_MS = 60_000
 const TIME_LIMIT_S = 600
 
-const planReference = ({ quietTimeS: _, ...run }: RunRecord, { calls, variant }: ReferenceRequest): RunRecord => {
+const planReference = ({ quietTimeS: _, ...run }: RunRecord, request: ReferenceRequest): RunRecord => {
+  const { calls, pausesS, seedOffset } = request
+  const isShifted = seedOffset === SHIFTED_SEED
   const servers = run.members.flatMap(({ name, serves }) => (serves ? name : []))
-  const steps = calls.map(({ node, ...call }) => ({ ...call, thread: Math.max(0, servers.indexOf(node)) }))
-  const all = variant === 'shifted' ? [{ f: SHIFT_COUNTERS, value: null, thread: 0 }, ...steps] : steps
-  const gapS = GAP_S[typeof variant === 'number' ? 'shifted' : variant]
-  let at = 0
-  const planned = all.map((call, nth) => {
-    if (variant !== 'hurried' || nth < all.length - 1) at += gapS + (isRepetition(all, nth) ? GAP_S.repeated : 0)
-    return { ...call, at }
+  let at = isShifted ? pausesS[0]! : 0
+  const shift = isShifted ? [{ f: SHIFT_COUNTERS, value: null, thread: 0, at }] : []
+  const steps = calls.map(({ node, ...call }, nth) => {
+    at += pausesS[nth]!
+    return { ...call, thread: Math.max(0, servers.indexOf(node)), at }
   })
-  const quiet = [{ at, for: typeof variant === 'number' ? variant : gapS }]
-  const episodes = variant === 'shifted' ? [{ at: 0, for: TIME_LIMIT_S, fault: 'slow', plan: SLOW_LINKS }] : []
+  const quiet = [{ at, for: pausesS.at(-1)! }]
+  const episodes = isShifted ? [{ at: 0, for: TIME_LIMIT_S, fault: 'slow', plan: SLOW_LINKS }] : []
   const later = new Date(Date.parse(run.startDate!) + 1000 * CLOCK_SHIFT_S).toISOString().replace('.000', '')
   return {
     ...run,
-    ...(variant === 'shifted' && { seed: (run.seed + 1) % (MAX_SEED + 1), startDate: later }),
+    ...(isShifted && { startDate: later }),
+    seed: (run.seed + seedOffset) % (MAX_SEED + 1),
     concurrency: servers.length,
     placement: 'spread',
     timeLimitS: TIME_LIMIT_S,
     operationTimeoutMs: TIMEOUT_MS,
     lenientFaults: true,
     faults: episodes.map(({ fault }) => fault),
-    schedule: { start: 'idle', inTurn: true, quiet, episodes, calls: planned },
+    schedule: { start: 'idle', inTurn: true, quiet, episodes, calls: [...shift, ...steps] },
   }
 }
 

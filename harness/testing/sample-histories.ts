@@ -85,7 +85,7 @@ const observations: readonly Observation[] = [
     actions: [{ action: 'read', replica: 'n1', attempts: 9, successes: 0, failure: 'no' }],
   },
   { kind: 'control', working: ['read'] },
-  { kind: 'reference', request: { calls: [], variant: 'plain' }, result: 'it was not run' },
+  { kind: 'reference', request: { calls: [], pausesS: [0], seedOffset: 0 }, result: 'it was not run' },
   { kind: 'unknown-host', node: 'n1', host: 'mail.test' },
   { kind: 'omitted', parts: ['post_start of web'] },
   { kind: 'scheduled-job', node: 'send', ended: { hasSucceeded: true, upMs: 1 } },

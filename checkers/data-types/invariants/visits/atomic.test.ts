@@ -4,13 +4,17 @@ import { unlimited } from '../../../core/checker.ts'
 import { History, type HistoryEvent } from '../../../core/history/history.ts'
 import { type AtomicSettings, createAtomicChecker, judgeVisit } from './atomic.ts'
 import { listOrders, toSerialCalls, type View } from './orders.ts'
-import type { ReferenceRequest, ReferenceResult } from './references.ts'
+import type { ReferenceResult } from './references.ts'
+import { type ReferenceRequest, SHIFTED_SEED } from './variants.ts'
 
 const SETTINGS = { name: 'reads', steps: ['create', 'ping'], ignore: [], allow: [] }
 const team = (id: number, owner: string | null = 'ada') => ({ id, owner })
 
-const runInTurn = ({ calls, variant }: ReferenceRequest): View => {
-  const id = variant === 'shifted' ? 1001 : 1
+const nameVariant = ({ seedOffset, pausesS }: ReferenceRequest): string =>
+  seedOffset === SHIFTED_SEED ? 'shifted' : pausesS.includes(0) ? 'hurried' : pausesS[0]! < 1 ? 'plain' : 'slow'
+
+const runInTurn = ({ calls, seedOffset }: ReferenceRequest): View => {
+  const id = seedOffset === SHIFTED_SEED ? 1001 : 1
   const first = calls.findIndex(({ f }) => f === 'create')
   const answers = calls.map(({ f }, nth) =>
     f === 'ping' ? { status: 200 } : nth === first ? { status: 201, body: id } : { status: 422 },
@@ -22,14 +26,22 @@ const runInTurn = ({ calls, variant }: ReferenceRequest): View => {
 }
 
 const observe = (value: object) => ({ process: 'nemesis', type: 'info', f: 'observe', value })
-const toHistory = (events: readonly object[]) =>
-  History.from(events.map((event, index) => ({ ...event, index, time: index }) as HistoryEvent))
+const toHistory = (events: readonly { process?: unknown; tookS?: number }[]) => {
+  let time = 0
+  return History.from(
+    events.map(({ tookS = 0, ...event }, index) => {
+      time += 1 + 1e9 * tookS
+      return { ...event, index, time } as HistoryEvent
+    }),
+  )
+}
 
 /** @param script `0 create` begins a call of process 0, and `0 201 7` ends it with a status and a body */
 const toEvents = (script: string, teams: readonly object[]): object[] => {
   const open = new Map<string, string>()
   const events = script.split(', ').flatMap((line): object[] => {
     if (line === 'fault') return FAULT
+    if (line === '3 s') return [{ ...observe({ kind: 'note' }), tookS: 3 }]
     if (line === 'hold') return [{ ...FAULT[0], f: 'request:delay' }]
     const [client = '', word = '', body] = line.split(' ')
     const [process, status, f] = [Number(client), Number(word), open.get(client)]
@@ -114,6 +126,7 @@ test.each([
 )
 
 const VISIT = '0 create, 0 201 1, 0 ping, 0 200'
+const OVERTAKEN = { valid: 'unknown', code: 'background-work' }
 
 test('only a step whose effect a read sees is tested', () => {
   const { valid, stats } = judge(VISIT, [team(1)])
@@ -124,7 +137,7 @@ test('only a step whose effect a read sees is tested', () => {
 test('references that disagree, or are missing, give no verdict', () => {
   const flaky = (request: ReferenceRequest): View => ({
     ...runInTurn(request),
-    ...(request.variant === 'shifted' && { reads: { teams: { status: 404 } } }),
+    ...(nameVariant(request) === 'shifted' && { reads: { teams: { status: 404 } } }),
   })
   for (const script of [VISIT, RACE])
     expect(judge(script, [team(1)], {}, flaky)).toMatchObject({ code: 'references-disagree' })
@@ -135,17 +148,17 @@ test('references that disagree, or are missing, give no verdict', () => {
 test('a race of background work is no noise, although calls in a hurry have it too', () => {
   const racy = (request: ReferenceRequest): View => ({
     ...runInTurn(request),
-    ...(request.variant === 'hurried' &&
+    ...(nameVariant(request) === 'hurried' &&
       request.calls[1] && { reads: { teams: { status: 200, body: [team(1, 'bob')] } } }),
   })
-  expect(judge('0 create, 1 create, 1 201 1, 0 422', [team(1, 'bob')], {}, racy)).toMatchObject({ valid: false })
+  expect(judge('0 create, 1 create, 1 201 1, 0 422', [team(1, 'bob')], {}, racy)).toMatchObject(OVERTAKEN)
 })
 
 /** A job pays what `create` has ordered, and `ping` cancels it. @param isSlow whether a hurried call comes first */
 const runShop =
   (isSlow: boolean) =>
   (request: ReferenceRequest): View => {
-    const state = !request.calls[1] ? 'paid' : isSlow && request.variant === 'hurried' ? 'cancelled' : 'refunded'
+    const state = !request.calls[1] ? 'paid' : isSlow && nameVariant(request) === 'hurried' ? 'cancelled' : 'refunded'
     const body = [{ state, charges: state === 'cancelled' ? 0 : 1 }]
     return { ...runInTurn(request), reads: { teams: { status: 200, body } } }
   }
@@ -166,9 +179,16 @@ test('a step that overtakes a job is not blamed if no reference can overtake tha
   expect(judgeAfter('fault')).toMatchObject({ valid: false })
 })
 
+test('a held job must not undo a step, even if the test allows background work', () => {
+  const judgeCancel = (script: string) =>
+    judge(`hold, ${script}`, [{ state: 'paid', charges: 1 }], { allow: ['background-work'] }, runShop(false))
+  expect(judgeCancel(VISIT)).toMatchObject({ valid: false })
+  expect(judgeCancel(VISIT.replace('200', '202'))).toMatchObject({ valid: true })
+})
+
 test('a hurried reference that loses the last call does not make a run valid', () => {
   const run = (request: ReferenceRequest): View => {
-    const calls = request.variant === 'hurried' ? request.calls.slice(0, 1) : request.calls
+    const calls = nameVariant(request) === 'hurried' ? request.calls.slice(0, 1) : request.calls
     return { ...runInTurn(request), reads: runShop(false)({ ...request, calls }).reads }
   }
   expect(judge(`hold, ${VISIT}`, [{ state: 'paid', charges: 1 }], {}, run)).toMatchObject({ code: 'background-work' })
@@ -180,7 +200,7 @@ test.each([
   ['plain hurried', VISIT],
 ])('a race in the references "%s" does not excuse %s', (racy, script) => {
   const run = (request: ReferenceRequest): View => {
-    const state = !request.calls[1] ? 'paid' : racy.includes(`${request.variant}`) ? 'cancelled' : 'refunded'
+    const state = !request.calls[1] ? 'paid' : racy.includes(nameVariant(request)) ? 'cancelled' : 'refunded'
     return { ...runInTurn(request), reads: { teams: { status: 200, body: [{ state, charges: 1 }] } } }
   }
   const teams = [{ state: 'cancelled', charges: 1 }]
@@ -188,12 +208,51 @@ test.each([
   expect(judge(script, teams, { allow: ['background-work'] }, run)).toMatchObject({ valid: true })
 })
 
-test('a duration is noise', () => {
-  const run = (request: ReferenceRequest): View => {
-    const took = ['plain', 'shifted', 'slow'].indexOf(`${request.variant}`)
-    return { ...runInTurn(request), reads: { teams: { status: 200, body: [{ took }] } } }
+/** An application whose teams depend on the pause before the second call, in seconds. */
+const runByPause =
+  (listTeams: (pauseS: number, request: ReferenceRequest) => readonly object[]) =>
+  (request: ReferenceRequest): View => {
+    const body = request.calls[1] ? listTeams(request.pausesS[1]!, request) : request.calls.map(() => ({}))
+    return { ...runInTurn(request), reads: { teams: { status: 200, body } } }
   }
-  expect(judge(`fault, ${VISIT}`, [{ took: 9 }], {}, run)).toMatchObject({ valid: true })
+
+test('a duration is noise, but an amount that depends on the stage of a job is not', () => {
+  const duration = runByPause((pauseS) => [{ amount: pauseS }])
+  const refund = runByPause((pauseS) => [{ amount: 100 - 5 * Math.min(2, Math.floor(pauseS)) }])
+  expect(judge(`fault, ${VISIT}`, [{ amount: 200 }], {}, duration)).toMatchObject({ valid: true })
+  expect(judge(`fault, ${VISIT}`, [{ amount: 200 }], {}, refund)).toMatchObject(OVERTAKEN)
+  expect(judge(`fault, ${VISIT}`, [{ amount: 90 }], {}, refund)).toMatchObject({ valid: true })
+})
+
+test.each([
+  ['a value', (isPacked: boolean) => [{ isPacked }]],
+  ['a length', (isPacked: boolean) => (isPacked ? [{ kind: 'order' }, { kind: 'parcel' }] : [{ kind: 'order' }])],
+])('a timer that changes %s during a slow call is not blamed on that call', (_, listTeams) => {
+  const run = runByPause((pauseS) => listTeams(pauseS > 2))
+  expect(judge('fault, 0 create, 0 201 1, 0 ping, 3 s, 0 200', listTeams(true), {}, run)).toMatchObject(OVERTAKEN)
+  expect(judge(`fault, ${VISIT}`, listTeams(true), {}, run)).toMatchObject({ valid: false })
+})
+
+test('a repetition that joins the running job of the first call is not called a race', () => {
+  const run = runByPause((pauseS) => (pauseS < 0.5 ? [{ job: 1 }] : [{ job: 1 }, { job: 2 }]))
+  const script = '0 ping, 1 ping, 1 200, 0 200'
+  expect(judge(script, [{ job: 1 }], {}, run)).toMatchObject(OVERTAKEN)
+  expect(judge(script, [{ job: 1 }], { allow: ['background-work'] }, run)).toMatchObject({ valid: true })
+})
+
+test('a random choice is noise, although the first two seeds agree', () => {
+  const run = runByPause((_, { seedOffset }) => [{ agent: seedOffset === 4 ? 'bob' : 'ann', state: 'open' }])
+  const judgeTicket = (state: string) => judge(`fault, ${VISIT}`, [{ agent: 'bob', state }], {}, run)
+  expect(judgeTicket('open')).toMatchObject({
+    valid: true,
+    notes: expect.arrayContaining([expect.stringMatching(/: agent$/)]),
+  })
+  expect(judgeTicket('lost')).toMatchObject({ valid: false })
+})
+
+test('a run with another length does not pay for further seeds', () => {
+  const run = (request: ReferenceRequest) => (request.seedOffset > SHIFTED_SEED ? 'too costly' : runInTurn(request))
+  expect(judge(RACE, [team(1), team(2)], {}, run)).toMatchObject({ valid: false })
 })
 
 const listCalls = (script: string) => [...toHistory(toEvents(script, [])).operations()].slice(0, -1)

@@ -11,8 +11,11 @@ import { findObservations, readEpisodes } from '../../../shared/fault-events.ts'
 import { LISTS, listOperations, quoteValue } from '../calls.ts'
 import type { View, VisitNames } from './orders.ts'
 import { endsBefore, listOrders, NO_ANSWER, NOT_SENT, readAnswer, readView, toSerialCalls } from './orders.ts'
-import type { Fit, ReferenceRequest, ReferenceResult, WithReferences } from './references.ts'
-import { countDifferences, fitViews, formatStatus, isRepetition } from './references.ts'
+import { NoiseLearner } from './patterns.ts'
+import type { Fit, ReferenceResult, WithReferences } from './references.ts'
+import { countDifferences, fitViews, formatStatus } from './references.ts'
+import type { Pace, Variant } from './variants.ts'
+import { isRepetition, listPaces, otherSeeds, plain, readLate, restingVariants, shifted, slow } from './variants.ts'
 
 type VisitRule = keyof typeof visitRules
 export const BACKGROUND_WORK = 'background-work'
@@ -24,9 +27,9 @@ export interface AtomicSettings extends VisitNames {
   readonly allow: readonly VisitAllowance[]
 }
 
-type Variants = readonly ReferenceRequest['variant'][]
+type Variants = readonly Variant[]
 
-const USUAL: Variants = ['plain', 'shifted']
+const USUAL: Variants = [plain, shifted]
 /** After faults that last longer than this, the ages of things may be other words; s. */
 const BRIEF_S = 4
 /** schism cannot shift a counter in Redis or in a process, and that may skip numbers too. */
@@ -69,24 +72,28 @@ class VisitJudge {
     const fits: Fit[] = []
     let overtaking: Fit | undefined
     const tookS = (findPhaseStart(this.history, 'final')! - (findPhaseStart(this.history, 'main') ?? 0)) / 1e9
-    const late = tookS > BRIEF_S ? [2 ** Math.ceil(Math.log2(tookS))] : []
+    const late = tookS > BRIEF_S ? [readLate(2 ** Math.ceil(Math.log2(tookS)))] : []
     // Only a run that seems wrong pays for further references.
-    for (const variants of [USUAL, [...USUAL, 'hurried', ...late] as const]) {
+    for (const isThorough of [false, true]) {
       fits.length = 0
       for (const order of listOrders(this.calls)) {
         if (fits.length === MAX_ORDERS) return { valid: 'unknown', reason: `its calls have over ${MAX_ORDERS} orders` }
-        const fit = yield* this.fit(order, variants)
+        const [calmer, paced] = isThorough ? [[...USUAL, ...late], this.listPacedVariants(order)] : [USUAL, []]
+        const fit = yield* this.fit(order, [...calmer, ...paced])
         const isDoubtful = isUndisturbed && fit.noise.disagreements.length > 0
         const isFitting = countDifferences(fit) === 0 && !isDoubtful
-        const calm = isFitting ? yield* this.findOvertaking(fit, variants) : undefined
+        const calm = isFitting ? yield* this.findOvertaking(order, calmer) : undefined
         if (isFitting && !calm) return yield* this.pass(fit, isUndisturbed)
         overtaking ??= calm
         fits.push(calm ?? fit)
       }
     }
+    overtaking ??= this.hasOvertakenHeldWork() ? fits[0] : yield* this.findFitAtOtherPace(fits)
     if (overtaking && !isUndisturbed && (yield* this.hasLostLastCall(overtaking))) return this.fail(fits)
-    overtaking ??= this.hasOvertakenHeldWork() ? fits[0] : undefined
-    return overtaking ? yield* this.judgeOvertaking(overtaking, isUndisturbed) : this.judgeMismatch(fits, isUndisturbed)
+    if (overtaking) return yield* this.judgeOvertaking(overtaking, isUndisturbed)
+    const verdict = this.judgeMismatch(fits, isUndisturbed)
+    const random = verdict.valid === false && (yield* this.findFitWithOtherSeeds(fits))
+    return random ? yield* this.pass(random, isUndisturbed) : verdict
   }
 
   /** A job may have legal states between its start and its end. Only the user can tell them from a race. */
@@ -120,31 +127,68 @@ class VisitJudge {
     return { valid: 'unknown', code: 'references-disagree', reason }
   }
 
-  private *fit(order: readonly Operation[], variants: Variants): WithReferences<Fit> {
-    return fitViews(order, this.seen.reads, yield* this.fetchViews(order, variants), this.settings.ignore)
+  private *fit(order: readonly Operation[], variants: Variants, noise?: NoiseLearner): WithReferences<Fit> {
+    return fitViews(order, this.seen.reads, yield* this.fetchViews(order, variants), this.settings.ignore, noise)
+  }
+
+  private listPaces(order: readonly Operation[]): readonly Pace[] {
+    return listPaces(order, findPhaseStart(this.history, 'final')!)
+  }
+
+  private listPacedVariants(order: readonly Operation[]): Variants {
+    return this.listPaces(order).map((pace) => pace(plain))
   }
 
   /**
    * A reference whose calls overtake background work may itself have a race. So a final state that only the pace
    * explains is no noise. Returns the differences from calmer references, if the run has such a state.
    */
-  private *findOvertaking({ order, noise }: Fit, variants: Variants): WithReferences<Fit | undefined> {
-    const unhurried = variants.filter((one) => one !== 'hurried')
-    const calmer: Variants[] = variants.includes('hurried') ? [unhurried] : []
-    if (order.length > 1 && noise.mayHideOutcome) calmer.push(unhurried.with(0, 'slow'))
-    for (const calm of calmer) {
-      const fit = yield* this.fit(order, calm)
-      if (fit.reads.length > 0) return fit
-    }
+  private *findOvertaking(order: readonly Operation[], variants: Variants): WithReferences<Fit | undefined> {
+    let fit = yield* this.fit(order, variants)
+    if (fit.reads.length === 0 && order.length > 1 && fit.noise.mayHideOutcome)
+      fit = yield* this.fit(order, variants.with(0, slow), new NoiseLearner({ states: yield* this.findStates(order) }))
+    return fit.reads.length > 0 ? fit : undefined
+  }
+
+  /** A duration varies with the pace too. But a state ceases to, once the calls wait until the jobs have ended. */
+  private *findStates(order: readonly Operation[]): WithReferences<ReadonlySet<string>> {
+    const learn = (views: readonly View[]) => fitViews([], views[0]!.reads, views, this.settings.ignore).noise
+    const { plainFields } = learn(yield* this.fetchViews(order, [plain, slow]))
+    if (plainFields.size === 0) return plainFields
+    const durations = learn(yield* this.fetchViews(order, restingVariants)).plainFields
+    return new Set([...plainFields].filter((path) => !durations.has(path)))
+  }
+
+  /** Another pace may also change a status or a length. Only references of that pace can then explain the run. */
+  private *findFitAtOtherPace(fits: readonly Fit[]): WithReferences<Fit | undefined> {
+    for (const fit of fits.filter((one) => one.noise.disagreements.length > 0 && countDifferences(one) > 0))
+      for (const pace of this.listPaces(fit.order))
+        if (countDifferences(yield* this.fit(fit.order, USUAL.map(pace))) === 0) return fit
     return undefined
   }
 
-  /** A call that has an effect at every pace must not vanish. */
-  private *hasLostLastCall({ order }: Fit): WithReferences<boolean> {
+  /** Two seeds often make the same random choice. Further ones are costly, and can only explain other values. */
+  private *findFitWithOtherSeeds(fits: readonly Fit[]): WithReferences<Fit | undefined> {
+    const orders: Fit['order'][] = []
+    for (const { order } of fits)
+      if (countDifferences(yield* this.fit(order, USUAL, new NoiseLearner({ masksAll: true }))) === 0)
+        orders.push(order)
+    for (const variant of otherSeeds)
+      for (const order of orders) {
+        const variants = [...USUAL, variant]
+        const fit = yield* this.fit(order, variants)
+        if (countDifferences(fit) === 0 && !(yield* this.findOvertaking(order, variants))) return fit
+      }
+    return undefined
+  }
+
+  /** A call that has an effect at every pace must not vanish, unless its answer says so. */
+  private *hasLostLastCall({ order, answers }: Fit): WithReferences<boolean> {
+    if (order.at(-1)?.outcome !== 'ok' || answers.length > 0) return false
     const without = yield* this.fetchViews(order.slice(0, -1), USUAL)
     const lacksIt = ({ reads }: View) => countDifferences(fitViews([], reads, without, this.settings.ignore)) === 0
-    if (order.at(-1)?.outcome !== 'ok' || !lacksIt(this.seen)) return false
-    return !(yield* this.fetchViews(order, [...USUAL, 'hurried'])).some(lacksIt)
+    if (!lacksIt(this.seen)) return false
+    return !(yield* this.fetchViews(order, [...USUAL, ...this.listPacedVariants(order)])).some(lacksIt)
   }
 
   /** Whether a new step began while the work of a finished one was held. References may be too slow for that. */
@@ -162,11 +206,9 @@ class VisitJudge {
     const calls = toSerialCalls(order, this.settings.steps)
     const views: View[] = []
     for (const variant of variants) {
-      const view = yield { calls, variant }
+      const view = yield variant(calls)
       if (typeof view === 'string') throw new MissingReference(view)
-      // The background work of two equal calls may race there, and that must not pass for noise.
-      const mayRace = variant === 'hurried' && isRepetition(calls, calls.length - 1)
-      views.push(mayRace ? { ...view, reads: views[0]!.reads } : view)
+      views.push(view)
     }
     return views
   }
@@ -193,7 +235,7 @@ class VisitJudge {
     let refused = Object.keys(this.seen.reads)
     for (const call of judged) {
       const before = firsts.slice(0, firsts.indexOf(call))
-      const [after] = yield* this.fetchViews([...before, call], ['plain'])
+      const [after] = yield* this.fetchViews([...before, call], [plain])
       const without = fitViews([], after!.reads, yield* this.fetchViews(before, USUAL), settings.ignore)
       refused = refused.filter((name) =>
         [after!, without.reference].every(({ reads }) => /^4|^not sent/.test(`${reads[name]?.status}`)),

@@ -1,7 +1,7 @@
 /** Compares what a run has seen with a pattern (`patterns.ts`). */
 import { pluralize } from '../../../shared/format.ts'
 import { quoteValue } from '../calls.ts'
-import { listOtherEntries, type Pattern, pairUp, SPACES, typeOf } from './patterns.ts'
+import { isPlaceholder, listOtherEntries, type Pattern, pairUp, SPACES, typeOf } from './patterns.ts'
 
 /** A value, and the pattern that it should fit. */
 export interface Comparison {
@@ -70,7 +70,7 @@ const compareBag = (patterns: readonly Pattern[], items: readonly unknown[], pat
 export const compare = (comparison: Comparison): readonly Difference[] => {
   const { pattern, value, path } = comparison
   const whole = [() => describeValues(comparison)]
-  if (typeOf(value) !== typeOf(pattern.example) || (pattern.kind === 'id' && value === '')) return whole
+  if (typeOf(value) !== typeOf(pattern.example) || isPlaceholder(`${value}`, pattern)) return whole
   if (pattern.kind === 'same') return value === pattern.example ? [] : whole
   if (Array.isArray(value) && 'items' in pattern && (pattern.kind === 'bag' || value.length !== pattern.items.length))
     return compareBag(pattern.items, value, path)

@@ -13,12 +13,24 @@ const judge = (plain: unknown, shifted: unknown, value: unknown): string => {
 const pair = (a: unknown, b: unknown) => ({ a, b })
 const owned = (id: string) => pair(id, { [id]: true })
 const LATER = 5 + CLOCK_SHIFT_S
+const KEYS = ['4f1c9a7e52b3d806', '9d02e6b1c47a35f8'] as const
 
 test.each<[string, unknown, unknown, unknown, string]>([
   ['a URL keeps its steady parts', '/orders/1', '/orders/1001', '/login/1', 'x is "/login/1" instead of "/orders/1"'],
   ['and may have another ID', '/orders/1', '/orders/1001', '/orders/2', ''],
   ['a token may have other slashes', 'abcd/efgh', 'ij/klmnop', 'qrstuvwxy', ''],
   ['an ID without digits may be a name', owned('EWIOTBySxC'), owned('k3JdLqZpXv'), owned('BnRtYwEeAb'), ''],
+  [
+    '"undefined" is no ID',
+    '/orders/1',
+    '/orders/1001',
+    '/orders/undefined',
+    'x is "/orders/undefined" instead of "/orders/1"',
+  ],
+  ['nor is a short word', ...KEYS, 'pending', `x is "pending" instead of "${KEYS[0]}"`],
+  ['zero is no time', 5, LATER, 0, 'x is 0 instead of 5'],
+  ['nor is the first year', '2030-01-01', '2030-01-02', '0001-01-01', 'x is "0001-01-01" instead of "2030-01-01"'],
+  ['but it is a duration', 3, 4, 0, ''],
   ['a phrase may vary', 'just now', '1 second ago', 'a while ago', ''],
   ['but masks no page', 'a b c just now', 'a b c 1 second ago', 'a', 'the number of words in x is 5 or 6'],
   ['a steady value counts', pair(1, 'a'), pair(1, 'a'), pair(2, 'a'), 'x.a is 2 instead of 1'],

@@ -16,7 +16,8 @@ export const COUNTER_SHIFT = 1000
 
 /** `example` is the value in the first run. */
 export type Pattern = { readonly example: unknown } & (
-  | { readonly kind: 'same' | 'any' }
+  | { readonly kind: 'same' }
+  | { readonly kind: 'any'; readonly values: readonly string[] }
   /** Two IDs of one `space` that differ in each run stand for different things. */
   | { readonly kind: 'id'; readonly values: readonly string[]; readonly space: string }
   /** The items of a `bag` may come in any order. */
@@ -76,11 +77,30 @@ const align = (items: readonly unknown[], others: readonly unknown[], rename: (w
 /** The history numbers its secrets in the order of their first use. */
 const SECRET = /\*\*\*/
 const TIME = /\d:\d\d|\d{8}[T_-]\d{6}|^20\d{12}$|^\W*\d+([-/.])\d+\1\d+\W*$/
+const NUMBER_OR_WORD = /^(-?[\d.]+|[A-Z]?[a-z_-]+|[A-Z_]+)$/
 /** Shorter words that vary are often equal by chance. */
 const MIN_ID_LENGTH = 8
 
 const isClockShift = (shift: number): boolean =>
   [1, 1e3, 1e6, 1e9].some((unit) => Math.abs(shift / unit / CLOCK_SHIFT_S - 1) < 0.01)
+
+const areTimes = (values: readonly string[]): boolean =>
+  isClockShift(Math.abs(Number(values[1]) - Number(values[0]))) || values.every((value) => TIME.test(value))
+
+/** How programs print a time, or any value, that they do not have. */
+const NO_TIME = /^(0$|0001-01-01|1970-01-01|\D*$)/
+const NO_VALUE = /^(|0|undefined|null|nil|None|NaN)$/
+
+/**
+ * Whether a value is missing, although each reference has a time or an ID. A word such as "pending" counts if it is
+ * far too short for an ID, because a random ID may lack digits too.
+ */
+export const isPlaceholder = (text: string, pattern: Pattern): boolean => {
+  if (!('values' in pattern) || pattern.values.includes(text) || SECRET.test(text)) return false
+  if (areTimes(pattern.values)) return NO_TIME.test(text)
+  const isShortWord = !/\d/.test(text) && pattern.values.every(({ length }) => length > 2 * text.length)
+  return pattern.kind === 'id' && (NO_VALUE.test(text) || isShortWord)
+}
 
 /** Whether two values are times or random tokens. Others may be two outcomes, such as "paid" and "refunded". */
 const areTimesOrTokens = ([first, second]: readonly string[]): boolean =>
@@ -96,6 +116,14 @@ const findSpace = ([first, second]: readonly string[], path: string): string | u
   return shift % COUNTER_SHIFT === 0 ? `counter ${shift}` : path
 }
 
+/** What further experiments have shown, or what one of them assumes. */
+interface Assumptions {
+  /** The paths of states. They must have the value of the first run, although they vary. */
+  readonly states?: ReadonlySet<string>
+  /** Lets each value vary, so that only statuses, types, lengths and fields count. */
+  readonly masksAll?: true
+}
+
 export class NoiseLearner {
   /** The paths of the values that may be anything, and of the IDs. */
   readonly masked = new Set<string>()
@@ -104,16 +132,21 @@ export class NoiseLearner {
   readonly disagreements: string[] = []
   /** Whether a value that varies may be a state of the application. A further reference must then tell. */
   mayHideOutcome = false
+  /** The paths of the varying fields that hold a plain number or word. */
+  readonly plainFields = new Set<string>()
   /** The random IDs so far, by their values in the first run. They tell which items of two lists belong together. */
   private readonly ids = new Map<string, readonly string[]>()
 
+  constructor(private readonly assumed: Assumptions = {}) {}
+
   /** @param values what each run has at one place. The second run is the one with other clocks and counters */
-  learn(values: readonly unknown[], path: string): Pattern {
+  learn(values: readonly unknown[], path: string, isWord = false): Pattern {
     const [example] = values
     if (!this.agree(values.map(typeOf), `the type of ${path}`)) return this.learn([example, example], path)
     if (Array.isArray(example)) return this.learnList(values as unknown[][], path)
     if (isRecord(example)) return this.learnObject(values as Record<string, unknown>[], path)
     const texts = values.map(String)
+    if (this.assumed.masksAll) return { kind: 'any', example, values: texts }
     if (texts.every((text) => text === texts[0]) && !SECRET.test(texts[0]!)) return { kind: 'same', example }
     for (const separator of [SPACES, PUNCTUATION]) {
       const words = texts.map((text) => text.split(separator))
@@ -130,13 +163,22 @@ export class NoiseLearner {
       // A random token may have separators too, but no steady word between them.
       const isSteady = (word: string, nth: number) => nth % 2 === 0 && word && words.every((all) => all[nth] === word)
       if (first.length > 1 && new Set(lengths).size === 1 && first.some(isSteady))
-        return { kind: 'words', example, separator, items: this.learnColumns(words, path) }
+        return { kind: 'words', example, separator, items: this.learnColumns(words, path, true) }
     }
+    return this.learnVarying(example, texts, path, isWord)
+  }
+
+  private learnVarying(example: unknown, texts: readonly string[], path: string, isWord: boolean): Pattern {
     const space = texts.some((text) => text === '' || SPACES.test(text)) ? undefined : findSpace(texts, path)
-    this.mayHideOutcome ||= !areTimesOrTokens(texts)
+    const mayBeState = !areTimesOrTokens(texts)
+    this.mayHideOutcome ||= mayBeState
+    if (mayBeState && !isWord && texts.every((text) => NUMBER_OR_WORD.test(text))) this.plainFields.add(path)
+    // Background work may also use up the numbers of a counter.
+    const isCounted = space !== undefined && /\d/.test(texts[0]!)
+    if (this.assumed.states?.has(path) && !isCounted) return { kind: 'same', example }
     if (space === path) this.ids.set(texts[0]!, texts)
     this[space === undefined ? 'masked' : 'renamed'].add(path)
-    return space === undefined ? { kind: 'any', example } : { kind: 'id', example, values: texts, space }
+    return space === undefined ? { kind: 'any', example, values: texts } : { kind: 'id', example, values: texts, space }
   }
 
   agree(facts: readonly unknown[], what: string): boolean {
@@ -145,9 +187,9 @@ export class NoiseLearner {
     return other < 0
   }
 
-  private learnColumns(lists: readonly (readonly unknown[])[], path: string): readonly Pattern[] {
+  private learnColumns(lists: readonly (readonly unknown[])[], path: string, areWords = false): readonly Pattern[] {
     const columns = lists[0]!.map((_, nth) => lists.map((list) => list[nth]))
-    return columns.map((column) => this.learn(column, path))
+    return columns.map((column) => this.learn(column, path, areWords))
   }
 
   /** A database returns rows in any order. But the places in a list of plain numbers have a meaning. */

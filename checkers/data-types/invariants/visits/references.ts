@@ -2,24 +2,9 @@
 import type { Operation } from '../../../core/history/history.ts'
 import { isRecord } from '../../../core/js-values.ts'
 import { type Comparison, compare, compareIds, TOO_MANY_PAIRINGS } from './differences.ts'
-import { type Answer, NO_ANSWER, readAnswer, type SerialCall, type View } from './orders.ts'
+import { type Answer, NO_ANSWER, readAnswer, type View } from './orders.ts'
 import { NoiseLearner } from './patterns.ts'
-
-export interface ReferenceRequest {
-  readonly calls: readonly SerialCall[]
-  /**
-   * - `plain`: the run's own seed and start.
-   * - `shifted`: another seed, later clocks, higher counters, slow links, and a pause after each call.
-   * - `slow`: a longer pause after each call.
-   * - `hurried`: the last call follows at once, before any background work.
-   * - a number: the pauses of `shifted`, and the reads come this many seconds later, as they do after a long fault.
-   */
-  readonly variant: 'plain' | 'shifted' | 'slow' | 'hurried' | number
-}
-
-/** Whether a call repeats a step. */
-export const isRepetition = (calls: readonly Pick<SerialCall, 'f'>[], nth: number): boolean =>
-  calls.slice(0, nth).some(({ f }) => f === calls[nth]?.f)
+import type { ReferenceRequest } from './variants.ts'
 
 /** What a reference has seen, or why it has not reached its end. */
 export type ReferenceResult = View | string
@@ -56,8 +41,9 @@ export const fitViews = (
   seen: View['reads'],
   views: readonly View[],
   ignore: readonly string[],
+  noise = new NoiseLearner(),
 ): Fit => {
-  const [noise, reference] = [new NoiseLearner(), views[0]!]
+  const reference = views[0]!
   const comparisons: Comparison[] = []
   const compareAnswer = (path: string, answer: Answer, all: readonly Answer[]): readonly string[] => {
     const expected = noise.agree(all.map(formatStatus), `the status of ${path}`) ? all : [all[0]!, all[0]!]
