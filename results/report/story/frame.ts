@@ -3,6 +3,7 @@ import type { FoundAnomaly } from '../../run.ts'
 import type { OperationView } from '../proof.ts'
 import type { FaultView, LeaderChange } from '../run-events.ts'
 import { formatDuration, formatList, formatSeconds } from '../text.ts'
+import type { Step } from './steps.ts'
 import type { StoryRow } from './story-text.ts'
 
 export const toCallRow = (call: OperationView, isWrong: boolean): StoryRow => {
@@ -10,14 +11,17 @@ export const toCallRow = (call: OperationView, isWrong: boolean): StoryRow => {
   const who = `process ${process}${node && ` at ${node}`}`
   // The name of an invariant is a sentence, and must not run into its value.
   const what = [f.includes(' ') ? `"${f}":` : f, key, value].filter((part) => part !== '').join(' ')
-  const result = error === '' ? outcome : `${outcome}: ${error}`
-  const end = toNs === undefined ? 'never ends' : `${result} after ${formatDuration((toNs - fromNs) / 1e6)}`
+  const why = error && `: ${error}`
+  const end = toNs === undefined ? 'never ends' : `${outcome} after ${formatDuration((toNs - fromNs) / 1e6)}${why}`
   const row = { at: fromNs, kind: 'call', from: '', text: `${who}: ${what}; ${end}` } as const
   return isWrong ? { ...row, kind: 'wrong', at: toNs ?? fromNs } : row
 }
 
-/** The plan of a fault at one request or system call only finds that place. Its evidence says what happened there. */
-export const toFaultRow = (fault: FaultView): StoryRow => {
+/**
+ * The plan of a fault at one request or system call only finds that place. Its evidence says what happened there.
+ * @param hit that request. The history records the fault only once it is complete, and so after its first effects
+ */
+export const toFaultRow = (fault: FaultView, hit: Step | undefined): StoryRow => {
   const { name, targets, planned, evidence, isAtOnePlace, losses, actedNs, healedNs } = fault
   const end = healedNs === undefined ? 'never healed' : `until ${formatSeconds(healedNs)} s`
   const usual =
@@ -25,7 +29,8 @@ export const toFaultRow = (fault: FaultView): StoryRow => {
       ? `${name}: the power failed on ${targets}; ${evidence}`
       : `${name} on ${targets}${planned && ` (${planned})`}, ${end}`
   const text = isAtOnePlace ? `${name}: ${evidence}` : usual
-  return { at: actedNs, kind: 'fault', from: '', text }
+  const lost = [hit, hit?.partner].find((step) => step?.isLost)
+  return { at: Math.min(actedNs, lost?.at ?? Infinity), kind: 'fault', from: '', text }
 }
 
 export const toLeaderRow = ({ timeNs, to }: LeaderChange): StoryRow => ({

@@ -97,6 +97,12 @@ test('the requests to an outside host are told, although the process of the clie
   expect(tell({ messages })!.rows.map(describeRow)).toContain('api → outside #4: POST /charges order-7')
 })
 
+test('a fault comes before the message that it has lost, although the history records it later', () => {
+  const late = History.from(events.toSpliced(1, 2, ...toFaultEvents(0, 1.0009, { from: 'api', to: 'payments' })))
+  const { rows } = buildStory(buildReportInput(run, verdict, late), late, { messages: toPieces(failing) }, 80)!
+  expect(rows[rows.findIndex(({ harm }) => harm) - 1]).toMatchObject({ kind: 'fault' })
+})
+
 test('a fault that has missed its request is not told', () => {
   const missed = History.from([...toFaultEvents(1, 1, null), ...events])
   const input = buildReportInput(run, { ...verdict, anomalies: [{ ...anomaly, ops: [2, 6] }] }, missed)

@@ -128,7 +128,10 @@ const analyze = (anomaly: FoundAnomaly, input: ReportInput, history: History, ev
   const comparison = compareRuns({ steps, faults, span, isRoutine }, evidence)
   const frame = [
     ...calls.map((call) => ({ row: toCallRow(withServer(call, steps), call.index === findMarkedOperation(proof)) })),
-    ...faults.map((fault) => ({ row: toFaultRow(fault), ...(fault === comparison?.fault && { comparison }) })),
+    ...faults.map((fault) => ({
+      row: toFaultRow(fault, findHitRequest(fault, steps)),
+      ...(fault === comparison?.fault && { comparison }),
+    })),
     ...pickNearest(proof.leaderChanges, ({ timeNs }) => timeNs, proof, LEADERS_MAX).map((change) => ({
       row: toLeaderRow(change),
     })),
