@@ -7,6 +7,7 @@ test.each([
   ['POST /charges HTTP/1.1\r\nhost: payments\r\n\r\n', 'POST /charges'],
   ['PUT /api/v1/user-settings/17?token=abc HTTP/1.1\r\n\r\n', 'PUT /api/v1/user-settings/:id'],
   ['GET /reset/XkqPzLmWvRtYbNcDfGhJ HTTP/1.1\r\n\r\n', 'GET /reset/:id'],
+  ['A\0\0\0\x12\0\0\0\nchanges\0x\0', 'NOTIFY changes'],
 ])('the request %j is called %s', (text, name) => {
   expect(nameRequest(Buffer.from(text), 'unused')).toBe(name)
 })

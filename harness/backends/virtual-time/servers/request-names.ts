@@ -37,6 +37,10 @@ const findStatement = (start: Buffer): string => {
   return postgres ?? (isMysql ? text.slice(start[5] === 0 ? 7 : 5) : '')
 }
 
+/** PostgreSQL sends a notification unasked, so it counts as a request. */
+const nameNotification = (text: string): string | undefined =>
+  /^A\0\0.{6}[a-z_][\w$]*(?=\0)/is.exec(text)?.[0].replace(/^.{9}/s, 'NOTIFY ')
+
 const nameWords = (words: string): string => {
   const [own = '', previous] = words.replace(/ #[\da-f]{4}\b/g, '').split(' after ', 2)
   const name = nameStatement(own) ?? own.split(' ').slice(0, MAX_WORDS).join(' ')
@@ -53,7 +57,8 @@ const nameWords = (words: string): string => {
  */
 export const nameRequest = (start: Buffer, words: string, protocol?: string): string => {
   if (protocol === 'https') return `HTTPS to an outside host, ${words.replace(/ after .*/, '')}`
-  const name = nameHttpRequest(start.toString('latin1', 0, 500)) ?? nameStatement(findStatement(start))
+  const text = start.toString('latin1', 0, 500)
+  const name = nameHttpRequest(text) ?? nameNotification(text) ?? nameStatement(findStatement(start))
   const isSafe = name !== undefined && !name.split(/[^\w-]+/).some((word) => word !== '' && isPartOfSecret(word))
   return (isSafe ? name : nameWords(words)).slice(0, MAX_LENGTH)
 }
