@@ -91,15 +91,11 @@ export const trapRequest = async (
 const nameReceiver = (to: string): string => (to === CLIENTS ? 'outside' : to)
 
 /** @param say makes the sentence from a description of the request */
-export const describeHit = ({ hit, times = 1 }: Hit, say: (request: string) => string): Evidence =>
-  hit === null
-    ? { held: false, summary: `no such request came within ${WAIT_S} s` }
-    : {
-        held: true,
-        summary: say(
-          `the request "${hit.name ?? hit.words}" from ${hit.from} to ${nameReceiver(hit.to)}${times > 1 ? `, ${times} times in a row` : ''}`,
-        ),
-      }
+export const describeHit = ({ hit, times = 1 }: Hit, say: (request: string) => string): Evidence => {
+  if (hit === null) return { held: false, summary: `no such request came within ${WAIT_S} s` }
+  const request = `the request "${hit.name ?? hit.words}" from ${hit.from} to ${nameReceiver(hit.to)}`
+  return { held: true, summary: say(times > 1 ? `${request}, ${times} times in a row` : request) }
+}
 
 export const sharedRequestFaultFields = {
   isOnlyIfNamed: true,
