@@ -8,7 +8,7 @@ import { hostname } from 'node:os'
 import { milliseconds, realClock, sleep, withDeadline } from '../../base/clock.ts'
 import { findLiveness, identifyOwnController } from '../../base/controller.ts'
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
-import { succeeds } from '../../base/promises.ts'
+import { createSerialQueue, succeeds } from '../../base/promises.ts'
 import { cleanTempFolders } from '../../base/temp-folder.ts'
 import { debianReleases } from '../../plugin/container.ts'
 import type { CleanOptions } from '../backend.ts'
@@ -189,9 +189,24 @@ export const removeOldImages = async (engine: Engine): Promise<readonly string[]
 
 const filters = JSON.stringify({ label: [labelKeys.run] })
 
+/**
+ * Returns a function that lets containers leave a network one at a time. If two leave together, Docker 20.10 can
+ * deadlock until it is restarted (moby/moby#46661).
+ */
+const createTurns = () => {
+  const queues = new Map<string, ReturnType<typeof createSerialQueue>>()
+  return (network: string | undefined, leave: () => Promise<unknown>): Promise<unknown> => {
+    if (network === undefined) return leave()
+    if (!queues.has(network)) queues.set(network, createSerialQueue())
+    return queues.get(network)!(leave)
+  }
+}
+
 const listContainers = async (engine: Engine): Promise<readonly RemovableResource[]> => {
   const found = await callEngine('list containers', () => engine.listContainers({ all: true, filters }))
-  return found.map(({ Id, Names, Labels, State, Created }) => {
+  const takeTurn = createTurns()
+  return found.map(({ Id, Names, Labels, State, Created, NetworkSettings }) => {
+    const [network] = Object.keys(NetworkSettings?.Networks ?? {})
     const name = (Names[0] ?? Id).replace(/^\//, '')
     const container = engine.getContainer(Id)
     const remove = async (): Promise<void> => {
@@ -200,7 +215,7 @@ const listContainers = async (engine: Engine): Promise<readonly RemovableResourc
       const what = `remove container ${name}`
       // On Podman, stop the container without a grace period. Its forced removal would otherwise wait ten seconds.
       if (await isPodman(engine)) await succeeds(container.stop({ t: 0 }))
-      await callEngine(what, () => container.remove({ force: true, v: true }), goneAlready)
+      await takeTurn(network, () => callEngine(what, () => container.remove({ force: true, v: true }), goneAlready))
     }
     const isRunning = State === 'running'
     const resource = { id: Id, name, labels: Labels, createdMs: Created * 1000, isRunning, remove }

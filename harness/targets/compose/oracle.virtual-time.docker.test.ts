@@ -173,7 +173,10 @@ test('the services of a project observe the same under Docker Compose, in contai
   const name = basename(cwd).toLowerCase()
   const compose = (...words: string[]) => execa('docker-compose', words, { cwd, env: { DOCKER_BUILDKIT: '0' } })
   onTestFinished(async () => {
-    await compose('down', '--volumes', '--timeout', '0').catch(() => {})
+    // Compose stops all containers at once, which can deadlock Docker 20.10 (moby/moby#46661).
+    const { stdout } = await execa('docker', ['ps', '-aq', '--filter', `label=com.docker.compose.project=${name}`])
+    for (const id of stdout.split('\n').filter(Boolean)) await execa('docker', ['rm', '-fv', id], { reject: false })
+    await compose('down', '--volumes').catch(() => {})
     await execa('docker', ['rmi', name], { reject: false })
     rmSync(cwd, { recursive: true, force: true })
   })
