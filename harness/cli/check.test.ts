@@ -303,6 +303,12 @@ describe('many files', () => {
     expect(results.map(({ valid }: { valid: unknown }) => valid).slice(0, 3)).toEqual([true, false, true])
   })
 
+  test('end with the counts and the first violation, also if the last file is valid', async () => {
+    const { stdout } = await schism('check', set, stale, set)
+    const summary = ['3 histories: 2 valid, 1 violation, 0 unknown, no errors', `first violation: ${stale}`]
+    expect(stdout.split('\n').slice(-2)).toEqual(summary)
+  })
+
   test('are still checked if one file exceeds the memory limit', async () => {
     const lines = Array.from({ length: 150_000 }, (_, at) =>
       event(at, 'invoke', 'write', `[${at} "${'x'.repeat(200)}${at}"]`),

@@ -5,12 +5,14 @@ import { keyNames } from '../../checkers/shared/key-names.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { FormatError } from '../../results/formats/format-error.ts'
 import { refuseRoundedNumbers } from '../../results/formats/rounded-numbers.ts'
-import { type Conclusion, hasReason } from '../../results/outcome.ts'
+import { type Conclusion, hasReason, outcomes } from '../../results/outcome.ts'
+import { printableLine } from '../../results/report/text.ts'
 import type { VerdictRecord } from '../../results/run.ts'
 import { makeUnjudgedVerdict } from '../../results/unjudged.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { UsageError } from '../base/errors.ts'
 import { CoreSemaphore } from '../executor/slots.ts'
+import { describeOutcomes } from '../judge/conclusions.ts'
 import type { CheckerChoice, JudgeInput } from '../judge/input.ts'
 import { withReport } from '../judge/judge.ts'
 import { JudgePool } from '../judge/pool.ts'
@@ -163,11 +165,20 @@ const printVerdicts = async (
     else if (how !== 'json') {
       const { report } = await withReport(judged)
       const text = verbose ? report.text : (await import('../judge/report.ts')).formatBriefly(report)
-      console.log(how === 'report' ? text : text.split('\n\n')[0])
+      const gap = results.length > 1 ? '\n' : ''
+      console.log(how === 'report' ? gap + text : text.split('\n\n')[0])
     }
   }
   if (how === 'json') printJson({ results })
+  else if (results.length > 1) console.log(`\n${summarize(results)}`)
   return results
+}
+
+/** The last verdict on the screen may be valid, so the output ends with the counts and with the worst input. */
+const summarize = (results: readonly VerdictRecord[]): string => {
+  const counts = `${results.length} histories: ${describeOutcomes(results)}`
+  const [worst] = outcomes.flatMap((wanted) => results.filter(({ outcome }) => outcome === wanted))
+  return worst!.outcome === 'valid' ? counts : `${counts}\nfirst ${worst!.outcome}: ${printableLine(worst!.input)}`
 }
 
 /**

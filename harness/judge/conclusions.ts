@@ -12,6 +12,7 @@ import {
   type Reason,
 } from '../../results/outcome.ts'
 import { mergeRules } from '../../results/report/rules.ts'
+import { pluralize } from '../../results/report/text.ts'
 import type { JudgedRule } from '../../results/rules.ts'
 import type { VerdictRecord } from '../../results/run.ts'
 
@@ -61,6 +62,13 @@ const applyExpectation = (
   }
   const also = found.some((type) => types.includes(type)) ? 'and also ' : ''
   return { ...plain, expected: `${wanted}, ${also}found ${others.join(', ')}` }
+}
+
+/** Counts outcomes, such as `7 valid, 1 violation, 0 unknown, no errors`. */
+export const describeOutcomes = (all: readonly Pick<Conclusion, 'outcome'>[]): string => {
+  const count = (wanted: Outcome): number => all.filter(({ outcome }) => outcome === wanted).length
+  const [violations, errors] = [pluralize(count('violation'), 'violation'), pluralize(count('error'), 'error')]
+  return `${count('valid')} valid, ${violations}, ${count('unknown')} unknown, ${errors}`
 }
 
 /** Counts the outcomes of a search, which may have millions of runs. */

@@ -1,7 +1,7 @@
 /** What the runs of a hunt have covered: workloads, faults and situations. */
 import { LISTS } from '../../../checkers/data-types/invariants/calls.ts'
 import { omitUndefined } from '../../../results/defined.ts'
-import { isSuspicious, type Outcome, outcomes, type Reason } from '../../../results/outcome.ts'
+import { isSuspicious, type Outcome, type Reason } from '../../../results/outcome.ts'
 import { adviseOnReason } from '../../../results/report/advice.ts'
 import { describeRuleCoverage } from '../../../results/report/rules.ts'
 import { pluralize, printableLine } from '../../../results/report/text.ts'
@@ -9,11 +9,12 @@ import type { JudgedRule } from '../../../results/rules.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { describeResult, type RunResult } from '../../executor/executor.ts'
 import type { Activity } from '../../judge/activity.ts'
+import { describeOutcomes } from '../../judge/conclusions.ts'
 import { parseActiveFaults, parseMessageKind } from '../../judge/situations.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
 import { type Attempt, toAttempt } from '../sweep/agenda.ts'
 import { describeLevels, describeSweep } from './levels.ts'
-import { describeOutcomes, type SearchSummary } from './search.ts'
+import type { SearchSummary } from './search.ts'
 import { FunctionCoverage } from './unreached.ts'
 
 /** A summary of one run, small enough for a hunt to keep thousands. */
@@ -121,9 +122,6 @@ const NO_ACTIVITY: Activity = { operations: 0, faults: {}, together: {}, situati
 
 /** Formats the totals of a hunt in one line. */
 export const describeCounts = ({ runs, tookMs, earlierRuns, knownRuns }: Coverage): string => {
-  const counts = Object.fromEntries(
-    outcomes.map((wanted) => [wanted, runs.filter(({ outcome }) => outcome === wanted).length]),
-  ) as Record<Outcome, number>
   const simulatedS = runs.reduce((sum, run) => sum + (run.simulatedS ?? 0), 0)
   const aMinute = (runs.length / Math.max(1, tookMs)) * 60_000
   const rate = aMinute < 10 ? aMinute.toFixed(1) : Math.round(aMinute)
@@ -132,7 +130,7 @@ export const describeCounts = ({ runs, tookMs, earlierRuns, knownRuns }: Coverag
       ? ''
       : `, ${Math.round(simulatedS)} simulated seconds (${Math.round((simulatedS * 1000) / tookMs)} times real time)`
   return [
-    `${pluralize(runs.length, 'run')} (${rate} a minute)${simulated}: ${describeOutcomes(counts)}`,
+    `${pluralize(runs.length, 'run')} (${rate} a minute)${simulated}: ${describeOutcomes(runs)}`,
     ...(earlierRuns > 0 ? [`${earlierRuns} more in earlier hunts of this build`] : []),
     ...(knownRuns > 0 ? [`${knownRuns} showed only known findings`] : []),
   ].join('; ')

@@ -258,7 +258,3 @@ const describeOutcome = (result: RunResult): string => {
   const why = outcome === 'valid' ? '' : ` (${anomalies[0]?.type ?? describeResult(result)})`
   return `${outcome}${why} after ${Math.round(result.tookMs / 1000)} s`
 }
-
-/** Formats outcome counts, such as `7 valid, 1 violation, 0 unknown, 0 errors`. */
-export const describeOutcomes = (counts: Omit<OutcomeTally['counts'], 'interrupted'>): string =>
-  `${counts.valid} valid, ${pluralize(counts.violation, 'violation')}, ${counts.unknown} unknown, ${pluralize(counts.error, 'error')}`
