@@ -166,6 +166,15 @@ test('a program that does not start gets a hint about the sandbox', async () => 
   expect([exitCode, stdout]).toEqual([253, expect.stringMatching(/no network.*--backend programs/)])
 })
 
+test('a hunt of a program that does not start ends with its output and its report', async () => {
+  const { exitCode, stdout } = await schism('hunt', ...writeScript('echo no such module >&2; exit 3'), '--runs', '1')
+  expect([exitCode, stdout]).toEqual([
+    253,
+    expect.stringMatching(/SET-UP ERROR .*no such module.*\nreport +\S+report\.html$/s),
+  ])
+  expect(stdout).not.toContain('never tested')
+})
+
 test('a crash after the start is a violation without a hint about the sandbox, whatever the log says', async () => {
   const command = 'cat ../lib; echo SSH_KEY_FILE is not set >&2'
   const { stdout, exitCode } = await commandIn({ cwd, env: { SSH_KEY_FILE: 'key' } })(

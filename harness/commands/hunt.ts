@@ -147,12 +147,15 @@ const describeBriefly = ({ coverage, summary, campaign, page }: HuntReport, mini
 }
 
 /**
- * Describes the minimized run, if any, the hunt's coverage, and any reasons why its outcome is not valid.
+ * Describes the minimized run, if any, the hunt's coverage, and any reasons why its outcome is not valid. After an
+ * error, it ends with the report of the failed run, which quotes the logs.
  * @param isBrief whether a violation must fit one screen
  */
 export const describeHuntReport = (report: HuntReport, isBrief = false): string => {
   const { coverage, summary, minimized, replicaAdvice, campaign } = report
   if (isBrief && minimized?.report.screen) return describeBriefly(report, minimized)
+  const error = summary.outcome === 'error' ? coverage.firstError : undefined
+  const hasCovered = coverage.earlierRuns > 0 || coverage.runs.some(({ outcome }) => outcome !== 'error')
   return [
     ...(summary.outcome === 'valid' && summary.expected === undefined && coverage.search.sweep
       ? [chalk.bold(formatHeadline(coverage.search.sweep.levels, coverage.knownRuns > 0))]
@@ -160,10 +163,11 @@ export const describeHuntReport = (report: HuntReport, isBrief = false): string 
     ...(summary.outcome === 'unknown' && !minimized ? [chalk.bold('no verdict; the reason is at the end')] : []),
     ...(campaign ? describeCauses(campaign) : minimized ? [describeMinimizedRun(minimized)] : []),
     describeCounts(coverage),
-    ...(coverage.runs.length + coverage.earlierRuns > 0 ? describeCoverage(coverage) : []),
+    ...(hasCovered ? describeCoverage(coverage) : []),
     ...(summary.outcome === 'valid' && coverage.runs.length > 0 ? [describeHuntSaturation(coverage)] : []),
     ...(summary.outcome === 'valid' && replicaAdvice !== undefined ? [replicaAdvice] : []),
     ...listPage(report.page),
     ...listReasons(summary),
+    ...(error === undefined ? [] : ['', error]),
   ].join('\n')
 }

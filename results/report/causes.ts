@@ -100,6 +100,10 @@ export const RUN_CAUSES: readonly Cause[] = [
     advice: 'Correct the program, as the first line says. docs/reference/history-format.md describes the protocol.',
   },
   {
+    pattern: /^\S+ ended with exit code \d+;.* on standard error/,
+    advice: 'The program has ended before it served a call. The folder of the run has its whole log.',
+  },
+  {
     pattern: /is not ready: .*\(exit code \d+.*\) ended/,
     advice: 'A service has ended while it was starting. Its last lines above say why.',
   },

@@ -46,6 +46,8 @@ export class Coverage {
   readonly starts = { boots: 0, restores: 0 }
   /** The runs without a verdict, by the code of their first reason. */
   readonly unknown = new Map<string, { count: number; readonly example: string; advice: string | undefined }>()
+  /** The console report of the first run that has ended with an error. */
+  firstError: string | undefined
   /** The items of the notes that are lists, by their titles. */
   readonly lists = new Map<string, Set<string>>(Object.values(LISTS).map((title) => [title, new Set()]))
   /** Why snapshots have failed, with the number of runs. */
@@ -73,6 +75,7 @@ export class Coverage {
     const optional = omitUndefined({ strategy, leaderChanges, simulatedS, cost, says })
     this.runs.push({ seed, workload, nodes, outcome, operations, faults, together, ...optional })
     if (outcome === 'unknown') this.addUnknown(run, verdict.reasons)
+    if (outcome === 'error') this.firstError ??= result.report?.text
     for (const { message, isReached } of assertions)
       this.assertions.set(message, (this.assertions.get(message) ?? 0) + Number(isReached))
     for (const [title = '', items = ''] of verdict.notes.map((note) => note.split(': ')))
