@@ -106,6 +106,15 @@ export const countPlaces = ({ unit, places }: Pick<UnitCoverage, 'unit' | 'place
   return [pluralize(places, noun), ...rest.map((one) => (/ |s$/.test(one) ? one : `${one}s`))].join(' of ')
 }
 
+/** The ways of an order are the pairs of calls, which soon fill a screen. The page of the hunt shows them all. */
+const MAX_LISTED_WAYS = 24
+
+const describeWays = (tried: UnitCoverage['tried']): string => {
+  const ways = Object.entries(tried)
+  if (ways.length <= MAX_LISTED_WAYS) return ways.map(([way, count]) => `${count} ${way}`).join(', ') || 'none tried'
+  return `${ways.reduce((sum, [, count]) => sum + count, 0)} tried, in ${ways.length} ways`
+}
+
 /**
  * Says what a systematic search has covered, with one line for each unit.
  * @example '  34 kinds of requests: 34 lost, 30 with a lost answer; 12 cases left'
@@ -113,8 +122,7 @@ export const countPlaces = ({ unit, places }: Pick<UnitCoverage, 'unit' | 'place
 export const describeSweep = (units: readonly UnitCoverage[]): readonly string[] =>
   units.map(({ unit, places, tried, left }) => {
     const name = countPlaces({ unit, places })
-    const ways = Object.entries(tried).map(([way, count]) => `${count} ${way}`)
-    return `  ${name}: ${ways.join(', ') || 'none tried'}; ${left === 0 ? 'none left' : `${pluralize(left, 'case')} left`}`
+    return `  ${name}: ${describeWays(tried)}; ${left === 0 ? 'none left' : `${pluralize(left, 'case')} left`}`
   })
 
 const nameLevel = ({ level, name }: LevelCoverage): string => `level ${level} (${name})`

@@ -99,6 +99,13 @@ test('each distinct request is lost once, the last one of a call first, and back
   expect(lines).toEqual(['  3 kinds of requests: 3 lost, 3 lost many times; none left'])
 })
 
+test('the summary counts the pairs of many calls, and does not list them', () => {
+  const tried = Object.fromEntries(Array.from({ length: 36 }, (_, at) => [`call${at % 6} and call${at}`, 2]))
+  expect(describeSweep([{ unit: 'order of two calls', places: 80, tried, left: 8 }])).toEqual([
+    '  80 orders of two calls: 72 tried, in 36 ways; 8 cases left',
+  ])
+})
+
 test.each([
   ['survived', 'is valid', true, {}],
   ['undecided', 'is valid, but the fault has missed', false, {}],
