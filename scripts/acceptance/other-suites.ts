@@ -1,14 +1,14 @@
 /**
  * `tsx scripts/acceptance/other-suites.ts SUITE…`: runs other people's tests of the operating system, first natively
  * and then in a jail on virtual time, and lists those that pass only natively. Both sides have no IPv6 and no route,
- * like a container of schism. It needs root and Debian's packages libpython3.11-testsuite, golang-1.19-go and
- * golang-1.19-src.
+ * like a container of schism. It needs root and `PACKAGES`.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { execa } from 'execa'
 import { runSupervised } from '../../harness/backends/virtual-time/testing/supervised.ts'
+import { messageOf } from '../../harness/base/errors.ts'
 import type { Part } from './part.ts'
 import { digest } from './sources.ts'
 
@@ -16,6 +16,7 @@ const PYTHON_MODULES =
   'time select poll epoll selectors os posix mmap fcntl signal threading queue shutil resource socket subprocess asyncio'
 const GO_PACKAGES = 'os net time sync os/signal'
 const GO = '/usr/lib/go-1.19'
+const PACKAGES = "Debian's libpython3.11-testsuite, golang-1.19-go and golang-1.19-src"
 
 const SUITES: readonly string[] = [
   ...PYTHON_MODULES.split(' ').map((name) => `python:${name}`),
@@ -86,6 +87,8 @@ const compareSuite = async (suite: string) => {
     ])
     const passed = new Set(listPassed(virtual.output))
     const expected = listPassed(native.stdout)
+    if (expected.length === 0)
+      throw new Error(`no test passes natively: ${native.stderr.split('\n').at(-1)}; the suites need ${PACKAGES}`)
     const log = `${virtual.output}\n${virtual.errors}\n${virtual.stuck ?? ''}`
     return { expected, failed: expected.filter((name) => !passed.has(name)), log }
   } finally {
@@ -107,9 +110,12 @@ export const otherSuites: Part = {
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href)
   for (const suite of process.argv.slice(2)) {
-    const { expected, failed, log } = await compareSuite(suite)
+    const { expected, failed, log } = await compareSuite(suite).catch((error: unknown) => {
+      console.log(messageOf(error))
+      return process.exit(1)
+    })
     console.error(log)
     for (const name of failed) console.log(`${name}: ${VIRTUAL_TIME_EXCLUSIONS[name] ?? 'UNEXPLAINED'}`)
     console.log(`${expected.length - failed.length} of ${expected.length} tests pass`)
-    if (expected.length === 0 || failed.some((name) => !(name in VIRTUAL_TIME_EXCLUSIONS))) process.exitCode = 1
+    if (failed.some((name) => !(name in VIRTUAL_TIME_EXCLUSIONS))) process.exitCode = 1
   }
