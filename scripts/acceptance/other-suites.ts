@@ -29,6 +29,8 @@ export const VIRTUAL_TIME_EXCLUSIONS: Readonly<Record<string, string>> = {
   TestIPConnRemoteName: 'protocols',
   TestIPConnSpecificMethods: 'protocols',
   TestTerminalSignal: 'job_control',
+  // A loop that counts is interrupted only after 10 s of a processor. A fast host ends this one before.
+  'test.test_threading.InterruptMainTests.test_can_interrupt_tight_loops': 'threads',
 }
 
 const PYTHON_RUNNER = `
