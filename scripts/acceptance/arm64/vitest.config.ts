@@ -9,6 +9,8 @@ export default defineConfig({
   test: {
     root: join(import.meta.dirname, '../../..'),
     include: ['harness/backends/virtual-time/**/*.virtual-time.test.ts', 'scripts/acceptance/arm64/*.test.ts'],
+    setupFiles: ['./scripts/suite/set-up.ts'],
+    env: { SCHISM_HOSTILE_CALLS: '10000' },
     server: { deps: { external: [/\/dist\//] } },
     isolate: false,
     maxWorkers: 1,
