@@ -100,7 +100,7 @@ test.each([
     'exits at the start',
     'console.error("no config"); process.exit(3)',
     '',
-    /^253 \w+ FAILURE n0 ended with exit code 3;.* 'no config'/,
+    /^253 SET-UP ERROR n0 ended with exit code 3;.* 'no config'/,
   ],
   ['prints half a line', 'process.stdout.write("{"); process.exit()', '', /^253 .*n0 ended.*half a line.*'\{'/],
   ['prints 100 MB', 'console.log("x".repeat(1e8))', '', /^253 .*n0 printed a line of more than 16 MB/],
