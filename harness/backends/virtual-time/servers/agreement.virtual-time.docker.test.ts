@@ -20,6 +20,8 @@ interface Scenario {
   /** The nodes that are killed for a second. */
   readonly targets: string | readonly string[]
   readonly options: string
+  /** What virtual time may add to the median latency, beyond twice that in containers. Defaults to 1. */
+  readonly extraMs: number
 }
 
 /** All runs must be valid, so they stay clear of the bugs in docs/discoveries/. */
@@ -33,6 +35,9 @@ const scenarios: Readonly<Record<string, Partial<Scenario>>> = {
   etcd: { options: '--nodes 3' },
   // A node that has just restarted answers with stale objects, in containers too.
   minio: { targets: ['m3'], options: '--placement together' },
+  // Its threads read the cycle counter and yield many times for each write. Virtual time charges that as polling, and
+  // a write takes 12 to 18 ms. A missed wake-up would cost the 100 ms of its journal's timer.
+  mongodb: { extraMs: 20 },
   // A cancelled job may run.
   'pg-boss': { options: '-o cancels=0' },
   // In containers, an add that had failed was seen to come back after a kill of all nodes.
@@ -115,7 +120,7 @@ describe.each(SUPERVISED_SYSTEMS.filter(isSelected))('%s', (system) => {
     const real = summarize(readRun(await startTest(system, 'docker', 2)))
     // A busy host only slows the containers, and computing takes no virtual time. So the bounds have one side.
     expect(virtual.answeredBefore).toBeGreaterThanOrEqual(real.answeredBefore - 0.05)
-    expect(virtual.medianMs).toBeLessThan(2 * real.medianMs + 1)
+    expect(virtual.medianMs).toBeLessThan(2 * real.medianMs + (scenarios[system]?.extraMs ?? 1))
     expect(virtual.hasRecovered).toBe(true)
     expect(virtual.outageMs).toBeLessThan(2 * real.outageMs + 3000)
   })
