@@ -3,7 +3,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statS
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { execa } from 'execa'
+import { execa, execaSync } from 'execa'
 import { pathInPackage } from '../../harness/base/version.ts'
 import type { StrategyAccount } from '../../harness/search/hunt/scheduler.ts'
 import type { RunSummary } from '../../harness/search/loop/coverage.ts'
@@ -102,6 +102,12 @@ export class Workbench {
   ) {
     mkdirSync(join(this.folder, 'node_modules'))
     symlinkSync(resolve(checkout), join(this.folder, 'node_modules/schism'))
+  }
+
+  /** Whether the checkout is older than the option `--shrink-runs`, as 929d1aaa is. */
+  get lacksShrinkRuns(): boolean {
+    const argv = [resolve(this.checkout, 'bin/schism.mjs'), 'hunt', '--shrink-runs=-1']
+    return execaSync(process.execPath, argv, { cwd: this.folder, reject: false }).stderr.includes('unknown option')
   }
 
   /**
