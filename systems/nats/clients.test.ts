@@ -1,9 +1,10 @@
 /** Checks which outcome the client reports when a fake server responds, disconnects or hangs. */
 import { createServer, type Socket } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
-import { type ClientContext, DefiniteError, Refused, type RegisterCall } from '../../harness/index.ts'
+import { type ClientContext, DefiniteError, type LogCall, Refused, type RegisterCall } from '../../harness/index.ts'
 import { createLoopbackContext, failureOf, Loopback } from '../../harness/testing/loopback.ts'
 import { openRegister, openSet } from './clients.ts'
+import { openLog } from './log.ts'
 
 const never = new AbortController().signal
 const write: RegisterCall = { f: 'write', key: 1, value: 5 }
@@ -80,6 +81,38 @@ describe("NATS' client", () => {
     await expect(openRegister(context)).rejects.toThrow('TIMEOUT')
     await loopback.stop()
     await expect(openRegister(context)).rejects.toThrow('CONNECTION_REFUSED')
+  })
+})
+
+describe("NATS' log", () => {
+  const poll: LogCall = { f: 'poll', value: [['poll']] }
+
+  /** Assigns a partition whose consumer delivers one message for each poll, with these two sequence numbers. */
+  const assign = async (...deliveries: (readonly [stream: number, consumer: number])[]) => {
+    const { context } = await serve(({ text, inbox }, socket) => {
+      if (text.includes('CONSUMER.CREATE')) return socket.write(delivery(inbox, '{"name":"c"}'))
+      const reply = `$JS.ACK.schism.c.1.${deliveries.shift()!.join('.')}.0.0`
+      return socket.write(`MSG ${inbox} ${subscriptions.get(inbox)} ${reply} 1\r\n7\r\n${status(inbox, 408)}`)
+    })
+    const client = await openLog(context)
+    await client.invoke({ f: 'assign', value: [[0, 0]] }, never)
+    await client.invoke(poll, never)
+    return client
+  }
+
+  it.each([
+    ['has started again', [5, 1]],
+    ['has sent a message that got lost', [9, 3]],
+  ] as const)('fails a poll if the consumer %s', async (_, second) => {
+    const client = await assign([5, 1], second)
+    expect(await failureOf(client, poll)).not.toBeInstanceOf(DefiniteError)
+    await client.close()
+  })
+
+  it('leaves a consumer to the checker if it goes back and keeps counting', async () => {
+    const client = await assign([5, 1], [5, 2])
+    expect(await client.invoke(poll, never)).toEqual([['poll', { 0: [[5, 7]] }]])
+    await client.close()
   })
 })
 

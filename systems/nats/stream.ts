@@ -158,6 +158,8 @@ export const createGroupConsumer = (connection: NatsServerConnection, name: stri
 
 interface Delivery {
   readonly number: number
+  /** The consumer sequence number: the consumer counts its deliveries, from 1. */
+  readonly count: number
   readonly text: string
   /** The subject to which the message's acknowledgement is sent. */
   readonly reply: string
@@ -166,7 +168,7 @@ interface Delivery {
 /** Fetches a consumer's next batch of messages, with their stream sequence numbers. The batch may be empty. */
 export const fetchBatch = async (connection: NatsServerConnection, consumer: string): Promise<readonly Delivery[]> => {
   const messages = await fetchReady(connection, consumer, BATCH)
-  return messages.map((message) => ({ number: parseSequence(message), text: message.string(), reply: message.reply! }))
+  return messages.map((message) => ({ ...parseSequences(message), text: message.string(), reply: message.reply! }))
 }
 
 /** Fetches up to `batch` messages that a consumer has ready, without waiting for more. */
@@ -184,8 +186,11 @@ const fetchReady = async (connection: NatsServerConnection, consumer: string, ba
   return messages
 }
 
-/** Parses the stream sequence number from the reply subject: `$JS.ACK.STREAM.CONSUMER.DELIVERIES.NUMBER.…`. */
-const parseSequence = ({ reply = '' }: Msg): number => Number(reply.split('.').at(-4))
+/** Parses the reply subject of a delivery: `$JS.ACK.STREAM.CONSUMER.DELIVERIES.NUMBER.COUNT.TIME.PENDING`. */
+export const parseSequences = ({ reply = '' }: Msg): Pick<Delivery, 'number' | 'count'> => {
+  const [number, count] = reply.split('.').slice(-4)
+  return { number: Number(number), count: Number(count) }
+}
 
 /** Creates the consumer of the queue, with as many replicas as the stream. Does nothing if it exists. */
 export const createQueueConsumer = (connection: NatsServerConnection): Promise<void> =>

@@ -10,7 +10,7 @@ import { createClient } from '../shared/clients.ts'
 import { adaptWatches, BufferedWatch } from '../shared/watches.ts'
 import { NatsServerConnection } from './connection.ts'
 import { classifyError } from './errors.ts'
-import { createPushConsumer, LOAD_SUBJECT, publish, readLastSequence, WATCH_SUBJECT } from './stream.ts'
+import { createPushConsumer, LOAD_SUBJECT, parseSequences, publish, readLastSequence, WATCH_SUBJECT } from './stream.ts'
 
 /** A consumer that is silent for this long is considered dead, ms: two heartbeats, plus slack for a slow machine. */
 const SILENCE_MS = 2000
@@ -33,7 +33,7 @@ const startWatch = async (connection: NatsServerConnection, from: number): Promi
   let received = 0
   const { inbox, stop } = connection.listen((message) => {
     silence.refresh()
-    const { revision, number } = parseSequences(message)
+    const { revision, number } = parseMessage(message)
     const expected = revision === undefined ? received : received + 1
     // End the watch if the sequence number is unexpected: a message was lost, or the consumer lost its state and
     // restarted at 1.
@@ -61,13 +61,9 @@ const startWatch = async (connection: NatsServerConnection, from: number): Promi
   }
 }
 
-/**
- * Parses a message's stream sequence (`revision`) and consumer sequence (`number`) from its reply subject:
- * `$JS.ACK.STREAM.CONSUMER.DELIVERIES.REVISION.NUMBER.TIME.PENDING`. A heartbeat carries only the last consumer
- * sequence.
- */
-const parseSequences = ({ reply = '', headers }: Msg): { readonly revision?: number; readonly number: number } => {
-  if (headers?.code === 100) return { number: Number(headers.get('Nats-Last-Consumer')) }
-  const [revision, number] = reply.split('.').slice(-4).map(Number)
-  return { revision: revision!, number: number! }
+/** Parses a message's stream sequence (`revision`) and consumer sequence. A heartbeat has only the last of the second. */
+const parseMessage = (message: Msg): { readonly revision?: number; readonly number: number } => {
+  if (message.headers?.code === 100) return { number: Number(message.headers.get('Nats-Last-Consumer')) }
+  const { number, count } = parseSequences(message)
+  return { revision: number, number: count }
 }
