@@ -55,6 +55,18 @@ test('a restore brings back the files of an image that a branch has changed or r
   expect(counts).toEqual(SHARED)
 })
 
+test.each(['.', 'new'])(
+  'a restore brings back the order of the large folder %s in the root of a jail',
+  async (path) => {
+    const image = mkdtempSync('/tmp/schism-image-')
+    onTestFinished(() => rmSync(image, { recursive: true }))
+    mkdirSync(join(image, 'tmp/folder'), { recursive: true })
+    for (let name = 0; name < 40; name++) writeFileSync(join(image, 'tmp', `old${name}`), '')
+    const script = `mkdir new; cd ${path}; touch $(seq 40); sleep 1; ls -f; rm -f 7 21 old3; touch 7 old3 old5`
+    expect(await runBranches(['sh', '-c', script], { jail: { image }, onJail: mountHostPrograms })).toEqual(SHARED)
+  },
+)
+
 test('a restore keeps the terminal of a node, with its settings', async () => {
   const image = mkdtempSync('/tmp/schism-image-')
   onTestFinished(() => rmSync(image, { recursive: true }))

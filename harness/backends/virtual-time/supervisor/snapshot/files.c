@@ -258,6 +258,12 @@ static bool has_same_order(int fd, const SavedFile *saved) {
   return true;
 }
 
+/* An overlay lists these names in the image's order, before all others, even if they have changed. */
+static bool is_in_image(const Folder *folder, const char *name) {
+  struct stat status;
+  return folder->is_overlay && !fstatat(folder->image, name, &status, AT_SYMLINK_NOFOLLOW);
+}
+
 /* A renamed file moves to one end of the listing. Which end depends on the kernel. */
 static void restore_order(const Folder *folder, const SavedFile *saved) {
   const char *aside = ".schism-aside";
@@ -265,9 +271,10 @@ static void restore_order(const Folder *folder, const SavedFile *saved) {
   const char **names = allot(count * sizeof *names);
   EACH(file, saved->files) names[file->rank] = file->name;
   for (int attempt = 0; !has_same_order(folder->fd, saved); attempt++) {
-    if (attempt == 2 || folder->is_overlay) fail("cannot restore the order of %s", saved->name);
+    if (attempt == 2) fail("cannot restore the order of %s", saved->name);
     for (size_t i = 0; i < count; i++) {
       const char *name = names[attempt ? i : count - 1 - i];
+      if (is_in_image(folder, name)) continue;
       if (renameat2(folder->fd, name, folder->fd, aside, RENAME_NOREPLACE) ||
           renameat(folder->fd, aside, folder->fd, name))
         fail("cannot restore the order of %s", saved->name);
