@@ -5,6 +5,7 @@
  *   --save FILE        keep the results there; a second call does only the hunts that the file lacks
  *   --checkout FOLDER  measure the schism that is built there; default: this one
  *   --jobs N           hunts at the same time; default: one per core
+ *   --cap N            stop a hunt after this many processor seconds; default: that of the tier
  *   --seeds N          hunt each bug with this many seeds; default: 3, and 1 for quick and visits
  */
 import { createHash } from 'node:crypto'
@@ -44,11 +45,12 @@ const text = { type: 'string' } as const
 const { values, positionals } = parseArgs({
   args: process.argv.slice(3),
   allowPositionals: true,
-  options: { save: text, checkout: text, jobs: text, seeds: text },
+  options: { save: text, checkout: text, jobs: text, cap: text, seeds: text },
 })
 const tierName = Object.hasOwn(TIERS, positionals[0] ?? '') ? (positionals.shift() as keyof typeof TIERS) : 'full'
-const { capS, hasControls, bugs: tierBugs, ...tier } = TIERS[tierName]
+const { hasControls, bugs: tierBugs, ...tier } = TIERS[tierName]
 const jobs = parseCount('jobs', values.jobs, availableParallelism())
+const capS = parseCount('cap', values.cap, tier.capS)
 const seeds = countSeeds(parseCount('seeds', values.seeds, tier.seeds))
 const checkout = values.checkout ?? pathInPackage('.')
 
