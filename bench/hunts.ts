@@ -68,7 +68,7 @@ const executeAll = async (tasks: readonly (readonly [name: string, work: () => P
   let done = 0
   const execute = async ([name, work]: (typeof tasks)[number]): Promise<void> => {
     const result = await work().catch((error: Error) => {
-      failures++
+      if (!interruption.signal.aborted) failures++
       return `FAILED: ${error.message}`
     })
     if (!interruption.signal.aborted) console.error(`${++done}/${tasks.length} ${name}: ${result}`)
@@ -150,6 +150,7 @@ const workbench = new Workbench(checkout, interruption.signal)
 if (tierName === 'proofs') await executeAll(bugs.map((bug) => [bug.name, () => prove(workbench, bug)]))
 else if (!(await measure(workbench, opened))) failures++
 const { aborted } = interruption.signal
-if (failures > 0 && !aborted) console.error(`The benchmark has failed. Its runs are in ${workbench.folder}`)
+// An interrupted benchmark may have a violation in a control, and those runs are the evidence.
+if (failures > 0) console.error(`The benchmark has failed. Its runs are in ${workbench.folder}`)
 else workbench.remove()
 process.exitCode = aborted ? 130 : Math.min(failures, 1)
