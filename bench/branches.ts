@@ -10,7 +10,8 @@ import { buildRealImages } from './hunting/real-images.ts'
 import { Workbench } from './hunting/workbench.ts'
 
 const MIN_SHARE = 0.95
-const HUNT = '--seed 1 --jobs 1 --all --shrink-runs 0 --runs 40 --budget 4m'.split(' ')
+/** The runs reach into the second level, where nodes are stopped and their files change most. */
+const HUNT = '--seed 1 --jobs 1 --all --shrink-runs 0 --runs 80 --budget 8m'.split(' ')
 const REDIS = '--compose docker-compose.yml --service redis --workload register --client'.split(' ')
 
 const specifyExample = (name: string, argv: string[], install: Project['install'] = async () => {}): Subject => ({
