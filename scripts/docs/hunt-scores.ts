@@ -37,7 +37,7 @@ export const describeHuntScores = (): string => {
     ...formatTable(['bugs', `found (${now.commit})`, 'mean time', `found before (${old.commit})`, 'mean time'], rows),
     '',
     `${controls.length} controls had ${violations} in ${runs} runs.`,
-    `${pluralize(bugs.filter((bug) => score(now, [bug]).tried === 0).length, 'bug')} of ${bugs.length} still need a measurement.`,
+    `${bugs.filter((bug) => score(now, [bug]).tried > 0).length} of the ${bugs.length} bugs have a measurement.`,
     `Of the measured bugs for tuning, no hunt has found ${missed.join(', ')}.`,
   ].join('\n')
 }
