@@ -258,7 +258,8 @@ static bool has_same_order(int fd, const SavedFile *saved) {
   return true;
 }
 
-/* An overlay lists these names in the image's order, before all others, even if they have changed. */
+/* An overlay lists these names in the image's order, before all others, even if they have changed.
+ */
 static bool is_in_image(const Folder *folder, const char *name) {
   struct stat status;
   return folder->is_overlay && !fstatat(folder->image, name, &status, AT_SYMLINK_NOFOLLOW);
