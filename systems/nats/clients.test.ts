@@ -85,7 +85,7 @@ describe("NATS' client", () => {
 })
 
 describe("NATS' log", () => {
-  const poll: LogCall = { f: 'poll', value: [['poll']] }
+  const poll: LogCall = { f: 'poll', value: [['poll', null]] }
 
   /** Assigns a partition whose consumer delivers one message for each poll, with these two sequence numbers. */
   const assign = async (...deliveries: (readonly [stream: number, consumer: number])[]) => {

@@ -4,8 +4,8 @@
  * consumer per partition, and commits by acknowledging the last message.
  *
  * The consumer of an assignment lives in the memory of one server, and expects no acknowledgements. It starts again
- * with that server, and its messages can get lost on the way. NATS shows both in the consumer sequence numbers, so a poll
- * checks them, as the ordered consumers of the official clients do.
+ * with that server, and its messages can get lost on the way. NATS shows both in the consumer sequence numbers, so a
+ * poll checks them, as the ordered consumers of the official clients do.
  */
 import { type Client, type ClientContext, DefiniteError, type LogCall, type LogPoll } from '../../harness/index.ts'
 import { createClient, parseInteger } from '../shared/clients.ts'

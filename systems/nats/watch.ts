@@ -61,7 +61,7 @@ const startWatch = async (connection: NatsServerConnection, from: number): Promi
   }
 }
 
-/** Parses a message's stream sequence (`revision`) and consumer sequence. A heartbeat has only the last of the second. */
+/** Parses a message's stream sequence (`revision`) and consumer sequence. A heartbeat has no stream sequence. */
 const parseMessage = (message: Msg): { readonly revision?: number; readonly number: number } => {
   if (message.headers?.code === 100) return { number: Number(message.headers.get('Nats-Last-Consumer')) }
   const { number, count } = parseSequences(message)
