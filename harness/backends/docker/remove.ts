@@ -1,6 +1,6 @@
 /**
  * Removes the containers, networks and volumes of runs. It finds them by label alone, so it also works when their
- * controller is dead. A resource that is already gone, or that another process is removing, counts as removed.
+ * controller is dead. A resource that is already gone, or that another process removes, counts as removed.
  */
 
 import { existsSync } from 'node:fs'
@@ -119,7 +119,9 @@ interface RemovableResource extends Omit<RunResource, 'engine'> {
 /** The timeout for thawing file systems. After it, removal is tried anyway. */
 const THAW_TIMEOUT_MS = 30_000
 
-/** HTTP statuses that count as a successful removal: 404 (not found) and 409 (removal already in progress). */
+const OTHER_REMOVAL_TIMEOUT_MS = 60_000
+
+/** The HTTP statuses of a resource that is gone or going: 404 (not found) and 409 (removal already in progress). */
 const goneAlready = [404, 409]
 
 /**
@@ -202,6 +204,15 @@ const createTurns = () => {
   }
 }
 
+/** If another process is removing the container, this waits for it. Until then, its network and volumes are in use. */
+const removeContainer = async (what: string, container: ReturnType<Engine['getContainer']>): Promise<void> => {
+  const remove = () => container.remove({ force: true, v: true }).then(() => true)
+  if (await callEngine(what, remove, goneAlready)) return
+  const wait = () => callEngine(what, () => container.wait({ condition: 'removed' }), [404])
+  const explain = () => new EnvironmentError(`cannot ${what}: another process is still removing it`)
+  await withDeadline(realClock(), OTHER_REMOVAL_TIMEOUT_MS, wait, explain)
+}
+
 const listContainers = async (engine: Engine): Promise<readonly RemovableResource[]> => {
   const found = await callEngine('list containers', () => engine.listContainers({ all: true, filters }))
   const takeTurn = createTurns()
@@ -215,7 +226,7 @@ const listContainers = async (engine: Engine): Promise<readonly RemovableResourc
       const what = `remove container ${name}`
       // On Podman, stop the container without a grace period. Its forced removal would otherwise wait ten seconds.
       if (await isPodman(engine)) await succeeds(container.stop({ t: 0 }))
-      await takeTurn(network, () => callEngine(what, () => container.remove({ force: true, v: true }), goneAlready))
+      await takeTurn(network, () => removeContainer(what, container))
     }
     const isRunning = State === 'running'
     const resource = { id: Id, name, labels: Labels, createdMs: Created * 1000, isRunning, remove }
