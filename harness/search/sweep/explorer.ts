@@ -272,7 +272,7 @@ export class Explorer {
 
   private addBranch(branch: Branch, place: Place, onValid: (seen: Recording) => void = () => {}): void {
     const { agenda, knowledge, nth } = this.options
-    const { goal, script, rank, isBasic } = branch
+    const { goal, script, rank, isBasic, bystander } = branch
     const { probe, point, probed } = place
     const learn = (result: RunResult): void => {
       agenda.noteResult(task, result)
@@ -309,7 +309,7 @@ export class Explorer {
       start: () => this.packer?.pack(task) ?? { run: this.plan(toSchedule(script, findEndOfFaults(script))), learn },
     }
     agenda.add(`${nth} ${scope} ${toGoalKey(goal)}`, task)
-    if (isPacked) this.packer?.add(task, { script, point, probed, learn: onValid })
+    if (isPacked) this.packer?.add(task, { script, point, probed, bystander, learn: onValid })
   }
 
   private listPoints(recording: Recording, { fromS }: Script, untilS: number): readonly NamedFaultPoint[] {

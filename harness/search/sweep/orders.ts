@@ -74,6 +74,7 @@ export const listRivalCallRaces = (
       return {
         goal: { unit: ORDER, place, way: `${first} and ${second}`, label: labelHold(first, point, second) },
         script: { ...script, calls, after, episodes: [...script.episodes, holdFor(point, holdS)] },
+        bystander: isRelated ? undefined : calls.at(-1),
         isBasic: point.isBasic && rival.f === set.call.f && !isLong && !isBackground,
         rank: pairRank + penalty + (isLong && !isOfTimer ? PENALTY.longHold : 0),
       }

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest'
 import type { RunRecord } from '../../../results/run.ts'
+import type { PlannedCall } from '../../../results/schedule.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { FaultPoint, RecordedOperation, Recording } from '../../plugin/recording.ts'
 import { SweepQueue, type Task } from './agenda.ts'
 import { Packer } from './packs.ts'
 
-const create = { at: 0.05, thread: 0, f: 'create', value: 1, choices: { id: 3 } }
+const create = { at: 0.05, thread: 0, f: 'create', value: 1, choices: { id: 3, random: [7] } }
 const rival = { ...create, at: 0.2, f: 'edit', choices: { id: 5, after: 3, random: [[0, 3] as [number, number]] } }
 const episode = { at: 0.04, for: 0.4, fault: 'request:delay', plan: {} }
 const script = { calls: [create, rival], after: [], episodes: [episode], fromS: 0.1 }
@@ -25,7 +26,14 @@ const record = (parts: readonly (typeof USUAL)[]): Recording => ({
   ]),
 })
 
-const packTwo = () => {
+const toResult = (parts: readonly (typeof USUAL)[], outcome = 'valid') =>
+  ({
+    verdict: { outcome },
+    activity: { effectiveEpisodes: [...parts.keys()] },
+    recording: record(parts),
+  }) as unknown as RunResult
+
+const packTwo = (bystander?: PlannedCall) => {
   const agenda = new SweepQueue()
   const packer = new Packer(
     agenda,
@@ -33,26 +41,26 @@ const packTwo = () => {
     () => false,
   )
   const probed = record([USUAL, { ...USUAL, answer: 'nothing' }])
-  for (const key of 'ab') {
+  const add = (key: string, place = 'poll') => {
     const task = { level: 1, rank: 0, groups: [], goal: { place: key } } as unknown as Task
     agenda.add(key, task)
-    packer.add(task, { script, point: { actsAt: 0.1 } as FaultPoint, probed, learn() {} })
+    packer.add(task, { script, point: { place, actsAt: 0.1 } as FaultPoint, probed, bystander, learn() {} })
+    return task
   }
+  for (const key of 'ab') add(key)
   const { run, learn, listParts } = packer.pack(agenda.takeNext()!)!
-  const finish = (parts: readonly (typeof USUAL)[], outcome = 'valid') =>
-    learn!({
-      verdict: { outcome },
-      activity: { effectiveEpisodes: [0, 1] },
-      recording: record(parts),
-    } as unknown as RunResult)
-  return { agenda, packer, run, finish, learn, listParts }
+  const finish = (parts: readonly (typeof USUAL)[], outcome?: string) => learn!(toResult(parts, outcome))
+  return { agenda, packer, add, run, finish, learn, listParts }
 }
 
 test('the second script follows a checkpoint, and its calls refer to each other by fresh IDs', () => {
   const { checkpoints, calls, episodes } = packTwo().run.schedule
   expect(checkpoints).toEqual([0.641])
   expect(episodes.map(({ at }) => at)).toEqual([0.04, 0.681])
-  expect(calls!.slice(2).map(({ choices }) => choices)).toEqual([{ id: 8 }, { id: 10, after: 8, random: [[0, 8]] }])
+  expect(calls!.slice(2).map(({ choices }) => choices)).toEqual([
+    { id: 8, random: [7] },
+    { id: 10, after: 8, random: [[0, 8]] },
+  ])
 })
 
 test.each([
@@ -86,4 +94,28 @@ test('after a run without a verdict, each script runs alone', () => {
   void finish([USUAL, USUAL], 'unknown')
   expect(agenda.list().map(({ state }) => state)).toEqual(['waiting', 'waiting'])
   expect(packer.pack(agenda.takeNext()!)).toBeUndefined()
+})
+
+test.each([
+  ['another input if it is related to no other call', create, undefined],
+  ['its input otherwise', undefined, [7]],
+])('after a refusal, a call has %s', (_, bystander, random) => {
+  const { agenda, packer, add, finish } = packTwo(bystander)
+  void finish([USUAL, { ...USUAL, outcome: 'fail' }])
+  add('c')
+  const calls = packer.pack(agenda.takeNext()!)!.run.schedule.calls!.filter(({ f }) => f === 'create')
+  expect(calls.map(({ choices }) => choices!.random)).toEqual([[7], random])
+})
+
+test('once a place has missed twice, each of its scripts is the first of its run, and counts there', () => {
+  const { agenda, packer, add, finish } = packTwo()
+  const missing = { ...USUAL, answer: 'nothing' }
+  void finish([USUAL, missing])
+  add('c')
+  void packer.pack(agenda.takeNext()!)!.learn!(toResult([USUAL, missing]))
+  add('d')
+  add('e', 'another place')
+  void packer.pack(agenda.takeNext()!)!.learn!(toResult([USUAL, USUAL]))
+  const open = agenda.list().filter(({ state }) => state !== 'covered')
+  expect(open.map(({ goal, state }) => [goal.place, state])).toEqual([['d', 'waiting']])
 })

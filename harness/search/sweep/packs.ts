@@ -3,7 +3,7 @@
  * script (`library/test/checkpoints.ts`), so the next one finds a sound system and cannot repair unseen damage.
  *
  * A script counts only if it has gone as it does alone: its fault has hit the same request in time, and no call was
- * refused that succeeds there. Otherwise it runs again, in the end alone.
+ * refused that succeeds there. Otherwise it runs again, later as the first of a pack, and in the end alone.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { RunRecord } from '../../../results/run.ts'
@@ -17,14 +17,19 @@ import { findViolation } from '../minimize/violation.ts'
 import type { SweepQueue, Task } from './agenda.ts'
 import { findEndOfFaults, REACTION_S, type Script, toSchedule } from './script.ts'
 
-const MAX_SCRIPTS = 24
-/** No script is added to a run of this length, s. */
-const MAX_LENGTH_S = 60
+/**
+ * No script is added to a run with this many, or of this length. The runs of the first level are shorter, because they
+ * find most bugs, and some of those show only at the end.
+ */
+const LIMITS = { first: { scripts: 24, lengthS: 60 }, later: { scripts: 48, lengthS: 150 } }
 /** Latencies and syncs vary, so the same request may come this much sooner or later; s. */
 const TOLERANCE_S = 0.02
 /** A request that comes late is held for less time. It may lose this share of it. */
 const MAX_LOST_HOLD = 0.25
-/** A script runs alone after this many misses. */
+/**
+ * After this many misses, a script must be the first of its run. So must all scripts of a place that has missed this
+ * much more often than it has hit, such as the request of a slow timer or of a new connection.
+ */
 const MAX_MISSES = 2
 /** One of this many scripts is of the next level. Its likeliest cases cost little here, and should not wait long. */
 const SCRIPTS_PER_LOOK_AHEAD = 4
@@ -36,6 +41,8 @@ export interface PackedScript {
   readonly point: FaultPoint
   /** The run without the fault, which has shown the point. */
   readonly probed: Recording
+  /** A call of the script that is related to no other. Any input would do for it. */
+  readonly bystander?: PlannedCall | undefined
   /** Gets its part of the recording, if it counts. */
   learn(recording: Recording): void
 }
@@ -55,14 +62,21 @@ const renumber = (call: PlannedCall, offset: number): PlannedCall => {
   }
 }
 
-const joinScripts = (scripts: readonly PackedScript[]): Plan => {
+/** Lets the run draw the input of a call anew, unless it comes from earlier calls. */
+const redraw = (call: PlannedCall): PlannedCall =>
+  call.choices && call.choices.after === undefined ? { ...call, choices: { id: call.choices.id } } : call
+
+/** @param usedUp the IDs of calls that the application refuses if they come again and again, such as a withdrawal */
+const joinScripts = (scripts: readonly PackedScript[], usedUp: ReadonlySet<number | undefined>): Plan => {
   let [endS, offset] = [0, 0]
-  const parts = scripts.map((one) => {
+  const parts = scripts.map((one, nth) => {
     const { calls = [], episodes } = planAlone(one).schedule
+    const vary = (call: PlannedCall) =>
+      nth > 0 && call === one.bystander && usedUp.has(call.choices?.id) ? redraw(call) : call
     const startS = endS
     const part = {
       startS,
-      calls: calls.map((call) => ({ ...renumber(call, offset), at: roundToTenthMs(startS + call.at) })),
+      calls: calls.map((call) => ({ ...renumber(vary(call), offset), at: roundToTenthMs(startS + call.at) })),
       episodes: episodes.map((episode) => ({ ...episode, at: roundToTenthMs(startS + episode.at!) })),
     }
     offset += Math.max(...calls.map(({ choices }) => choices?.id ?? 0))
@@ -117,12 +131,13 @@ const hasHitSameRequest = ({ script, point: { actsAt = 0 }, probed }: PackedScri
   return answer === undefined ? Math.abs(sprungS - actsAt) <= TOLERANCE_S : answer === planned.answer
 }
 
-const hasGoneAsAlone = (packed: PackedScript, seen: Recording, isRead: (f: string) => boolean): boolean => {
+/** Finds a call that has succeeded in the probe, and not here. */
+const findRefused = (packed: PackedScript, seen: Recording, isRead: (f: string) => boolean) => {
   const hasSameOutcome = ({ f }: PlannedCall, nth: number): boolean =>
     seen.calls[nth]?.f === f &&
     // A read also fails if the fault takes its answer.
     (seen.calls[nth].outcome !== 'fail' || isRead(f) || packed.probed.calls[nth]?.outcome === 'fail')
-  return packed.script.calls.every(hasSameOutcome) && hasHitSameRequest(packed, seen)
+  return packed.script.calls.find((call, nth) => !hasSameOutcome(call, nth))
 }
 
 /** The positions of the scripts with calls of the proof, and that of the last one reached. */
@@ -137,6 +152,9 @@ const findSuspects = (result: RunResult): readonly number[] => {
 
 export class Packer {
   private readonly scripts = new Map<Task, PackedScript & { misses: number }>()
+  /** For each place, how much more often a fault has missed it than hit it. */
+  private readonly placeMisses = new Map<string, number>()
+  private readonly usedUp = new Set<number | undefined>()
 
   constructor(
     private readonly agenda: SweepQueue,
@@ -153,8 +171,9 @@ export class Packer {
     const { scripts, agenda } = this
     if (!scripts.has(first)) return undefined
     const tasks = [first]
-    const takeAt = (level: number) => agenda.take((other) => other.level === level && scripts.has(other))
-    for (let lengthS = 0; tasks.length < MAX_SCRIPTS && lengthS < MAX_LENGTH_S; ) {
+    const takeAt = (level: number) => agenda.take((other) => other.level === level && this.mayFollow(other))
+    const limit = LIMITS[first.level === 1 ? 'first' : 'later']
+    for (let lengthS = 0; tasks.length < limit.scripts && lengthS < limit.lengthS; ) {
       const task = (tasks.length % SCRIPTS_PER_LOOK_AHEAD === 0 && takeAt(first.level + 1)) || takeAt(first.level)
       if (task === undefined) break
       tasks.push(task)
@@ -164,7 +183,7 @@ export class Packer {
     const packed = tasks.map((task) => scripts.get(task)!)
     let suspects: readonly number[] = []
     return {
-      run: this.plan(joinScripts(packed)),
+      run: this.plan(joinScripts(packed, this.usedUp)),
       listParts: (result) => {
         suspects = findSuspects(result)
         return this.planParts(
@@ -178,6 +197,24 @@ export class Packer {
         this.learn(tasks, result)
       },
     }
+  }
+
+  private mayFollow(task: Task): boolean {
+    const packed = this.scripts.get(task)
+    return packed !== undefined && Math.max(packed.misses, this.placeMisses.get(packed.point.place) ?? 0) < MAX_MISSES
+  }
+
+  /** Whether a script has gone as it does alone. If not, this notes the cause. */
+  private review(packed: PackedScript, seen: Recording, isEffective: boolean): boolean {
+    const refused = findRefused(packed, seen, this.isRead)
+    if (refused) {
+      this.usedUp.add(refused.choices?.id)
+      return false
+    }
+    const { place } = packed.point
+    const hasHit = isEffective && hasHitSameRequest(packed, seen)
+    this.placeMisses.set(place, (this.placeMisses.get(place) ?? 0) + (hasHit ? -1 : 1))
+    return hasHit
   }
 
   /** If a script has shown the violation alone, the result is that of its own run, and the others are cleared. */
@@ -196,18 +233,16 @@ export class Packer {
       const packed = this.scripts.get(task)!
       const isReached = nth === 0 || nth < starts.length
       const seen = isReached && isClean && cutRecording(recording!, starts[nth]!, starts[nth + 1])
+      const isEffective = activity?.effectiveEpisodes?.includes(nth) === true
       // Nothing has come before the first script.
-      if (
-        seen &&
-        activity?.effectiveEpisodes?.includes(nth) &&
-        (nth === 0 || hasGoneAsAlone(packed, seen, this.isRead))
-      ) {
+      if (seen && (nth === 0 ? isEffective : this.review(packed, seen, isEffective))) {
         this.agenda.noteResult(task, result)
         this.agenda.finish(task)
         packed.learn(seen)
         continue
       }
-      if (isReached && (!seen || ++packed.misses === MAX_MISSES)) this.scripts.delete(task)
+      if (isReached && (!seen || nth === 0)) this.scripts.delete(task)
+      packed.misses += Number(isReached)
       this.agenda.putBack(task)
     }
   }

@@ -31,6 +31,8 @@ export interface Branch {
   readonly rank: number
   /** Whether it belongs to the first level. */
   readonly isBasic?: boolean | undefined
+  /** One of its calls that is related to no other. */
+  readonly bystander?: PlannedCall | undefined
 }
 
 export type NamedFaultPoint = FaultPoint & { readonly fault: string }
