@@ -15,16 +15,20 @@ interface Signature {
   readonly without?: string
   /** Matches one of the faults that took effect. */
   readonly fault?: RegExp
+  /** Matches none of them. */
+  readonly withoutFault?: RegExp
   readonly nodes?: number
 }
 
-const hasSignature = (finding: Finding, { anomaly, options = [], without, fault, nodes }: Signature): boolean => {
+const hasSignature = (finding: Finding, signature: Signature): boolean => {
+  const { anomaly, options = [], without, fault, withoutFault, nodes } = signature
   const given = Object.entries(finding.options).map(([name, value]) => `${name}=${value}`)
   return (
     finding.anomalies.some(({ type, summary }) => anomaly.test(`${type}: ${summary}`)) &&
     options.every((pattern) => given.some((option) => pattern.test(option))) &&
     given.every((option) => option !== without) &&
     (fault === undefined || finding.faults.some((name) => fault.test(name))) &&
+    !finding.faults.some((name) => withoutFault?.test(name)) &&
     (nodes === undefined || finding.nodes === nodes)
   )
 }
@@ -90,6 +94,8 @@ export const catalogBugs: readonly Bug[] = [
   }),
   defineBug('galera-stale-read', 'replicated', 'galera 26.4.23', GALERA, {
     anomaly: /^stale-read:/,
+    // A write that a power failure has lost looks the same.
+    withoutFault: /crash|lose-unsynced/,
   }),
   defineBug(
     'graphile-worker-crash-on-completion',

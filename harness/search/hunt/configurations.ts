@@ -1,7 +1,8 @@
 /**
  * Short runs of one configuration after another, because many bugs need only the right workload and options.
  *
- * 1. Each workload and size gets a *sample* without faults, and so do the options that an untested rule asks for.
+ * 1. Each workload gets a *sample* without faults. So do the options that an untested rule asks for, and one replica
+ *    alone, whose lost data no peer can repair.
  * 2. Later runs get the least tried pairs of options, more clients, and a condition (`conditions.ts`).
  */
 import { testsProgram } from '../../../results/backends.ts'
@@ -33,6 +34,8 @@ export class ConfigurationSampler {
   private runs = 0
   private runningSamples = 0
   private hasFailedSample = false
+  /** A user's replica may need a peer, so a trial shows whether it works alone. That pays only if it syncs files. */
+  private mayTryAlone: boolean
   /** The samples that this session still lacks. Each has only the options that it must have. */
   private readonly wanted: Configuration[]
   private readonly seenRules = new Set<string>()
@@ -45,10 +48,11 @@ export class ConfigurationSampler {
     private readonly seeds: Seeds,
     private readonly sweep: Pick<Sweep, 'explore'>,
   ) {
-    const { workloads, sizes } = variety
+    const { workloads, sizes, allowsOneNode } = variety
+    this.mayTryAlone = knowledge.isReplicated && allowsOneNode && !sizes.includes(1)
     this.wanted = [
       ...workloads.map((workload) => ({ workload, nodes: sizes[0]!, options: {} })),
-      ...sizes.slice(1).map((nodes) => ({ workload: workloads[0]!, nodes, options: {} })),
+      ...(sizes.indexOf(1) > 0 ? [{ workload: workloads[0]!, nodes: 1, options: {} }] : []),
     ]
   }
 
@@ -65,15 +69,18 @@ export class ConfigurationSampler {
   }
 
   next(): ChosenRun | string {
-    const { hunt, threadedNodes, syncingNodes } = this.knowledge
+    const { hunt, threadedNodes, syncingNodes, isReplicated } = this.knowledge
     if (!backends[hunt.backend].recordsEvents) return 'it needs virtual time'
     const isPlain = testsProgram(hunt) && threadedNodes.size + syncingNodes.size === 0
     this.isExhausted ||= isPlain && this.wanted.length === 0
     if (isPlain && this.wanted.length === 0) return 'the program has neither threads nor files'
-    const isFirst = this.wanted.length > 0
+    // On fast links, replicas hardly ever differ. So the main workload gets slow ones before the others get a sample.
+    const isSlowRunDue = isReplicated && this.variety.workloads.length > 1 && this.planned.size === 1
+    const isFirst = this.wanted.length > 0 && !isSlowRunDue
     this.runningSamples += Number(isFirst)
     const run = isFirst ? this.planSample() : this.planWithCondition()
-    return { run, isSmall: true, learn: (result) => this.learn(run, result, isFirst) }
+    const isTrial = !this.variety.sizes.includes(run.nodes)
+    return { run, isSmall: true, isTrial, learn: (result) => this.learn(run, result, isFirst) }
   }
 
   private planSample(): RunRecord {
@@ -119,8 +126,13 @@ export class ConfigurationSampler {
     const isSound = this.knowledge.isVisit ? verdict.valid === true : verdict.valid !== false
     const hasWorked = isSound && recording?.calls.some(({ outcome }) => outcome === 'ok')
     this.runningSamples -= Number(isFirst)
-    this.hasFailedSample ||= isFirst && !hasWorked
     const { workload, nodes } = run
+    if (!this.variety.sizes.includes(nodes) && verdict.valid !== true) return
+    this.hasFailedSample ||= isFirst && !hasWorked
+    if (this.mayTryAlone && hasWorked && recording?.events.some(({ type, at }) => type === 'sync' && at > 0)) {
+      this.mayTryAlone = false
+      this.wanted.push({ workload, nodes: 1, options: {} })
+    }
     const isAtMidnight = run.startDate?.includes('T') && run.startDate !== this.knowledge.hunt.startDate
     if (verdict.valid === false) this.variety.add(this.variety.listPairs(run), VIOLATION_TRIES)
     else if (isSound && recording && run.faults.length === 0 && !isAtMidnight)

@@ -15,6 +15,8 @@ export interface ChosenRun {
   readonly title?: string
   /** A small run keeps no files. */
   readonly isSmall?: boolean
+  /** A trial asks whether the system works in this way at all. If it does not, that is no violation and no error. */
+  readonly isTrial?: boolean
   /** The scheduler sets this name. */
   readonly strategy?: string
   /** Gets a result with a violation. Returns simpler runs, of which the first that has one too becomes the finding. */

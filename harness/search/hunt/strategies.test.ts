@@ -93,14 +93,30 @@ test.each([true, false])(
 )
 
 test.each([
-  ['etcd', [3, 1, 5]],
-  ['postgres', [1]],
-])('a hunt of %s begins with a short run of each workload, and of the sizes %j', (system, sizes) => {
+  ['etcd', [3, 1], [[1, 'register', 'slow']]],
+  ['postgres', [1], []],
+])('a hunt of %s begins with a short run of each workload, and of the sizes %j', (system, sizes, withFaults) => {
   const workloads = supportedWorkloads(catalog.systems.get(system)!, catalog)
-  const runs = chooseRuns(open({ ...onVirtualTime, system }), workloads.length + sizes.length - 1)
-  expect(new Set(runs.map(({ workload }) => workload))).toEqual(new Set(workloads))
-  expect([...new Set(runs.map(({ nodes }) => nodes))]).toEqual(sizes)
-  for (const { faults, timeLimitS } of runs) expect([faults, timeLimitS]).toEqual([[], 3])
+  const runs = chooseRuns(open({ ...onVirtualTime, system }), workloads.length + sizes.length - 1 + withFaults.length)
+  const samples = runs.filter(({ faults }) => faults.length === 0)
+  expect(new Set(samples.map(({ workload }) => workload))).toEqual(new Set(workloads))
+  expect([...new Set(samples.map(({ nodes }) => nodes))]).toEqual(sizes)
+  for (const { timeLimitS } of samples) expect(timeLimitS).toBe(3)
+  expect(runs.flatMap(({ workload, faults }, nth) => faults.map((one) => [nth, workload, one]))).toEqual(withFaults)
+})
+
+test.each([
+  ['syncs and works alone', 'sync', true, {}, ['configurations', 'systematic']],
+  ['needs a peer', 'sync', 'unknown', {}, ['configurations']],
+  ['never syncs', 'boot', true, {}, []],
+  ['has a given number of nodes', 'sync', true, { nodes: 3 }, []],
+])("a user's replica that %s", (_, type, valid, given, strategies) => {
+  const call = { at: 1, endS: 1.1, thread: 0, f: 'add', value: 1, outcome: 'ok' }
+  const recording = { calls: [call], events: [{ type, node: 'n1', at: 1, call: 'fsync', file: 'log', changes: [] }] }
+  const see = ({ nodes }: RunRecord): object => ({ recording, verdict: { valid: nodes > 1 || valid } })
+  const chooser = open({ ...onVirtualTime, userSystem: './mine.ts', workload: 'set', ...given })
+  const alone = chooseRuns(chooser, 8, see).filter(({ nodes }) => nodes === 1)
+  expect([...new Set(alone.map(({ strategy }) => strategy))]).toEqual(strategies)
 })
 
 const chooseShortRuns = (given: Partial<Hunt>, count: number, seen: object = {}) =>

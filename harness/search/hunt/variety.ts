@@ -32,6 +32,8 @@ export class Variety {
   readonly workloads: readonly string[]
   /** The numbers of nodes, the usual one first. */
   readonly sizes: readonly number[]
+  /** Whether the user and the system leave it to the hunt to try a single node. */
+  readonly allowsOneNode: boolean
   /** Those whose last run without faults had no verdict. They get fewer runs. */
   readonly vainWorkloads = new Set<string>()
 
@@ -52,6 +54,7 @@ export class Variety {
     const isFixed = hunt.nodes || ![3, 5].includes(sizes.default) || `${hunt.systemVersion}${hunt.image}`.includes('=')
     const isPossible = (size: number) => sizes.allowed.includes(size) && (size > 1 || sizes.allowed.includes(3))
     const possible = isFixed ? [] : wanted.filter(isPossible)
+    this.allowsOneNode = !isFixed && isPossible(1)
     this.sizes = possible.length > 0 ? possible : [hunt.nodes ?? sizes.default]
   }
 

@@ -89,6 +89,12 @@ export const applyExcuse = async (result: RunResult, excuse: SearchOptions['excu
   return { ...rest, isKnown: true, verdict: { ...verdict, ...conclusion, valid: true, anomalies: [], rules } }
 }
 
+const dismissTrial = (result: RunResult): RunResult => {
+  const message = `the system does not work in this trial (${describeResult(result)})`
+  const conclusion = deriveConclusion([{ code: 'too-few-verdicts', message }])
+  return { ...result, verdict: { ...result.verdict, ...conclusion, valid: 'unknown', anomalies: [], rules: [] } }
+}
+
 export class Search {
   readonly tally = new OutcomeTally()
   /** Counts all but the small runs. Those are many, and must not outvote the others. */
@@ -190,9 +196,10 @@ export class Search {
   }
 
   /** A branch may continue from a snapshot. A violation or an error counts only if a run from the start has it too. */
-  private async executeBranch({ run, isSmall = false, listParts, isRepeat }: ChosenRun): Promise<RunResult> {
+  private async executeBranch({ run, isSmall = false, isTrial, listParts, isRepeat }: ChosenRun): Promise<RunResult> {
     const { executor, printLine, signal } = this.options
     const branched = await executor.run(toBranchJob(run, isSmall), signal)
+    if (isTrial) return ['valid', 'interrupted'].includes(branched.verdict.outcome) ? branched : dismissTrial(branched)
     // A packed run may have several causes, and its parts tell them apart.
     const result = listParts ? branched : await this.excuse(branched)
     const isFromStart = !isSmall && result.cost?.restores === 0
