@@ -90,7 +90,8 @@ export const buildKnownBugSpec = (bug: KnownBug, isControl: boolean, backend?: B
   return {
     system: bug.system,
     ...bug.parameters,
-    title: { text: bug.title, anomaly: bug.anomaly },
+    // A violation of the control has another cause.
+    ...(!isControl && { title: { text: bug.title, anomaly: bug.anomaly } }),
     seed: variant?.seed ?? 1,
     systemVersion: (isControl && bug.control) || bug.affected,
     options: { ...bug.options, ...(isControl && bug.workaround) },
