@@ -147,6 +147,11 @@ export const linkSteps = (steps: readonly Step[]): void => {
 
 const slackOf = (step: Step): number => (step.to === undefined || findConnection(step) ? 1500 : ROUNDING_NS)
 
-/** Is the same for steps that differ only in their numbers. */
-export const toStepPattern = ({ from, to, text }: Step): string =>
-  `${from} ${to} ${text.slice(0, 80).replaceAll(/[\da-f]*\d[\da-f]*(\.\d+)?/g, '#')}`
+/** A random ID of letters and digits, or a number. */
+const VARIABLE = /\b(?=[A-Za-z]*\d)[A-Za-z\d]{12,}|[\da-f]*\d[\da-f]*(\.\d+)?/g
+/** A log line quotes the names that it is about. Double quotes would also match the message of a line in JSON. */
+const QUOTED_NAME = /(?<!\w)'[^']*'/g
+
+/** Is the same for steps that differ only in their numbers, IDs and quoted names. */
+export const toStepPattern = ({ from, to, text, isPrinted }: Step): string =>
+  `${from} ${to} ${(isPrinted ? text.replaceAll(QUOTED_NAME, '#') : text).slice(0, 80).replaceAll(VARIABLE, '#')}`

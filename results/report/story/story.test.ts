@@ -197,6 +197,17 @@ test('a line that several nodes print at once is told once, and without its own 
   expect(printed.map(describeRow)).toEqual(['s0 prints: # peer 13 is down'])
 })
 
+test.each([(name: string) => `new leader for '${name}'`, (name: string) => `new leader for ${name}7x${name}`])(
+  'log lines that differ only in a random name are routine (%#)',
+  (describe) => {
+    const lines = 'apDLCz eqhybn cknRPX UeAlTq VVUdpx BVbOTk PJsvAX kkQzuw'
+      .split(' ')
+      .map((name, number) => ({ node: 'worker', number, at: 1.1e9 + number * 1e8, text: describe(name) }))
+    const { rows = [] } = tell({ logs: [{ node: 'worker', total: 8, unreadBytes: 0, lines }] }) ?? {}
+    expect(rows.filter(({ kind }) => kind === 'print').length).toBeLessThan(3)
+  },
+)
+
 test('an answer after pipelined requests is not given to the last of them', () => {
   const messages = toPieces([
     [1.1, 'api -> redis (0.100 ms, #1) GET order-7'],
