@@ -29,7 +29,7 @@ import { type CallSet, isOverwrite, listVisitSets, SampledRun } from './call-set
 import { holdUnderLoad, listRestartRaces, listRivalCallRaces, withFollowers } from './orders.ts'
 import { Packer } from './packs.ts'
 import type { Branch, NamedFaultPoint, Script } from './script.ts'
-import { findEndOfFaults, toEpisode, toSchedule, toScript } from './script.ts'
+import { findEndOfFaults, isLastCallUnsent, toEpisode, toSchedule, toScript } from './script.ts'
 import { endAtFault, RESERVE_S, writeAfterRecovery } from './stores.ts'
 
 /** A run watches the system for this long after its call, and longer while new requests appear; s. */
@@ -277,7 +277,7 @@ export class Explorer {
     const learn = (result: RunResult): void => {
       agenda.noteResult(task, result)
       if (isImpossible(script, result)) agenda.finish(task, false)
-      if (countEffects(result) < script.episodes.length || isLastCallUnsent(script, result)) return
+      if (countEffects(result) < script.episodes.length || isLastCallUnsent(script, result.recording)) return
       agenda.finish(task)
       if (result.recording && result.verdict.outcome === 'valid') onValid(result.recording)
     }
@@ -350,9 +350,3 @@ const isImpossible = ({ episodes }: Script, { recording, verdict }: RunResult): 
   episodes.length === 1 &&
   verdict.reasons.map(({ code }) => code).join() === 'fault-without-effect' &&
   recording?.events.some(({ type }) => type === 'trap') === true
-
-/** A workload refuses a planned call that lacks the origin of its input. That order has not been tried then. */
-const isLastCallUnsent = ({ calls, isBusy }: Script, { recording }: RunResult): boolean => {
-  const last = recording?.calls[calls.length - 1]
-  return !isBusy && last?.outcome === 'fail' && last.endS === last.at
-}

@@ -12,11 +12,11 @@ const episode = { at: 0.04, for: 0.4, fault: 'request:delay', plan: {} }
 const script = { calls: [create, rival], after: [], episodes: [episode], fromS: 0.1 }
 
 /** What happens in one script. Its fault is to hold the poll that finds work. */
-const USUAL = { trapS: 0.1, answer: 'work', outcome: 'ok' as RecordedOperation['outcome'] }
+const USUAL = { trapS: 0.1, answer: 'work', outcome: 'ok' as RecordedOperation['outcome'], tookS: 0.3 }
 
 const record = (parts: readonly (typeof USUAL)[]): Recording => ({
-  calls: parts.flatMap(({ outcome }, s) =>
-    script.calls.map((call) => ({ ...call, at: s + call.at, endS: s + 0.5, outcome })),
+  calls: parts.flatMap(({ outcome, tookS }, s) =>
+    script.calls.map((call) => ({ ...call, at: s + call.at, endS: s + call.at + tookS, outcome })),
   ),
   events: parts.flatMap(({ trapS, answer }, s): Recording['events'] => [
     ...(s > 0 ? [{ type: 'checkpoint', at: s } as const] : []),
@@ -73,6 +73,12 @@ test.each([
   const { agenda, finish } = packTwo()
   void finish([USUAL, ...second])
   expect(agenda.list().map(({ state }) => state)).toEqual(['covered', done === 2 ? 'covered' : 'waiting'])
+})
+
+test('even the first script does not count if its rival was never sent', () => {
+  const { agenda, finish } = packTwo()
+  void finish([{ ...USUAL, outcome: 'fail', tookS: 0 }, USUAL])
+  expect(agenda.list().map(({ state }) => state)).toEqual(['waiting', 'covered'])
 })
 
 test('a violation marks only the script that has shown it alone as broken', () => {

@@ -15,7 +15,7 @@ import { roundToTenthMs } from '../minimize/reductions.ts'
 import { toTimeline } from '../minimize/timeline.ts'
 import { findViolation } from '../minimize/violation.ts'
 import type { SweepQueue, Task } from './agenda.ts'
-import { findEndOfFaults, REACTION_S, type Script, toSchedule } from './script.ts'
+import { findEndOfFaults, isLastCallUnsent, REACTION_S, type Script, toSchedule } from './script.ts'
 
 /**
  * No script is added to a run with this many, or of this length. The runs of the first level are shorter, because they
@@ -235,7 +235,8 @@ export class Packer {
       const seen = isReached && isClean && cutRecording(recording!, starts[nth]!, starts[nth + 1])
       const isEffective = activity?.effectiveEpisodes?.includes(nth) === true
       // Nothing has come before the first script.
-      if (seen && (nth === 0 ? isEffective : this.review(packed, seen, isEffective))) {
+      const hasHit = seen && (nth === 0 ? isEffective : this.review(packed, seen, isEffective))
+      if (hasHit && !isLastCallUnsent(packed.script, seen)) {
         this.agenda.noteResult(task, result)
         this.agenda.finish(task)
         packed.learn(seen)

@@ -1,6 +1,6 @@
 /** Turns a set of calls and some episodes into the schedule of a small run. */
 import { type PlannedCall, type PlannedEpisode, type Schedule, toPlannedCall } from '../../../results/schedule.ts'
-import type { FaultPoint } from '../../plugin/recording.ts'
+import type { FaultPoint, Recording } from '../../plugin/recording.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import type { CoverageGoal } from './agenda.ts'
 import type { CallSet } from './call-sets.ts'
@@ -56,6 +56,12 @@ export const toScript = ({ readyS, before, call, after }: CallSet): Script => {
 
 export const findEndOfFaults = ({ episodes }: Pick<Script, 'episodes'>): number =>
   Math.max(0, ...episodes.map(({ at = 0, for: length }) => at + length))
+
+/** A workload refuses a planned call that lacks the origin of its input. That order has not been tried then. */
+export const isLastCallUnsent = ({ calls, isBusy }: Script, recording: Recording | undefined): boolean => {
+  const last = recording?.calls[calls.length - 1]
+  return !isBusy && last?.outcome === 'fail' && last.endS === last.at
+}
 
 /** @param endS faults can act until then. Later calls of the script are left out */
 export const toSchedule = (script: Script, endS: number): { schedule: Schedule; timeLimitS: number } => {
