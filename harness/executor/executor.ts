@@ -122,6 +122,8 @@ export interface RunResult {
   readonly isKnown?: true
   /** Set if a branch of the same run had a violation, and nothing explains the difference. */
   readonly isDoubted?: true
+  /** A search sets this if one replica alone has failed, perhaps only for the lack of a peer. */
+  readonly isDismissed?: boolean
   /** For a recorded run: names the process that has executed it, and keeps its snapshots. */
   readonly runner?: string
   /** The schedule as it was executed. Present with `activity`, if there is a violation. */

@@ -79,8 +79,7 @@ export class ConfigurationSampler {
     const isFirst = this.wanted.length > 0 && !isSlowRunDue
     this.runningSamples += Number(isFirst)
     const run = isFirst ? this.planSample() : this.planWithCondition()
-    const isTrial = !this.variety.sizes.includes(run.nodes)
-    return { run, isSmall: true, isTrial, learn: (result) => this.learn(run, result, isFirst) }
+    return { run, isSmall: true, learn: (result) => this.learn(run, result, isFirst) }
   }
 
   private planSample(): RunRecord {

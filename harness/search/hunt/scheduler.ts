@@ -15,7 +15,7 @@ export interface ChosenRun {
   readonly title?: string
   /** A small run keeps no files. */
   readonly isSmall?: boolean
-  /** A trial asks whether the system works in this way at all. If it does not, that is no violation and no error. */
+  /** A trial has one replica alone, which its author may never have meant to work. */
   readonly isTrial?: boolean
   /** The scheduler sets this name. */
   readonly strategy?: string

@@ -110,7 +110,10 @@ export const createChooser = (
     state.guide = { tried: Object.fromEntries(variety.tried), failoversS }
   })
   return {
-    next: () => limitWork(scheduler.next(), catalog),
+    next() {
+      const chosen = limitWork(scheduler.next(), catalog)
+      return { ...chosen, isTrial: !variety.sizes.includes(chosen.run.nodes) }
+    },
     hasEnded() {
       if (knowledge.isVisit) return !samples.isUrgent && (sweep.agenda.level ?? Infinity) > (level ?? 3)
       if (level) return samples.hasSampled && (sweep.hasEnded(level) || sweep.calls.length === 0)

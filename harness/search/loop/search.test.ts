@@ -11,7 +11,8 @@ const run = {
   schedule: { episodes: [] },
 } as unknown as RunRecord
 const valid = { valid: true, outcome: 'valid', reasons: [], anomalies: [] }
-const crashed = { valid: false, outcome: 'violation', reasons: [], anomalies: [{ type: 'crash', summary: 'n0' }] }
+const crash = { checker: 'run-processes', type: 'crash', summary: 'n0' }
+const crashed = { valid: false, outcome: 'violation', reasons: [], anomalies: [crash] }
 const failed = { valid: 'unknown', outcome: 'error', reasons: [{ code: 'bug', message: 'n0' }], anomalies: [] }
 
 /** Returns a search whose runs get these verdicts. */
@@ -37,9 +38,17 @@ test.each([
   expect(search.conclude([], undefined).outcome).toBe(outcome)
 })
 
-test.each([crashed, failed])('a trial that ends with the outcome $outcome blames nobody', async (verdict) => {
-  const search = createSearch([verdict, valid])
-  expect((await search.execute({ run, isSmall: true, isTrial: true }))!.verdict.valid).toBe('unknown')
+const lost = { ...crashed, anomalies: [{ checker: 'set', type: 'lost' }] }
+
+test.each([
+  ['a crash after a fault', crashed, 1, 'valid'],
+  ['an error', failed, 0, 'valid'],
+  ['a wrong answer without faults', lost, 0, 'valid'],
+  ['a wrong answer after a fault', lost, 1, 'violation'],
+])('one replica alone, with %s', async (_, verdict, faults, outcome) => {
+  const search = createSearch([valid, verdict, verdict])
   await search.execute({ run })
-  expect(search.conclude([], undefined).outcome).toBe('valid')
+  const schedule = { episodes: Array(faults).fill({ fault: 'kill' }) }
+  await search.execute({ run: { ...run, schedule }, isSmall: true, isTrial: true })
+  expect(search.conclude([], undefined).outcome).toBe(outcome)
 })

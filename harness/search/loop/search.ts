@@ -5,7 +5,14 @@
 import { rmSync } from 'node:fs'
 import type { BackendName } from '../../../results/backends.ts'
 import { omitUndefined } from '../../../results/defined.ts'
-import { deriveConclusion, hasReason, INTERRUPTION, outcomeOfReason, type Reason } from '../../../results/outcome.ts'
+import {
+  deriveConclusion,
+  hasReason,
+  INTERRUPTION,
+  isSuspicious,
+  outcomeOfReason,
+  type Reason,
+} from '../../../results/outcome.ts'
 import { pluralize } from '../../../results/report/text.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { backends, isQuick } from '../../backends/index.ts'
@@ -89,10 +96,21 @@ export const applyExcuse = async (result: RunResult, excuse: SearchOptions['excu
   return { ...rest, isKnown: true, verdict: { ...verdict, ...conclusion, valid: true, anomalies: [], rules } }
 }
 
+/**
+ * Whether a trial may have gone wrong only for the lack of a peer. That can explain anything in a run without faults,
+ * and a crash or a silence in any run. It does not excuse wrong answers after a fault, if those before it were right.
+ */
+const mayLackPeer = ({ schedule }: RunRecord, { verdict: { outcome, anomalies, reasons } }: RunResult): boolean =>
+  outcome === 'violation'
+    ? schedule.episodes.length === 0 ||
+      anomalies.some(({ checker, type }) => checker.startsWith('run-') || type === 'unreadable')
+    : outcome === 'error' || reasons.some(isSuspicious)
+
 const dismissTrial = (result: RunResult): RunResult => {
-  const message = `the system does not work in this trial (${describeResult(result)})`
+  const message = 'the hunt has tried one replica alone, which may need a peer; that says nothing about the cluster'
   const conclusion = deriveConclusion([{ code: 'too-few-verdicts', message }])
-  return { ...result, verdict: { ...result.verdict, ...conclusion, valid: 'unknown', anomalies: [], rules: [] } }
+  const verdict = { ...result.verdict, ...conclusion, valid: 'unknown' as const, anomalies: [], rules: [] }
+  return { ...result, verdict, isDismissed: true }
 }
 
 export class Search {
@@ -166,7 +184,8 @@ export class Search {
 
   /** Counts a run towards the outcome. */
   count({ run, isSmall }: ChosenRun, result: RunResult): void {
-    const { verdict } = result
+    const { verdict, isDismissed } = result
+    if (isDismissed) return
     const name = `seed ${run.seed}`
     // The run without calls only records the background traffic, and has nothing to judge.
     const isIdle = isSmall && run.schedule.calls?.length === 0 && run.schedule.episodes.length === 0
@@ -199,7 +218,7 @@ export class Search {
   private async executeBranch({ run, isSmall = false, isTrial, listParts, isRepeat }: ChosenRun): Promise<RunResult> {
     const { executor, printLine, signal } = this.options
     const branched = await executor.run(toBranchJob(run, isSmall), signal)
-    if (isTrial) return ['valid', 'interrupted'].includes(branched.verdict.outcome) ? branched : dismissTrial(branched)
+    if (isTrial && mayLackPeer(run, branched)) return dismissTrial(branched)
     // A packed run may have several causes, and its parts tell them apart.
     const result = listParts ? branched : await this.excuse(branched)
     const isFromStart = !isSmall && result.cost?.restores === 0

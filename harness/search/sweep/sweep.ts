@@ -86,7 +86,7 @@ export class Sweep {
     const learn = (result: RunResult) => {
       this.running.delete(task)
       this.tookMs[task.level] += result.tookMs
-      return chosen.learn?.(result)
+      return result.isDismissed ? this.agenda.finish(task, false) : chosen.learn?.(result)
     }
     return { ...chosen, title: describeTask(task, chosen), isSmall: true, learn }
   }
