@@ -10,3 +10,11 @@ test.each([
   const { run } = await loadRecordedRun(findRunArgument('no-store', name), changes, {})
   expect(run.backend).toBe(backend)
 })
+
+test('a violation of the control is not headed by the title of the known bug', async () => {
+  const found = findRunArgument('no-store', 'mariadb-lost-update')
+  const bug = await loadRecordedRun(found, {}, {})
+  const control = await loadRecordedRun(found, { isControl: true }, {})
+  expect(bug.run.title?.text).toContain('two transactions read a balance')
+  expect(control.run.title).toBeUndefined()
+})
