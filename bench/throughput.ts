@@ -32,11 +32,16 @@ const ladybug: Project = {
   },
 }
 
+const huntShop = { project: shop, argv: ['shop.schism.js'], units: /request|order|sync|crash/ }
 const huntStore = (command: string) => ['--program', command, '--workload', 'txn-list-append', '--nodes', '1']
 
-/** `own` and `old` end the two hunts. The first level of SQLite has its crash states. */
+/** `own` and `old` end the two hunts. Without `old`, that hunt gets the processor time that the other has used. */
 const subjects: readonly (Subject & { readonly units: RegExp; readonly own?: string; readonly old?: string })[] = [
-  { name: 'shop', project: shop, argv: ['shop.schism.js'], units: /request|order|sync|crash/ },
+  // These runs place the first 1,000 faults, so every host compares the same work.
+  { name: 'shop', ...huntShop, own: '--runs=204 --budget=1h' },
+  // The faster the host, the more of this time goes to the later faults, which cannot share a run.
+  { name: 'shop-default', ...huntShop },
+  // The first level has the crash states.
   {
     name: 'sqlite',
     project: sqlite,
@@ -121,14 +126,16 @@ process.on('SIGINT', () => interruption.abort())
 const benches = [pathInPackage('.'), old].map((checkout) => new Workbench(checkout, interruption.signal))
 try {
   for (const subject of subjects.filter(({ name }) => names.length === 0 || names.includes(name))) {
+    let capS = DEFAULT_HUNT_S
     const measure = async (bench: Workbench, end = '--budget=1h') => {
       await warmUp(bench, subject)
       const argv = ['hunt', ...subject.argv, ...end.split(' '), '--seed=1', '--jobs=1', '--shrink=1ms']
       const [meter, begunMs] = [new OldBranchMeter(mkdtempSync(join(bench.folder, 't'))), performance.now()]
       const execution = await bench.execute({ ...subject, argv, env: { TMPDIR: meter.temporary } }, (_, usedS) => {
         meter.poll(usedS)
-        return usedS >= DEFAULT_HUNT_S
+        return usedS >= capS
       })
+      if (bench === benches[0] && subject.old === undefined) capS = execution.usedS
       return summarize(execution, subject.units, performance.now() - begunMs, meter)
     }
     const [now, before] = await Promise.all([measure(benches[0]!, subject.own), measure(benches[1]!, subject.old)])
