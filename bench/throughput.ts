@@ -37,10 +37,10 @@ const huntStore = (command: string) => ['--program', command, '--workload', 'txn
 
 /** `own` and `old` end the two hunts. Without `old`, that hunt gets the processor time that the other has used. */
 const subjects: readonly (Subject & { readonly units: RegExp; readonly own?: string; readonly old?: string })[] = [
+  // The faster the host, the more of its time goes to the later faults, which cannot share a run.
+  { name: 'shop', ...huntShop },
   // These runs place the first 1,000 faults, so every host compares the same work.
-  { name: 'shop', ...huntShop, own: '--runs=204 --budget=1h' },
-  // The faster the host, the more of this time goes to the later faults, which cannot share a run.
-  { name: 'shop-default', ...huntShop },
+  { name: 'shop-first-1000', ...huntShop, own: '--runs=204 --budget=1h' },
   // The first level has the crash states.
   {
     name: 'sqlite',
