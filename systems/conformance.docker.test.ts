@@ -35,6 +35,11 @@ const referenceSystemOptions: Readonly<Record<string, OptionValues>> = {
 const longTimeouts: Readonly<Record<string, OptionValues>> = {
   tarantool: { 'synchro-timeout-ms': 20000 },
 }
+/**
+ * Pauses between the writes of one client, ms. On a fast machine, Tarantool 2.6.0 often misses the quorum for a write
+ * that follows another at once, although both replicas have it. The write then waits for its whole timeout.
+ */
+const writePausesMs: Readonly<Record<string, number>> = { tarantool: 20 }
 /** Options that make acknowledged writes readable on every node, for systems whose defaults do not. */
 const everyNodeReads: Readonly<Record<string, OptionValues>> = { galera: { 'sync-wait': 15 } }
 /**
@@ -304,11 +309,13 @@ describe.each(tested)('%s', (systemName, system) => {
         acknowledged = 0
         primary = (await cluster.primaries())[0] ?? primary
         await withClient('register', nodeCalled(primary), async (invoke) => {
-          for (; !isKilled; acknowledged++)
+          for (; !isKilled; acknowledged++) {
+            if (systemName in writePausesMs) await cluster.sleep(writePausesMs[systemName]!, never)
             await invoke({ f: 'write', key: 'killed', value: ++last }).catch((error: unknown) => {
               if (error instanceof DefiniteError) failed.push(last)
               throw error
             })
+          }
         })
       }
       // Retry until more than 20 writes in a row succeed. On a busy machine, a write may time out or the primary may
