@@ -62,6 +62,9 @@ const USUAL_WORK = { small: 5000, full: 40_000 }
 /** Planning and checking a run cost about as much as this many system calls. */
 const OVERHEAD = 2000
 
+export const measureWork = ({ cost }: RunResult, usual = USUAL_WORK.small): number =>
+  cost === undefined ? usual : OVERHEAD + cost.systemCalls
+
 /** `pass` is the work of a strategy, divided by its share. */
 type Entry = { readonly strategy: Strategy; readonly account: StrategyAccount; pass: number }
 
@@ -113,7 +116,7 @@ export class StrategyScheduler {
     if (chosen.isSmall) this.runningSmall++
     const learn = (result: RunResult) => {
       if (chosen.isSmall) this.runningSmall--
-      const work = result.cost === undefined ? advance : OVERHEAD + result.cost.systemCalls
+      const work = measureWork(result, advance)
       entry.pass += (work - advance) / share
       account.runs++
       account.violations += Number(result.verdict.outcome === 'violation')

@@ -45,6 +45,8 @@ export interface Task {
   readonly episodes: readonly PlannedEpisode[]
   /** Whether another fault has led to its place. */
   readonly isSecond?: boolean
+  /** Whether it can share a run with others. */
+  readonly isPacked?: boolean
   /** A `probe` adds no fault. An `aside` is a fault in background work, in the whole sample or in a first use. */
   readonly kind: 'probe' | 'fault' | 'aside'
   /** Plans its run. That may take further tasks along. */
@@ -58,8 +60,9 @@ export interface SweepPolicy {
   onDone?(task: Task): void
 }
 
-/** The second level can take hours, so one of this many runs looks ahead to the third. */
-const RUNS_PER_LOOK_AHEAD = 5
+/** Negative if `a` is the better way to a goal. A task that can share its run costs about a quarter. */
+const compareTasks = (a: Task, b: Task): number =>
+  a.level - b.level || Number(b.isPacked ?? false) - Number(a.isPacked ?? false) || a.rank - b.rank
 
 export class SweepQueue {
   private readonly tasks = new Map<string, Task>()
@@ -68,7 +71,6 @@ export class SweepQueue {
   private readonly done = new Map<Task, 'covered' | 'impossible'>()
   private readonly attempts = new Map<Task, Attempt>()
   private readonly groupRanks = new Map<string, number>()
-  private turns = 0
 
   constructor(private readonly policy: SweepPolicy = { weigh: () => 0 }) {}
 
@@ -77,25 +79,26 @@ export class SweepQueue {
     return LEVELS.find((level) => [...this.waiting].some((task) => task.level === level))
   }
 
-  /** @param key tasks with the same key do the same. Only the most urgent one runs */
+  /** @param key tasks with the same key do the same. Only the best one runs */
   add(key: string, task: Task): void {
     const known = this.tasks.get(key)
-    const isMoreUrgent = known && (task.level - known.level || task.rank - known.rank) < 0
-    const weight = known && !isMoreUrgent ? undefined : this.policy.weigh(task)
+    const weight = known && compareTasks(task, known) >= 0 ? undefined : this.policy.weigh(task)
     if (weight === undefined || (known && !this.waiting.delete(known))) return
     this.weights.set(task, weight)
     this.tasks.set(key, task)
     this.waiting.add(task)
   }
 
-  /** @param preferred the configurations whose tasks come first within their level */
-  takeNext(preferred?: ReadonlySet<number>): Task | undefined {
+  /**
+   * @param preferred the configurations whose tasks come first within their level
+   * @param looksAhead whether a task of the third level may overtake those of the second
+   */
+  takeNext(preferred?: ReadonlySet<number>, looksAhead = false): Task | undefined {
     const { level } = this
     const takeAt = (wanted: Level | undefined): Task | undefined =>
       (preferred && this.take((task) => task.level === wanted && preferred.has(task.configuration))) ??
       this.take((task) => task.level === wanted)
-    const looksAhead = level === 2 && ++this.turns % RUNS_PER_LOOK_AHEAD === 0
-    return (looksAhead && takeAt(3)) || takeAt(level)
+    return (looksAhead && level === 2 && takeAt(3)) || takeAt(level)
   }
 
   take(isWanted: (task: Task) => boolean): Task | undefined {

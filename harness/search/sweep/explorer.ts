@@ -57,10 +57,12 @@ const PENALTY = {
   /** Replicas are built to repeat a request that has failed. */
   requestOfReplica: 1.2,
   secondFault: 1.3,
+  /** A script with two faults costs about four times as much if a service starts anew in it. */
+  restart: 1,
 }
 
 /** How far a run puts the runs back that have this in common with it. So each kind soon has its turn. */
-const STEP = { calls: 0.015, load: 0.04, way: 0.1, probe: 0.04, family: 0.3, goal: 1.2, alone: 0.6 }
+const STEP = { calls: 0.015, load: 0.04, way: 0.1, probe: 0.04, packedProbe: 0.2, family: 0.3, goal: 1.2, alone: 0.6 }
 
 export interface ExplorerOptions {
   /** A run of the workload without faults, and what it has shown. */
@@ -88,6 +90,8 @@ interface Probe {
   /** How long to record, s from the start of the main phase. */
   readonly untilS: number
   readonly set?: CallSet
+  /** Whether the script's fault could share a run with others. */
+  readonly isPacked?: boolean
   /** The places that only the script's fault has revealed, and the set whose rivals race with them. */
   readonly recovery?: { readonly places: readonly string[]; readonly set: CallSet }
 }
@@ -179,7 +183,7 @@ export class Explorer {
       configuration: nth,
       level,
       rank: 2 * this.rank + probe.rank - 2 * STEP.probe,
-      groups: [[`probe after ${script.episodes.length} faults`, STEP.probe]],
+      groups: [[`probe after ${script.episodes.length} faults`, probe.isPacked ? STEP.packedProbe : STEP.probe]],
       // The points of a run are unknown until it is recorded, so the summary counts these runs too.
       goal: { unit: 'set of calls', place: JSON.stringify([nth, script, untilS]), way: 'recorded' },
       episodes: script.episodes,
@@ -221,7 +225,7 @@ export class Explorer {
         for (const race of listRivalCallRaces(recovery.set, script, point, true, this.sample))
           this.addBranch(race, { ...place, rank: rank + PENALTY.background })
       if (set && !isBackground && this.options.knowledge.mayPlace('kill'))
-        for (const race of listRestartRaces(script, point, this.topology))
+        for (const race of listRestartRaces(set, script, point, this.topology))
           this.addBranch(race, { ...place, rank: rank + PENALTY.secondFault })
       if (script.isBusy && script.episodes.length === 0)
         this.addBranch(holdUnderLoad(script, point, recording.calls), place)
@@ -257,7 +261,9 @@ export class Explorer {
   }
 
   /** Probes a run again if its fault has revealed new places. Its main phase has ended too early for a second fault. */
-  private followUp(script: Script, recording: Recording, { probe: { set }, rank }: Place): void {
+  private followUp(script: Script, recording: Recording, place: Place): void {
+    const { probe, rank } = place
+    const { set } = probe
     if (script.episodes.length === MAX_FAULTS) return
     const fresh = this.listPoints(recording, script, Infinity).filter(({ place }) => !this.known.has(place))
     // The check of a finding also lets a plain retry fail.
@@ -267,7 +273,21 @@ export class Explorer {
     const lastS = Math.max(endS, ...fresh.map(({ at, actsAt = at }) => actsAt))
     const untilS = Math.min(lastS, endS + WATCH_S.longest) + 1
     const races = set && !this.options.sets && { recovery: { set, places: fresh.map(({ place }) => place) } }
-    this.addProbe({ script, level: 3, rank: rank + PENALTY.secondFault, untilS, ...races })
+    const isPacked = this.isPacked(place)
+    this.addProbe({ script, level: 3, rank: rank + PENALTY.secondFault, untilS, isPacked, ...races })
+  }
+
+  private restarts({ episodes }: Script): boolean {
+    return episodes.some(({ fault }) => this.options.knowledge.catalog.faults.get(fault)!.needs.includes('processes'))
+  }
+
+  /** Whether the runs with a fault at this place can be scripts of a pack. */
+  private isPacked({ probe, point }: Place): boolean {
+    const { needs, deadlineMs } = this.options.knowledge.catalog.faults.get(point.fault)!
+    // A crash state needs the exact files of its probe, and a fault with a deadline of its own may take minutes.
+    const isMovable = (needs.includes('requests') || point.pairRank !== undefined) && !deadlineMs
+    const isSmall = probe.isPacked ?? (probe.set !== undefined && !probe.script.isCold)
+    return this.packer !== undefined && isMovable && isSmall
   }
 
   private addBranch(branch: Branch, place: Place, onValid: (seen: Recording) => void = () => {}): void {
@@ -281,12 +301,11 @@ export class Explorer {
       agenda.finish(task)
       if (result.recording && result.verdict.outcome === 'valid') onValid(result.recording)
     }
-    const { needs, deadlineMs } = knowledge.catalog.faults.get(point.fault)!
-    // A crash state needs the exact files of its probe, and a fault with a deadline of its own may take minutes.
-    const isMovable = (needs.includes('requests') || point.pairRank !== undefined) && !deadlineMs
-    const isPacked = isMovable && probe.set !== undefined && !script.isCold && script.episodes.length === 1
+    const isPacked = this.isPacked(place)
     const level = script.episodes.length > 1 ? 3 : probe.level === 1 && !isBasic ? 2 : probe.level
-    const calls = `${nth} ${goal.unit} ${script.isBusy ?? script.calls.map(({ f }) => f)}`
+    // Second faults have groups of their own. The many single faults would put them behind all probes of their level.
+    const calls = `${nth} ${level === 3} ${goal.unit} ${script.isBusy ?? script.calls.map(({ f }) => f)}`
+    const way = `${level === 3} ${point.fault} ${goal.way}`
     const isBackground = this.background.has(point.place)
     const isAside = isBackground || script.isBusy || (script.isCold && probe.level > 1)
     const isPerCall = (this.options.sets || knowledge.isVisit) && !isBackground
@@ -294,15 +313,17 @@ export class Explorer {
     const task: Task = {
       configuration: nth,
       level,
-      rank: this.rank + place.rank + rank / 2,
+      rank:
+        this.rank + place.rank + rank / 2 + (isPacked && level === 3 && this.restarts(script) ? PENALTY.restart : 0),
       groups: [
         [calls, script.isBusy ? STEP.load : STEP.calls],
-        [`${point.fault} ${goal.way}`, STEP.way * (rank + 0.5)],
-        [`${point.fault} ${goal.way} ${point.family ?? point.place}`, STEP.family],
+        [way, STEP.way * (rank + 0.5)],
+        [`${way} ${point.family ?? point.place}`, STEP.family],
         [toGoalKey(goal), STEP.goal],
         ...(this.packer && !isPacked ? [[`alone at level ${level}`, STEP.alone] as const] : []),
       ],
       goal,
+      isPacked,
       episodes: script.episodes,
       isSecond: probe.script.episodes.length > 0,
       kind: isAside ? 'aside' : 'fault',

@@ -49,6 +49,12 @@ export const withFollowers = (set: CallSet, { at, actsAt = at }: NamedFaultPoint
   return (calls[before.length]?.endS ?? Infinity) <= actsAt ? { ...set, rivals: [...rivals, ...followers] } : set
 }
 
+/** How long after the end of the call under test a point acts, s. */
+const measureDelay = ({ call }: CallSet, { calls }: Script, { at, actsAt = at }: NamedFaultPoint): number =>
+  actsAt - calls.at(-1)!.at - (call.endS - call.at)
+
+const findSlack = (delayS: number): number => (delayS > RIVAL_S.early ? POLL_S : 0)
+
 /** @param isBackground whether the point also exists without any call */
 export const listRivalCallRaces = (
   set: CallSet,
@@ -58,9 +64,9 @@ export const listRivalCallRaces = (
   sample: SampledRun,
 ): readonly Branch[] => {
   const { at, actsAt = at, pairRank = 0 } = point
-  const afterCallS = actsAt - script.calls.at(-1)!.at - (set.call.endS - set.call.at)
+  const afterCallS = measureDelay(set, script, point)
   const isOfTimer = afterCallS > TIMER_S
-  const slackS = afterCallS > RIVAL_S.early ? POLL_S : 0
+  const slackS = findSlack(afterCallS)
   const first = isBackground ? 'background work' : set.call.f
   return set.rivals.flatMap(({ call: rival, isRelated }) =>
     (isRelated ? [false, true] : [false]).map((isLong) => {
@@ -86,12 +92,18 @@ export const listRivalCallRaces = (
  * Restarts the last node of each service meanwhile, so that its recovery or cleanup meets work that is half done. A
  * service that others depend on is left out, because its restart would only fail the call.
  */
-export const listRestartRaces = (script: Script, point: NamedFaultPoint, topology: Topology): readonly Branch[] => {
+export const listRestartRaces = (
+  set: CallSet,
+  script: Script,
+  point: NamedFaultPoint,
+  topology: Topology,
+): readonly Branch[] => {
   const { at, actsAt = at, pairRank: rank = 0 } = point
+  const killS = roundToTenthMs(actsAt + findSlack(measureDelay(set, script, point)) + RIVAL_S.early)
   const nodes = new Map(topology.members.map(({ name, role, service = role }) => [service, name]))
   for (const { to } of topology.dependencies ?? []) nodes.delete(to)
   return [...nodes].map(([service, node]) => {
-    const kill = { at: roundToTenthMs(actsAt + RIVAL_S.early), for: 0.1, fault: 'kill', plan: { targets: [node] } }
+    const kill = { at: killS, for: 0.1, fault: 'kill', plan: { targets: [node] } }
     const place = [service, point.fault, point.place].join('\n')
     const label = labelHold(script.calls.at(-1)!.f, point, `${service} restarts`)
     const goal = { unit: 'order of a call and a restart', place, way: `with a restart of ${service}`, label }

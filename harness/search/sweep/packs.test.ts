@@ -5,6 +5,7 @@ import type { RunResult } from '../../executor/executor.ts'
 import type { FaultPoint, RecordedOperation, Recording } from '../../plugin/recording.ts'
 import { SweepQueue, type Task } from './agenda.ts'
 import { Packer } from './packs.ts'
+import type { Script } from './script.ts'
 
 const create = { at: 0.05, thread: 0, f: 'create', value: 1, choices: { id: 3, random: [7] } }
 const rival = { ...create, at: 0.2, f: 'edit', choices: { id: 5, after: 3, random: [[0, 3] as [number, number]] } }
@@ -12,16 +13,27 @@ const episode = { at: 0.04, for: 0.4, fault: 'request:delay', plan: {} }
 const script = { calls: [create, rival], after: [], episodes: [episode], fromS: 0.1 }
 
 /** What happens in one script. Its fault is to hold the poll that finds work. */
-const USUAL = { trapS: 0.1, answer: 'work', outcome: 'ok' as RecordedOperation['outcome'], tookS: 0.3 }
+const USUAL = {
+  trapped: 'POLL',
+  trapS: 0.1,
+  answer: 'work',
+  outcome: 'ok' as RecordedOperation['outcome'],
+  tookS: 0.3,
+}
 
-const record = (parts: readonly (typeof USUAL)[]): Recording => ({
+/** The first of two faults in a script. */
+const loss = { at: 0.01, for: 0.05, fault: 'request:lose', plan: {} }
+const toTrap = (words: string, at: number) => ({ type: 'trap', at, request: { words } }) as Recording['events'][number]
+
+const record = (parts: readonly (typeof USUAL)[], hasLoss = false): Recording => ({
   calls: parts.flatMap(({ outcome, tookS }, s) =>
     script.calls.map((call) => ({ ...call, at: s + call.at, endS: s + call.at + tookS, outcome })),
   ),
-  events: parts.flatMap(({ trapS, answer }, s): Recording['events'] => [
+  events: parts.flatMap(({ trapped, trapS, answer }, s): Recording['events'] => [
     ...(s > 0 ? [{ type: 'checkpoint', at: s } as const] : []),
+    ...(hasLoss ? [toTrap('WRITE', s + 0.055)] : []),
     { type: 'request', number: s, from: 'api', to: 'db', words: 'POLL', at: s + trapS },
-    { type: 'trap', at: s + trapS },
+    toTrap(trapped, s + trapS),
     { type: 'answer', number: s, words: answer, at: s + 0.5 },
   ]),
 })
@@ -33,18 +45,18 @@ const toResult = (parts: readonly (typeof USUAL)[], outcome = 'valid') =>
     recording: record(parts),
   }) as unknown as RunResult
 
-const packTwo = (bystander?: PlannedCall) => {
+const packTwo = (bystander?: PlannedCall, own: Script = script) => {
   const agenda = new SweepQueue()
   const packer = new Packer(
     agenda,
     (plan) => plan as RunRecord,
     () => false,
   )
-  const probed = record([USUAL, { ...USUAL, answer: 'nothing' }])
+  const probed = record([USUAL, { ...USUAL, answer: 'nothing' }], own.episodes.includes(loss))
   const add = (key: string, place = 'poll') => {
     const task = { level: 1, rank: 0, groups: [], goal: { place: key } } as unknown as Task
     agenda.add(key, task)
-    packer.add(task, { script, point: { place, actsAt: 0.1 } as FaultPoint, probed, bystander, learn() {} })
+    packer.add(task, { script: own, point: { place, actsAt: 0.1 } as FaultPoint, probed, bystander, learn() {} })
     return task
   }
   for (const key of 'ab') add(key)
@@ -63,16 +75,49 @@ test('the second script follows a checkpoint, and its calls refer to each other 
   ])
 })
 
+test('a second fault that begins as the first one ends does not overlap it in a pack', () => {
+  const adjacent = [
+    { ...loss, for: 0.050_04 },
+    { ...loss, at: 0.060_04 },
+  ]
+  const [, , first, second] = packTwo(undefined, { ...script, episodes: adjacent }).run.schedule.episodes
+  expect(second!.at).toBeCloseTo(first!.at! + first!.for, 8)
+})
+
 test.each([
   ['goes as it does alone', [USUAL], 2],
   ['is never reached', [], 1],
   ['hits a poll that finds nothing', [{ ...USUAL, answer: 'nothing' }], 1],
+  ['hits another request', [{ ...USUAL, trapped: 'PING' }], 1],
   ['holds its request only after the rival has begun', [{ ...USUAL, trapS: 0.3 }], 1],
   ['is refused', [{ ...USUAL, outcome: 'fail' as const }], 1],
 ])('if the second script %s', (_, second, done) => {
   const { agenda, finish } = packTwo()
   void finish([USUAL, ...second])
   expect(agenda.list().map(({ state }) => state)).toEqual(['covered', done === 2 ? 'covered' : 'waiting'])
+})
+
+test.each([
+  ['both faults hit', USUAL, [0, 1, 2, 3], 'covered'],
+  ['the first fault has no effect', USUAL, [0, 1, 3], 'waiting'],
+  ['the second fault has no effect', USUAL, [0, 1, 2], 'waiting'],
+  ['the second fault hits another request', { ...USUAL, trapped: 'PING' }, [0, 1, 2, 3], 'waiting'],
+])('in a later script with two faults, %s', (_, second, effectiveEpisodes, state) => {
+  const { agenda, learn } = packTwo(undefined, { ...script, episodes: [loss, episode] })
+  const recording = record([USUAL, second], true)
+  void learn!({ ...toResult([]), activity: { effectiveEpisodes }, recording } as unknown as RunResult)
+  expect(agenda.list().map((task) => task.state)).toEqual(['covered', state])
+})
+
+test.each([
+  ['before', 0.1, 'covered'],
+  ['after', 0.16, 'waiting'],
+])('a request is held %s the restart that should overtake it', (_, trapS, state) => {
+  const restart = { at: 0.15, for: 0.1, fault: 'kill', plan: {} }
+  const { agenda, learn } = packTwo(undefined, { ...script, calls: [create], episodes: [episode, restart] })
+  const result = { ...toResult([USUAL, { ...USUAL, trapS }]), activity: { effectiveEpisodes: [0, 1, 2, 3] } }
+  void learn!(result as unknown as RunResult)
+  expect(agenda.list().map((task) => task.state)).toEqual(['covered', state])
 })
 
 test('even the first script does not count if its rival was never sent', () => {

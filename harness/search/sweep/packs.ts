@@ -19,9 +19,9 @@ import { findEndOfFaults, isLastCallUnsent, REACTION_S, type Script, toSchedule 
 
 /**
  * No script is added to a run with this many, or of this length. The runs of the first level are shorter, because they
- * find most bugs, and some of those show only at the end.
+ * find most bugs, and some of those show only at the end. Those of the third have two faults in each script.
  */
-const LIMITS = { first: { scripts: 24, lengthS: 60 }, later: { scripts: 48, lengthS: 150 } }
+const LIMITS = { 1: { scripts: 24, lengthS: 60 }, 2: { scripts: 48, lengthS: 150 }, 3: { scripts: 24, lengthS: 150 } }
 /** Latencies and syncs vary, so the same request may come this much sooner or later; s. */
 const TOLERANCE_S = 0.02
 /** A request that comes late is held for less time. It may lose this share of it. */
@@ -31,15 +31,15 @@ const MAX_LOST_HOLD = 0.25
  * much more often than it has hit, such as the request of a slow timer or of a new connection.
  */
 const MAX_MISSES = 2
-/** One of this many scripts is of the next level. Its likeliest cases cost little here, and should not wait long. */
+/** In a run of the first level, one of this many scripts is of the second, whose likeliest cases cost little here. */
 const SCRIPTS_PER_LOOK_AHEAD = 4
 const MAX_SUSPECTS = 3
 
 export interface PackedScript {
-  /** It has one episode. */
   readonly script: Script
+  /** The place of its last fault at a request or a sync. */
   readonly point: FaultPoint
-  /** The run without the fault, which has shown the point. */
+  /** The run without that fault, which has shown the point. */
   readonly probed: Recording
   /** A call of the script that is related to no other. Any input would do for it. */
   readonly bystander?: PlannedCall | undefined
@@ -48,6 +48,8 @@ export interface PackedScript {
 }
 
 type Plan = Pick<RunRecord, 'schedule' | 'timeLimitS'>
+
+const roundToNs = (s: number): number => Math.round(s * 1e9) / 1e9
 
 const planAlone = ({ script }: PackedScript): Plan => toSchedule(script, findEndOfFaults(script))
 
@@ -77,7 +79,8 @@ const joinScripts = (scripts: readonly PackedScript[], usedUp: ReadonlySet<numbe
     const part = {
       startS,
       calls: calls.map((call) => ({ ...renumber(vary(call), offset), at: roundToTenthMs(startS + call.at) })),
-      episodes: episodes.map((episode) => ({ ...episode, at: roundToTenthMs(startS + episode.at!) })),
+      // A second fault may begin at the very instant at which the first one ends.
+      episodes: episodes.map((episode) => ({ ...episode, at: roundToNs(startS + episode.at!) })),
     }
     offset += Math.max(...calls.map(({ choices }) => choices?.id ?? 0))
     endS = roundToTenthMs(startS + Math.max(findEndOfFaults(one.script) + REACTION_S, calls.at(-1)!.at) + 0.001)
@@ -113,18 +116,23 @@ const findExchange = ({ events }: Recording, atS: number | undefined) => {
   if (request === undefined) return undefined
   const alike = requests.filter(({ words }) => words === request.words)
   const possible = new Set(alike.flatMap(({ number }) => answers.get(number)?.words ?? []))
-  return { answer: answers.get(request.number)?.words, isAmbiguous: possible.size > 1 }
+  return { words: request.words, answer: answers.get(request.number)?.words, isAmbiguous: possible.size > 1 }
 }
+
+const listTraps = ({ events }: Recording) => events.flatMap((event) => (event.type === 'trap' ? event : []))
 
 const hasHitSameRequest = ({ script, point: { actsAt = 0 }, probed }: PackedScript, seen: Recording): boolean => {
   const planned = findExchange(probed, actsAt)
   // The fault holds a sync.
   if (planned === undefined) return true
-  const sprungS = seen.events.find(({ type }) => type === 'trap')?.at
+  // The traps of the probe are those of a first fault.
+  const trap = listTraps(seen)[listTraps(probed).filter(({ at }) => at < actsAt).length]
+  if (!trap?.request?.words.startsWith(planned.words)) return false
+  const sprungS = trap.at
   const holdS = findEndOfFaults(script) - actsAt
-  const rivalS = script.calls.find(({ at }) => at > actsAt && at < actsAt + holdS)?.at
-  if (sprungS === undefined || sprungS > (rivalS ?? (holdS < 1 ? Infinity : actsAt + MAX_LOST_HOLD * holdS)))
-    return false
+  // The rival is a call or a restart.
+  const rivalS = [...script.calls, ...script.episodes].find(({ at = 0 }) => at > actsAt && at < actsAt + holdS)?.at
+  if (sprungS > (rivalS ?? (holdS < 1 ? Infinity : actsAt + MAX_LOST_HOLD * holdS))) return false
   // A poll that finds work looks like one that does not, until it is answered.
   if (!planned.isAmbiguous) return true
   const answer = findExchange(seen, sprungS)?.answer
@@ -172,9 +180,10 @@ export class Packer {
     if (!scripts.has(first)) return undefined
     const tasks = [first]
     const takeAt = (level: number) => agenda.take((other) => other.level === level && this.mayFollow(other))
-    const limit = LIMITS[first.level === 1 ? 'first' : 'later']
+    const limit = LIMITS[first.level]
     for (let lengthS = 0; tasks.length < limit.scripts && lengthS < limit.lengthS; ) {
-      const task = (tasks.length % SCRIPTS_PER_LOOK_AHEAD === 0 && takeAt(first.level + 1)) || takeAt(first.level)
+      const looksAhead = first.level === 1 && tasks.length % SCRIPTS_PER_LOOK_AHEAD === 0
+      const task = (looksAhead && takeAt(2)) || takeAt(first.level)
       if (task === undefined) break
       tasks.push(task)
       lengthS += findEndOfFaults(scripts.get(task)!.script)
@@ -229,11 +238,13 @@ export class Packer {
     const { verdict, recording, activity, isKnown } = result
     const isClean = verdict.outcome === 'valid' && !isKnown
     const starts = recording ? listStarts(recording) : []
+    let episode = 0
     for (const [nth, task] of tasks.entries()) {
       const packed = this.scripts.get(task)!
+      const episodes = packed.script.episodes.map(() => episode++)
       const isReached = nth === 0 || nth < starts.length
       const seen = isReached && isClean && cutRecording(recording!, starts[nth]!, starts[nth + 1])
-      const isEffective = activity?.effectiveEpisodes?.includes(nth) === true
+      const isEffective = episodes.every((one) => activity?.effectiveEpisodes?.includes(one))
       // Nothing has come before the first script.
       const hasHit = seen && (nth === 0 ? isEffective : this.review(packed, seen, isEffective))
       if (hasHit && !isLastCallUnsent(packed.script, seen)) {

@@ -10,6 +10,7 @@ import { drawRun, type Hunt } from '../hunt/draw.ts'
 import { Knowledge } from '../hunt/knowledge.ts'
 import { Variety } from '../hunt/variety.ts'
 import { describeSweep, formatHeadline, measureSweep } from '../loop/levels.ts'
+import { SweepQueue, type Task } from './agenda.ts'
 import { Sweep } from './sweep.ts'
 
 const catalog = await loadCatalog()
@@ -28,6 +29,8 @@ const SAMPLE = [0, 1].map((thread) => ({
   thread,
   at: 0.1 + thread,
 }))
+
+const TASK = { level: 2, rank: 0, groups: [], goal: { unit: 'place' }, episodes: [], kind: 'probe' } as unknown as Task
 
 const describeFaults = ({ schedule }: RunRecord): string =>
   schedule.episodes.map(({ fault, plan }) => `${fault} ${Object(plan).request}`).join(' + ')
@@ -199,11 +202,9 @@ test('the basic faults at writes come first, then the other single faults, and t
   const { runs, levels } = search(['request:lose-answer', 'request:hang-up'])
   const faults = runs.map(describeFaults)
   expect(faults.slice(0, 2)).toEqual(['request:lose-answer WRITE', 'request:lose-answer POLL'])
-  expect(faults.slice(2, 5).toSorted()).toEqual([
-    'request:hang-up READ',
-    'request:hang-up WRITE',
-    'request:lose-answer READ',
-  ])
+  expect(faults.slice(2, -1)).toEqual(
+    expect.arrayContaining(['request:hang-up READ', 'request:hang-up WRITE', 'request:lose-answer READ']),
+  )
   expect(faults.at(-1)).toContain('+')
   expect(formatHeadline(levels)).toBe('no violation; the search is complete up to level 3 (second faults)')
 })
@@ -214,6 +215,34 @@ test.each([
 ])('a fault that misses %s leaves its level incomplete, and the later ones', (words, headline) => {
   const { levels } = search(['request:lose-answer'], (run) => !describeFaults(run).includes(words))
   expect(formatHeadline(levels)).toMatch(headline)
+})
+
+test.each([
+  ['a fifth of the runs if they cost the same', 1, 8],
+  ['fewer runs if they cost more', 4, 3],
+])('while single faults are left, second faults get %s', (_, factor, expected) => {
+  const sweep = new Sweep(new Knowledge(hunt, catalog))
+  const taken: number[] = []
+  for (const level of [2, 3] as const)
+    for (let nth = 0; nth < 40; nth++) {
+      const start = () => {
+        taken.push(level)
+        return { run: drawRun(hunt, 1, catalog) }
+      }
+      sweep.agenda.add(`${level} ${nth}`, { ...TASK, level, start })
+    }
+  for (let nth = 0; nth < 40; nth++) {
+    const { learn } = Object(sweep.next())
+    learn({ tookMs: 1, cost: { systemCalls: 1e6 * (taken.at(-1) === 3 ? factor : 1) } })
+  }
+  expect(taken.filter((level) => level === 3)).toHaveLength(expected)
+})
+
+test('of two tasks with the same goal, the one that can share its run stays, whatever its rank', () => {
+  const agenda = new SweepQueue()
+  const packed = { ...TASK, rank: 5, isPacked: true }
+  for (const task of [TASK, packed, { ...TASK, rank: -1 }]) agenda.add('goal', task)
+  expect([agenda.takeNext(), agenda.takeNext()]).toEqual([packed, undefined])
 })
 
 test('each of two runners gets the branches of the configuration that it has started', () => {

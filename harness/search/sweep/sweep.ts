@@ -8,11 +8,13 @@ import { backends } from '../../backends/index.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { Recording } from '../../plugin/recording.ts'
 import type { Knowledge } from '../hunt/knowledge.ts'
-import type { ChosenRun } from '../hunt/scheduler.ts'
+import { type ChosenRun, measureWork } from '../hunt/scheduler.ts'
 import { type Level, type SweepPolicy, SweepQueue, type Task } from './agenda.ts'
 import { Explorer, type ExplorerOptions } from './explorer.ts'
 
 const MAX_CONFIGURATIONS = 12
+/** The second level can take hours, so the third gets this share of the work meanwhile. */
+const LOOK_AHEAD = 1 / 5
 
 const nameConfiguration = ({ workload, nodes, options }: RunRecord): string =>
   JSON.stringify([workload, nodes, options])
@@ -37,6 +39,7 @@ export class Sweep {
   readonly calls: string[] = []
   readonly searchedCalls = new Set<string>()
   readonly tookMs = { 1: 0, 2: 0, 3: 0 }
+  private readonly work = { 1: 0, 2: 0, 3: 0 }
   private readonly running = new Set<Task>()
 
   constructor(
@@ -79,15 +82,23 @@ export class Sweep {
   next(): ChosenRun | string {
     if (!backends[this.knowledge.hunt.backend].recordsEvents) return 'it needs virtual time'
     if (this.faults.length === 0) return 'it needs the fault request, syscall or lose-unsynced'
-    const task = this.agenda.takeNext(this.started.size > 1 ? this.started.get(this.freeRunner) : undefined)
+    const preferred = this.started.size > 1 ? this.started.get(this.freeRunner) : undefined
+    const task = this.agenda.takeNext(preferred, this.mayLookAhead())
     if (task === undefined) return 'no sample has shown an untried request or sync so far'
     const chosen = task.start()
     this.running.add(task)
     const learn = (result: RunResult) => {
       this.running.delete(task)
       this.tookMs[task.level] += result.tookMs
+      this.work[task.level] += measureWork(result)
       return result.isDismissed ? this.agenda.finish(task, false) : chosen.learn?.(result)
     }
     return { ...chosen, title: describeTask(task, chosen), isSmall: true, learn }
+  }
+
+  /** The work of a run is unknown until it ends, so only one run at a time looks ahead. */
+  private mayLookAhead(): boolean {
+    const { work, running } = this
+    return work[3] < LOOK_AHEAD * (work[2] + work[3]) && ![...running].some(({ level }) => level === 3)
   }
 }
