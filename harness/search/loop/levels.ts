@@ -54,19 +54,27 @@ export const measureSweep = (sweep: Sweep, lacksSamples = false): SweepCoverage 
   if (sweep.calls.length === 0) return undefined
   const tasks = sweep.agenda.list()
   let isComplete = !lacksSamples
-  let caseMs = 0
   const levels = LEVELS.map((level) => {
     const count = (state: string) => tasks.filter((task) => task.level === level && task.state === state).length
     const [done, waiting, undecided] = [count('covered') + count('impossible'), count('waiting'), count('undecided')]
     isComplete &&= waiting + undecided === 0
-    if (done > 0) caseMs = sweep.tookMs[level] / done
-    const leftMs = Math.round(caseMs * waiting)
+    const leftMs = Math.round(estimateLeftMs(sweep, tasks, level, true) + estimateLeftMs(sweep, tasks, level, false))
     return { level, name: LEVEL_NAMES[level], isComplete, done, waiting, undecided, leftMs }
   })
   const units = measureUnits(tasks)
   // A search that has found no place for a fault has shown nothing.
   if (sweep.hasEnded() && units.every(({ unit }) => unit === 'set of calls')) return undefined
   return { units, levels, scope: describeScope(sweep, units) }
+}
+
+/** Cases that share a run cost a fraction of the others, and come first. So each kind has its own pace. */
+const estimateLeftMs = (sweep: Sweep, tasks: Tasks, level: Level, isPacked: boolean): number => {
+  const count = (wanted: Level, ...states: string[]): number =>
+    tasks.filter((one) => one.level === wanted && Boolean(one.isPacked) === isPacked && states.includes(one.state))
+      .length
+  const tookMs = sweep.tookMs[isPacked ? 'packed' : 'alone']
+  const paces = LEVELS.filter((one) => one <= level).map((one) => tookMs[one] / count(one, 'covered', 'impossible'))
+  return count(level, 'waiting') * (paces.findLast((ms) => ms > 0 && ms < Infinity) ?? 0)
 }
 
 const measureUnits = (tasks: Tasks): readonly UnitCoverage[] => {

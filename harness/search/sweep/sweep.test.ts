@@ -238,6 +238,19 @@ test.each([
   expect(taken.filter((level) => level === 3)).toHaveLength(expected)
 })
 
+test('the time left counts the cases that share a run at their pace, and the others at theirs', () => {
+  const sweep = new Sweep(new Knowledge(hunt, catalog))
+  sweep.calls.push('start')
+  const start = () => ({ run: drawRun(hunt, 1, catalog) })
+  const tasks = [true, false, true, false, false].map((isPacked, rank) => ({ ...TASK, rank, isPacked, start }))
+  for (const task of tasks) sweep.agenda.add(`${task.rank}`, task)
+  for (const [nth, tookMs] of [10, 1000].entries()) {
+    Object(sweep.next()).learn({ tookMs })
+    sweep.agenda.finish(tasks[nth]!)
+  }
+  expect(measureSweep(sweep)!.levels[1]!.leftMs).toBe(2010)
+})
+
 test('of two tasks with the same goal, the one that can share its run stays, whatever its rank', () => {
   const agenda = new SweepQueue()
   const packed = { ...TASK, rank: 5, isPacked: true }

@@ -38,7 +38,8 @@ export class Sweep {
   /** The `f` of each call of the samples that are searched. */
   readonly calls: string[] = []
   readonly searchedCalls = new Set<string>()
-  readonly tookMs = { 1: 0, 2: 0, 3: 0 }
+  /** For each level, the time of the tasks that can share a run, and of the others. */
+  readonly tookMs = { packed: { 1: 0, 2: 0, 3: 0 }, alone: { 1: 0, 2: 0, 3: 0 } }
   private readonly work = { 1: 0, 2: 0, 3: 0 }
   private readonly running = new Set<Task>()
 
@@ -89,7 +90,7 @@ export class Sweep {
     this.running.add(task)
     const learn = (result: RunResult) => {
       this.running.delete(task)
-      this.tookMs[task.level] += result.tookMs
+      this.tookMs[task.isPacked ? 'packed' : 'alone'][task.level] += result.tookMs
       this.work[task.level] += measureWork(result)
       return result.isDismissed ? this.agenda.finish(task, false) : chosen.learn?.(result)
     }
