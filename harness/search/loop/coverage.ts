@@ -153,7 +153,7 @@ export const describeCoverage = (coverage: Coverage): readonly string[] => {
   const more = pairs.length > PAIRS ? ` and ${pairs.length - PAIRS} more pairs` : ''
   return [
     ...[...coverage.unknown].flatMap(([code, { count, example, advice }]) => [
-      `${count} unknown (${code}), such as ${printableLine(example, 300)}`,
+      `${count} unknown (${code})${coverage.earlierRuns > 0 ? ' here and in earlier hunts' : ''}, such as ${printableLine(example, 300)}`,
       ...(advice ? [`  ${advice}`] : []),
     ]),
     `coverage: ${operations} operations, leader changes: ${changes}`,
