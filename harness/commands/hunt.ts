@@ -5,6 +5,7 @@ import { deriveConclusion } from '../../results/outcome.ts'
 import { shortenPath } from '../../results/replay-command.ts'
 import { label } from '../../results/report/render/lines.ts'
 import { formatScreen } from '../../results/report/render/screen.ts'
+import { foldLine } from '../../results/report/terminal.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
@@ -156,16 +157,20 @@ export const describeHuntReport = (report: HuntReport, isBrief = false): string 
   if (isBrief && minimized?.report.screen) return describeBriefly(report, minimized)
   const error = summary.outcome === 'error' ? coverage.firstError : undefined
   const hasCovered = coverage.earlierRuns > 0 || coverage.runs.some(({ outcome }) => outcome !== 'error')
+  const isValid = summary.outcome === 'valid'
+  const totals = [
+    describeCounts(coverage),
+    ...(hasCovered ? describeCoverage(coverage) : []),
+    ...(isValid && coverage.runs.length > 0 ? [describeHuntSaturation(coverage)] : []),
+    ...(isValid && replicaAdvice !== undefined ? [replicaAdvice] : []),
+  ]
   return [
-    ...(summary.outcome === 'valid' && summary.expected === undefined && coverage.search.sweep
-      ? [chalk.bold(formatHeadline(coverage.search.sweep.levels, coverage.knownRuns > 0))]
+    ...(isValid && summary.expected === undefined && coverage.search.sweep
+      ? foldLine(formatHeadline(coverage.search.sweep.levels, coverage.knownRuns > 0)).map((line) => chalk.bold(line))
       : []),
     ...(summary.outcome === 'unknown' && !minimized ? [chalk.bold('no verdict; the reason is at the end')] : []),
     ...(campaign ? describeCauses(campaign) : minimized ? [describeMinimizedRun(minimized)] : []),
-    describeCounts(coverage),
-    ...(hasCovered ? describeCoverage(coverage) : []),
-    ...(summary.outcome === 'valid' && coverage.runs.length > 0 ? [describeHuntSaturation(coverage)] : []),
-    ...(summary.outcome === 'valid' && replicaAdvice !== undefined ? [replicaAdvice] : []),
+    ...totals.flatMap(foldLine),
     ...listPage(report.page),
     ...listReasons(summary),
     ...(error === undefined ? [] : ['', error]),

@@ -40,6 +40,14 @@ export const findOutputWidth = (): number => {
   return Math.min(max, Math.max(min, Number.parseInt(globalThis.process?.env.COLUMNS ?? '', 10) || usual))
 }
 
+/** On a terminal, breaks a long line at spaces, and indents its continuations. A log keeps it whole, for `grep`. */
+export const foldLine = (line: string): readonly string[] => {
+  if (!globalThis.process?.env.COLUMNS || stringWidth(line) <= findOutputWidth()) return [line]
+  const indent = /^ */.exec(line)![0]
+  const hanging = `${indent}    `
+  return wrap(line.trimStart(), findOutputWidth() - hanging.length).map((part, nth) => (nth ? hanging : indent) + part)
+}
+
 /** Joins the non-empty blocks with a blank line. */
 export const joinBlocks = (blocks: readonly (readonly string[])[]): string =>
   blocks
