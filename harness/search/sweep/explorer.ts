@@ -57,12 +57,21 @@ const PENALTY = {
   /** Replicas are built to repeat a request that has failed. */
   requestOfReplica: 1.2,
   secondFault: 1.3,
-  /** A script with two faults costs about four times as much if a service starts anew in it. */
-  restart: 1,
 }
 
 /** How far a run puts the runs back that have this in common with it. So each kind soon has its turn. */
-const STEP = { calls: 0.015, load: 0.04, way: 0.1, probe: 0.04, packedProbe: 0.2, family: 0.3, goal: 1.2, alone: 0.6 }
+const STEP = {
+  calls: 0.015,
+  load: 0.04,
+  way: 0.1,
+  probe: 0.04,
+  packedProbe: 0.2,
+  family: 0.3,
+  goal: 1.2,
+  alone: 0.6,
+  /** A script with two faults costs three times as much if a service starts anew in it. */
+  restart: 0.15,
+}
 
 export interface ExplorerOptions {
   /** A run of the workload without faults, and what it has shown. */
@@ -313,14 +322,14 @@ export class Explorer {
     const task: Task = {
       configuration: nth,
       level,
-      rank:
-        this.rank + place.rank + rank / 2 + (isPacked && level === 3 && this.restarts(script) ? PENALTY.restart : 0),
+      rank: this.rank + place.rank + rank / 2,
       groups: [
         [calls, script.isBusy ? STEP.load : STEP.calls],
         [way, STEP.way * (rank + 0.5)],
         [`${way} ${point.family ?? point.place}`, STEP.family],
         [toGoalKey(goal), STEP.goal],
         ...(this.packer && !isPacked ? [[`alone at level ${level}`, STEP.alone] as const] : []),
+        ...(isPacked && level === 3 && this.restarts(script) ? [['restart', STEP.restart] as const] : []),
       ],
       goal,
       isPacked,
