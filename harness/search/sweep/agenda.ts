@@ -101,6 +101,10 @@ export class SweepQueue {
     return (looksAhead && level === 2 && takeAt(3)) || takeAt(level)
   }
 
+  has(isWanted: (task: Task) => boolean): boolean {
+    return [...this.waiting].some(isWanted)
+  }
+
   take(isWanted: (task: Task) => boolean): Task | undefined {
     const { waiting, groupRanks } = this
     const wanted = [...waiting].filter(isWanted)

@@ -290,13 +290,16 @@ export class Explorer {
     return episodes.some(({ fault }) => this.options.knowledge.catalog.faults.get(fault)!.needs.includes('processes'))
   }
 
-  /** Whether the runs with a fault at this place can be scripts of a pack. */
+  /** A crash state needs the exact files of its probe, and a fault with a deadline of its own may take minutes. */
+  private isMovable({ fault, pairRank }: NamedFaultPoint): boolean {
+    const { needs, deadlineMs } = this.options.knowledge.catalog.faults.get(fault)!
+    return (needs.includes('requests') || pairRank !== undefined) && !deadlineMs
+  }
+
+  /** Whether the runs with a fault at this place are small scripts of a pack. */
   private isPacked({ probe, point }: Place): boolean {
-    const { needs, deadlineMs } = this.options.knowledge.catalog.faults.get(point.fault)!
-    // A crash state needs the exact files of its probe, and a fault with a deadline of its own may take minutes.
-    const isMovable = (needs.includes('requests') || point.pairRank !== undefined) && !deadlineMs
     const isSmall = probe.isPacked ?? (probe.set !== undefined && !probe.script.isCold)
-    return this.packer !== undefined && isMovable && isSmall
+    return this.packer !== undefined && this.isMovable(point) && isSmall
   }
 
   private addBranch(branch: Branch, place: Place, onValid: (seen: Recording) => void = () => {}): void {
@@ -339,7 +342,8 @@ export class Explorer {
       start: () => this.packer?.pack(task) ?? { run: this.plan(toSchedule(script, findEndOfFaults(script))), learn },
     }
     agenda.add(`${nth} ${scope} ${toGoalKey(goal)}`, task)
-    if (isPacked) this.packer?.add(task, { script, point, probed, bystander, learn: onValid })
+    if (isPacked || (script.isBusy && !script.isCold && level === 2 && this.isMovable(point)))
+      this.packer?.add(task, { script, point, probed, bystander, learn: onValid })
   }
 
   private listPoints(recording: Recording, { fromS }: Script, untilS: number): readonly NamedFaultPoint[] {

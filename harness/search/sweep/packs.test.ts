@@ -53,10 +53,10 @@ const packTwo = (bystander?: PlannedCall, own: Script = script) => {
     () => false,
   )
   const probed = record([USUAL, { ...USUAL, answer: 'nothing' }], own.episodes.includes(loss))
-  const add = (key: string, place = 'poll') => {
+  const add = (key: string, place = 'poll', one = own) => {
     const task = { level: 1, rank: 0, groups: [], goal: { place: key } } as unknown as Task
     agenda.add(key, task)
-    packer.add(task, { script: own, point: { place, actsAt: 0.1 } as FaultPoint, probed, bystander, learn() {} })
+    packer.add(task, { script: one, point: { place, actsAt: 0.1 } as FaultPoint, probed, bystander, learn() {} })
     return task
   }
   for (const key of 'ab') add(key)
@@ -118,6 +118,30 @@ test.each([
   const result = { ...toResult([USUAL, { ...USUAL, trapS }]), activity: { effectiveEpisodes: [0, 1, 2, 3] } }
   void learn!(result as unknown as RunResult)
   expect(agenda.list().map((task) => task.state)).toEqual(['covered', state])
+})
+
+const busy = { ...script, isBusy: true } as const
+
+test.each([
+  ['its hold begins after some other calls', { ...USUAL, trapS: 0.3 }, 'covered'],
+  ['its hold hits another request', { ...USUAL, trapped: 'PING' }, 'waiting'],
+  ['its calls are refused', { ...USUAL, outcome: 'fail' as const }, 'waiting'],
+])('a later script has the whole sample with new inputs, and %s', (_, second, state) => {
+  const { agenda, run, finish } = packTwo(undefined, busy)
+  const calls = run.schedule.calls!.filter(({ f }) => f === 'create')
+  expect(calls.map(({ choices }) => choices!.random)).toEqual([[7], undefined])
+  void finish([USUAL, second])
+  expect(agenda.list().map((task) => task.state)).toEqual(['covered', state])
+})
+
+test('scripts with the whole sample share runs only with each other, and after the small ones', () => {
+  const { agenda, packer, add } = packTwo(undefined, busy)
+  const [first, second, small] = [add('c'), add('d'), add('e', 'poll', script)]
+  add('f')
+  const take = (task: Task) => agenda.take((one) => one === task)!
+  expect(packer.pack(take(first))).toBeUndefined()
+  expect(packer.pack(take(small))).toBeUndefined()
+  expect(packer.pack(take(second))!.run.schedule.episodes).toHaveLength(2)
 })
 
 test('even the first script does not count if its rival was never sent', () => {

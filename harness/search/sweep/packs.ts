@@ -22,6 +22,10 @@ import { findEndOfFaults, isLastCallUnsent, REACTION_S, type Script, toSchedule 
  * find most bugs, and some of those show only at the end. Those of the third have two faults in each script.
  */
 const LIMITS = { 1: { scripts: 24, lengthS: 60 }, 2: { scripts: 48, lengthS: 150 }, 3: { scripts: 24, lengthS: 150 } }
+/** A script with the whole sample has about a hundred calls. */
+const BUSY_LIMIT = { scripts: 12, lengthS: 60 }
+/** It draws new inputs, so other calls are refused than in its probe. This share of the successes must remain. */
+const MIN_BUSY_SUCCESS = 0.5
 /** Latencies and syncs vary, so the same request may come this much sooner or later; s. */
 const TOLERANCE_S = 0.02
 /** A request that comes late is held for less time. It may lose this share of it. */
@@ -73,8 +77,9 @@ const joinScripts = (scripts: readonly PackedScript[], usedUp: ReadonlySet<numbe
   let [endS, offset] = [0, 0]
   const parts = scripts.map((one, nth) => {
     const { calls = [], episodes } = planAlone(one).schedule
-    const vary = (call: PlannedCall) =>
-      nth > 0 && call === one.bystander && usedUp.has(call.choices?.id) ? redraw(call) : call
+    // The same sample again and again would use up what its calls need.
+    const isFree = (call: PlannedCall) => one.script.isBusy || (call === one.bystander && usedUp.has(call.choices?.id))
+    const vary = (call: PlannedCall) => (nth > 0 && isFree(call) ? redraw(call) : call)
     const startS = endS
     const part = {
       startS,
@@ -130,8 +135,9 @@ const hasHitSameRequest = ({ script, point: { actsAt = 0 }, probed }: PackedScri
   if (!trap?.request?.words.startsWith(planned.words)) return false
   const sprungS = trap.at
   const holdS = findEndOfFaults(script) - actsAt
-  // The rival is a call or a restart.
-  const rivalS = [...script.calls, ...script.episodes].find(({ at = 0 }) => at > actsAt && at < actsAt + holdS)?.at
+  // The rival is a call or a restart. Under load, rivals come throughout the hold.
+  const rivals = script.isBusy ? [] : [...script.calls, ...script.episodes]
+  const rivalS = rivals.find(({ at = 0 }) => at > actsAt && at < actsAt + holdS)?.at
   if (sprungS > (rivalS ?? (holdS < 1 ? Infinity : actsAt + MAX_LOST_HOLD * holdS))) return false
   // A poll that finds work looks like one that does not, until it is answered.
   if (!planned.isAmbiguous) return true
@@ -146,6 +152,13 @@ const findRefused = (packed: PackedScript, seen: Recording, isRead: (f: string) 
     // A read also fails if the fault takes its answer.
     (seen.calls[nth].outcome !== 'fail' || isRead(f) || packed.probed.calls[nth]?.outcome === 'fail')
   return packed.script.calls.find((call, nth) => !hasSameOutcome(call, nth))
+}
+
+/** Whether each kind of call in a script with the whole sample has succeeded about as often as in its probe. */
+const hasSameLoad = ({ script, probed }: PackedScript, seen: Recording): boolean => {
+  const count = ({ calls }: Recording, f: string): number =>
+    calls.slice(0, script.calls.length).filter((call) => call.f === f && call.outcome !== 'fail').length
+  return script.calls.every(({ f }) => count(seen, f) >= MIN_BUSY_SUCCESS * count(probed, f))
 }
 
 /** The positions of the scripts with calls of the proof, and that of the last one reached. */
@@ -178,9 +191,14 @@ export class Packer {
   pack(first: Task): ChosenRun | undefined {
     const { scripts, agenda } = this
     if (!scripts.has(first)) return undefined
+    const { isBusy } = scripts.get(first)!.script
+    const mayFollow = (level: number, busy?: boolean) => (task: Task) =>
+      task.level === level && this.mayFollow(task) && scripts.get(task)!.script.isBusy === busy
+    // A pack with the whole sample is slow, and would keep the small scripts waiting.
+    if (isBusy && agenda.has(mayFollow(first.level))) return undefined
     const tasks = [first]
-    const takeAt = (level: number) => agenda.take((other) => other.level === level && this.mayFollow(other))
-    const limit = LIMITS[first.level]
+    const takeAt = (level: number) => agenda.take(mayFollow(level, isBusy))
+    const limit = isBusy ? BUSY_LIMIT : LIMITS[first.level]
     for (let lengthS = 0; tasks.length < limit.scripts && lengthS < limit.lengthS; ) {
       const looksAhead = first.level === 1 && tasks.length % SCRIPTS_PER_LOOK_AHEAD === 0
       const task = (looksAhead && takeAt(2)) || takeAt(first.level)
@@ -215,7 +233,8 @@ export class Packer {
 
   /** Whether a script has gone as it does alone. If not, this notes the cause. */
   private review(packed: PackedScript, seen: Recording, isEffective: boolean): boolean {
-    const refused = findRefused(packed, seen, this.isRead)
+    if (packed.script.isBusy && !hasSameLoad(packed, seen)) return false
+    const refused = !packed.script.isBusy && findRefused(packed, seen, this.isRead)
     if (refused) {
       this.usedUp.add(refused.choices?.id)
       return false
