@@ -32,15 +32,12 @@ const ladybug: Project = {
   },
 }
 
-const huntShop = { project: shop, argv: ['shop.schism.js'], units: /request|order|sync|crash/ }
 const huntStore = (command: string) => ['--program', command, '--workload', 'txn-list-append', '--nodes', '1']
 
 /** `own` and `old` end the two hunts. Without `old`, that hunt gets the processor time that the other has used. */
 const subjects: readonly (Subject & { readonly units: RegExp; readonly own?: string; readonly old?: string })[] = [
   // The faster the host, the more of its time goes to the later faults, which cannot share a run.
-  { name: 'shop', ...huntShop },
-  // These runs place the first 1,000 faults, so every host compares the same work.
-  { name: 'shop-first-1000', ...huntShop, own: '--runs=204 --budget=1h' },
+  { name: 'shop', project: shop, argv: ['shop.schism.js'], units: /request|order|sync|crash/ },
   // The first level has the crash states.
   {
     name: 'sqlite',
