@@ -43,8 +43,8 @@ export class Checkpoints {
   ) {}
 
   /** Unlike other generators, its calls change themselves. The interpreter discards none of their steps. */
-  next(): Checkpoint {
-    const steps = this.check()
+  next(mustSettle = false): Checkpoint {
+    const steps = this.check(mustSettle)
     let current = steps.next()
     let dueAt = 0
     const calls: Generator = {
@@ -67,11 +67,12 @@ export class Checkpoints {
     return { calls, hasPassed: () => current.value === true }
   }
 
-  private *check(): Steps {
+  private *check(mustSettle: boolean): Steps {
     const { test, settleMs } = this.settings
-    // A repeated effect stays until the final phase. Other late damage may not, so it gets its full time to appear.
-    if (this.working && Object.values(test.invariants ?? {}).some(({ settling }) => settling && !settling.isDecided))
-      yield settleMs
+    const settlings = Object.values(test.invariants ?? {}).flatMap(({ settling }) => settling ?? [])
+    // Late damage gets its full time to appear. Only a repeated effect can wait for the final phase, because no call
+    // repairs it, and only while the process that may cause it lives.
+    if (this.working && settlings.some(({ isDecided }) => mustSettle || !isDecided)) yield settleMs
     if (!(yield* this.awaitInvariants()) || !(yield* this.callActions())) return false
     yield PAUSE_MS
     return yield* this.awaitInvariants()

@@ -10,7 +10,7 @@ const folder = createTestFolder()
 
 /** The API passes each request on to the store, one at a time. */
 const SERVER = `
-import json, os, signal, socket, sys
+import json, os, signal, socket, sys, threading
 from http.client import HTTPConnection
 from http.server import BaseHTTPRequestHandler, HTTPServer
 BUG = os.environ.get('BUGS')
@@ -26,6 +26,11 @@ def store(method, path):
 outbox = []
 
 def api(method, path):
+    if BUG == 'late-repeat' and method == 'POST':
+        try: return forward(method, path)
+        except OSError:
+            threading.Timer(0.9, forward, [method, path]).start()
+            raise
     if BUG != 'lazy-outbox' or method != 'POST': return forward(method, path)
     # Only the next call sends an event again.
     outbox.append(path)
@@ -108,6 +113,25 @@ test.each(MISTAKES)('a hunt finds the mistake %s with %s', async (bug, fault) =>
 test('in a packed run, no later call repairs the damage of a fault, and the finding has that fault alone', async () => {
   const { trials } = await hunt('lazy-outbox', '--faults request:lose --runs 15')
   expect(trials.at(-1)).toMatchObject({ outcome: 'violation', faults: { 'request:lose': 1 } })
+})
+
+test.each([
+  ['late-repeat', /^VIOLATION/],
+  ['none', /^VALID/],
+])('in a packed run with the mistake %s, a kill waits for the late work of an earlier fault', async (bug, verdict) => {
+  const plan = {
+    start: 'warm',
+    checkpoints: [0.3],
+    calls: [{ at: 0.05, thread: 0, f: 'send', value: null, choices: { id: 1 } }],
+    episodes: [
+      { at: 0, for: 0.1, fault: 'request:lose-answer', plan: { from: 'api', to: 'store', request: 'POST' } },
+      { at: 0.35, for: 0.1, fault: 'kill', plan: { targets: ['api'] } },
+    ],
+  }
+  writeFileSync(join(folder, 'small/plan.json'), JSON.stringify(plan))
+  const words = `${SCHISM} test --backend virtual-time --plan plan.json --time-limit 2`
+  const { stdout, all } = await runInShop(join(folder, 'small'), bug, words.split(' '))
+  expect(stdout, all).toMatch(verdict)
 })
 
 test('the correct API survives these faults, and each branch starts from a snapshot', async () => {
