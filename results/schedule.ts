@@ -126,6 +126,8 @@ export type QuietWindow = z.infer<typeof quietWindow>
  */
 const plannedCall = z.strictObject({
   at: z.number().nonnegative(),
+  /** The call is left out if its thread is still busy this long after `at`; s. */
+  maxWait: z.number().nonnegative().exactOptional(),
   thread: z.number().int().nonnegative(),
   f: z.string(),
   key: z.union([z.string(), z.number()]).exactOptional(),

@@ -159,14 +159,19 @@ const withReplayedChoices = (inner: Generator, plan: Plan): Generator => ({
 const runSection = ({ run, plan, clock, interpreter, signal }: ClientsContext, fromS: number, toS: number) => {
   const calls = run.schedule.calls!.filter(({ at }) => at >= fromS && at < toS)
   // Times are rounded to whole nanoseconds, so that a replayed call starts at exactly its recorded time.
-  const steps = calls.map(({ at, thread, ...call }) => ({ at: Math.round(seconds(at - fromS)), thread, call }))
+  const steps = calls.map(({ at, maxWait = Infinity, thread, ...call }) => ({
+    at: Math.round(seconds(at - fromS)),
+    maxWait: seconds(maxWait),
+    thread,
+    call,
+  }))
   const until = clock.now() + seconds(run.timeLimitS - fromS)
   return interpreter.run(withReplayedChoices(script(steps), plan), signal, { until })
 }
 
 const runInTurn = async ({ run, plan, clock, interpreter, signal }: ClientsContext): Promise<void> => {
   let lastS = 0
-  for (const { at, thread, ...call } of run.schedule.calls!) {
+  for (const { at, maxWait: _, thread, ...call } of run.schedule.calls!) {
     const step = { at: Math.round(seconds(at - lastS)), thread, call }
     await interpreter.run(withReplayedChoices(script([step]), plan), signal)
     lastS = at

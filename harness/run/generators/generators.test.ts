@@ -50,6 +50,18 @@ describe('number and order of calls', () => {
     expect(invocations(history).map(({ time }) => time)).toEqual([3e8, 5e8])
   })
 
+  test('a script leaves out a call whose thread is busy for longer than it may wait', async () => {
+    const waits = { slow: 0, impatient: 80, patient: 100 }
+    const calls = Object.entries(waits).map(([f, ms], nth) => ({
+      thread: 0,
+      at: milliseconds(10 * nth),
+      maxWait: milliseconds(ms),
+      call: call(f),
+    }))
+    const history = await simulate({ generator: script(calls), invoke: () => ({ afterMs: 100 }) })
+    expect(named(history)).toEqual(['slow', 'patient'])
+  })
+
   test('later delays the calls of its generator', async () => {
     const history = await simulate({ generator: later(seconds(2), limit(2, repeat(call('a')))) })
     expect(invocations(history).map(({ time }) => time >= 2e9)).toEqual([true, true])

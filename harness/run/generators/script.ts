@@ -9,6 +9,8 @@ export interface ScriptedCall<C extends Call = Call> {
   readonly thread: number
   /** Nanoseconds after the generator's first step. */
   readonly at: number
+  /** The call is left out if its thread is still busy this many nanoseconds after `at`. */
+  readonly maxWait?: number
   readonly call: C
 }
 
@@ -20,8 +22,9 @@ export const script = <C extends Call>(calls: readonly ScriptedCall<C>[], start?
     if (start === undefined) return { kind: 'pending', until: context.time, next: script(calls, context.time) }
     const place = calls.findIndex(({ thread }) => context.free.includes(thread))
     if (place === -1) return { kind: 'pending', next: this }
-    const { thread, at, call } = calls[place]!
+    const { thread, at, maxWait = Infinity, call } = calls[place]!
     const next = script(calls.toSpliced(place, 1), start)
+    if (context.time > start + at + maxWait) return next.step(context)
     return { kind: 'call', call, at: Math.max(start + at, context.time), thread, next }
   },
   update() {

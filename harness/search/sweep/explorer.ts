@@ -236,8 +236,7 @@ export class Explorer {
       if (set && !isBackground && this.options.knowledge.mayPlace('kill'))
         for (const race of listRestartRaces(set, script, point, this.topology))
           this.addBranch(race, { ...place, rank: rank + PENALTY.secondFault })
-      if (script.isBusy && script.episodes.length === 0)
-        this.addBranch(holdUnderLoad(script, point, recording.calls), place)
+      if (script.isBusy && script.episodes.length === 0) this.addBranch(holdUnderLoad(script, point), place)
     }
   }
 

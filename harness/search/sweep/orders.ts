@@ -1,6 +1,6 @@
 /** The runs in which other calls go on while one stands at a point. */
 import { type PlannedEpisode, toPlannedCall } from '../../../results/schedule.ts'
-import type { RecordedOperation, Recording } from '../../plugin/recording.ts'
+import type { Recording } from '../../plugin/recording.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import type { CallSet, SampledRun } from './call-sets.ts'
@@ -31,13 +31,13 @@ const labelHold = (call: string, { label, place }: NamedFaultPoint, column: stri
 })
 
 /** A request that is held while the sample goes on meets many rivals, and more state than a small set has. */
-export const holdUnderLoad = (script: Script, point: NamedFaultPoint, seen: readonly RecordedOperation[]): Branch => {
+export const holdUnderLoad = (script: Script, point: NamedFaultPoint): Branch => {
   const { at, actsAt = at, fault, place, family = place, pairRank = 0 } = point
   // No call may follow the hold, because it could repair the damage. A client that waits would make its calls then.
-  const waiting = seen.filter((call) => call.at < actsAt && actsAt < call.endS).map(({ thread }) => thread)
-  const calls = script.calls.filter(
-    (one) => one.at < actsAt + (waiting.includes(one.thread) ? 0 : 0.9 * HOLD_S.underLoad),
-  )
+  const lastS = actsAt + 0.9 * HOLD_S.underLoad
+  const calls = script.calls
+    .filter((one) => one.at < lastS)
+    .map((one) => ({ ...one, maxWait: roundToTenthMs(lastS - one.at) }))
   const label = labelHold('any call', point, 'the whole workload')
   const goal = { unit: ORDER, place: `${fault}\n${family}`, way: 'under load', label }
   return { goal, script: { ...script, calls, episodes: [holdFor(point, HOLD_S.underLoad)] }, rank: pairRank }

@@ -4,8 +4,9 @@ import type { PlannedCall } from '../../../results/schedule.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { FaultPoint, RecordedOperation, Recording } from '../../plugin/recording.ts'
 import { SweepQueue, type Task } from './agenda.ts'
+import { holdUnderLoad } from './orders.ts'
 import { Packer } from './packs.ts'
-import type { Script } from './script.ts'
+import type { NamedFaultPoint, Script } from './script.ts'
 
 const create = { at: 0.05, thread: 0, f: 'create', value: 1, choices: { id: 3, random: [7] } }
 const rival = { ...create, at: 0.2, f: 'edit', choices: { id: 5, after: 3, random: [[0, 3] as [number, number]] } }
@@ -132,6 +133,13 @@ test.each([
   expect(calls.map(({ choices }) => choices!.random)).toEqual([[7], undefined])
   void finish([USUAL, second])
   expect(agenda.list().map((task) => task.state)).toEqual(['covered', state])
+})
+
+test('in a pack, no call of the whole sample may wait until the hold has ended', () => {
+  const point = { at: 0.04, actsAt: 0.1, for: 0.06, fault: 'request:delay', plan: {} } as NamedFaultPoint
+  const { calls, episodes } = packTwo(undefined, holdUnderLoad(busy, point).script).run.schedule
+  const ends = episodes.flatMap(({ at, for: length }) => [at! + length, at! + length])
+  expect(calls!.map(({ at, maxWait }, nth) => at + maxWait! < ends[nth]!)).toEqual([true, true, true, true])
 })
 
 test('scripts with the whole sample share runs only with each other, and after the small ones', () => {

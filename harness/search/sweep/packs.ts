@@ -156,9 +156,13 @@ const findRefused = (packed: PackedScript, seen: Recording, isRead: (f: string) 
 
 /** Whether each kind of call in a script with the whole sample has succeeded about as often as in its probe. */
 const hasSameLoad = ({ script, probed }: PackedScript, seen: Recording): boolean => {
-  const count = ({ calls }: Recording, f: string): number =>
-    calls.slice(0, script.calls.length).filter((call) => call.f === f && call.outcome !== 'fail').length
-  return script.calls.every(({ f }) => count(seen, f) >= MIN_BUSY_SUCCESS * count(probed, f))
+  // A client that waits for a held request makes fewer calls, so this compares shares.
+  const endS = Math.min(findEndOfFaults(script) + REACTION_S, script.calls.at(-1)!.at + TOLERANCE_S)
+  const measureSuccess = ({ calls }: Recording, f: string): number => {
+    const made = calls.filter((call) => call.f === f && call.at <= endS)
+    return made.filter(({ outcome }) => outcome !== 'fail').length / made.length
+  }
+  return !script.calls.some(({ f }) => measureSuccess(seen, f) < MIN_BUSY_SUCCESS * measureSuccess(probed, f))
 }
 
 /** The positions of the scripts with calls of the proof, and that of the last one reached. */
