@@ -46,14 +46,17 @@ const toResult = (parts: readonly (typeof USUAL)[], outcome = 'valid') =>
     recording: record(parts),
   }) as unknown as RunResult
 
-const packTwo = (bystander?: PlannedCall, own: Script = script) => {
+const packTwo = (
+  bystander?: PlannedCall,
+  own: Script = script,
+  probed = record([USUAL, { ...USUAL, answer: 'nothing' }], own.episodes.includes(loss)),
+) => {
   const agenda = new SweepQueue()
   const packer = new Packer(
     agenda,
     (plan) => plan as RunRecord,
     () => false,
   )
-  const probed = record([USUAL, { ...USUAL, answer: 'nothing' }], own.episodes.includes(loss))
   const add = (key: string, place = 'poll', one = own) => {
     const task = { level: 1, rank: 0, groups: [], goal: { place: key } } as unknown as Task
     agenda.add(key, task)
@@ -107,6 +110,27 @@ test.each([
   const { agenda, learn } = packTwo(undefined, { ...script, episodes: [loss, episode] })
   const recording = record([USUAL, second], true)
   void learn!({ ...toResult([]), activity: { effectiveEpisodes }, recording } as unknown as RunResult)
+  expect(agenda.list().map((task) => task.state)).toEqual(['covered', state])
+})
+
+test.each([
+  ['work', 'covered'],
+  ['nothing', 'waiting'],
+])('the first of two faults should hit a poll that finds work, and hits one that finds %s', (answer, state) => {
+  const withPoll = ({ calls, events }: Recording, answers: readonly string[]): Recording => ({
+    calls,
+    events: [
+      ...events,
+      ...answers.flatMap((words, s): Recording['events'] => [
+        { type: 'request', number: 10 + s, from: 'api', to: 'db', words: 'WRITE', at: s + 0.05 },
+        { type: 'answer', number: 10 + s, words, at: s + 0.055 },
+      ]),
+    ],
+  })
+  const probed = withPoll(record([USUAL, USUAL], true), ['work', 'nothing'])
+  const { agenda, learn } = packTwo(undefined, { ...script, episodes: [loss, episode] }, probed)
+  const recording = withPoll(record([USUAL, USUAL], true), ['work', answer])
+  void learn!({ ...toResult([]), activity: { effectiveEpisodes: [0, 1, 2, 3] }, recording } as unknown as RunResult)
   expect(agenda.list().map((task) => task.state)).toEqual(['covered', state])
 })
 

@@ -9,7 +9,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { RunRecord } from '../../../results/run.ts'
 import type { PlannedCall } from '../../../results/schedule.ts'
 import type { RunResult } from '../../executor/executor.ts'
-import type { FaultPoint, Recording } from '../../plugin/recording.ts'
+import type { FaultPoint, RecordedMark, Recording, Timed } from '../../plugin/recording.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import { toTimeline } from '../minimize/timeline.ts'
@@ -126,23 +126,31 @@ const findExchange = ({ events }: Recording, atS: number | undefined) => {
 
 const listTraps = ({ events }: Recording) => events.flatMap((event) => (event.type === 'trap' ? event : []))
 
-const hasHitSameRequest = ({ script, point: { actsAt = 0 }, probed }: PackedScript, seen: Recording): boolean => {
-  const planned = findExchange(probed, actsAt)
-  // The fault holds a sync.
-  if (planned === undefined) return true
-  // The traps of the probe are those of a first fault.
-  const trap = listTraps(seen)[listTraps(probed).filter(({ at }) => at < actsAt).length]
+/** Whether a trap has met the request that the probe had at `plannedS`. */
+const isSameRequest = (probed: Recording, plannedS: number, seen: Recording, trap?: Timed<RecordedMark>): boolean => {
+  const planned = findExchange(probed, plannedS)
+  if (planned === undefined) return trap !== undefined
   if (!trap?.request?.words.startsWith(planned.words)) return false
-  const sprungS = trap.at
+  // A poll that finds work looks like one that does not, until it is answered.
+  if (!planned.isAmbiguous) return true
+  const answer = findExchange(seen, trap.at)?.answer
+  return answer === undefined ? Math.abs(trap.at - plannedS) <= TOLERANCE_S : answer === planned.answer
+}
+
+const hasHitSameRequest = ({ script, point: { actsAt = 0 }, probed }: PackedScript, seen: Recording): boolean => {
+  // The traps of the probe are those of a first fault.
+  const earlier = listTraps(probed).filter(({ at }) => at < actsAt)
+  const traps = listTraps(seen)
+  if (!earlier.every(({ at }, nth) => isSameRequest(probed, at, seen, traps[nth]))) return false
+  // The fault holds a sync.
+  if (findExchange(probed, actsAt) === undefined) return true
+  const trap = traps[earlier.length]
+  if (trap === undefined || !isSameRequest(probed, actsAt, seen, trap)) return false
   const holdS = findEndOfFaults(script) - actsAt
   // The rival is a call or a restart. Under load, rivals come throughout the hold.
   const rivals = script.isBusy ? [] : [...script.calls, ...script.episodes]
   const rivalS = rivals.find(({ at = 0 }) => at > actsAt && at < actsAt + holdS)?.at
-  if (sprungS > (rivalS ?? (holdS < 1 ? Infinity : actsAt + MAX_LOST_HOLD * holdS))) return false
-  // A poll that finds work looks like one that does not, until it is answered.
-  if (!planned.isAmbiguous) return true
-  const answer = findExchange(seen, sprungS)?.answer
-  return answer === undefined ? Math.abs(sprungS - actsAt) <= TOLERANCE_S : answer === planned.answer
+  return trap.at <= (rivalS ?? (holdS < 1 ? Infinity : actsAt + MAX_LOST_HOLD * holdS))
 }
 
 /** Finds a call that has succeeded in the probe, and not here. */
