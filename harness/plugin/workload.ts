@@ -26,11 +26,8 @@ export interface Plan<C extends Call = Call> {
    * function gets the keys that clients used, in the order of their first use.
    */
   readonly final?: Generator<C> | ((keys: readonly Key[]) => Generator<C>)
-  /**
-   * Lets the checkers see the damage of a fault before later calls can repair it. It gets the keys so far.
-   * @param mustSettle the next fault may end a process, and with it the work that the process has put off
-   */
-  checkpoint?(keys: readonly Key[], mustSettle?: boolean): Checkpoint<C>
+  /** Lets the checkers see the damage of a fault before later calls can repair it. It gets the keys so far. */
+  checkpoint?(keys: readonly Key[]): Checkpoint<C>
   /**
    * Set if the clients hold something, such as a lock. The final calls then use the same clients, even if some nodes
    * have none.

@@ -115,24 +115,31 @@ test('in a packed run, no later call repairs the damage of a fault, and the find
   expect(trials.at(-1)).toMatchObject({ outcome: 'violation', faults: { 'request:lose': 1 } })
 })
 
+const KILL = { fault: 'kill', plan: { targets: ['api'] } }
+const LOSSES = { fault: 'request:lose', plan: { from: 'api', to: 'store', request: 'POST', times: 5 } }
+
 test.each([
-  ['late-repeat', /^VIOLATION/],
-  ['none', /^VALID/],
-])('in a packed run with the mistake %s, a kill waits for the late work of an earlier fault', async (bug, verdict) => {
-  const plan = {
-    start: 'warm',
-    checkpoints: [0.3],
-    calls: [{ at: 0.05, thread: 0, f: 'send', value: null, choices: { id: 1 } }],
-    episodes: [
-      { at: 0, for: 0.1, fault: 'request:lose-answer', plan: { from: 'api', to: 'store', request: 'POST' } },
-      { at: 0.35, for: 0.1, fault: 'kill', plan: { targets: ['api'] } },
-    ],
-  }
-  writeFileSync(join(folder, 'small/plan.json'), JSON.stringify(plan))
-  const words = `${SCHISM} test --backend virtual-time --plan plan.json --time-limit 2`
-  const { stdout, all } = await runInShop(join(folder, 'small'), bug, words.split(' '))
-  expect(stdout, all).toMatch(verdict)
-})
+  ['late-repeat', KILL, /^VIOLATION/],
+  ['late-repeat', LOSSES, /^VIOLATION/],
+  ['none', KILL, /^VALID/],
+])(
+  'in a packed run with the mistake %s, %j waits for the late work of an earlier fault',
+  async (bug, next, verdict) => {
+    const plan = {
+      start: 'warm',
+      checkpoints: [0.3],
+      calls: [0.05, 0.4].map((at, nth) => ({ at, thread: 0, f: 'send', value: null, choices: { id: nth + 1 } })),
+      episodes: [
+        { at: 0, for: 0.1, fault: 'request:lose-answer', plan: { from: 'api', to: 'store', request: 'POST' } },
+        { at: 0.35, for: 0.1, ...next },
+      ],
+    }
+    writeFileSync(join(folder, 'small/plan.json'), JSON.stringify(plan))
+    const words = `${SCHISM} test --backend virtual-time --plan plan.json --time-limit 2`
+    const { stdout, all } = await runInShop(join(folder, 'small'), bug, words.split(' '))
+    expect(stdout, all).toMatch(verdict)
+  },
+)
 
 test('the correct API survives these faults, and each branch starts from a snapshot', async () => {
   const faults = [...MISTAKES.map(([, fault]) => fault), 'request:stop', 'request:cut-answer']

@@ -72,14 +72,6 @@ export class Injector {
     return Promise.all(this.plannedBefore(at).map((number) => this.ends[number]!.promise))
   }
 
-  /** Whether a fault between this checkpoint and the next one may end a process. */
-  mayEndProcessAfter(checkpoint: number): boolean {
-    const { episodes, checkpoints = [] } = this.options.schedule
-    const nextS = checkpoints.find((at) => at > checkpoint) ?? Infinity
-    const following = episodes.filter(({ at = 0 }) => at >= checkpoint && at < nextS)
-    return following.some(({ fault }) => this.options.faults.get(fault)!.needs.includes('processes'))
-  }
-
   /** Lets the plan go on from one of its checkpoints. */
   resume(checkpoint: number): void {
     this.start = this.options.clock.now() - Math.round(seconds(checkpoint))
