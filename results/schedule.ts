@@ -128,7 +128,7 @@ const plannedCall = z.strictObject({
   at: z.number().nonnegative(),
   /** The call is left out if its thread is still busy this long after `at`; s. */
   maxWait: z.number().nonnegative().exactOptional(),
-  thread: z.number().int().nonnegative(),
+  thread: z.number().int().nonnegative().lt(10_000),
   f: z.string(),
   key: z.union([z.string(), z.number()]).exactOptional(),
   // Reject a field named `toString`. It would hide the method, so clients and checkers could not convert the value to

@@ -23,3 +23,9 @@ test('the command that repeats the run lists every parameter', () => {
       '--quiet-time 20 --rate 200 --concurrency 10 --placement spread --operation-timeout 3 --seed 3',
   )
 })
+
+test('each thread of a plan gets a client', () => {
+  const calls = [{ at: 1, thread: 4, f: 'read', key: 0, value: null }]
+  const plan = (concurrency: number) => planRun({ ...request, concurrency, schedule: { episodes: [], calls } }, catalog)
+  expect([plan(2).concurrency, plan(8).concurrency]).toEqual([5, 8])
+})

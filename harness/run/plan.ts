@@ -108,6 +108,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     ...(checkers.length > 0 && { checkers }),
     ...(Object.keys(variables).length > 0 && { variables }),
     ...parsed.data,
+    concurrency: countClients(parsed.data.concurrency, schedule),
     assertions: request.assertions ?? 'on',
     backend,
     systemVersion: describeVersions(request, system, members, listRequiredAbilities(schedule, catalog.faults)),
@@ -123,6 +124,10 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     environment: hostFacts,
   }
 }
+
+/** Each thread that a plan names gets a client. Its calls would otherwise wait for ever. */
+const countClients = (asked: number, { calls = [] }: Schedule): number =>
+  calls.reduce((count, { thread }) => Math.max(count, thread + 1), asked)
 
 /** A known bug brings its title with the request, and a plan with its file. */
 const findTitle = ({ title }: RunRequest, schedule: Schedule): RunRecord['title'] =>
