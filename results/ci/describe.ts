@@ -94,7 +94,11 @@ const FINDING_LABELS: Readonly<Record<FindingState, string>> = {
 
 /** The findings of all cases, worst first. */
 export const listFindingRows = ({ cases }: CiRecord) => {
-  const all = cases.flatMap(({ findings = [] }) => findings)
+  const found = cases.flatMap(({ findings = [] }) => findings)
+  // A file's name has a digest of its plan, so a hunt that finds a saved bug again gives it the same name.
+  const identify = (file = ''): string => file.split('/').slice(-2).join('/')
+  const saved = new Set(found.flatMap(({ state, file }) => (state === 'open' && file ? identify(file) : [])))
+  const all = found.filter(({ state, file }) => state !== 'new' || !saved.has(identify(file)))
   return Object.entries(FINDING_LABELS).flatMap(([wanted, label]) =>
     all
       .filter(({ state }) => state === wanted)
