@@ -41,9 +41,51 @@ class Store:
 serve(Store)
 `
 
+/** Moves its log into an image now and then. Its recovery trusts a whole image, and removes the files before it. */
+const COMPACTING = `
+import json, os
+from serve import serve
+
+class Store:
+    def __init__(self, folder):
+        os.chdir(folder)
+        self.values, self.generation, self.writes = {}, 0, 0
+        for name in sorted(os.listdir()):
+            text = open(name).read()
+            if name.endswith('.image') and text.endswith('}'):
+                self.values, self.generation = json.loads(text), int(name[:4])
+            elif name == f'{self.generation:04}.log':
+                self.values.update(map(str.split, text.splitlines()))
+        self.remove_others()
+
+    def remove_others(self):
+        for name in os.listdir():
+            if int(name[:4]) != self.generation: os.remove(name)
+
+    def append(self, name, text):
+        with open(name, 'a') as file:
+            print(text, end='', file=file, flush=True)
+            os.fsync(file)
+
+    def read(self, key):
+        return self.values.get(str(key))
+
+    def write(self, key, text):
+        self.writes += 1
+        if self.writes % 12 == 0:
+            self.generation += 1
+            self.append(f'{self.generation:04}.image', json.dumps(self.values))
+            self.remove_others()
+        self.append(f'{self.generation:04}.log', f'{key} {text.strip()}\\n')
+        self.values[str(key)] = text.strip()
+
+serve(Store)
+`
+
 const cwd = createTestFolder()
 cpSync(pathInPackage('examples/storage'), cwd, { recursive: true })
 writeFileSync(join(cwd, 'log.py'), STORE)
+writeFileSync(join(cwd, 'compacting.py'), COMPACTING)
 
 const execute = async (command: string, bug: string, more: string) => {
   const words = `-w lin-kv --nodes 1 -o threads-per-key=5 -o values=unique --seed 1 ${more}`.split(' ')
@@ -89,6 +131,14 @@ test.each([
   const episodes = [{ at: 0.5, for: 0.1, fault: 'lose-unsynced', plan: { targets: 'all', keeps: { n0: 'none' } } }]
   writeFileSync(join(cwd, `${bug}.json`), JSON.stringify({ episodes }))
   expect(await execute('test', bug, `--plan ${bug}.json --time-limit 2 --rate 50 -o reads-per-write=0`)).toMatch(output)
+})
+
+test('a hunt finds a recovery that takes unsynced data for durable after a kill', async () => {
+  const words = '-w lin-kv --nodes 1 --faults lose-unsynced,syscall:crash --jobs 1 --shrink-runs 0 --seed 2 --json'
+  const program = `${locatePython()} -S compacting.py`
+  const { stdout } = await commandIn({ cwd })('hunt', '--program', program, ...words.split(' '))
+  const faults = { 'syscall:crash': 1, 'lose-unsynced': 1 }
+  expect(JSON.parse(stdout).trials.at(-1)).toMatchObject({ outcome: 'violation', strategy: 'systematic', faults })
 })
 
 test('the adapter for SQLite passes power failures', async () => {

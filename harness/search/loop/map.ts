@@ -19,7 +19,7 @@ const UNITS: Readonly<Record<string, readonly [title: string, caption: string]>>
   ],
   'recovered state': [
     'Writes after a recovery',
-    'The store recovers from the power failure, accepts more writes, and loses power again.',
+    'The store recovers, accepts more writes, and loses power again. If all changes are kept, it was only killed.',
   ],
   'disk call': ['Disk errors', 'Each row is a sync. It fails, or one of the writes before it does.'],
   'order of two calls': ['Orders of two calls', 'The call of the row is held while the call of the column runs.'],

@@ -1,10 +1,14 @@
 /** The two runs that each crash state of a storage engine gets. */
-import { type PlannedCall, toPlannedCall } from '../../../results/schedule.ts'
+import { type PlannedEpisode, toPlannedCall } from '../../../results/schedule.ts'
+import type { CrashState } from '../../plugin/capabilities/disks.ts'
+import type { Recording } from '../../plugin/recording.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import { type Branch, findEndOfFaults, GAP_S, type Script } from './script.ts'
 
 /** The calls of a store's sample in this last time follow its recovery, because values must not repeat; s. */
 export const RESERVE_S = 0.4
+/** So many calls that have synced in the sample follow a kill. Some may not write there, such as a compare-and-set. */
+const WRITES_AFTER_KILL = 3
 
 /** A store's final reads must follow the power failure before any write does, which could hide a loss. */
 export const endAtFault = (script: Script): Script => ({
@@ -14,19 +18,39 @@ export const endAtFault = (script: Script): Script => ({
 })
 
 /**
+ * A kill leaves the same files as a power failure that keeps every change, but the changes are still not durable. A
+ * recovery that does not sync them lets later writes depend on them. Undefined if the failure loses anything.
+ */
+const toKill = (episode: PlannedEpisode): PlannedEpisode | undefined => {
+  const { losesUnsynced, keeps = {}, ...plan } = episode.plan as { losesUnsynced?: true; keeps?: CrashState }
+  const states = new Set(Object.values(keeps))
+  return losesUnsynced && states.size === 1 && states.has('all') ? { ...episode, plan } : undefined
+}
+
+/** More writes could replace the lost values, or make them durable after all. */
+const cutAfterFirstWrites = ({ calls, events }: Recording): Recording['calls'] => {
+  const syncs = events.filter(({ type }) => type === 'sync')
+  const writes = calls.filter(({ at, endS }) => syncs.some((sync) => sync.at >= at && sync.at <= endS))
+  return calls.filter(({ at }) => at <= (writes[WRITES_AFTER_KILL - 1]?.at ?? Infinity))
+}
+
+/**
  * Writes after the recovery, and cuts the power again. A log that keeps its torn end puts these writes behind it, where
  * the next recovery does not look.
+ * @param reserve the sample, with only its calls in the last `RESERVE_S`
  */
-export const writeAfterRecovery = ({ goal, script }: Branch, reserve: readonly PlannedCall[], timeoutMs: number) => {
+export const writeAfterRecovery = ({ goal, script }: Branch, reserve: Recording, timeoutMs: number) => {
+  const kill = toKill(script.episodes.at(-1)!)
+  const later = kill ? cutAfterFirstWrites(reserve) : reserve.calls
   // The clients whose calls were cut off must be free again.
   const startS = findEndOfFaults(script) + timeoutMs / 1000
   const findTime = (nth: number): number => roundToTenthMs(startS + nth * GAP_S)
-  const calls = [...script.calls, ...reserve.map((call, nth) => toPlannedCall(call, findTime(nth)))]
+  const calls = [...script.calls, ...later.map((call, nth) => toPlannedCall(call, findTime(nth)))]
   const plan = { targets: 'all', keeps: {} }
-  const failure = { at: findTime(reserve.length), for: 0.1, fault: 'lose-unsynced', plan }
+  const failure = { at: findTime(later.length), for: 0.1, fault: 'lose-unsynced', plan }
   return {
     goal: { ...goal, unit: 'recovered state', way: 'with more writes and another power failure' },
-    script: { ...script, calls, episodes: [...script.episodes, failure] },
+    script: { ...script, calls, episodes: [...(kill ? script.episodes.with(-1, kill) : script.episodes), failure] },
     rank: goal.place.endsWith('torn') ? -4 : 0,
   }
 }
