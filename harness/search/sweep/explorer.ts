@@ -120,7 +120,7 @@ export class Explorer {
   private readonly rank: number
   private readonly isStore: boolean
   private readonly calls: Recording['calls']
-  private readonly reserve: Recording
+  private readonly reserve: Recording['calls']
   /** Undefined unless the workload can make its calls again, with fresh inputs. */
   private readonly packer: Packer | undefined
   /** The places that a run without calls has, and those that any run has had. */
@@ -136,7 +136,7 @@ export class Explorer {
     if (plan.choices && !knowledge.isVisit) this.packer = new Packer(agenda, this.plan.bind(this), isRead)
     const endS = this.isStore ? sample.timeLimitS - RESERVE_S : Infinity
     this.calls = recording.calls.filter(({ at }) => at < endS)
-    this.reserve = { ...recording, calls: recording.calls.slice(this.calls.length) }
+    this.reserve = recording.calls.slice(this.calls.length)
     this.sample = new SampledRun(this.calls, workload.safe)
     this.topology = buildTopology(knowledge.system, sample.nodes, knowledge.hunt.systemVersion)
     // One replica alone is the cheapest place for crash states.

@@ -1,14 +1,13 @@
 /** The two runs that each crash state of a storage engine gets. */
-import { type PlannedEpisode, toPlannedCall } from '../../../results/schedule.ts'
+import type { Json } from '../../../checkers/shared/fault-events.ts'
+import { type PlannedCall, type PlannedEpisode, toPlannedCall } from '../../../results/schedule.ts'
 import type { CrashState } from '../../plugin/capabilities/disks.ts'
-import type { Recording } from '../../plugin/recording.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import { type Branch, findEndOfFaults, GAP_S, type Script } from './script.ts'
 
 /** The calls of a store's sample in this last time follow its recovery, because values must not repeat; s. */
 export const RESERVE_S = 0.4
-/** So many calls that have synced in the sample follow a kill. Some may not write there, such as a compare-and-set. */
-const WRITES_AFTER_KILL = 3
+const WRITES_AFTER_KILL = 2
 
 /** A store's final reads must follow the power failure before any write does, which could hide a loss. */
 export const endAtFault = (script: Script): Script => ({
@@ -27,21 +26,27 @@ const toKill = (episode: PlannedEpisode): PlannedEpisode | undefined => {
   return losesUnsynced && states.size === 1 && states.has('all') ? { ...episode, plan } : undefined
 }
 
-/** More writes could replace the lost values, or make them durable after all. */
-const cutAfterFirstWrites = ({ calls, events }: Recording): Recording['calls'] => {
-  const syncs = events.filter(({ type }) => type === 'sync')
-  const writes = calls.filter(({ at, endS }) => syncs.some((sync) => sync.at >= at && sync.at <= endS))
-  return calls.filter(({ at }) => at <= (writes[WRITES_AFTER_KILL - 1]?.at ?? Infinity))
-}
+/**
+ * The first writes among some calls, without anything that reads. After a kill, even SQLite may show a write that it
+ * has never acknowledged, and lose that later. More writes could replace the lost values, or sync them after all.
+ */
+const listBlindWrites = (calls: readonly PlannedCall[]): readonly PlannedCall[] =>
+  calls
+    .flatMap((call) => {
+      if (call.f !== 'txn') return call.f === 'write' ? call : []
+      const value = (call.value as readonly Json[][]).filter(([kind]) => kind !== 'r')
+      return value.length > 0 ? { ...call, value } : []
+    })
+    .slice(0, WRITES_AFTER_KILL)
 
 /**
  * Writes after the recovery, and cuts the power again. A log that keeps its torn end puts these writes behind it, where
  * the next recovery does not look.
- * @param reserve the sample, with only its calls in the last `RESERVE_S`
  */
-export const writeAfterRecovery = ({ goal, script }: Branch, reserve: Recording, timeoutMs: number) => {
-  const kill = toKill(script.episodes.at(-1)!)
-  const later = kill ? cutAfterFirstWrites(reserve) : reserve.calls
+export const writeAfterRecovery = ({ goal, script }: Branch, reserve: readonly PlannedCall[], timeoutMs: number) => {
+  const writes = listBlindWrites(reserve)
+  const kill = writes.length > 0 && toKill(script.episodes.at(-1)!)
+  const later = kill ? writes : reserve
   // The clients whose calls were cut off must be free again.
   const startS = findEndOfFaults(script) + timeoutMs / 1000
   const findTime = (nth: number): number => roundToTenthMs(startS + nth * GAP_S)
