@@ -61,6 +61,8 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
    * during this fault has crashed.
    */
   readonly harm?: FaultHarm
+  /** Set if the fault holds something back until it is healed, and loses nothing. */
+  readonly onlyDelays?: true
   /**
    * Each injection fully replaces the previous one (`partition`: exactly the new cuts), so that consecutive episodes
    * need no heal between them.

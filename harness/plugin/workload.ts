@@ -26,8 +26,11 @@ export interface Plan<C extends Call = Call> {
    * function gets the keys that clients used, in the order of their first use.
    */
   readonly final?: Generator<C> | ((keys: readonly Key[]) => Generator<C>)
-  /** Lets the checkers see the damage of a fault before later calls can repair it. It gets the keys so far. */
-  checkpoint?(keys: readonly Key[]): Checkpoint<C>
+  /**
+   * Lets the checkers see the damage of a fault before later calls can repair it. It gets the keys so far.
+   * @param mustSettle the next fault may drop work that the system has put off, such as a late retry
+   */
+  checkpoint?(keys: readonly Key[], mustSettle?: boolean): Checkpoint<C>
   /**
    * Set if the clients hold something, such as a lock. The final calls then use the same clients, even if some nodes
    * have none.

@@ -83,8 +83,8 @@ const runWorkload = async (context: ClientsContext): Promise<Generator> => {
 
 type CheckingContext = Pick<ClientsContext, 'plan' | 'clock' | 'interpreter' | 'keys' | 'signal'>
 
-const passCheckpoint = async ({ plan, interpreter, keys, signal }: CheckingContext) => {
-  const checkpoint = plan.checkpoint?.([...keys])
+const passCheckpoint = async ({ plan, interpreter, keys, signal }: CheckingContext, mustSettle = false) => {
+  const checkpoint = plan.checkpoint?.([...keys], mustSettle)
   if (checkpoint) await interpreter.run(checkpoint.calls, signal)
   return !signal.aborted && (checkpoint?.hasPassed?.() ?? true)
 }
@@ -186,7 +186,7 @@ const runScript = async (context: ClientsContext): Promise<void> => {
   for (const checkpoint of run.schedule.checkpoints ?? []) {
     const due = sleep(clock, Math.ceil(seconds(checkpoint - fromS)), signal)
     await Promise.all([runSection(context, fromS, checkpoint), injector.awaitEpisodesBefore(checkpoint), due])
-    if (!(await passCheckpoint(context))) return
+    if (!(await passCheckpoint(context, injector.mayDropWorkAfter(checkpoint)))) return
     injector.resume(checkpoint)
     fromS = checkpoint
   }

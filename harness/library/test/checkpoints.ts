@@ -10,7 +10,7 @@ import type { Generator } from '../../plugin/generator.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { Checkpoint } from '../../plugin/workload.ts'
 import type { ProbedSource } from './action-probe.ts'
-import { type Asked, listQueries, mayBreakLate } from './final-queries.ts'
+import { type Asked, listQueries } from './final-queries.ts'
 import type { Journal } from './journal.ts'
 import type { TestWithActions } from './types.ts'
 
@@ -34,8 +34,6 @@ type Steps = globalThis.Generator<{ readonly call: Call; readonly thread: number
 
 export class Checkpoints {
   private nextId = FIRST_ID
-  /** The number of calls in the journal at the end of the last checkpoint. */
-  private checkedCalls = 0
   /** The actions that must succeed, each at one replica: those that did so at the first checkpoint. */
   private working: readonly { readonly action: ProbedSource; readonly thread: number }[] | undefined
 
@@ -45,8 +43,8 @@ export class Checkpoints {
   ) {}
 
   /** Unlike other generators, its calls change themselves. The interpreter discards none of their steps. */
-  next(): Checkpoint {
-    const steps = this.check()
+  next(mustSettle = false): Checkpoint {
+    const steps = this.check(mustSettle)
     let current = steps.next()
     let dueAt = 0
     const calls: Generator = {
@@ -69,19 +67,15 @@ export class Checkpoints {
     return { calls, hasPassed: () => current.value === true }
   }
 
-  private *check(): Steps {
-    // A later call could repair late damage, and a later fault could drop the late work that causes it.
-    if (this.working && this.mayBreakLate()) yield this.settings.settleMs
+  private *check(mustSettle: boolean): Steps {
+    const { test, settleMs } = this.settings
+    const settlings = Object.values(test.invariants ?? {}).flatMap(({ settling }) => settling ?? [])
+    // Late damage gets its full time to appear. Only a repeated effect can wait for the final phase, because no call
+    // repairs it, and only while no fault can drop the work that would cause it.
+    if (this.working && settlings.some(({ isDecided }) => mustSettle || !isDecided)) yield settleMs
     if (!(yield* this.awaitInvariants()) || !(yield* this.callActions())) return false
-    this.checkedCalls = this.journal.actions.length
     yield PAUSE_MS
     return yield* this.awaitInvariants()
-  }
-
-  /** Whether the calls since the last checkpoint would get the whole settling time in a run of their own. */
-  private mayBreakLate(): boolean {
-    const calls = this.journal.actions.slice(this.checkedCalls)
-    return Object.values(this.settings.test.invariants ?? {}).some((invariant) => mayBreakLate(invariant, calls))
   }
 
   private *awaitInvariants(): Steps {

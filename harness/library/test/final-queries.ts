@@ -45,26 +45,23 @@ const measureWatchedMs = (answers: readonly Operation[]): number =>
 const measureLatencyMs = (answer: Operation | undefined): number =>
   answer === undefined ? 0 : (answer.completion!.time - answer.invoke.time) / 1e6
 
-/** Whether an invariant that holds now could break later. Only a call that was made can take effect late. */
-export const mayBreakLate = ({ settling, actions: judged }: Invariant, calls: readonly Operation[]): boolean =>
-  settling !== undefined && calls.some(({ invoke }) => judged.length === 0 || judged.includes(invoke.f))
-
 /** Whether more answers could change an invariant's verdict. */
 const needsAnswer = (
-  { invariant, answers }: Asked,
+  { invariant: { settling, actions: judged }, answers }: Asked,
   actions: readonly Operation[],
   waitedMs: number,
   settleMs: number,
 ): boolean => {
-  const { settling } = invariant
   const last = answers.at(-1)
   if (last === undefined) return waitedMs < settleMs
   if (settling === undefined || waitedMs >= MAX_SETTLING_TIMES * settleMs) return false
   try {
     if (settling.isDecided?.(last, actions)) return false
     const heldMs = measureHeldMs(answers, (one) => settling.holds(one, actions))
-    const isWatching = mayBreakLate(invariant, actions) && measureWatchedMs(answers) < settleMs
-    if (heldMs !== undefined) return heldMs < Math.min(STABLE_MS, settleMs) || isWatching
+    // Only a call that was made can take effect late.
+    const mayBreakLate = actions.some(({ invoke }) => judged.length === 0 || judged.includes(invoke.f))
+    if (heldMs !== undefined)
+      return heldMs < Math.min(STABLE_MS, settleMs) || (mayBreakLate && measureWatchedMs(answers) < settleMs)
     const { progress = (value) => value } = settling
     return measureUnchangedMs(answers, (value) => progress(value, actions)) < settleMs
   } catch (error) {

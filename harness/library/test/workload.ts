@@ -116,7 +116,7 @@ export const planTest = (test: TestWithActions, random: Random, settleMs: number
         return source ? journal.inputs.replay(source, choices) : { f, value: null }
       },
     },
-    checkpoint: () => checkpoints.next(),
+    checkpoint: (_, mustSettle) => checkpoints.next(mustSettle),
     final: () => generateFinalQueries(test, journal, settleMs, servers),
     probe: (timeoutMs) => {
       probe = new ActionProbe(journal, {

@@ -72,6 +72,14 @@ export class Injector {
     return Promise.all(this.plannedBefore(at).map((number) => this.ends[number]!.promise))
   }
 
+  /** Whether a fault between this checkpoint and the next one does more than delay. */
+  mayDropWorkAfter(checkpoint: number): boolean {
+    const { episodes, checkpoints = [] } = this.options.schedule
+    const nextS = checkpoints.find((at) => at > checkpoint) ?? Infinity
+    const following = episodes.filter(({ at = 0 }) => at >= checkpoint && at < nextS)
+    return following.some(({ fault }) => !this.options.faults.get(fault)!.onlyDelays)
+  }
+
   /** Lets the plan go on from one of its checkpoints. */
   resume(checkpoint: number): void {
     this.start = this.options.clock.now() - Math.round(seconds(checkpoint))

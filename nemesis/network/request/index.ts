@@ -38,6 +38,7 @@ const defineTrap = (
     ...fields,
     schema: how.action === 'hold' ? requestSchema : z.strictObject(repeatableFields),
     needs: ['requests'],
+    ...(how.action === 'hold' && { onlyDelays: true }),
     inject: (cluster, plan) => trapRequest(cluster, owner, plan, how),
     observe: async (_, { done }) => describeHit(done, say),
     heal: (cluster) => cluster.requests.release(owner),

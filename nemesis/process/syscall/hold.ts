@@ -64,6 +64,7 @@ export default defineNodeFault({
   summary: 'holds the thread that makes a node’s n-th system call',
   schema,
   needs: ['volume', 'breakpoint'],
+  onlyDelays: true,
   acts: 'node',
   evidence: 'the supervisor’s count of the calls, and the ID of the held thread',
   plan(topology, random, nth) {
