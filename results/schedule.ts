@@ -184,6 +184,8 @@ export const schedule = z.strictObject({
   checkpoints: z.array(z.number().positive()).exactOptional(),
   /** For a plan with `calls`: its clock stops during each of them, so that none overlaps another. */
   inTurn: z.literal(true).exactOptional(),
+  /** Calls whose thread is busy until the time limit are made after it. `--plan` sets this. */
+  makesAllCalls: z.literal(true).exactOptional(),
   /** On virtual time, the run ends after this many system calls, beyond those that ten starts of its cluster take. */
   maxSystemCalls: count.exactOptional(),
   episodes: z.array(plannedEpisode),

@@ -141,6 +141,15 @@ test('a hunt finds a recovery that takes unsynced data for durable after a kill'
   expect(JSON.parse(stdout).trials.at(-1)).toMatchObject({ outcome: 'violation', strategy: 'systematic', faults })
 })
 
+test('a call of a plan is made although its thread is busy until the time limit', async () => {
+  const episodes = [{ at: 0.5, for: 0.4, fault: 'kill', plan: { targets: 'all' } }]
+  const calls = [0.1, 0.6, 0.7].map((at) => ({ at, thread: 0, f: 'read', key: 0, value: null }))
+  writeFileSync(join(cwd, 'busy.json'), JSON.stringify({ episodes, calls }))
+  const countCalls = async (limitS: number) =>
+    /over (\d+) operations/.exec(await execute('test', 'none', `--plan busy.json --time-limit ${limitS}`))![1]
+  expect(await countCalls(1)).toBe(await countCalls(10))
+})
+
 test('the adapter for SQLite passes power failures', async () => {
   const words = '-w txn-list-append --nodes 1 --faults lose-unsynced --time-limit 6 --rate 20 --seed 1'.split(' ')
   const { exitCode, stdout } = await commandIn({ cwd })('test', '--program', `${locatePython()} store.py`, ...words)

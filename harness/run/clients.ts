@@ -165,7 +165,7 @@ const runSection = ({ run, plan, clock, interpreter, signal }: ClientsContext, f
     thread,
     call,
   }))
-  const until = clock.now() + seconds(run.timeLimitS - fromS)
+  const until = run.schedule.makesAllCalls ? Infinity : clock.now() + seconds(run.timeLimitS - fromS)
   return interpreter.run(withReplayedChoices(script(steps), plan), signal, { until })
 }
 

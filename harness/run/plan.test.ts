@@ -1,9 +1,13 @@
 /** Tests how a run is planned from the user's parameters. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { loadCatalog } from '../base/catalog.ts'
 import { planRun } from './plan.ts'
 
 const catalog = await loadCatalog()
+const folder = createTestFolder()
 const request = { system: 'raft', options: {}, seed: 3, faults: ['kill'], timeLimitS: 60 }
 
 test('no fault is active in the quiet time', () => {
@@ -28,4 +32,15 @@ test('each thread of a plan gets a client', () => {
   const calls = [{ at: 1, thread: 4, f: 'read', key: 0, value: null }]
   const plan = (concurrency: number) => planRun({ ...request, concurrency, schedule: { episodes: [], calls } }, catalog)
   expect([plan(2).concurrency, plan(8).concurrency]).toEqual([5, 8])
+})
+
+test('the calls of a plan file are sorted by time, and none may come after the time limit', () => {
+  const planFile = join(folder, 'plan.json')
+  const planCalls = (...times: readonly number[]) => {
+    const calls = times.map((at, thread) => ({ at, thread, f: 'read', key: 0, value: null }))
+    writeFileSync(planFile, JSON.stringify({ episodes: [], calls }))
+    return planRun({ ...request, faults: [], quietTimeS: 20, planFile }, catalog).schedule.calls!
+  }
+  expect(planCalls(50, 1).map(({ thread }) => thread)).toEqual([1, 0])
+  expect(() => planCalls(1, 60)).toThrow('calls.1.at: found 60 s, expected a time before the time limit of 60 s')
 })

@@ -178,6 +178,19 @@ const describeVersions = (
   return formatVersions(members, (name) => (imageOf(name) ? UNKNOWN_VERSION : versionOf(name)))
 }
 
+/**
+ * A test could pass if it left out a call of its plan file, or made one too late.
+ * @throws UsageError for a call after the time limit
+ */
+const requireCalls = (schedule: Schedule, { planFile, timeLimitS }: RunRequest & RunParameters): Schedule => {
+  const { calls, inTurn } = schedule
+  if (calls === undefined || inTurn) return schedule
+  const late = calls.findIndex(({ at }) => at >= timeLimitS)
+  if (late === -1) return { ...schedule, calls: calls.toSorted((a, b) => a.at - b.at), makesAllCalls: true }
+  const found = `${planFile}: calls.${late}.at: found ${calls[late]!.at} s`
+  throw new UsageError(`${found}, expected a time before the time limit of ${timeLimitS} s`)
+}
+
 const makeSchedule = (request: RunRequest & RunParameters, catalog: Catalog, topology: Topology): Schedule => {
   const { planFile, template, quietTimeS = 0 } = request
   if (request.schedule !== undefined) {
@@ -187,7 +200,7 @@ const makeSchedule = (request: RunRequest & RunParameters, catalog: Catalog, top
   const timeLimitS = request.timeLimitS - quietTimeS
   if (timeLimitS <= 0) throw new UsageError(`quiet time ${quietTimeS} s: must be less than the time limit`)
   const context = { faults: catalog.faults, topology, timeLimitS }
-  if (planFile !== undefined) return readSchedule(planFile, request.system, context)
+  if (planFile !== undefined) return requireCalls(readSchedule(planFile, request.system, context), request)
   const chance = random(request.seed).fork('nemesis')
   if (template !== undefined)
     return expandTemplate({

@@ -45,13 +45,6 @@ const waiting = (when: unknown, changes: object = {}) => {
 }
 
 describe('a schedule from a file', () => {
-  test('has its calls in the order of their times, and none after the time limit', () => {
-    const readCalls = (...times: number[]) =>
-      read({ episodes: [], calls: times.map((at, thread) => ({ at, thread, f: 'read', value: null })) }).calls!
-    expect(readCalls(2, 1).map(({ thread }) => thread)).toEqual([1, 0])
-    expect(() => readCalls(1, 60)).toThrow('calls.1.at: found 60 s, expected a time before the time limit of 60 s')
-  })
-
   test('is rejected if it names another system', () => {
     const { system, ...rest } = { system: 'etcd', episodes: [episode()] }
     expect(read({ system, ...rest }).episodes).toHaveLength(1)

@@ -18,15 +18,7 @@ export const readSchedule = (file: string, system: string, context: ScheduleCont
   const content = readContent(file)
   if (content.system !== undefined && content.system !== system)
     throw new UsageError(`${file}: made for the system ${content.system}, not for ${system}`)
-  const checked = checkSchedule(file, content, context)
-  if (checked.calls === undefined) return checked
-  // A run would leave out such a call, and could pass without it.
-  const late = checked.calls.findIndex(({ at }) => at >= context.timeLimitS)
-  if (late !== -1) {
-    const found = `${file}: calls.${late}.at: found ${checked.calls[late]!.at} s`
-    throw new UsageError(`${found}, expected a time before the time limit of ${context.timeLimitS} s`)
-  }
-  return { ...checked, calls: checked.calls.toSorted((a, b) => a.at - b.at) }
+  return checkSchedule(file, content, context)
 }
 
 /** A plan may be any JSON, so the schema can only list all types. */
