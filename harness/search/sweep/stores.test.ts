@@ -20,7 +20,7 @@ test('all calls follow a power failure that loses something', () => {
 })
 
 test('a kill replaces the power failure that loses nothing, and no read follows it', () => {
-  expect(planAfter('all', registerCalls)).toEqual({ values: [2, 3], isKill: true })
+  expect(planAfter('all', registerCalls)).toEqual({ values: [1, 2], isKill: true })
   const read = ['r', 0, null]
   const append = ['append', 0, 1]
   const transactions = [toCall('txn', [read]), toCall('txn', [read, append])]

@@ -33,6 +33,7 @@ const toKill = (episode: PlannedEpisode): PlannedEpisode | undefined => {
 const listBlindWrites = (calls: readonly PlannedCall[]): readonly PlannedCall[] =>
   calls
     .flatMap((call) => {
+      if (call.f === 'cas') return { ...call, f: 'write', value: (call.value as readonly Json[])[1]! }
       if (call.f !== 'txn') return call.f === 'write' ? call : []
       const value = (call.value as readonly Json[][]).filter(([kind]) => kind !== 'r')
       return value.length > 0 ? { ...call, value } : []
