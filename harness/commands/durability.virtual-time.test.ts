@@ -11,7 +11,7 @@ import { locatePython } from '../testing/toolchains.ts'
 
 /** A log. Its first look at the data is `access` with a relative path, which a spare process must wait for. */
 const STORE = `
-import os, sys
+import os, sys, time
 from itertools import takewhile
 from serve import serve
 BUG = sys.argv[1]
@@ -30,6 +30,7 @@ class Store:
 
     def read(self, key):
         if BUG == 'refuses-empty-log' and self.is_empty: raise IOError('no header')
+        if BUG == 'slow': time.sleep(0.6)
         return self.values.get(str(key))
 
     def write(self, key, text):
@@ -142,11 +143,10 @@ test('a hunt finds a recovery that takes unsynced data for durable after a kill'
 })
 
 test('a call of a plan is made although its thread is busy until the time limit', async () => {
-  const episodes = [{ at: 0.5, for: 0.4, fault: 'kill', plan: { targets: 'all' } }]
-  const calls = [0.1, 0.6, 0.7].map((at) => ({ at, thread: 0, f: 'read', key: 0, value: null }))
-  writeFileSync(join(cwd, 'busy.json'), JSON.stringify({ episodes, calls }))
+  const calls = [0.5, 0.6].map((at) => ({ at, thread: 0, f: 'read', key: 0, value: null }))
+  writeFileSync(join(cwd, 'busy.json'), JSON.stringify({ episodes: [], calls }))
   const countCalls = async (limitS: number) =>
-    /over (\d+) operations/.exec(await execute('test', 'none', `--plan busy.json --time-limit ${limitS}`))![1]
+    /over (\d+) operations/.exec(await execute('test', 'slow', `--plan busy.json --time-limit ${limitS}`))![1]
   expect(await countCalls(1)).toBe(await countCalls(10))
 })
 
