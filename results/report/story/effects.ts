@@ -7,7 +7,7 @@ import { tally } from '../../tally.ts'
 import { isClient } from '../message-lines.ts'
 import type { SettledChangeView } from '../power-losses.ts'
 import type { FaultView } from '../run-events.ts'
-import { isHitByFault, isRequest, OUTSIDE, type Step, toStepPattern } from './steps.ts'
+import { isHitByFault, isRequest, isSessionSetUp, OUTSIDE, type Step, toStepPattern } from './steps.ts'
 
 /** The logs round their times, and a fault is recorded just after it has acted; ns. */
 const SLACK_NS = 1e5
@@ -62,6 +62,12 @@ const weighInterrupted = ({ nodes, actedNs }: FaultView, steps: readonly Step[],
   for (const [nth, step] of before.toReversed().entries()) add(step, BEFORE_HIT[nth] ?? 0)
 }
 
+/** The requests that the passing run has too, but less often. A duplicate is only clear beside its original. */
+const listDuplicated = (requests: readonly Step[], extra: readonly Step[]): readonly Step[] => {
+  const [surplus, keys] = [new Set(extra), new Set(extra.map(toKey))]
+  return requests.filter((step) => !surplus.has(step) && keys.has(toKey(step)))
+}
+
 const splitWords = (text: string): readonly string[] => text.match(/[\p{L}\d]{3,}/gu) ?? []
 
 /**
@@ -79,13 +85,14 @@ export const weighEffects = (
 ): ReadonlyMap<Step, number> => {
   const weights = new Map<Step, number>()
   const add = (step: Step, weight: number): void => void weights.set(step, (weights.get(step) ?? 0) + weight)
-  const requests = steps.filter((step) => isRequest(step) && !isRoutine(step))
+  const requests = steps.filter((step) => isRequest(step) && !isRoutine(step) && !isSessionSetUp(step))
   for (const fault of faults) {
     const hit = findHitRequest(fault, steps)
     if (hit !== undefined) weighAroundHit(hit, requests, add)
     else if (fault.isAtOnePlace || fault.tearsData) weighInterrupted(fault, steps, add)
   }
   for (const step of extra) if (!isRoutine(step)) add(step, WEIGHT.differs)
+  for (const step of listDuplicated(requests, extra)) add(step, WEIGHT.differs)
   const lost = steps.filter(({ loss }) => loss !== undefined)
   for (const step of new Set([...lost, ...lost.flatMap(({ renamedBy }) => renamedBy ?? [])]))
     add(step, WEIGHT.lostWrite)

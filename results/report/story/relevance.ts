@@ -5,7 +5,7 @@
 import { tally } from '../../tally.ts'
 import type { Span } from '../log-excerpt.ts'
 import { isClient } from '../message-lines.ts'
-import { isHitByFault, isUnreadable, type Step, toStepPattern } from './steps.ts'
+import { isHitByFault, isSessionSetUp, isUnreadable, type Step, toStepPattern } from './steps.ts'
 import { findTerms } from './terms.ts'
 
 export interface FocusCall {
@@ -50,7 +50,10 @@ const MIN_RELEVANCE = 0.3
 const MIN_SHARE = 0.5
 /** A step with such a link counts fully, however often its shape recurs. */
 const CLOSE_LINK = 0.7
-/** The share of its relevance that a detail keeps: a script, a poll, or a disk call in a story without disks. */
+/**
+ * The share of its relevance that a detail keeps: a script, a poll, the set-up of a session, or a disk call in a story
+ * without disks.
+ */
 const DETAIL_SHARE = 0.4
 /** The same for a step that the faults have not changed, if that is known. */
 const UNCHANGED_SHARE = 0.55
@@ -191,7 +194,11 @@ export const rankSteps = (steps: readonly Step[], focus: Focus, all: readonly St
     const request = step.fate.endsWith(' back') ? (step.partner ?? step) : step
     const isPoll = !step.isPrinted && !focus.effects.has(request) && focus.isRoutine(request)
     const isDetail =
-      isUnreadable(request) || isPoll || step.from === step.to || (step.type === 'disk' && !focus.isAboutDisks)
+      isUnreadable(request) ||
+      isSessionSetUp(request) ||
+      isPoll ||
+      step.from === step.to ||
+      (step.type === 'disk' && !focus.isAboutDisks)
     const isUnchanged = focus.isCompared && !step.isPrinted && !focus.effects.has(step)
     return share * (isDetail ? DETAIL_SHARE : isUnchanged ? UNCHANGED_SHARE : 1) * (own + findBonus(step))
   }

@@ -39,6 +39,12 @@ export const isHitByFault = ({ isLost, at, sentAt }: Step): boolean => isLost ||
 export const isRequest = ({ to, fate, text }: Step): boolean =>
   to !== undefined && !fate.endsWith(' back') && !/^(connects|closes|resets)\b/.test(text)
 
+/** The commands with which drivers of Redis and MySQL begin a session. */
+const SESSION_SET_UP = /^(client (setinfo|setname) |hello\b|auth |info$|set names )/i
+
+/** Whether a driver sends this request on each new connection. It tells nothing about the work that follows. */
+export const isSessionSetUp = ({ text }: Step): boolean => SESSION_SET_UP.test(text)
+
 /** A longer request, unless it is SQL, is mostly a script or a dump. */
 const READABLE_LENGTH = 250
 

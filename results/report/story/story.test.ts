@@ -92,6 +92,25 @@ test('the runs part at the fault that the passing run lacks, and the story names
   ])
 })
 
+test('a duplicate is told with its original, and a new connection without its set-up', () => {
+  const ask = (atS: number, to: string, connection: number, request: string, answer: string): readonly Line[] => [
+    [atS, `api -> ${to} (0.100 ms, #${connection}) ${request}`],
+    [atS + 0.0001, `${to} -> api (0.100 ms, #${connection} back) ${answer}`],
+  ]
+  const mail = (atS: number) => ask(atS, 'mailer', 6, 'POST /mails', '202')
+  const setUp = [
+    ...ask(1.3, 'redis', 5, 'client SETINFO LIB-NAME x', 'OK'),
+    ...ask(1.301, 'redis', 5, 'info', '# Server'),
+  ]
+  const later = ['one', 'two', 'three'].flatMap((name, nth) => ask(2.1 + nth / 100, 'db', 2, `UPDATE ${name}`, 'OK'))
+  const evidence = {
+    messages: toPieces([...failing, ...setUp, ...later, ...mail(2.5), ...mail(2.6)]),
+    passing: toPieces([...passing, ...mail(2.5)]),
+  }
+  const texts = tell(evidence)!.rows.map(({ text }) => text)
+  expect(texts.filter((text) => /mails|SETINFO|^info/.test(text))).toEqual(['POST /mails', 'POST /mails'])
+})
+
 test('the requests to an outside host are told, although the process of the clients answers them', () => {
   const messages = toPieces(failing.map(([at, text]) => [at, text.replace('payments', 'clients')]))
   expect(tell({ messages })!.rows.map(describeRow)).toContain('api → outside #4: POST /charges order-7')
