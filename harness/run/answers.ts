@@ -19,6 +19,8 @@ export const isWrite = (event: HistoryEvent, safe: ReadonlySet<string>): boolean
 export class AnswerTracker {
   calls = 0
   answers = 0
+  /** The kinds of operations (`f`) that have got an answer. */
+  readonly answeredKinds = new Set<string>()
   /** The time of the last answer, ns. */
   lastAnswerAt = 0
   /** Whether a call with side effects was made, and whether one succeeded. */
@@ -43,6 +45,7 @@ export class AnswerTracker {
       this.hasTriedWrite ||= isWrite(event, this.safe)
     } else if (isAnswered(event)) {
       this.answers++
+      this.answeredKinds.add(event.f)
       this.lastAnswerAt = event.time
       if (event.type !== 'ok') return
       this.hasWritten ||= isWrite(event, this.safe)

@@ -228,7 +228,8 @@ export class FinalPhase {
     const { interpreter, generators, safe, signal, recorder, timeoutMs, environment } = this.context
     const suspects = goal === 'each-node' ? undefined : this.context.suspects
     const limits = { goal, deadline, goalDeadline, isStore: isStore(this.context.run, this.context.plan) }
-    const result = await probe({ interpreter, generators, safe, suspects, signal, ...limits })
+    const { answeredKinds } = this.context.answers
+    const result = await probe({ interpreter, generators, safe, answeredKinds, suspects, signal, ...limits })
     if (signal.aborted) return false
     const silentMs = Math.ceil((environment.clock.now() - this.silentSince) / 1e6)
     recorder.recordObservation({ kind: 'probe', ...result, silentMs, timeoutMs })

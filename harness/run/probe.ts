@@ -25,6 +25,8 @@ export interface ProbeRequest {
   readonly goal: 'answer' | 'write' | 'each-node'
   /** The operations without side effects. */
   readonly safe: ReadonlySet<string>
+  /** The kinds of operations that the system has answered earlier in the run. */
+  readonly answeredKinds: ReadonlySet<string>
   /** The probe also waits until these nodes and operation types have recovered. */
   readonly suspects?: UnresponsiveTracker | undefined
   /** When to give up; ns. The probe makes a few attempts in any case. */
@@ -108,6 +110,8 @@ class Tally {
   /** The nodes whose last call got no answer. */
   private readonly failing = new Set<string>()
   private attempts = 0
+  /** The attempts of a kind that has worked before. Any other kind may fail because its client is wrong. */
+  private tellingAttempts = 0
   private hasWritten = false
   private hasSucceeded = false
   private error: string | undefined
@@ -127,14 +131,16 @@ class Tally {
     this.nodes.set(event.node!, node)
     node.attempts++
     this.attempts++
+    const { answeredKinds, deadline, goalDeadline = deadline } = this.request
+    if (answeredKinds.has(event.f) || answeredKinds.size === 0) this.tellingAttempts++
     if (isAnswered(event)) node.answers++
     if (isAnswered(event)) this.failing.delete(event.node!)
     else this.failing.add(event.node!)
     this.hasWritten ||= event.type === 'ok' && isWrite(event, this.request.safe)
     this.error = event.error ?? this.error
-    const { deadline, goalDeadline = deadline } = this.request
     const giveUpAt = this.hasReachedGoal() ? deadline : goalDeadline
-    const isLate = event.time >= giveUpAt && this.attempts >= MIN_FAILED_ATTEMPTS
+    const isLate =
+      event.time >= giveUpAt && (this.tellingAttempts >= MIN_FAILED_ATTEMPTS || this.attempts >= ENOUGH_CALLS)
     this.hasSucceeded ||= this.isDone()
     if (this.hasSucceeded || (isLate && this.hasTriedEnough())) this.over.abort()
     return event
