@@ -47,11 +47,17 @@ export class EtcdGateway extends HttpConnection {
 
   /** Sends one request and parses the response. @throws EtcdError for an error status, or the connection's error */
   async call<Reply>(path: string, request: object, signal: AbortSignal): Promise<Reply> {
-    const isBeta = this.node.version?.startsWith('3.3.') === true
-    const versionedPath = isBeta ? path.replace(/^\/v3\//, '/v3beta/') : path
-    const { status, body } = await this.request('POST', versionedPath, request, signal)
+    const { status, body } = await this.request('POST', this.toVersionedPath(path), request, signal)
     if (status !== 200) throw new EtcdError(parseErrorMessage(status, body))
     return parseJson(body) as Reply
+  }
+
+  override lines(path: string, body: string): AsyncGenerator<string> {
+    return super.lines(this.toVersionedPath(path), body)
+  }
+
+  private toVersionedPath(path: string): string {
+    return this.node.version?.startsWith('3.3.') ? path.replace(/^\/v3\//, '/v3beta/') : path
   }
 }
 

@@ -100,6 +100,16 @@ describe('a watch of etcd', () => {
     await client.close()
   })
 
+  it('asks etcd 3.3 at the path of its beta API', async () => {
+    const server = createServer(({ url }, response) =>
+      response.write(url === '/v3beta/watch' ? '{"result":{"created":true}}\n' : '404 page not found\n'),
+    )
+    const context = createLoopbackContext(await loopback.listen(server))
+    const client = await openWatch({ ...context, node: { ...context.node, version: '3.3.25' } })
+    expect(await client.invoke(open(2), never)).toMatchObject({ start: 2 })
+    await client.close()
+  })
+
   it('fails if the client polls it before opening it', async () => {
     const { client } = await serve()
     expect(String(await failureOf(client, follow))).toContain('no watch is open')

@@ -5,11 +5,10 @@
 import type { Client, ClientContext, WatchCall, WatchedChange } from '../../harness/index.ts'
 import { createClient, parseInteger } from '../shared/clients.ts'
 import { CLIENT_PORT } from '../shared/etcd-member.ts'
-import { HttpConnection } from '../shared/http.ts'
 import { adaptWatches, BufferedWatch } from '../shared/watches.ts'
 import { EtcdSession } from './clients.ts'
 import { classifyError } from './errors.ts'
-import { EtcdError, fromBase64, toBase64 } from './gateway.ts'
+import { EtcdError, EtcdGateway, fromBase64, toBase64 } from './gateway.ts'
 import { LoadGenerator } from './loader.ts'
 
 const PREFIX = 'watch/'
@@ -85,7 +84,7 @@ const startWatch = async (
   { from, progress }: { readonly from: number | null; readonly progress: boolean },
   signal: AbortSignal,
 ): Promise<BufferedWatch> => {
-  const connection = new HttpConnection(node.endpoint(CLIENT_PORT))
+  const connection = new EtcdGateway(node)
   const close = (): void => void connection.close()
   signal.addEventListener('abort', close, { once: true })
   const create = { ...range, ...(from === null ? {} : { start_revision: String(from) }) }
@@ -110,7 +109,7 @@ const startWatch = async (
   }
 }
 
-const readMessages = async function* (connection: HttpConnection, body: string): AsyncGenerator<Message, undefined> {
+const readMessages = async function* (connection: EtcdGateway, body: string): AsyncGenerator<Message, undefined> {
   for await (const line of connection.lines('/v3/watch', body)) {
     const { result, error } = JSON.parse(line) as {
       readonly result?: Message
