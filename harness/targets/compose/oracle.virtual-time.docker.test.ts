@@ -177,6 +177,8 @@ test('the services of a project observe the same under Docker Compose, in contai
     const { stdout } = await execa('docker', ['ps', '-aq', '--filter', `label=com.docker.compose.project=${name}`])
     for (const id of stdout.split('\n').filter(Boolean)) await execa('docker', ['rm', '-fv', id], { reject: false })
     await compose('down', '--volumes').catch(() => {})
+    // A failed `down` leaves the network behind.
+    await execa('docker', ['network', 'rm', `${name}_default`], { reject: false })
     await execa('docker', ['rmi', name], { reject: false })
     rmSync(cwd, { recursive: true, force: true })
   })
