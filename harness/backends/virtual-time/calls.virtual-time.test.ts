@@ -55,7 +55,7 @@ describe('the supervisor gives up, and says why, on a process tree that would', 
 
 test('a refused call is reported with its name and arguments', async () => {
   const { differences } = await runCases(['solo', 'ask_for_io_uring'])
-  expect(differences).toMatchObject([{ kind: 'REFUSED', cause: 'io_uring_setup(8, 0)' }])
+  expect(differences).toMatchObject([{ kind: 'REFUSED', cause: 'io_uring_setup(256, 0)' }])
 })
 
 test('a file that is sent to the standard output arrives there', async () => {

@@ -72,8 +72,7 @@ export class KernelDifferenceLog {
   private report(difference: KernelDifference): void {
     if (!this.mayHarm(difference)) return
     const { node, text } = difference
-    // Node and MariaDB ask for io_uring at each start, and do without. Otherwise no crash of theirs could be a
-    // violation.
+    // MariaDB asks for io_uring at each start, and does without. Otherwise none of its crashes could be a violation.
     const isSurvived = this.all.slice(0, this.countAtStart).some((early) => early.node === node && early.text === text)
     const message = `${describe(difference)}${this.advise()}`
     this.observe?.({ kind: 'difference', node, message, ...(isSurvived && { isSurvived }) })

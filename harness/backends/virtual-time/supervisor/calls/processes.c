@@ -44,9 +44,23 @@ void handle_mmap(Thread *thread) {
   if (start >= 0) patch_library(thread, borrow(thread->process, fd), start);
 }
 
+static bool runs_program(const Process *process, const char *name) {
+  return process->program == (uint32_t)hash(1, name, strlen(name));
+}
+
+/*
+ * Node's libuv asks for a ring of this size for each event loop, only to batch `epoll_ctl`, and no
+ * variable turns that off (`uv__platform_loop_init`).
+ */
+static bool is_ring_of_node(const Thread *thread) {
+  return thread->registers.call == SYS_io_uring_setup && argument(thread, 0) == 256 &&
+         (runs_program(thread->process, "node") || runs_program(thread->process, "nodejs"));
+}
+
 void handle_refused(Thread *thread) {
   const Call *call = find_call(thread->registers.call);
-  refuse_call(thread, call->difference, call->argument_count);
+  Difference difference = is_ring_of_node(thread) ? DIFFERS(node_ring) : call->difference;
+  refuse_call(thread, difference, call->argument_count);
 }
 
 /* The filter traps `clone` only with these flags. */

@@ -120,4 +120,4 @@ SOLO_CASE(use_much_memory) {
   for (;;) memset(malloc(1 << 20), 1, 1 << 20), usleep(1);
 }
 
-SOLO_CASE(ask_for_io_uring) { EQUAL(SYS(io_uring_setup, 8, NULL), -ENOSYS); }
+SOLO_CASE(ask_for_io_uring) { EQUAL(SYS(io_uring_setup, 256, NULL), -ENOSYS); }
