@@ -134,8 +134,10 @@ const shareFolder = (file: ComposeProject, mount: Mount, place: ServiceContainer
 /** The local file or folder of a bind mount; undefined if it does not exist. */
 const findSource = (file: ComposeProject, path: string, { service }: ServiceContainer): Stats | undefined => {
   try {
-    return statSync(path, { throwIfNoEntry: false })
+    return statSync(path)
   } catch (error) {
+    // `throwIfNoEntry` would also hide that the path leads through a file.
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     throw file.errorAt(['services', service, 'volumes'], `expected a file or folder to mount: ${messageOf(error)}`)
   }
 }
