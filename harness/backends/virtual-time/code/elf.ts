@@ -3,7 +3,7 @@
  * RangeError.
  */
 import { readSync } from 'node:fs'
-import { inflateSync } from 'node:zlib'
+import { inflateSync, zstdDecompressSync } from 'node:zlib'
 
 export type Processor = 'x86-64' | 'arm64'
 
@@ -42,6 +42,8 @@ const PROCESSORS: Readonly<Record<number, Processor>> = { 62: 'x86-64', 183: 'ar
 const NO_BITS = 8
 const EXECUTABLE = 4
 const COMPRESSED = 0x800
+/** The type in the header of a compressed section. The only other one is zlib. */
+const ZSTD = 2
 const COMPRESSION_HEADER_SIZE = 24
 
 export const readWord = (bytes: Buffer, at: number): number => Number(bytes.readBigUInt64LE(at))
@@ -93,10 +95,11 @@ export class Elf {
     if (header.readUInt32LE(4) === NO_BITS || size > MAX_SECTION) return Buffer.alloc(0)
     const bytes = this.read(readWord(header, 24), size)
     if ((header.readUInt32LE(8) & COMPRESSED) === 0) return bytes
+    const decompress = bytes.length >= 4 && bytes.readUInt32LE(0) === ZSTD ? zstdDecompressSync : inflateSync
     try {
-      return inflateSync(bytes.subarray(COMPRESSION_HEADER_SIZE), { maxOutputLength: MAX_SECTION })
+      return decompress(bytes.subarray(COMPRESSION_HEADER_SIZE), { maxOutputLength: MAX_SECTION })
     } catch {
-      // Only debugging information is compressed, and Node 20 cannot read zstd.
+      // Only debugging information is compressed, and schism can do without it.
       return Buffer.alloc(0)
     }
   }

@@ -31,7 +31,7 @@ test('each place in a stripped program with the whole C library begins an instru
   expect(places.filter(({ address }) => !starts.has(address))).toEqual([])
 })
 
-test.each(['-gdwarf-3', '-gdwarf-4', '-gdwarf-5 -gz'])(
+test.each(['-gdwarf-3', '-gdwarf-4', '-gdwarf-5 -gz', '-g -Wl,--compress-debug-sections=zstd'])(
   'with %s, each place has the function and the line that addr2line finds',
   async (flags) => {
     const table = await compile(`-O0 ${flags}`)
