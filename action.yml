@@ -42,7 +42,7 @@ outputs:
 runs:
   using: composite
   steps:
-    # With the job's own Node, which later steps still get. npm refuses one that is older than 20.19.
+    # With the job's own Node, which later steps still get. npm refuses one that is older than 26.
     - name: Build schism
       shell: bash
       working-directory: ${{ github.action_path }}
@@ -50,7 +50,7 @@ runs:
     # A job without a cache of its own takes that of any other, such as last night's, for the order of its search.
     - name: Restore what the hunts have covered
       if: inputs.cache != '' && inputs.merge == ''
-      uses: actions/cache/restore@v4
+      uses: actions/cache/restore@v6
       with:
         path: ${{ inputs.output }}/runs/hunts
         key: ${{ inputs.cache }}-${{ github.job }}-${{ inputs.shard }}-${{ github.run_id }}-${{ github.run_attempt }}
@@ -89,13 +89,13 @@ runs:
         exit "$code"
     - name: Save what the hunts have covered
       if: always() && inputs.cache != '' && inputs.merge == ''
-      uses: actions/cache/save@v4
+      uses: actions/cache/save@v6
       with:
         path: ${{ inputs.output }}/runs/hunts
         key: ${{ inputs.cache }}-${{ github.job }}-${{ inputs.shard }}-${{ github.run_id }}-${{ github.run_attempt }}
     - name: Keep reports and runs
       if: always() && inputs.artifact != ''
-      uses: actions/upload-artifact@v4
+      uses: actions/upload-artifact@v7
       with:
         name: ${{ inputs.artifact }}
         path: |

@@ -17,7 +17,7 @@ variables:
   SCHISM_OPTIONS: ''
 
 .schism-build:
-  image: node:20-bookworm
+  image: node:26-bookworm
   before_script:
     - git clone --depth 1 --branch "$SCHISM_VERSION" "$SCHISM_SOURCE" /tmp/schism
     - (cd /tmp/schism && npm ci --no-audit --no-fund && npm run build)

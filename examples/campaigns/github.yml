@@ -21,35 +21,35 @@ jobs:
       matrix:
         worker: [1, 2, 3, 4]
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
-          node-version: 20
+          node-version: 26
       - run: npm ci
       - run: npx schism worker --name runner-${{ matrix.worker }} --allow-code --once --budget 190m
   campaign:
     runs-on: ubuntu-latest
     timeout-minutes: 200
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
-          node-version: 20
+          node-version: 26
       - run: npm ci
       # Restore what last night's hunt has covered, so that this one continues.
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v6
         with:
           path: results/runs/hunts
           key: campaign-${{ github.run_id }}
           restore-keys: campaign-
       - run: npx schism hunt ./my-system.ts --all --queue "$SCHISM_QUEUE" --budget 170m
       - if: always()
-        uses: actions/cache/save@v4
+        uses: actions/cache/save@v6
         with:
           path: results/runs/hunts
           key: campaign-${{ github.run_id }}
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: campaign
           path: results
