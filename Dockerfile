@@ -1,5 +1,5 @@
 # schism with its supervisor, for teams without Node. docs/tutorials/first-run.md says how to run it.
-ARG NODE_IMAGE=node:20-bookworm-slim
+ARG NODE_IMAGE=node:26-bookworm-slim
 
 FROM ${NODE_IMAGE} AS build
 RUN apt-get update && apt-get install -y --no-install-recommends gcc libc6-dev

@@ -41,7 +41,7 @@ export const simulateClients = (
   const processes = Array.from({ length: clients }, (_, client) => client)
   const open = new Map<number, { call: Call; answer?: ReturnType<SimulatedService['perform']> }>()
   let time = 0
-  for (let completed = 0; completed < operations; ) {
+  for (let completed = 0; completed < operations;) {
     const client = random(clients)
     const running = open.get(client)
     time += 1000 + random(100_000)

@@ -47,7 +47,7 @@ export const simulateTransactions = (
   emit: (event: EventInput) => void,
 ): void => {
   const simulation = new Simulation(database, model, emit)
-  for (let begun = 0; begun < transactions; ) if (simulation.step(true)) begun++
+  for (let begun = 0; begun < transactions;) if (simulation.step(true)) begun++
   while (simulation.busy) simulation.step(false)
 }
 

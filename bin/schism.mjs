@@ -3,6 +3,13 @@
 // schism. Node's default of 1 would mean "violation found".
 import { existsSync } from 'node:fs'
 
+// npm only warns about `engines`, and an older Node would fail in the middle of a run.
+const OLDEST_NODE = 26
+if (Number.parseInt(process.versions.node, 10) < OLDEST_NODE) {
+  console.error(`schism: ${process.execPath} is Node ${process.versions.node}, expected Node ${OLDEST_NODE} or later`)
+  process.exit(253)
+}
+
 /** The module that passes uncaught errors to the active runs. It is undefined until schism is built and loaded. */
 let uncaught
 

@@ -96,6 +96,8 @@ export { compilePattern, findPatternProblem } from './base/patterns.ts'
 /** @internal */
 export { isNotStarted, killTree, processGroupOptions } from './base/platform.ts'
 /** @internal */
+export { CONDA_NODE } from './plugin/container.ts'
+/** @internal */
 export {
   expandNames,
   listEndpoints,

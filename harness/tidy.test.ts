@@ -85,15 +85,6 @@ describe('access to the outside world', () => {
   })
 })
 
-test('code that also runs in containers works on Node 18, the version in Debian 12', () => {
-  const newer = /\.(toSorted|toReversed|toSpliced|with)\(|\b(Object|Map)\.groupBy\b|withResolvers/
-  const users = product
-    .filter(({ path }) => /^(systems\/reference|harness\/backends\/shared\/node)\//.test(path))
-    .filter(({ text }) => newer.test(withoutComments(text)))
-    .map(({ path }) => path)
-  expect(users).toEqual([])
-})
-
 // Unit tests share their modules. A mock would have no effect after another file had loaded the module, or affect the
 // next file.
 test('no test replaces a module', () => {

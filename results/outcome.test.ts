@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { conclusionFromReason, deriveConclusion, exitCodeOf, reasonCodes, VALID, VIOLATION } from './outcome.ts'
 
@@ -31,16 +31,16 @@ test('the exit code is not 0 if nothing was checked, or if any conclusion has a 
   for (const code of reasonCodes) expect(exitCodeOf([VALID, conclusionFromReason(code, '')])).not.toBe(0)
 })
 
-test('the exit code is 1 exactly if there is a violation', () => {
-  fc.assert(
+test('the exit code is 1 exactly if there is a violation', async () => {
+  await fc.assert(
     fc.property(conclusions, (some) => {
       expect(exitCodeOf(some) === 1).toBe(some.some(({ outcome }) => outcome === 'violation'))
     }),
   )
 })
 
-test('the wording of a reason changes neither the outcome nor the exit code', () => {
-  fc.assert(
+test('the wording of a reason changes neither the outcome nor the exit code', async () => {
+  await fc.assert(
     fc.property(reasons, fc.string(), (some, message) => {
       const [before, after] = [deriveConclusion(some), deriveConclusion(some.map((one) => ({ ...one, message })))]
       expect([after.outcome, exitCodeOf([after])]).toEqual([before.outcome, exitCodeOf([before])])

@@ -131,7 +131,7 @@ export class Workbench {
     let usedS: number
     try {
       // A hunt removes the violation of a branch at once, and stores that of its replay. Only the second one counts.
-      for (let polls = 0; polls < LASTING_POLLS && !(await Promise.race([ended, delay(POLL_MS, false)])); )
+      for (let polls = 0; polls < LASTING_POLLS && !(await Promise.race([ended, delay(POLL_MS, false)]));)
         polls = isOver() ? polls + 1 : 0
       usedS = time.seconds
     } finally {

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { runInNewContext } from 'node:vm'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { copyValue, formatValue, fromRecordable, toRecordable } from './js-values.ts'
 import { primitive } from './primitive.ts'
@@ -28,8 +28,8 @@ const { value } = fc.letrec<{ value: unknown }>((tie) => ({
   ),
 }))
 
-test('two recorded values are equal exactly when isDeepStrictEqual says so', () => {
-  const values = fc.sample(value, 400)
+test('two recorded values are equal exactly when isDeepStrictEqual says so', async () => {
+  const values = await fc.sample(value, { numRuns: 400 })
   const texts = values.map((one) => formatValue(one))
   const keys = values.map((one) => primitive(toRecordable(one)))
   const wrong = values.flatMap((one, a) =>
@@ -41,8 +41,8 @@ test('two recorded values are equal exactly when isDeepStrictEqual says so', () 
   expect(wrong).toEqual([])
 })
 
-test('a recorded value is restored with its content and its classes', () => {
-  fc.assert(fc.property(value, (one) => isDeepStrictEqual(fromRecordable(toRecordable(one)), one)))
+test('a recorded value is restored with its content and its classes', async () => {
+  await fc.assert(fc.property(value, (one) => isDeepStrictEqual(fromRecordable(toRecordable(one)), one)))
 })
 
 test('the order of entries is ignored unless it is explicitly kept', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { formatOption, isValidOptionValue, type OptionDeclaration, parseOption } from './options.ts'
 
@@ -56,13 +56,13 @@ describe('parseOption', () => {
     expect(parseOption(declaration, '')).toHaveProperty('problem')
   })
 
-  test.each(Object.entries(kinds))('parses every accepted %s again after formatting', (_, kind) => {
+  test.each(Object.entries(kinds))('parses every accepted %s again after formatting', async (_, kind) => {
     const texts = fc.oneof(
       fc.string(),
       fc.constantFrom('any', 'on', 'off', '1', '-0'),
       fc.stringMatching(/^\d{1,4}(\.\d{1,3})?(|ms|s|m|KB|MB)$/),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(texts, (text) => {
         const parsed = parseOption(kind, text)
         if ('problem' in parsed) return

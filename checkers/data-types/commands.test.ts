@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import { History } from '../core/history/history.ts'
@@ -35,8 +35,8 @@ test('expected answers are valid, and an indeterminate command makes the verdict
 const isAsExpected = (answer: unknown, expected: unknown): boolean => findDifference(answer, expected) === undefined
 
 describe('findDifference', () => {
-  test('matches any value with itself, and scalars only if they are equal', () => {
-    fc.assert(
+  test('matches any value with itself, and scalars only if they are equal', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), fc.jsonValue(), (one, other) => {
         expect(isAsExpected(one, one)).toBe(true)
         const isEqual = JSON.stringify(one) === JSON.stringify(other)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
@@ -74,7 +74,7 @@ test('each key has its own terms, and a history without observations is unknown'
   })
 })
 
-test('on random histories, the checker finds exactly the terms with two leaders', () => {
+test('on random histories, the checker finds exactly the terms with two leaders', async () => {
   const call = fc.constant({ f: 'leader', value: null })
   const answer = (_: unknown, pick: number) => ({
     term: pick % 7,
@@ -87,7 +87,7 @@ test('on random histories, the checker finds exactly the terms with two leaders'
     const terms = all.filter((a) => all.some((b) => a.term === b.term && a.leader !== b.leader))
     return [...new Set(terms.map(({ term }) => String(term)))].toSorted()
   }
-  fc.assert(
+  await fc.assert(
     fc.property(interleavings({ call, answer, maxEvents: 20 }), (history) => {
       const [anomaly] = listAnomalies(electionSafetyChecker(history, unlimited))
       expect([...(anomaly?.elements ?? [])].toSorted()).toEqual(findSplitTerms(history))

@@ -2,7 +2,7 @@
  * Tests the checkers that are built on shared/rules.ts. Each is compared with an oracle that enumerates what a correct
  * system could answer, and has one history for each anomaly.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
@@ -86,7 +86,7 @@ describe('file-contents', () => {
     expect(thenRead(write(2, 'info'), [1, 2], [2, 2])).toBe('true')
   })
 
-  test('accepts a read exactly if some order of the writes explains each cell', () => {
+  test('accepts a read exactly if some order of the writes explains each cell', async () => {
     const randomWrites = fc.array(
       fc.record({
         offset: fc.nat(1),
@@ -96,7 +96,7 @@ describe('file-contents', () => {
       }),
       { maxLength: 3 },
     )
-    fc.assert(
+    await fc.assert(
       fc.property(randomWrites, fc.array(fc.constantFrom(null, 0, 0, 1, 1, 2), { maxLength: 3 }), (some, cells) => {
         const writes = some.map((one, record) => ({ ...one, record }))
         const executions = subsets(writes)
@@ -150,9 +150,9 @@ describe('delivery', () => {
     expect(judgeSequence(lenient, ...commits, ['read', { committed: [1, 2], delivered: [1] }])).toBe('unknown')
   })
 
-  test('accepts a final read exactly if the committed and the delivered changes are the same possible order of the commits', () => {
+  test('accepts a final read exactly if the committed and the delivered changes are the same possible order of the commits', async () => {
     const ids = fc.uniqueArray(fc.nat(2), { maxLength: 3 })
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(outcome, { maxLength: 3 }),
         ids,
@@ -249,12 +249,12 @@ describe('saga-outcome', () => {
   })
 })
 
-test('watch-order accepts a history exactly if a client-side cache, invalidated on each notification, would never be stale', () => {
+test('watch-order accepts a history exactly if a client-side cache, invalidated on each notification, would never be stale', async () => {
   const steps = fc.array(fc.record({ value: fc.nat(1), isNotified: fc.boolean(), isNew: fc.boolean() }), {
     minLength: 1,
     maxLength: 5,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (all) => {
       let [session, notifications, cached, isStale] = [0, 0, -1, false]
       const reads = all.map(({ value, isNotified, isNew }): Op => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import { findDuplicateIds } from '../testing/basics.ts'
@@ -62,13 +62,13 @@ describe('the verdict is unknown when', () => {
     })
 })
 
-test('on random histories the checker finds exactly the duplicate IDs, with minimal proofs', () => {
+test('on random histories the checker finds exactly the duplicate IDs, with minimal proofs', async () => {
   const histories = interleavings({
     call: fc.constant({ f: 'generate', value: null }),
     answer: (_, pick) => (pick % 8 === 0 ? 'a' : pick),
     maxEvents: 24,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(histories, (history) => {
       const verdict = uniqueIdsChecker(history, unlimited)
       const [anomaly] = listAnomalies(verdict)

@@ -3,7 +3,7 @@
  * engine.
  */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
@@ -157,9 +157,9 @@ const hasRecords = (runs: readonly StepRun[], output: StepRun['saw']): boolean =
   })
 }
 
-test('on random journals the checker agrees with a search for the records of a correct engine', () => {
+test('on random journals the checker agrees with a search for the records of a correct engine', async () => {
   const choice = fc.record({ step: fc.nat(1), lag: fc.nat(3), pick: fc.nat(7) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(choice, { minLength: 2, maxLength: 6 }), fc.nat(7), fc.nat(7), (choices, first, second) => {
       const steps = [0, ...choices.map(({ step }) => step), 1]
       // Most results are those of the first run of their step, so that many journals are right.

@@ -1,6 +1,6 @@
 /** For each model: the checker agrees with brute force, and `explains` and `group` satisfy their contracts. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
@@ -30,9 +30,9 @@ const histories = <S>(subject: TestedDataType<S>, maxOperations: number) =>
 
 describe('the checker agrees with brute force on random histories of a', () => {
   for (const subject of collectionDataTypes)
-    test(subject.model.name, () => {
+    test(subject.model.name, async () => {
       const seen = { true: 0, false: 0 }
-      assertWithCoverage(
+      await assertWithCoverage(
         fc.property(histories(subject, 6), ({ history, model }) => {
           const linear = bruteForceLinearizable(history, model)
           seen[`${linear}`]++
@@ -69,9 +69,9 @@ const mayExplain = (model: Model, cause: ParsedOperation, effect: ParsedOperatio
 
 describe('a linearizable history stays linearizable when operations are dropped along with their dependents, for a', () => {
   for (const subject of collectionDataTypes)
-    test(subject.model.name, () => {
+    test(subject.model.name, async () => {
       let cut = 0
-      assertWithCoverage(
+      await assertWithCoverage(
         fc.property(histories(subject, 6), fc.nat(63), ({ history, model }, pick) => {
           if (!bruteForceLinearizable(history, model)) return
           const all = parseOperations(history, model)
@@ -90,9 +90,9 @@ describe('a linearizable history stays linearizable when operations are dropped 
 
 describe('a proof becomes linearizable without any independent operation or group of dependent operations, for the model', () => {
   for (const subject of collectionDataTypes)
-    test(subject.model.name, () => {
+    test(subject.model.name, async () => {
       let proofs = 0
-      assertWithCoverage(
+      await assertWithCoverage(
         fc.property(histories(subject, 7), ({ history, model }) => {
           const verdict = linearizable(model)(history, unlimited)
           if (verdict.valid !== false) return
@@ -118,8 +118,8 @@ describe('a proof becomes linearizable without any independent operation or grou
 
 describe('a linearizable history stays linearizable when entire groups (Model.group) are dropped, for a', () => {
   for (const subject of collectionDataTypes.filter(({ model }) => model.group))
-    test(subject.model.name, () => {
-      fc.assert(
+    test(subject.model.name, async () => {
+      await fc.assert(
         fc.property(histories(subject, 6), fc.nat(7), ({ history, model }, pick) => {
           if (!bruteForceLinearizable(history, model)) return
           const rest = parseOperations(history, model).filter(({ op, key }) => {
@@ -136,8 +136,8 @@ describe('a linearizable history stays linearizable when entire groups (Model.gr
 
 describe('the model accepts every sequential run of a correct', () => {
   for (const { model, ...subject } of collectionDataTypes)
-    test(model.name, () => {
-      fc.assert(
+    test(model.name, async () => {
+      await fc.assert(
         fc.property(fc.array(subject.call, { maxLength: 60 }), (calls) => {
           let right = subject.initial
           let state: unknown = model.init

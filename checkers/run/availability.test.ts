@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
@@ -149,10 +149,10 @@ const longestGap = (history: History): number | undefined => {
   return gaps.length === 0 ? undefined : Math.max(...gaps) / 1e6
 }
 
-test('on random histories, the longest gap matches the reference implementation', () => {
+test('on random histories, the longest gap matches the reference implementation', async () => {
   const call = fc.constant({ f: 'read', value: null })
   const histories = interleavings({ call, answer: () => null, maxEvents: 16 })
-  fc.assert(
+  await fc.assert(
     fc.property(histories, fc.array(fc.nat(40), { maxLength: 16 }), (history, gapsMs) => {
       let time = 0
       const events = [...history].map(({ index: _, ...event }, at): EventInput => {

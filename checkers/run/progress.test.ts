@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
@@ -250,7 +250,7 @@ const findLongestStall = (history: History, healedAt: number): number => {
   return Math.max(0, ...lengths)
 }
 
-test('on random histories, the longest time without an answer matches the reference implementation', () => {
+test('on random histories, the longest time without an answer matches the reference implementation', async () => {
   const call = fc.constant({ f: 'write', value: null })
   const histories = interleavings({ call, answer: () => null, maxEvents: 30, threads: 5 })
   const scenarios = fc.record({
@@ -260,7 +260,7 @@ test('on random histories, the longest time without an answer matches the refere
     unlucky: fc.nat(9),
   })
   let violations = 0
-  assertWithCoverage(
+  await assertWithCoverage(
     fc.property(scenarios, ({ history, gapsMs, healed, unlucky }) => {
       let time = 1
       const events = [...history].map(({ index: _, ...event }, position): EventInput => {
@@ -292,10 +292,10 @@ test('on random histories, the longest time without an answer matches the refere
   )
 })
 
-test('the operations of a no-progress proof are a violation by themselves', () => {
+test('the operations of a no-progress proof are a violation by themselves', async () => {
   const call = fc.constant({ f: 'write', value: null })
   const histories = interleavings({ call, answer: () => null, maxEvents: 40, threads: 5 })
-  fc.assert(
+  await fc.assert(
     fc.property(histories, fc.integer({ min: 1, max: 10 }), (history, withinMs) => {
       const refusedAll = History.from(
         [...history].map((event) =>

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Anomaly, type Checker, combineValidity, unlimited, type Verdict } from '../core/checker.ts'
 import { type EventInput, History, type Key } from '../core/history/history.ts'
@@ -69,8 +69,8 @@ const extractKey = (history: History, key: Key): History =>
 describe.each(Object.entries(subjects))('the %s checker on a history with keys', (_, [check, { call, answer }]) => {
   const keyed = fc.tuple(call, fc.constantFrom(...keys)).map(([generated, key]) => ({ ...generated, key }))
 
-  test('gives the same results as checking each key separately', () => {
-    fc.assert(
+  test('gives the same results as checking each key separately', async () => {
+    await fc.assert(
       fc.property(interleavings({ call: keyed, answer, maxEvents: 40 }), (history) => {
         const verdict = check(history, unlimited)
         const each = keys

@@ -100,7 +100,7 @@ class TarjanSearch {
     const { path, low } = this
     path[0] = root
     this.discover(root)
-    for (let depth = 0; depth >= 0; ) {
+    for (let depth = 0; depth >= 0;) {
       const node = path[depth]!
       const next = this.nextUnvisited(node)
       if (next >= 0) {

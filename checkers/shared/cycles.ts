@@ -61,7 +61,7 @@ const findCycleThrough = ({ offset, to, size }: Digraph, from: number, below: nu
 
 const traceBack = (before: Int32Array, last: number, from: number): Cycle => {
   const cycle = [last]
-  for (let node = last; node !== from; ) {
+  for (let node = last; node !== from;) {
     node = before[node]!
     cycle.push(node)
   }

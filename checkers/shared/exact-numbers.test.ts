@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { compareNumbers, parseExactNumber } from './exact-numbers.ts'
 
@@ -7,8 +7,8 @@ const integers = fc.oneof(fc.bigInt(), fc.integer({ min: -20, max: 20 }).map(Big
 const toRecorded = (number: bigint, asText: boolean): unknown =>
   asText || !Number.isSafeInteger(Number(number)) ? String(number) : Number(number)
 
-test('integers compare numerically, whether they are numbers or strings', () => {
-  fc.assert(
+test('integers compare numerically, whether they are numbers or strings', async () => {
+  await fc.assert(
     fc.property(integers, integers, fc.boolean(), fc.boolean(), (a, b, first, second) => {
       const [one, other] = [toRecorded(a, first), toRecorded(b, second)]
       expect(parseExactNumber(one)! < parseExactNumber(other)!).toBe(a < b)

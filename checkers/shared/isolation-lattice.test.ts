@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   classifyLevels,
@@ -52,9 +52,9 @@ describe('classifyLevels reports the weakest violated isolation levels:', () => 
   })
 })
 
-test('every level is satisfied or violated, and violating a level violates all stronger ones', () => {
+test('every level is satisfied or violated, and violating a level violates all stronger ones', async () => {
   const types = [...new Set(weakestViolated.flatMap(([some]) => some))]
-  fc.assert(
+  await fc.assert(
     fc.property(fc.subarray(types), (some) => {
       const { not, alsoNot, strongest } = classifyLevels(some, () => true)
       const broken = findViolatedLevels(some)

@@ -22,7 +22,7 @@ export const minimize = <T>(
 ): readonly T[] => {
   let kept = items
   const removeBlocks = (size: number): void => {
-    for (let at = 0; at < kept.length; ) {
+    for (let at = 0; at < kept.length;) {
       const rest = without(kept, kept.slice(at, at + size))
       if (rest.length > 0 && violates(rest)) kept = rest
       else at += size
@@ -30,7 +30,7 @@ export const minimize = <T>(
   }
   const removeAll = (): void => {
     for (let size = kept.length >> 1; size > 1; size >>= 1) removeBlocks(size)
-    for (let before = 0; kept.length !== before; ) {
+    for (let before = 0; kept.length !== before;) {
       before = kept.length
       removeBlocks(1)
     }

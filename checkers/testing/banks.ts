@@ -1,5 +1,5 @@
 /** Generates histories of a correct bank for tests. `corruptBalance` then corrupts one balance in one read. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { EventInput } from '../core/history/history.ts'
 import { interleave } from './interleavings.ts'
 

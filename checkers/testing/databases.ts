@@ -123,7 +123,7 @@ class Simulation {
   run(): void {
     const { transactions, clients: count = 10 } = this.database
     const clients = Array.from({ length: count }, (_, process): Client => ({ process, seen: 0 }))
-    for (let begun = 0, open = 0; begun < transactions || open > 0; ) {
+    for (let begun = 0, open = 0; begun < transactions || open > 0;) {
       const client = clients[this.randomBelow(count)]!
       if (client.result !== undefined) {
         this.emit({ process: client.process, f: 'txn', ...client.result })

@@ -3,7 +3,7 @@
  * varying order, and expect the same verdict. Other tests compare the verdicts on numbers with brute force.
  */
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
@@ -79,9 +79,9 @@ const subjects: readonly (readonly [string, Checker, fc.Arbitrary<History>, type
 ]
 
 describe.each(subjects)('the %s checker', (_, check, histories, change) => {
-  test('gives the same verdict when numbers are replaced with maps', () => {
+  test('gives the same verdict when numbers are replaced with maps', async () => {
     let violations = 0
-    assertWithCoverage(
+    await assertWithCoverage(
       fc.property(histories, fc.array(fc.nat(1), { minLength: 20, maxLength: 20 }), (plain, keyOrders) => {
         const events = [...plain].map((event, at) => ({
           ...event,
@@ -107,8 +107,8 @@ describe('two values', () => {
   }
   const json = fc.jsonValue({ maxDepth: 3 }).map((value) => JSON.parse(JSON.stringify(value)) as unknown)
 
-  test('are equal when only the order of keys differs', () => {
-    fc.assert(
+  test('are equal when only the order of keys differs', async () => {
+    await fc.assert(
       fc.property(json, fc.gen(), (value, generate) => {
         expect(primitive(shuffled(value, generate))).toBe(primitive(value))
       }),
@@ -116,7 +116,7 @@ describe('two values', () => {
     )
   })
 
-  test('are equal exactly when they are deeply equal', () => {
+  test('are equal exactly when they are deeply equal', async () => {
     const smallValues = fc.letrec<{ value: unknown }>((tie) => ({
       value: fc.oneof(
         { depthSize: 'small' },
@@ -128,7 +128,7 @@ describe('two values', () => {
         }),
       ),
     })).value
-    fc.assert(
+    await fc.assert(
       fc.property(smallValues, smallValues, (one, other) => {
         expect(primitive(one) === primitive(other)).toBe(isDeepStrictEqual(one, other))
       }),

@@ -2,7 +2,7 @@
  * A brute-force test oracle for eventual consistency, which tries every order of the updates, and a generator of small
  * random histories on which to compare it with the checker.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type EventInput, History, type Operation } from '../core/history/history.ts'
 import type { UpdateOrder } from '../weak-consistency/eventual/cells.ts'
 import { interleave } from './interleavings.ts'

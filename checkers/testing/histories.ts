@@ -2,7 +2,7 @@
  * Test helpers: a notation with one event per line, small random histories, and a brute-force oracle for
  * linearizability.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type EventInput, History, INVOKE, type Key, type Operation, type OpType } from '../core/history/history.ts'
 import { configureModel, getObjectModel, type Model } from '../core/model.ts'
 import { restrictHistory } from '../shared/minimize.ts'

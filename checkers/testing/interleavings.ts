@@ -1,5 +1,5 @@
 /** Generates small random histories for tests, in which threads invoke and complete operations in any order. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type EventInput, History, type Key, type OpType } from '../core/history/history.ts'
 
 export interface GeneratedCall {

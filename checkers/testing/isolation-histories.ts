@@ -3,7 +3,7 @@
  * random isolation level. Transactions overlap; some fail and some are indeterminate. A few read results are then
  * corrupted.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type EventInput, History } from '../core/history/history.ts'
 import type { DataType } from '../transactions/isolation/initial.ts'
 

@@ -1,5 +1,5 @@
 /** Small random histories of a log with one partition, and a brute-force test oracle for their anomalies. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type EventInput, History, type Operation, type OpType } from '../core/history/history.ts'
 
 type Entry = readonly [offset: number, message: number]

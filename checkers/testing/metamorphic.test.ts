@@ -2,7 +2,7 @@
  * Metamorphic tests for every consistency level. Each test transforms a random history in a way that must preserve the
  * verdict, or that can only make the history easier to satisfy.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../core/checker.ts'
 import { type EventInput, History, type HistoryEvent } from '../core/history/history.ts'
@@ -16,7 +16,7 @@ const judge = (level: (typeof levels)[number], history: History): Verdict['valid
   level.plugin.check(history, unlimited).valid
 
 describe.each(levels)('$name', (level) => {
-  const expectSameVerdict = (changed: (history: History) => History): void =>
+  const expectSameVerdict = (changed: (history: History) => History): Promise<void> =>
     fc.assert(
       fc.property(histories, (history) => {
         expect(judge(level, changed(history))).toBe(judge(level, history))
@@ -24,24 +24,28 @@ describe.each(levels)('$name', (level) => {
       runs,
     )
 
-  test('renumbering processes does not change the verdict', () => {
-    expectSameVerdict((history) => mapEvents(history, (event) => ({ process: 1000 - Number(event.process) })))
+  test('renumbering processes does not change the verdict', async () => {
+    await expectSameVerdict((history) => mapEvents(history, (event) => ({ process: 1000 - Number(event.process) })))
   })
 
-  test('renaming keys does not change the verdict', () => {
-    expectSameVerdict((history) => mapEvents(history, ({ key }) => (key === undefined ? {} : { key: `other ${key}` })))
+  test('renaming keys does not change the verdict', async () => {
+    await expectSameVerdict((history) =>
+      mapEvents(history, ({ key }) => (key === undefined ? {} : { key: `other ${key}` })),
+    )
   })
 
-  test('renaming values one-to-one does not change the verdict', () => {
-    expectSameVerdict((history) => mapEvents(history, ({ value }) => ({ value: renameValues(value) })))
+  test('renaming values one-to-one does not change the verdict', async () => {
+    await expectSameVerdict((history) => mapEvents(history, ({ value }) => ({ value: renameValues(value) })))
   })
 
-  test('shifting indexes and timestamps does not change the verdict', () => {
-    expectSameVerdict((history) => mapEvents(history, ({ index }) => ({ index: index + 7, time: 5e9 + index * 3 })))
+  test('shifting indexes and timestamps does not change the verdict', async () => {
+    await expectSameVerdict((history) =>
+      mapEvents(history, ({ index }) => ({ index: index + 7, time: 5e9 + index * 3 })),
+    )
   })
 
-  test('removing unobserved indeterminate operations does not change the verdict', () => {
-    expectSameVerdict((history) => {
+  test('removing unobserved indeterminate operations does not change the verdict', async () => {
+    await expectSameVerdict((history) => {
       // Skip histories in which a failed compare-and-set does not report the value that it found: it may have observed
       // any write.
       fc.pre(![...history].some(({ type, f, value }) => type === 'fail' && f === 'cas' && !hasFoundValue(value)))
@@ -54,8 +58,8 @@ describe.each(levels)('$name', (level) => {
     })
   })
 
-  test('making two operations overlap never turns a valid history into a violation', () => {
-    fc.assert(
+  test('making two operations overlap never turns a valid history into a violation', async () => {
+    await fc.assert(
       fc.property(histories, fc.nat(), (history, pick) => {
         const widened = widen(history, pick)
         if (judge(level, history) === true) expect(judge(level, widened)).toBe(true)

@@ -1,5 +1,5 @@
 /** Unusual values for fuzz tests, and random edits that insert them into JSON data. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 /**
  * Property names that every object inherits. Code that uses a plain object as a map finds these keys even if it is

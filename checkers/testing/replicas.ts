@@ -2,7 +2,7 @@
  * Simple implementations of replicated data types (CRDTs) for tests, which apply updates in delivery order. Generates
  * random histories of three replicas, in which some reads return a wrong state.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type EventInput, History } from '../core/history/history.ts'
 
 interface Update {

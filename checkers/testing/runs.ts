@@ -1,5 +1,5 @@
 /** The seed and the size of random tests. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 /**
  * Returns the seed of the running test file. `scripts/suite/seed.ts` derives it from the code beside that file, so
@@ -21,12 +21,12 @@ export const propertyRuns = (usual: number): number => Number(process.env.SCHISM
  * Asserts a property on fixed inputs, and then on the inputs of the file's seed. In between, `expectCoverage` checks
  * that the generator produces enough inputs of each kind. It sees only the fixed inputs, so it cannot fail by bad luck.
  */
-export const assertWithCoverage = <Inputs>(
-  property: fc.IProperty<Inputs>,
+export const assertWithCoverage = async <Inputs>(
+  property: fc.Property<Inputs>,
   { numRuns }: { readonly numRuns: number },
   expectCoverage: () => void,
-): void => {
-  fc.assert(property, { numRuns, seed: FIXED_SEED })
+): Promise<void> => {
+  await fc.assert(property, { numRuns, seed: FIXED_SEED })
   expectCoverage()
-  fc.assert(property, { numRuns, seed: readTestSeed() })
+  await fc.assert(property, { numRuns, seed: readTestSeed() })
 }

@@ -1,5 +1,5 @@
 /** Test histories written as one program per process (litmus tests), by hand or at random. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type EventInput, History } from '../core/history/history.ts'
 
 /**

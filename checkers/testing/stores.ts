@@ -29,7 +29,7 @@ export const generateStoreHistory = (kind: StoreKind, seed: number, size: Histor
   const store = createStore(kind, size, randomBelow)
   const events: EventInput[] = []
   const open = new Map<number, PendingOperation>()
-  for (let invoked = 0; invoked < size.operations || open.size > 0; ) {
+  for (let invoked = 0; invoked < size.operations || open.size > 0;) {
     const process = randomBelow(size.processes)
     const pending = open.get(process)
     if (pending !== undefined) {

@@ -2,7 +2,7 @@
  * Operation generators and correct implementations for testing queues, stacks, priority queues, sets, counters, locks
  * and multi-registers. Values come from a small range, so that they repeat.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Model } from '../core/model.ts'
 import counter from '../models/counter.ts'
 import lock from '../models/lock.ts'

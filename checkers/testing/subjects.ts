@@ -1,5 +1,5 @@
 /** Operation generators and correct implementations for testing registers and key-value stores. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import casRegister from '../models/cas-register.ts'
 import kv from '../models/kv.ts'
 import register from '../models/register.ts'

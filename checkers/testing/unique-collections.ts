@@ -3,7 +3,7 @@
  * collection at their invocation or their completion. Some results are then replaced with another element, or with
  * null.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { History } from '../core/history/history.ts'
 import { interleave } from './interleavings.ts'
 import type { CollectionKind } from './subjects-collections.ts'

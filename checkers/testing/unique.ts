@@ -2,7 +2,7 @@
  * Small random test histories of registers in which written values are unique. Compare-and-sets form chains, some
  * operations are indeterminate, and some results are wrong.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { History } from '../core/history/history.ts'
 import { interleave } from './interleavings.ts'
 import { casRegisterDataType } from './subjects.ts'

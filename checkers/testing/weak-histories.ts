@@ -1,5 +1,5 @@
 /** Small random test histories of registers, in which a read may return any value written to its key. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type EventInput, History } from '../core/history/history.ts'
 
 interface Shape {

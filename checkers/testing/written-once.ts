@@ -1,5 +1,5 @@
 /** Generates test histories of random transactions on three registers. Each register is written at most once. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type EventInput, History } from '../core/history/history.ts'
 import { parseMicroOperations, toInvocationValue } from './transactions.ts'
 

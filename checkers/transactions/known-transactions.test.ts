@@ -1,5 +1,5 @@
 /** Tests the checkers for fixed workloads: long fork, write skew, dirty read, causal reverse and monotonic. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
@@ -46,12 +46,12 @@ const pairs = <T>(all: readonly T[]): readonly (readonly [T, T])[] =>
   all.flatMap((one) => all.flatMap((other) => (one === other ? [] : [[one, other] as const])))
 
 /** Asserts on random histories that the checker reports `type` if and only if the definition holds. */
-const expectAgreement = (
+const expectAgreement = async (
   checker: Checker,
   type: string,
   definition: (all: readonly CommittedTransaction[]) => boolean,
 ) =>
-  fc.assert(
+  await fc.assert(
     fc.property(writtenOnceHistories, (one) => {
       expect(anomalyTypes(checker, one).includes(type)).toBe(definition(committedTransactions(one)))
     }),
@@ -89,11 +89,11 @@ describe('long-fork', () => {
     })
   })
 
-  test('reports a fork in a random history if and only if a pairwise comparison of reads finds one', () => {
+  test('reports a fork in a random history if and only if a pairwise comparison of reads finds one', async () => {
     const multiKeyReads = (all: readonly CommittedTransaction[]) =>
       all.filter(({ reads, writes }) => writes.length === 0 && reads.size > 1)
     const sees = ({ reads }: CommittedTransaction, key: string): boolean => reads.get(key) !== null
-    expectAgreement(longForkChecker, 'long-fork', (all) =>
+    await expectAgreement(longForkChecker, 'long-fork', (all) =>
       pairs(multiKeyReads(all)).some(([one, other]) => {
         const keys = [...one.reads.keys()]
         if (keys.join() !== [...other.reads.keys()].join()) return false
@@ -126,8 +126,8 @@ describe('write-skew', () => {
     expect(anomalyTypes(writeSkewChecker, history('rx ry wx1', fail('rx ry wy1')))).toEqual([])
   })
 
-  test('reports write skew in a random history if and only if a pairwise comparison finds it', () => {
-    expectAgreement(writeSkewChecker, 'write-skew', (all) =>
+  test('reports write skew in a random history if and only if a pairwise comparison finds it', async () => {
+    await expectAgreement(writeSkewChecker, 'write-skew', (all) =>
       pairs(all).some(([one, other]) => {
         const misses = (a: CommittedTransaction, b: CommittedTransaction) =>
           b.writes.some((key) => a.reads.get(key) === null)
@@ -179,12 +179,12 @@ describe('dirty-read', () => {
     expect(anomalyTypes(dirtyReadChecker, history('wx1 wy1', 'wx1', 'wx2 wy2', 'rx1 ry2'))).toEqual([])
   })
 
-  test('reports exactly the dirty and inconsistent reads in random histories where each write sets all rows', () => {
+  test('reports exactly the dirty and inconsistent reads in random histories where each write sets all rows', async () => {
     const round = fc.record({
       fails: fc.nat(4),
       shown: fc.array(fc.nat(3), { minLength: 2, maxLength: 2 }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(round, { minLength: 1, maxLength: 5 }), (rounds) => {
         const writes = rounds.map(({ fails }, at) =>
           fails === 0 ? fail(`wx${at + 1} wy${at + 1}`) : `wx${at + 1} wy${at + 1}`,
@@ -222,8 +222,8 @@ describe('causal-reverse', () => {
     expect(anomalyTypes(causalReverseChecker, history(info('wx1'), 'wy1', 'rx ry1'))).toEqual([])
   })
 
-  test('reports a causal reverse in a random history if and only if brute force finds one', () => {
-    expectAgreement(causalReverseChecker, 'causal-reverse', (all) =>
+  test('reports a causal reverse in a random history if and only if brute force finds one', async () => {
+    await expectAgreement(causalReverseChecker, 'causal-reverse', (all) =>
       all.some((reader) =>
         pairs(all).some(
           ([early, late]) =>
@@ -268,12 +268,12 @@ describe('monotonic', () => {
     expect(anomalyTypes(monotonicChecker, lists('ax1', 'ay1', 'rx1 ry1', 'rx ry'))).toEqual([])
   })
 
-  test('reports the same anomaly types as a pairwise comparison of random reads', () => {
+  test('reports the same anomaly types as a pairwise comparison of random reads', async () => {
     const read = fc.record({
       process: fc.nat(1),
       lengths: fc.array(fc.nat(2), { minLength: 3, maxLength: 3 }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(read, { minLength: 1, maxLength: 5 }), (reads) => {
         const list = (length: number): string => '12'.slice(0, length)
         const text = reads.map(({ process, lengths }) => {

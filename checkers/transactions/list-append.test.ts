@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
@@ -189,8 +189,8 @@ test('reads are checked against the initial elements of a list', () => {
   expect(at('ax1ay1', 'rx89ry1')).toEqual(['G-single-item'])
 })
 
-test('the operations of an anomaly are enough to reproduce it', () => {
-  fc.assert(
+test('the operations of an anomaly are enough to reproduce it', async () => {
+  await fc.assert(
     fc.property(transactionalHistories('list-append', 7), (history) => {
       const { verdict, types } = judge(history)
       if (verdict.valid !== false) return

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import { parseHistoryLines } from '../testing/histories.ts'
@@ -94,7 +94,7 @@ describe('predicate', () => {
     })
   })
 
-  test('reports G2 and phantoms in random histories if and only if a direct check finds them', () => {
+  test('reports G2 and phantoms in random histories if and only if a direct check finds them', async () => {
     const step = fc.record({
       key: fc.nat(1),
       f: fc.constantFrom('insert', 'scan'),
@@ -104,7 +104,7 @@ describe('predicate', () => {
       first: fc.subarray([1, 2]),
       second: fc.subarray([1, 2]),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 6 }), (steps) => {
         const history = parseHistoryLines(
           ...steps.flatMap(({ key, f, type, first, second, table, otherTableOnly }, process) => [

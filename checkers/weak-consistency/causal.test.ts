@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited } from '../core/checker.ts'
 import { History } from '../core/history/history.ts'
@@ -20,10 +20,10 @@ const shapes = {
 describe('with unique values, each level matches its definition and gives minimal proofs', () => {
   for (const name of names)
     for (const [kind, shape] of Object.entries(shapes))
-      test(`${name}, on ${kind}`, () => {
+      test(`${name}, on ${kind}`, async () => {
         const { plugin, holds }: CheckerWithOracle = weakLevels[name]
         const seen = { true: 0, false: 0 }
-        assertWithCoverage(
+        await assertWithCoverage(
           fc.property(weakHistories(shape), (history) => {
             const truth = holds(history)
             seen[`${truth}`]++
@@ -92,10 +92,10 @@ const convertOrphanCasToWrites = (history: History): History => {
 
 describe('with repeated values, each level matches its definition or returns unknown', () => {
   for (const name of names)
-    test(name, () => {
+    test(name, async () => {
       const { plugin, holds }: CheckerWithOracle = weakLevels[name]
       const seen = { true: 0, false: 0, unknown: 0 }
-      assertWithCoverage(
+      await assertWithCoverage(
         fc.property(weakHistories({ operations: 6, unique: false, indeterminate: 3 }), (history) => {
           const verdict = plugin.check(history, unlimited)
           seen[`${verdict.valid}`]++
@@ -122,8 +122,8 @@ describe('implications between levels', () => {
   const judge = (name: LevelName, history: History) => weakLevels[name].plugin.check(history, unlimited).valid
 
   for (const [name, weaker] of Object.entries(implied))
-    test(`${name} implies ${weaker.join(', ')}`, () => {
-      fc.assert(
+    test(`${name} implies ${weaker.join(', ')}`, async () => {
+      await fc.assert(
         fc.property(weakHistories({ operations: 12, unique: true, indeterminate: 1 }), (history) => {
           // Skip histories with a compare-and-set. Consistent prefix treats it as a write only, while monotonic
           // writes also treats it as a read.
@@ -136,9 +136,9 @@ describe('implications between levels', () => {
       )
     })
 
-  test('a linearizable history violates no level', () => {
+  test('a linearizable history violates no level', async () => {
     let linearizable = 0
-    assertWithCoverage(
+    await assertWithCoverage(
       fc.property(randomHistories(casRegisterDataType, 6), (history) => {
         if (!bruteForceLinearizable(history, casRegister)) return
         linearizable++

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
@@ -80,7 +80,7 @@ const countWrongReads = (history: History): number => {
 test.each([
   { maxEvents: 12, runs: 600 },
   { maxEvents: 300, runs: 40 },
-])('finds the same wrong reads as the definition in up to $maxEvents events', (size) => {
+])('finds the same wrong reads as the definition in up to $maxEvents events', async (size) => {
   const histories = interleavings({
     call: fc.constantFrom(
       { f: 'read', value: null },
@@ -92,7 +92,7 @@ test.each([
     answer: ({ f, value }, pick) => (f === 'read' ? pick % 3 || null : value),
     maxEvents: size.maxEvents,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(histories, (history) => {
       const verdict = check(history)
       const expected = countWrongReads(history)

@@ -8,8 +8,4 @@ export const tuneV8 = (): void => {
   setFlagsFromString('--semi-space-growth-factor=32')
   // On a small machine, the collector's threads only take the cores of other runs.
   if (availableParallelism() <= 4) setFlagsFromString('--no-parallel-scavenge')
-  // Wait about seven times as long before a function is optimized. With the default of Node 20, compiling takes a third
-  // of the processor time of a short simulation (`harness/testing/digests.mjs`). Later versions have a cheaper compiler
-  // for warm code, and lack this flag.
-  if (process.versions.v8.startsWith('11.')) setFlagsFromString('--interrupt-budget=500000')
 }

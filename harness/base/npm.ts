@@ -144,7 +144,7 @@ export const installNpmPackages = async (
  * import assert from 'node:assert'
  * import { defineDriver } from 'schism'
  *
- * const mongodb = defineDriver<{ MongoClient: unknown }>('mongodb', '6.22.0', '2026-12-28')
+ * const mongodb = defineDriver<{ MongoClient: unknown }>('mongodb', '7.5.0', '2027-01-07')
  * assert.equal(typeof mongodb.load, 'function') // `await mongodb.load()` returns the module
  * ```
  */

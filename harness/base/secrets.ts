@@ -137,7 +137,7 @@ const makePattern = (): RegExp =>
   new RegExp(
     [...spellings]
       .sort((a, b) => b.length - a.length)
-      .map((text) => text.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&'))
+      .map((text) => RegExp.escape(text))
       .join('|'),
     'g',
   )

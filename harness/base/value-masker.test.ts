@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ValueMasker } from './value-masker.ts'
 
@@ -13,7 +13,7 @@ test('a token is masked in its field, and from then on wherever it occurs', () =
   ])
 })
 
-test('two texts are equal after masking only if they were before, and stay so', () => {
+test('two texts are equal after masking only if they were before, and stay so', async () => {
   const field = fc.record({ name: fc.constantFrom('id', 'password'), nth: fc.nat(12) })
   const property = fc.property(fc.array(field), (fields) => {
     const masker = new ValueMasker()
@@ -21,5 +21,5 @@ test('two texts are equal after masking only if they were before, and stay so', 
     const masked = fields.map(({ name }, at) => masker.mask({ [name]: texts[at] })[name])
     expect(masked.map((text) => masked.indexOf(text))).toEqual(texts.map((text) => texts.indexOf(text)))
   })
-  fc.assert(property)
+  await fc.assert(property)
 })

@@ -57,7 +57,8 @@ export const workerPool = <Task, Result>(
       new Promise((resolve, reject) => {
         rejecters.add(reject)
         pool
-          .run(task, options)
+          // Piscina derives the type of `transferList` from the wrong overload of `postMessage`.
+          .run(task, options as Parameters<typeof pool.run>[1])
           .then(resolve, reject)
           .finally(() => rejecters.delete(reject))
       }),

@@ -2,7 +2,7 @@
  * The real commands as users and programs call them: what each prints with `--json` is validated against its schema,
  * and the examples of every `--help` are run, or at least parsed where that would take containers or minutes.
  */
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { execa } from 'execa'
 import { split as splitWords } from 'shlex'
@@ -299,4 +299,13 @@ describe('the CLI', () => {
     expect(['UsageError', 'StoreError']).toContain((refused as Error).name)
     expect((refused as Error).message).not.toContain('\n')
   })
+})
+
+test('an older Node than the package asks for is refused in one line', async () => {
+  const { engines } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+  const oldest = Number(engines.node.replace('>=', ''))
+  const older = `--import=data:text/javascript,Object.defineProperty(process.versions,'node',{value:'${oldest - 1}.9.0'})`
+  const { exitCode, stderr } = await execa('node', [older, bin, '--version'], options)
+  expect(stderr).toBe(`schism: ${process.execPath} is Node ${oldest - 1}.9.0, expected Node ${oldest} or later`)
+  expect(exitCode).toBe(253)
 })

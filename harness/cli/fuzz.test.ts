@@ -6,7 +6,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { split } from 'shlex'
 import { afterAll, expect, test } from 'vitest'
 import { stringify } from 'yaml'
@@ -51,7 +51,7 @@ const MAX_MS = 3000
 
 const fuzz = async <T>(count: number, inputs: fc.Arbitrary<T>, read: (input: T) => unknown) => {
   let [accepted, refused] = [0, 0]
-  const property = fc.asyncProperty(inputs, async (input) => {
+  const property = fc.property(inputs, async (input) => {
     const before = process.cpuUsage()
     try {
       await read(input)

@@ -186,7 +186,7 @@ export const replaceMaelstromOptions = (argv: readonly string[]): readonly strin
   const nodes = Number(count ?? (names.length || DEFAULT_NODE_NAMES.length))
   const concurrency = (given.get('concurrency')?.at(-1) ?? (hasDefaults ? '1n' : undefined))
     // An invalid node count is reported elsewhere.
-    ?.replace(/^(\d+)n$/, (_, times) => String(Number(times) * (nodes >= 1 ? nodes : 1)))
+    ?.replace(/^(\d+)n$/, (_, times) => String(Number(times) * Math.max(nodes || 1, 1)))
   const programs = [...(given.get('bin') ?? []), ...(given.get('program') ?? [])]
   const translated = [...given].flatMap(([name, values]) => {
     if (['bin', 'node-count', ...SHARED].includes(name)) return []

@@ -1,5 +1,5 @@
 /** The reader of plain command lines must agree with yargs on every command line that it accepts. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { FIXED_SEED, readTestSeed } from '../../checkers/testing/runs.ts'
 import { type Command, listOptions } from './command.ts'
@@ -47,9 +47,8 @@ const linesOf = (command: Command) => {
 test('the fast parser returns the same arguments as yargs for every command line that it accepts', async () => {
   let compared = 0
   // The lines of the fixed seed alone reach the count below.
-  const lines = [FIXED_SEED, readTestSeed()].flatMap((seed) =>
-    fc.sample(fc.oneof(...all.map(linesOf)), { numRuns: 600, seed }),
-  )
+  const sample = (seed: number) => fc.sample(fc.oneof(...all.map(linesOf)), { numRuns: 600, seed })
+  const lines = [...(await sample(FIXED_SEED)), ...(await sample(readTestSeed()))]
   for (const { command, argv } of lines) {
     const plain = await (async () => parsePlainArguments(command, argv))().catch(messageOf)
     if (plain === undefined) continue

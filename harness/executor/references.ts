@@ -53,7 +53,7 @@ export class References {
     const { userSystem, variables, seed, startDate, nodes, options, image } = run
     const used = new Map<string, Observation>()
     const judging = judgeVisit(history, visit)
-    for (let next = judging.next(); !next.done; ) {
+    for (let next = judging.next(); !next.done;) {
       const request = next.value
       const key = JSON.stringify([userSystem, variables, seed, startDate, nodes, options, image, request])
       const result = this.known.get(key) ?? readResult(await execute(planReference(run, request)), visit)

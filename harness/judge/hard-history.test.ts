@@ -35,7 +35,7 @@ const file = (name: string, operations: number, clients: number, letters: string
       state = f === 'put' ? value! : state + value
       return value
     }
-    for (let completed = 0; completed < operations; ) {
+    for (let completed = 0; completed < operations;) {
       const client = below(clients)
       const shared = { process: key * clients + client, key }
       const pending = open[client]

@@ -1,6 +1,6 @@
 /** Whatever values a well-formed history holds, checkers give a verdict, and it can be reported and converted. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Checker, Limits } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
@@ -63,11 +63,11 @@ const judge = (
   return true
 }
 
-test('checkers still give a verdict after fields of a history are replaced by unexpected values', () => {
+test('checkers still give a verdict after fields of a history are replaced by unexpected values', async () => {
   let judged = 0
   const samples = fc.noBias(fc.constantFrom(...sampleHistories.values()))
   const some = fc.noBias(fc.shuffledSubarray([...checkers], { minLength: checkers.size }))
-  assertWithCoverage(
+  await assertWithCoverage(
     fc.property(samples, edgeCaseEdits(), some, (events, edits, shuffled) => {
       const history = read(events)
       const chosen: (readonly [string, Checker])[] = []
@@ -80,7 +80,7 @@ test('checkers still give a verdict after fields of a history are replaced by un
   )
 })
 
-test('a history with malformed nemesis records still gets a verdict', () => {
+test('a history with malformed nemesis records still gets a verdict', async () => {
   const own = ['stats', 'progress', 'election-safety'].map((name) => [name, checkers.get(name)!] as const)
   const chosen = [
     ...own,
@@ -90,7 +90,7 @@ test('a history with malformed nemesis records still gets a verdict', () => {
       recovery: recoveryChecker,
     }),
   ]
-  fc.assert(
+  await fc.assert(
     fc.property(edgeCaseEdits(), (edits) => void judge(historyWithAllNemesisEvents, edits, chosen)),
     { numRuns: propertyRuns(20) },
   )

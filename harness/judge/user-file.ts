@@ -1,6 +1,6 @@
 /**
- * Loads plug-ins from a user's TypeScript or JavaScript file. The file is bundled first, because Node 20 cannot run
- * TypeScript. Imports of `schism` resolve to the running modules, so that both sides share classes such as
+ * Loads plug-ins from a user's TypeScript or JavaScript file. The file is bundled first, because Node runs only a
+ * part of TypeScript. Imports of `schism` resolve to the running modules, so that both sides share classes such as
  * `DefiniteError`. Other packages are resolved from the file first, then from schism's dependencies.
  */
 

@@ -27,22 +27,23 @@ const run = (command: string, ...args: string[]) =>
   })
 
 test('the examples compile under strict TypeScript', async () => {
-  const options = '--strict --noEmit --skipLibCheck --module nodenext --target es2022'.split(' ')
+  const options = '--strict --noEmit --skipLibCheck --module nodenext --target esnext'.split(' ')
   const { all, exitCode } = await run('tsc', '--singleThreaded', ...options, ...examples.map(([, name]) => name!))
   expect([all, exitCode]).toEqual(['', 0])
 })
 
 test('the race example fails with the documented output, and the other examples pass', async () => {
-  const { stdout } = await run(
+  await run(
     'vitest',
     'run',
     '--reporter=json',
+    '--outputFile=results.json',
     '--testTimeout=120000',
     '--no-isolate',
     '--maxWorkers=1',
     '--execArgv=--no-opt',
   )
-  const { numPassedTests, testResults } = JSON.parse(stdout) as {
+  const { numPassedTests, testResults } = JSON.parse(readFileSync(join(project, 'results.json'), 'utf8')) as {
     numPassedTests: number
     testResults: { assertionResults: { failureMessages: string[] }[] }[]
   }
@@ -62,6 +63,6 @@ test('the matchers work and save a report when loaded as CommonJS, as Jest does'
       .then(() => expect.toBeLinearizable(history, 'register'))
       .then(({ message }) => console.log(message()))`
   writeFileSync(join(project, 'jest.cjs'), script)
-  const { all } = await run(process.execPath, '--no-experimental-require-module', 'jest.cjs')
+  const { all } = await run(process.execPath, '--no-require-module', 'jest.cjs')
   expect(all).toMatch(/^VIOLATION.*\n.*read 1.*\nreport: .*report\.html$/)
 })

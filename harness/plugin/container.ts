@@ -8,6 +8,9 @@ import type { NpmPackages } from './packages.ts'
 export const debianReleases = ['bullseye', 'bookworm', 'trixie', 'sid'] as const
 export type DebianRelease = (typeof debianReleases)[number]
 
+/** The package of conda-forge for containers in which schism runs JavaScript. @internal */
+export const CONDA_NODE = 'nodejs=26.10.0'
+
 export type Image = ImageSource & {
   /** The image for an arm64 engine, or `none` if there is none. Default: the same image. */
   readonly arm64?: ImageSource | 'none'

@@ -259,8 +259,7 @@ export interface RwRegisterCall {
   readonly value: readonly RwRegisterOperation[]
 }
 export type RwRegisterOperation =
-  | readonly [kind: 'w', key: number, value: number]
-  | readonly [kind: 'r', key: number, value: number | null]
+  readonly [kind: 'w', key: number, value: number] | readonly [kind: 'r', key: number, value: number | null]
 
 /** Balances by account. */
 export type Balances = Readonly<Record<string, number | null>>

@@ -73,13 +73,7 @@ export interface RecordedMark {
 }
 
 export type RecordedEvent =
-  | RecordedMark
-  | RecordedRequest
-  | RecordedAnswer
-  | RecordedUnsynced
-  | RecordedSync
-  | RecordedFileChange
-  | RecordedBoot
+  RecordedMark | RecordedRequest | RecordedAnswer | RecordedUnsynced | RecordedSync | RecordedFileChange | RecordedBoot
 
 /**
  * `at` is the time of the event, in seconds from the start of the main phase. It is negative while the cluster starts.

@@ -61,7 +61,7 @@ const cleanInPlace = async (file: FileHandle): Promise<void> => {
   let read = 0
   let written = 0
   let held = ''
-  for (let isEnd = false; !isEnd; ) {
+  for (let isEnd = false; !isEnd;) {
     const { bytesRead } = await file.read(chunk, 0, CHUNK_BYTES, read)
     read += bytesRead
     isEnd = bytesRead === 0
@@ -76,6 +76,6 @@ const cleanInPlace = async (file: FileHandle): Promise<void> => {
 }
 
 const writeAll = async (file: FileHandle, bytes: Buffer, position: number): Promise<void> => {
-  for (let done = 0; done < bytes.length; )
+  for (let done = 0; done < bytes.length;)
     done += (await file.write(bytes, done, bytes.length - done, position + done)).bytesWritten
 }

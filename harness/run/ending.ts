@@ -121,7 +121,7 @@ export class FinalPhase {
     const { cluster, timeoutMs, signal, countExits } = this.context
     let handled = 0
     let exits = await countExits()
-    for (let restarts = 0; ; ) {
+    for (let restarts = 0; ;) {
       if (exits > handled) {
         handled = exits
         restarts++

@@ -12,7 +12,7 @@ test('timers that fire on time show no starvation', async () => {
 
 test('a blocked event loop is measured as starvation', () => {
   const stop = measureHostLoad(realClock())
-  for (const end = monotonicMs() + 400; monotonicMs() < end; );
+  for (const end = monotonicMs() + 400; monotonicMs() < end;);
   expect((stop() as { lateShare: number }).lateShare).toBeGreaterThan(0.7)
 })
 

@@ -1,5 +1,5 @@
 /** Tests that every compose file either becomes a system or is rejected with a usage error that names the file. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { edgeCaseEdits, inheritedNames, withEdits } from '../../checkers/testing/odd-values.ts'
 import { assertWithCoverage, propertyRuns } from '../../checkers/testing/runs.ts'
@@ -77,11 +77,11 @@ const oddTexts = [
   'BIG_NUMBER',
 ]
 
-test('a randomly mutated project either loads or is rejected with an error that names a file', () => {
+test('a randomly mutated project either loads or is rejected with an error that names a file', async () => {
   const plain = JSON.stringify(project)
   expect(describeProject(plain)).toContain('"argv":["serve","--port","1"]')
   let accepted = 0
-  assertWithCoverage(
+  await assertWithCoverage(
     fc.property(edgeCaseEdits(oddTexts), fc.nat(2), (edits, order) => {
       const odd = JSON.stringify(withEdits(project, edits)).replaceAll('"BIG_NUMBER"', '9'.repeat(30))
       const told = describeProject(...[[odd], [odd, plain], [plain, odd]][order]!)

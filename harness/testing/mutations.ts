@@ -1,5 +1,5 @@
 /** For fuzz tests: damages a valid input, in its structure or in its text. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { edgeCaseEdits, edgeCaseValues, withEdits } from '../../checkers/testing/odd-values.ts'
 
 const fragments = [

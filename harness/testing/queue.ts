@@ -32,7 +32,7 @@ export const startSchism = (args: readonly string[], { cwd, env, bin = SCHISM }:
   /** Waits until the output matches `pattern`. @throws Error if the process exits first */
   const awaitText = async (pattern: RegExp): Promise<void> => {
     while (!pattern.test(printed)) {
-      if (child.exitCode !== null) throw new Error(`ended without ${pattern}:\n${printed}`)
+      if (child.nodeChildProcess.exitCode !== null) throw new Error(`ended without ${pattern}:\n${printed}`)
       await delay(50)
     }
   }

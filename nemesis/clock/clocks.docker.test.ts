@@ -81,7 +81,7 @@ type OffsetBounds = readonly [from: number, to: number]
 /** Intersects the bounds from repeated queries until they are less than `width` ms apart, for at most 30 s. */
 const narrowBounds = async (width: number, ask: () => Promise<OffsetBounds | undefined>): Promise<OffsetBounds> => {
   let bounds: OffsetBounds = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY]
-  for (const deadline = performance.now() + 30_000; performance.now() < deadline; ) {
+  for (const deadline = performance.now() + 30_000; performance.now() < deadline;) {
     const [from, to] = (await ask()) ?? bounds
     bounds = [Math.max(from, bounds[0]), Math.min(to, bounds[1])]
     if (bounds[1] - bounds[0] < width) break

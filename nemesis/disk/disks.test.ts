@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Fault, random } from '../../harness/index.ts'
 import { testTopology } from '../../harness/testing/faults.ts'
@@ -27,8 +27,8 @@ const faults = {
 const topology = (size: number) => testTopology(size, size % 2 === 1)
 
 describe.each(Object.entries(faults))('generated plans of %s', (_, fault) => {
-  test('match the schema, are deterministic, name only existing nodes and are never rejected', () => {
-    fc.assert(
+  test('match the schema, are deterministic, name only existing nodes and are never rejected', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 9 }), fc.integer({ min: 0, max: 9 }), fc.integer(), (size, nth, seed) => {
         const plan = fault.plan(topology(size), random(seed), nth)
         expect(fault.schema.parse(JSON.parse(JSON.stringify(plan)))).toEqual(plan)

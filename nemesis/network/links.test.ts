@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { random, type Topology } from '../../harness/index.ts'
 import { testCluster, testTopology } from '../../harness/testing/faults.ts'
@@ -36,8 +36,8 @@ describe('the links of a fault plan', () => {
     expect(refuseLinks({ of: 'all' }, testTopology(1))).toContain('clients')
     expect(refuseLinks({ of: 'all', with: 'clients' }, testTopology(1))).toBeUndefined()
   })
-  test('are valid, deterministic and between known nodes if the plan is generated', () => {
-    fc.assert(
+  test('are valid, deterministic and between known nodes if the plan is generated', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 9 }), fc.nat(9), fc.integer(), (size, nth, seed) => {
         const plan = planLinks(testTopology(size), random(seed), nth)
         expect(linksSchema.parse(JSON.parse(JSON.stringify(plan)))).toEqual(plan)

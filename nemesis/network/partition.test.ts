@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { random } from '../../harness/index.ts'
 import { testTopology } from '../../harness/testing/faults.ts'
@@ -98,8 +98,8 @@ describe('partition plans', () => {
     })
   })
 
-  test('every generated plan is valid, names only members, and cuts at least one link', () => {
-    fc.assert(
+  test('every generated plan is valid, names only members, and cuts at least one link', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 2, max: 9 }),
         fc.integer({ min: 0, max: 9 }),

@@ -16,7 +16,7 @@ import {
   type RecordedUnsynced,
   type Timed,
 } from '../../harness/index.ts'
-import { groupBy, listDiskStates } from './crash-states.ts'
+import { listDiskStates } from './crash-states.ts'
 
 type Moment = Timed<RecordedSync | RecordedUnsynced>
 
@@ -93,7 +93,7 @@ const namePlace = (run: RecordedRun, moment: Moment): string => {
   const first = isFirstWrite(run, moment) ? ' at its first write' : ''
   const restart = findLastBoot(run) === undefined ? '' : ' after a restart'
   const names = new Map([...new Set(moment.changes.map((one) => one.file))].map((name) => [name, maskIds(name)]))
-  const counts = groupBy(moment.changes, (one) => `${one.action} ${names.get(one.file)}`)
+  const counts = Map.groupBy(moment.changes, (one) => `${one.action} ${names.get(one.file)}`)
   // Only the synced file's changes are counted. Files that are never synced would make each sync differ from the last.
   const kinds = [...counts].map(([kind, same]) =>
     same[0]!.file === file ? `${kind} (${same.length > 2 ? 'many' : same.length})` : kind,
@@ -127,7 +127,7 @@ const labelMoment = (run: RecordedRun, moment: Moment): string => {
  */
 const groupByPlace = <M extends Moment>(run: RecordedRun, moments: readonly M[]) => {
   const lasts = new Map<string, { readonly at: number; readonly repeats: number }>()
-  return groupBy(moments, (moment) => {
+  return Map.groupBy(moments, (moment) => {
     const place = namePlace(run, moment)
     const last = lasts.get(moment.node + place)
     const isRepeated = last !== undefined && moment.at - last.at <= BURST_S

@@ -58,17 +58,6 @@ interface Choice {
   readonly torn?: UnsyncedChange
 }
 
-/** `Map.groupBy`, which Node 20 lacks. */
-export const groupBy = <T>(items: readonly T[], name: (item: T) => string): Map<string, T[]> => {
-  const groups = new Map<string, T[]>()
-  for (const item of items) {
-    const key = name(item)
-    if (!groups.has(key)) groups.set(key, [])
-    groups.get(key)!.push(item)
-  }
-  return groups
-}
-
 /** The changes that can survive if these are lost. */
 const listSurvivors = (changes: readonly UnsyncedChange[], lost: readonly UnsyncedChange[]) => {
   const gone = new Set(lost.map(({ position }) => position))
@@ -79,7 +68,7 @@ const listSurvivors = (changes: readonly UnsyncedChange[], lost: readonly Unsync
 /** The likeliest to find a bug come first. */
 const listChoices = (changes: readonly UnsyncedChange[]): readonly Choice[] => {
   const newest = changes.slice(-MAX_SINGLES).toReversed()
-  const files = groupBy(changes.toReversed(), ({ file }) => maskIds(file))
+  const files = Map.groupBy(changes.toReversed(), ({ file }) => maskIds(file))
   const before = (change: UnsyncedChange) => changes.slice(0, changes.indexOf(change))
   const singles = newest.flatMap((change, age) => {
     const name = `change ${age + 1} from the end`

@@ -1,5 +1,5 @@
 /** GitHub's workflow commands: one per line, within the limits, and safe from injection by a system's output. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { annotationLimits, formatAnnotations } from './annotations.ts'
 import { anyRecord, makeCase, makeRecord, makeRecordWithEachResult, sampleOutcomes } from './testing/sample.ts'
@@ -33,8 +33,8 @@ describe('annotations', () => {
     expect(formatAnnotations(makeRecord([makeCase()]))).toEqual([])
   })
 
-  test('stay on one line each and within the limits for any text', () => {
-    fc.assert(
+  test('stay on one line each and within the limits for any text', async () => {
+    await fc.assert(
       fc.property(anyRecord, (record) => {
         for (const line of formatAnnotations(record)) {
           const [, , title, message] = shape.exec(line) ?? []

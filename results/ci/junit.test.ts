@@ -1,7 +1,7 @@
 /** JUnit files: how each result is reported, and that the XML is valid for any output of the system under test. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { XMLParser } from 'fast-xml-parser'
 import { describe, expect, test } from 'vitest'
 import { memoryPages, validateXML } from 'xmllint-wasm'
@@ -96,7 +96,7 @@ describe('a JUnit file', () => {
 
   test('is well-formed and passes the schema for any text', async () => {
     // One call, because the validator takes long to start.
-    expect(await errorsOf(...fc.sample(anyRecord, 12).map((record) => junit(record)))).toEqual([])
+    expect(await errorsOf(...(await fc.sample(anyRecord, { numRuns: 12 })).map((record) => junit(record)))).toEqual([])
   })
 
   test('stays within its size limit, keeps the worst cases, and counts the omitted ones', () => {

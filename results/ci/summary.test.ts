@@ -1,5 +1,5 @@
 /** The Markdown summary: its order, GitHub's size limit, and the escaping of untrusted text. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { formatMarkdownSummary } from './summary.ts'
 import { anyRecord, anyText, makeCase, makeRecord, makeRecordWithEachResult, sampleOutcomes } from './testing/sample.ts'
@@ -37,8 +37,8 @@ describe('the summary', () => {
     expect(page).toMatch(/does not fit here: see `ci\.json`/)
   })
 
-  test('never exceeds a given byte limit', () => {
-    fc.assert(
+  test('never exceeds a given byte limit', async () => {
+    await fc.assert(
       fc.property(anyRecord, fc.nat(5000), (record, bytes) => {
         expect(Buffer.byteLength(formatMarkdownSummary(record, bytes))).toBeLessThanOrEqual(bytes)
       }),
@@ -46,8 +46,8 @@ describe('the summary', () => {
     )
   })
 
-  test('escapes untrusted text, so it cannot form markup, mentions or links', () => {
-    fc.assert(
+  test('escapes untrusted text, so it cannot form markup, mentions or links', async () => {
+    await fc.assert(
       fc.property(anyText, (text) => {
         const page = formatMarkdownSummary(
           makeRecord([makeCase({ ...sampleOutcomes.unknown, name: text, says: text })]),

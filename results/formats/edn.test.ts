@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { FormatError, readHistoryFrom } from './read.ts'
@@ -327,8 +327,8 @@ describe('any EDN value', () => {
 
   test(
     'parses to the same value in every notation',
-    () => {
-      fc.assert(
+    async () => {
+      await fc.assert(
         fc.property(written, ([text, value]) => {
           const [event] = events(`{:type :invoke, :process 0, :f :write, :value ${text}}`, {
             independent: false,
@@ -341,8 +341,8 @@ describe('any EDN value', () => {
     patience,
   )
 
-  test('sorts to the same position in a set, regardless of the order in the file', () => {
-    fc.assert(
+  test('sorts to the same position in a set, regardless of the order in the file', async () => {
+    await fc.assert(
       fc.property(fc.array(written, { maxLength: 6 }), fc.gen(), (elements, draw) => {
         const set = (all: typeof elements): unknown =>
           events(`{:type :invoke, :process 0, :f :write, :value #{${all.map(([text]) => text).join(' ')}}}`, {

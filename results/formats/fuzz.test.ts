@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { assertWithCoverage, propertyRuns } from '../../checkers/testing/runs.ts'
 import { FormatError, type FormatName, readHistoryFrom } from './read.ts'
@@ -131,9 +131,9 @@ describe.each(Object.entries(samples))('a mutated history in the format %s', (fo
     }
   }
 
-  test('is either read or rejected with a one-line error that names the location', () => {
+  test('is either read or rejected with a one-line error that names the location', async () => {
     let refused = 0
-    assertWithCoverage(
+    await assertWithCoverage(
       fc.property(fc.array(mutation, { minLength: 1, maxLength: 4 }), fc.boolean(), (changes, told) => {
         const changed = changes.reduce(mutate, bytes)
         try {

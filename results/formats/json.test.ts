@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { FormatError, readHistoryFrom } from './read.ts'
@@ -139,8 +139,8 @@ describe('JSON lines', () => {
 
   test(
     'give the same result with the fast scanner as with JSON.parse, even when mutated',
-    () => {
-      fc.assert(
+    async () => {
+      await fc.assert(
         fc.property(mutated, (text) => {
           // White space makes the scanner give up, which forces the slow path.
           expect(outcome(`${text}\n`)).toEqual(outcome(`${text.replace('{', '{ ')}\n`))

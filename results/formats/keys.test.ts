@@ -1,5 +1,5 @@
 /** Keys of maps and of histories may be any values. Two parsed keys must be equal exactly when the written ones are. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
@@ -73,8 +73,8 @@ describe('two values', () => {
   const two = fc.tuple(value, value, fc.nat(1), fc.nat(1))
   const ways = [0, -1]
 
-  test('are equal after parsing exactly when their keys and elements are equal', () => {
-    fc.assert(
+  test('are equal after parsing exactly when their keys and elements are equal', async () => {
+    await fc.assert(
       fc.property(two, ([one, other, first, second]) => {
         const [a, b] = historyOf(
           ['write', `[${one.ways.at(ways[first]!)}]`, 1],
@@ -94,8 +94,8 @@ describe('two values', () => {
     )
   })
 
-  test('used as keys refer to different registers exactly when the values differ', () => {
-    fc.assert(
+  test('used as keys refer to different registers exactly when the values differ', async () => {
+    await fc.assert(
       fc.property(two, ([one, other, first, second]) => {
         const [a, b] = [one.ways.at(ways[first]!)!, other.ways.at(ways[second]!)!]
         const isOne = one.text === other.text

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { createTestFolder } from '../testing/folders.ts'
 import { FormatError, readHistory, readHistoryFrom } from './read.ts'
@@ -153,12 +153,12 @@ describe('the JSON lines reader rejects, with the location,', () => {
       }
     })
 
-  test('any other malformed input: mutated bytes only ever cause a FormatError', () => {
+  test('any other malformed input: mutated bytes only ever cause a FormatError', async () => {
     const text = Buffer.from(
       [line({ key: 1 }), line({ type: 'ok', key: 1, value: [1, 'a'] }), line({ time: 7 })].join('\n'),
     )
     const mutation = fc.record({ at: fc.nat(text.length - 1), byte: fc.nat(255), cut: fc.nat(9) })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(mutation, { minLength: 1, maxLength: 4 }), (mutations) => {
         let bytes = Buffer.from(text)
         for (const { at, byte, cut } of mutations) {

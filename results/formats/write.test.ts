@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type EventInput, History, HistoryError, NO_REASON_GIVEN } from '../../checkers/core/history/history.ts'
 import { propertyRuns } from '../../checkers/testing/runs.ts'
@@ -74,8 +74,8 @@ describe('a history survives a round trip', () => {
 
   test(
     'in JSON lines',
-    () => {
-      fc.assert(
+    async () => {
+      await fc.assert(
         fc.property(histories, ({ history }) => {
           const again = readHistoryFrom(written('jsonl', history), 'h')
           expect(plain(again.history)).toEqual(plain(history))
@@ -89,8 +89,8 @@ describe('a history survives a round trip', () => {
 
   test(
     'in EDN',
-    () => {
-      fc.assert(
+    async () => {
+      await fc.assert(
         fc.property(histories, ({ keyed, history }) => {
           const clients = [...history].some(({ process }) => process !== 'nemesis')
           const options = { format: 'edn', independent: keyed && clients } as const

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
 import { type EventInput, History } from '../../checkers/core/history/history.ts'
@@ -101,9 +101,9 @@ describe('in a set workload', () => {
     }
   })
 
-  test('the totals match the statistics of the set checker', () => {
+  test('the totals match the statistics of the set checker', async () => {
     const add = fc.record({ acked: fc.boolean(), reads: fc.subarray([0, 1, 2]) })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(add, { minLength: 1, maxLength: 12 }), (adds) => {
         const events = adds.flatMap(({ acked }, n) => call(n, 'add', n, acked ? 'ok' : 'info'))
         const reads = [0, 1, 2].flatMap((read) => {

@@ -21,7 +21,7 @@ export const readMessageLogChunks = (folder: string, name: string): readonly Mes
 
 export const chunkMessageLog = (log: Buffer): readonly MessageLogChunk[] => {
   const pieces: MessageLogChunk[] = []
-  for (let from = 0; from < log.length; ) {
+  for (let from = 0; from < log.length;) {
     const end = log.indexOf('\n', from + PIECE_BYTES) + 1 || log.length
     const fromNs = Number.parseFloat(log.toString('utf8', from, from + 20)) * 1e9
     pieces.push({ fromNs, bytes: log.subarray(from, end) })

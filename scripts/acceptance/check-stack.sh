@@ -4,20 +4,27 @@
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 project=$(mktemp -d)
-trap 'unset DOCKER_HOST; bash "$root/scripts/suite/two-hosts.sh" down; docker rmi -f schism-worker >/dev/null; rm -rf "$project"' EXIT
+trap 'unset DOCKER_HOST; bash "$root/scripts/suite/two-hosts.sh" down; docker rmi -f schism-worker schism-worker-base >/dev/null; rm -rf "$project"' EXIT
 
 cd "$project"
 npm init -y >/dev/null
 npm install --silent "./$(npm pack --silent --ignore-scripts "$root")"
 schism=node_modules/schism/bin/schism.mjs
-# This machine builds all images, because the two hosts have no internet access. The base image is Debian 13, as in the
-# Dockerfile.
+# This machine builds all images, because the two hosts have no internet access. The base image is Debian 13 with Node,
+# as in the Dockerfile.
 node $schism test etcd --nodes 3 --time-limit 2 --quiet >/dev/null
 node --input-type=module -e "
   const folder = '$project/node_modules/schism/dist/harness/backends/shared/engine'
   const [{ ensureBaseImage }, { openEngine }] = await Promise.all([import(folder + '/base-image.js'), import(folder + '/engine.js')])
   await ensureBaseImage(openEngine(), 'trixie', console.error, new AbortController().signal)"
-docker build -q --network host --force-rm --build-arg BASE=schism/base:trixie -t schism-worker -f node_modules/schism/examples/campaigns/Dockerfile .
+mkdir base && cp "$(node -p process.execPath)" base/node
+docker build -q --network host --force-rm -t schism-worker-base -f - base <<EOF
+FROM schism/base:trixie
+RUN apt-get update && apt-get install -y --no-install-recommends libatomic1
+COPY node /usr/local/bin/node
+EOF
+rm -r base
+docker build -q --network host --force-rm --build-arg BASE=schism-worker-base -t schism-worker -f node_modules/schism/examples/campaigns/Dockerfile .
 mapfile -t images < <(docker images --format '{{.Repository}}:{{.Tag}}' | grep -E '^schism(-worker:|/(base:bookworm|agent:|etcd:))')
 bash "$root/scripts/suite/two-hosts.sh" up "${images[@]}" >/dev/null
 docker save "${images[@]}" | docker -H unix:///run/schism-hosts/2.sock load -q >/dev/null

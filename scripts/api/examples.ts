@@ -66,8 +66,8 @@ export const writeExampleProject = (examples: readonly DocstringExample[]) => {
  */
 export const compileProject = async (project: string, options: object): Promise<readonly string[]> => {
   const compilerOptions = {
-    target: 'ES2023',
-    lib: ['ES2023', 'ESNext.Disposable'],
+    target: 'ESNext',
+    lib: ['ESNext'],
     types: ['node'],
     module: 'nodenext',
     strict: true,

@@ -44,11 +44,11 @@ const browser = {
   output: { dir: 'dist/browser', chunkFileNames: 'part-[hash].js' },
 }
 
-/** Jest cannot load ES modules without a flag. */
+/** Jest cannot load ES modules without a flag, and fast-check is one. So this build includes it. */
 const commonjs = {
   input: { ...input, jest: library('matchers/jest') },
   platform: 'node',
-  external: ['fast-check', 'vite'],
+  external: ['vite'],
   plugins: [withOriginalDirnames('__dirname')],
   output: {
     dir: 'dist/commonjs',
@@ -62,7 +62,7 @@ const commonjs = {
 const esm = {
   input: { ...commonjs.input, vitest: library('matchers/vitest') },
   platform: 'node',
-  external: [...commonjs.external, 'vitest'],
+  external: ['fast-check', 'vite', 'vitest'],
   plugins: [withOriginalDirnames('import.meta.dirname')],
   output: { dir: 'packages/check/dist/esm', chunkFileNames: 'part-[hash].js' },
 }

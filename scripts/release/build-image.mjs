@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { root } from '../setup.mjs'
 
-const USUAL_BASE = 'node:20-bookworm-slim'
+const USUAL_BASE = 'node:26-bookworm-slim'
 const LOCAL_BASE = 'schism/node:local'
 /** All stages of the build inherit it from the local base. */
 const LABEL = 'schism.image=release'
@@ -26,6 +26,7 @@ const buildLocalBase = () => {
   const lines = [
     'FROM schism/base:bookworm',
     `LABEL ${LABEL}`,
+    'RUN apt-get update && apt-get install -y --no-install-recommends libatomic1',
     'COPY node /usr/local/bin/node',
     'COPY npm /usr/local/lib/npm',
     'RUN ln -s ../lib/npm/bin/npm-cli.js /usr/local/bin/npm',

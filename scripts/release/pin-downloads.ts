@@ -10,11 +10,11 @@ import { execa } from 'execa'
 import { openEngine } from '../../harness/backends/shared/engine/engine.ts'
 import { condaLockKey, debianImageName, PINS_FILE, readPins } from '../../harness/backends/shared/engine/pins.ts'
 import { findImageSource, toCondaPlatform } from '../../harness/backends/shared/engine/processor.ts'
-import { CONDA_NODE, nameBundlerBinding } from '../../harness/backends/virtual-time/in-engine/image.ts'
+import { nameBundlerBinding } from '../../harness/backends/virtual-time/in-engine/image.ts'
 import { loadCatalog } from '../../harness/base/catalog.ts'
 import { messageOf } from '../../harness/base/errors.ts'
 import { withTempFolder } from '../../harness/base/temp-folder.ts'
-import { debianReleases, type Image } from '../../harness/plugin/container.ts'
+import { CONDA_NODE, debianReleases, type Image } from '../../harness/plugin/container.ts'
 import { updateNpmLocks } from './npm-locks.ts'
 
 const [architecture = 'amd64'] = process.argv.slice(2)

@@ -1,5 +1,5 @@
 /** Runs before every test file. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect } from 'vitest'
 import { tuneV8 } from '../../harness/base/compiler.ts'
 import { forgetSecrets } from '../../harness/base/secrets.ts'

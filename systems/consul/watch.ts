@@ -45,7 +45,7 @@ export const openWatch = async ({ node, options }: ClientContext): Promise<Clien
 const follow = async (api: ConsulApi, watch: BufferedWatch, start: number): Promise<void> => {
   const never = new AbortController().signal
   try {
-    for (let last = start; ; ) {
+    for (let last = start; ;) {
       const { found, index } = await api.read(`${PREFIX}?recurse&index=${last}`, never)
       const changed = found.filter(({ ModifyIndex }) => ModifyIndex > last)
       for (const { Key, ModifyIndex } of changed.toSorted((a, b) => a.ModifyIndex - b.ModifyIndex))

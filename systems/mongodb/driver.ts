@@ -1,6 +1,6 @@
 /**
- * MongoDB's own driver, and the few of its types that schism uses. Version 6 is the last that supports MongoDB 4.2 on
- * Node 20.
+ * MongoDB's own driver, and the few of its types that schism uses. Later versions refuse MongoDB 4.2, whose known
+ * bugs schism must find.
  */
 import { defineDriver } from '../../harness/index.ts'
 
@@ -35,14 +35,7 @@ export interface Database {
  * What a server was at its last heartbeat. `RSGhost` has no replica set yet, and `RSOther` is starting or recovering.
  */
 export type ServerType =
-  | 'Standalone'
-  | 'Mongos'
-  | 'RSPrimary'
-  | 'RSSecondary'
-  | 'RSArbiter'
-  | 'RSOther'
-  | 'RSGhost'
-  | 'Unknown'
+  'Standalone' | 'Mongos' | 'RSPrimary' | 'RSSecondary' | 'RSArbiter' | 'RSOther' | 'RSGhost' | 'Unknown'
 
 export interface MongoClient {
   connect(): Promise<unknown>
@@ -65,4 +58,4 @@ export interface DriverError extends Error {
 
 export const driver = defineDriver<{
   readonly MongoClient: new (url: string, options: Document) => MongoClient
-}>('mongodb', '6.22.0', '2026-12-28')
+}>('mongodb', '7.5.0', '2027-01-07')

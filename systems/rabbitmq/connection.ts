@@ -4,7 +4,7 @@ import { type ClusterNode, DefiniteError, defineDriver } from '../../harness/ind
 import { withTimeout } from '../shared/health.ts'
 import { CLIENT_PORT } from './nodes.ts'
 
-export const driver = defineDriver<{ connect: typeof connect }>('amqplib', '2.4.4', '2026-12-28')
+export const driver = defineDriver<{ connect: typeof connect }>('amqplib', '2.4.6', '2027-01-07')
 
 /**
  * The connect timeout. It is shorter than the operation timeout, so that a failed connect is reported as `fail`, not

@@ -3,13 +3,7 @@ import type { WatchCall, WatchedChange, WatchNotice } from '../../harness/index.
 import type { SimulatedResponse } from '../../harness/run/simulate-calls.ts'
 
 export type WatchBug =
-  | 'rewinds'
-  | 'ignores-future'
-  | 'forgets-deletes'
-  | 'goes-silent'
-  | 'early-progress'
-  | 'stale-reads'
-  | 'drops'
+  'rewinds' | 'ignores-future' | 'forgets-deletes' | 'goes-silent' | 'early-progress' | 'stale-reads' | 'drops'
 
 export class WatchServer {
   private readonly log: (readonly [revision: number, changes: readonly WatchedChange[]])[] = []

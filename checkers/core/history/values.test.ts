@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ValueColumn } from './values.ts'
 
@@ -6,8 +6,8 @@ const small = fc.oneof(fc.integer(), fc.constantFrom(null, 0, -0, 2 ** 31 - 1, -
 const list = fc.array(fc.oneof(small, fc.constant(undefined), fc.double()), { maxLength: 4 })
 const value = fc.oneof(small, fc.constant(undefined), list, fc.anything())
 
-test('every value is read back unchanged', () => {
-  fc.assert(
+test('every value is read back unchanged', async () => {
+  await fc.assert(
     fc.property(fc.array(value, { maxLength: 50 }), (given) => {
       const values = new ValueColumn()
       for (const one of given) values.push(one)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { History } from '../../core/history/history.ts'
@@ -137,13 +137,13 @@ describe('the bank checker', () => {
     })
   })
 
-  test('accepts a correct bank with several keys, and detects a corrupted balance', () => {
+  test('accepts a correct bank with several keys, and detects a corrupted balance', async () => {
     const change = fc.record({
       key: fc.constantFrom('x', 'y'),
       nth: fc.nat(9),
       by: fc.constantFrom(-2, -1, 1, 2),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(bankHistories, change, (events, change) => {
         expect(bankChecker(History.from(events), unlimited).valid).not.toBe(false)
         const changed = corruptBalance(events, change)

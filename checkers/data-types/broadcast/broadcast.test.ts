@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
@@ -255,9 +255,9 @@ const buildHistory = ({
 }
 
 describe.each(broadcastPromises)('on random histories of %s broadcast', (promise) => {
-  test('the checker agrees with the oracle, and every proof is minimal', () => {
+  test('the checker agrees with the oracle, and every proof is minimal', async () => {
     const check = createBroadcastChecker({ promise })
-    fc.assert(
+    await fc.assert(
       fc.property(scenarios.map(buildHistory), (history) => {
         const anomalies = listAnomalies(check(history, unlimited))
         const types = anomalies.map(({ type }) => type)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { History } from '../../core/history/history.ts'
@@ -141,7 +141,7 @@ test('a value that is not an integer cannot be checked', () => {
   })
 })
 
-test('on random histories the checker agrees with the oracle, and every proof is minimal', () => {
+test('on random histories the checker agrees with the oracle, and every proof is minimal', async () => {
   const histories = interleavings({
     call: fc.oneof(
       fc.constant({ f: 'read', value: null }),
@@ -150,7 +150,7 @@ test('on random histories the checker agrees with the oracle, and every proof is
     answer: ({ f, value }, pick) => (f === 'read' ? (pick % 7) - 2 : value),
     maxEvents: 18,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(histories, fc.constantFrom(0, 0, 2), (history, initial) => {
       const verdict = createCounterChecker({ initial })(history, unlimited)
       const expected = countReadsOutOfBounds(history, initial)

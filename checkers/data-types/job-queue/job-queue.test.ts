@@ -1,5 +1,5 @@
 /** Compares the checker with a model queue, and gives it one history for each rule that the model lacks. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { EventInput } from '../../core/history/history.ts'
 import { ModelQueue, type QueueBug, queueBugs } from '../../testing/job-queues.ts'
@@ -24,24 +24,27 @@ describe('against a model queue', () => {
   test.each([
     ['short', 3, 60, 400],
     ['long', 40, 1500, 12],
-  ])('a correct queue is accepted in %s histories, although claims expire and workers die', (_, jobs, steps, runs) => {
-    fc.assert(
-      fc.property(rules, choices(0, steps), (rules, all) => {
-        const report = new ModelQueue({ rules, jobs, hasFaults: true }).run(all)
-        const verdict = check(toEvents(report, 1))
-        expect(verdict.valid === 'unknown' ? verdict.code : verdict.valid).toBeOneOf([true, 'vacuous'])
-        expect(isGroupSettled(report)).toBe(true)
-      }),
-      { numRuns: propertyRuns(runs) },
-    )
-  })
+  ])(
+    'a correct queue is accepted in %s histories, although claims expire and workers die',
+    async (_, jobs, steps, runs) => {
+      await fc.assert(
+        fc.property(rules, choices(0, steps), (rules, all) => {
+          const report = new ModelQueue({ rules, jobs, hasFaults: true }).run(all)
+          const verdict = check(toEvents(report, 1))
+          expect(verdict.valid === 'unknown' ? verdict.code : verdict.valid).toBeOneOf([true, 'vacuous'])
+          expect(isGroupSettled(report)).toBe(true)
+        }),
+        { numRuns: propertyRuns(runs) },
+      )
+    },
+  )
 
   test.each(Object.keys(queueBugs) as QueueBug[])(
     'a queue that %s is rejected exactly if the model noticed it',
-    (bug) => {
+    async (bug) => {
       const [anomaly, rules] = queueBugs[bug]
       let found = 0
-      assertWithCoverage(
+      await assertWithCoverage(
         fc.property(fc.constantFrom(3, 30), choices(20, 200), (jobs, all) => {
           const queue = new ModelQueue({ rules, jobs, hasFaults: false, bug })
           const isFound = judge(queue.run(all)).split(',').includes(anomaly)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
@@ -231,7 +231,7 @@ test('a renewed lease lasts until the release', () => {
   expect(listAnomalies(judged('{"renewed":true}'))).toMatchObject([{ type: 'two-holders', ops: [0, 2, 4] }])
 })
 
-test('on random histories the checker agrees with the oracle, and every proof is minimal', () => {
+test('on random histories the checker agrees with the oracle, and every proof is minimal', async () => {
   const histories = interleavings({
     call: fc.record(
       {
@@ -250,7 +250,7 @@ test('on random histories the checker agrees with the oracle, and every proof is
     },
     maxEvents: 20,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(histories, fc.constantFrom(undefined, 2, 5), (history, leaseMs) => {
       const options = leaseMs === undefined ? {} : { leaseMs }
       const hasAnomaly = (type: string, some: History): boolean =>
@@ -291,14 +291,14 @@ const takesTurns = (history: History): boolean => {
   return true
 }
 
-test('agrees with linearizability against mutex if every process alternates between acquire and release', () => {
+test('agrees with linearizability against mutex if every process alternates between acquire and release', async () => {
   const histories = interleavings({
     call: fc.record({ f: fc.constantFrom('acquire', 'release'), value: fc.constant(null) }),
     answer: () => null,
     maxEvents: 14,
   })
   const seen = { true: 0, false: 0 }
-  assertWithCoverage(
+  await assertWithCoverage(
     fc.property(histories, (history) => {
       if (!takesTurns(history)) return
       const isValid = listAnomalies(lockSafetyChecker(history, unlimited)).length === 0

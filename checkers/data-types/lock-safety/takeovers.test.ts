@@ -1,5 +1,5 @@
 /** Compares the rule `never-free` with a simulated lock service, which knows whether its leases end. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
@@ -41,12 +41,12 @@ const simulate = (
   return { history: History.from(events), isStuck: takenUntil === Infinity && !isRenewed }
 }
 
-test('a lock is never free exactly if a client that is gone keeps it', () => {
+test('a lock is never free exactly if a client that is gone keeps it', async () => {
   const client = fc.record({
     fate: fc.constantFrom(...fates),
     pauseMs: fc.constantFrom(0, 500, 3000, 40_000),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(client, { maxLength: 5 }), fc.boolean(), (clients, expires) => {
       const { history, isStuck } = simulate(clients, expires)
       expect(listAnomalyTypes(lockSafetyChecker(history, unlimited))).toEqual(isStuck ? ['never-free'] : [])

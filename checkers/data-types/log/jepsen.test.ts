@@ -1,5 +1,5 @@
 /** The scenarios from the tests of Jepsen's Kafka checker (jepsen.tests.kafka), and histories in its format. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History, type OpType } from '../../core/history/history.ts'
@@ -388,8 +388,8 @@ class Kafka {
   }
 }
 
-test('a correct Kafka with aborts, crashes, lag and a consumer group is never a violation', () => {
-  fc.assert(
+test('a correct Kafka with aborts, crashes, lag and a consumer group is never a violation', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 10, maxLength: 40 }), (steps) => {
       const kafka = new Kafka()
       expect(judge(steps.map((one) => kafka.perform(one)))).toMatch(/^(valid|unknown)$/)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import { parseHistoryLines, restrictToOperations } from '../../testing/histories.ts'
@@ -192,8 +192,8 @@ describe('a log is unknown', () => {
   })
 })
 
-test('on random histories the checker agrees with the oracle', () => {
-  fc.assert(
+test('on random histories the checker agrees with the oracle', async () => {
+  await fc.assert(
     fc.property(logHistories, (history) => {
       const verdict = createLogChecker({ transactions: 'isolated' })(history, unlimited)
       const isCycle = ({ type }: Anomaly): boolean => /^G(0|1c)/.test(type)
@@ -210,8 +210,8 @@ test('on random histories the checker agrees with the oracle', () => {
   )
 })
 
-test('a correct log is never a violation', () => {
-  fc.assert(
+test('a correct log is never a violation', async () => {
+  await fc.assert(
     fc.property(correctLogHistories, (history) => {
       expect(listAnomalies(logChecker(history, unlimited))).toEqual([])
     }),
@@ -219,8 +219,8 @@ test('a correct log is never a violation', () => {
   )
 })
 
-test('the operations of a proof show the anomaly on their own', () => {
-  fc.assert(
+test('the operations of a proof show the anomaly on their own', async () => {
+  await fc.assert(
     fc.property(logHistories, (history) => {
       const anomalies = listAnomalies(logChecker(history, unlimited))
       // Skip conflicting offsets: without the other operations, such a message could get a different offset.

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
@@ -51,7 +51,7 @@ const isSequential = (steps: readonly Step[], state = 0): boolean =>
 
 const PROCESSES = [0, 1, 2]
 
-test('the session guarantees plus the long-fork rule are equivalent to sequential consistency', () => {
+test('the session guarantees plus the long-fork rule are equivalent to sequential consistency', async () => {
   const check = createSetChecker({ order: orderRules.filter((rule) => rule !== 'causal-reverse') })
   const randomStep = fc.record({
     process: fc.constantFrom(...PROCESSES),
@@ -59,7 +59,7 @@ test('the session guarantees plus the long-fork rule are equivalent to sequentia
     mask: fc.nat(255),
   })
   const outcomes = new Set<boolean>()
-  assertWithCoverage(
+  await assertWithCoverage(
     fc.property(fc.array(randomStep, { minLength: 3, maxLength: 8 }), (randomSteps) => {
       let adds = 0
       const steps = randomSteps.map(

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History, type Operation } from '../../core/history/history.ts'
@@ -193,8 +193,8 @@ const histories = fc.tuple(interleaved, finals, fc.boolean()).map(([history, rea
 })
 
 describe.each([false, true])('on random histories, linearizable: %s', (linearizable) => {
-  test('the checker classifies every element as the oracle does, and proofs of loss and divergence hold on their own', () => {
-    fc.assert(
+  test('the checker classifies every element as the oracle does, and proofs of loss and divergence hold on their own', async () => {
+    await fc.assert(
       fc.property(histories, (history) => {
         const verdict = createSetChecker({ linearizable })(history, unlimited)
         const anomalies = listAnomalies(verdict)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
@@ -214,8 +214,8 @@ const simulateSet = (steps: readonly (readonly [thread: number, late: boolean])[
 const steps = fc.array(fc.tuple(fc.nat(3), fc.boolean()), { minLength: 1, maxLength: 40 })
 
 describe('on random histories', () => {
-  test('a correct set passes both the eventual and the linearizable check', () => {
-    fc.assert(
+  test('a correct set passes both the eventual and the linearizable check', async () => {
+    await fc.assert(
       fc.property(steps, (some) => {
         const history = History.from(simulateSet(some))
         expect(setChecker(history, unlimited).valid).toBe(true)
@@ -225,8 +225,8 @@ describe('on random histories', () => {
     )
   })
 
-  test('an element removed from the final read is lost exactly when it was acknowledged', () => {
-    fc.assert(
+  test('an element removed from the final read is lost exactly when it was acknowledged', async () => {
+    await fc.assert(
       fc.property(steps, fc.nat(), (some, pick) => {
         const events = simulateSet(some)
         const final = events.at(-1)!
@@ -285,14 +285,14 @@ describe('initial elements', () => {
     expect(createSetChecker({ beginning: { initials: { y: [1] } } })(keyed, unlimited).valid).toBe(false)
   })
 
-  test('are checked as if they had been added before the history began', () => {
+  test('are checked as if they had been added before the history began', async () => {
     const histories = interleavings({
       call: fc.oneof(fc.constant({ f: 'read', value: null }), fc.record({ f: fc.constant('add'), value: fc.nat(3) })),
       answer: ({ f, value }, pick) => (f === 'add' ? value : [0, 1, 2, 3].filter((bit) => ((pick % 16) >> bit) & 1)),
       maxEvents: 16,
     })
     const initial = fc.uniqueArray(fc.nat(3), { minLength: 1 })
-    fc.assert(
+    await fc.assert(
       fc.property(histories, initial, fc.boolean(), (history, elements, linearizable) => {
         const before = parseHistoryLines(...elements.flatMap((element) => add(99, element)))
         const withAdds = History.from([...before, ...history].map(withoutIndexAndTime))

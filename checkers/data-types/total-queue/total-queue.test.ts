@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../../core/checker.ts'
 import { classifyQueueElements } from '../../testing/basics.ts'
@@ -159,8 +159,8 @@ describe('on random histories', () => {
     maxEvents: 20,
   })
 
-  test('the checker agrees with the oracle on lost, unexpected and duplicated elements', () => {
-    fc.assert(
+  test('the checker agrees with the oracle on lost, unexpected and duplicated elements', async () => {
+    await fc.assert(
       fc.property(histories, (history) => {
         const verdict = createTotalQueueChecker({ delivery: 'exactly-once' })(history, unlimited)
         const { lost, waiting, unexpected, duplicated } = classifyQueueElements(history)
@@ -175,8 +175,8 @@ describe('on random histories', () => {
     )
   })
 
-  test('every proof shows its anomaly on its own, and is minimal if it has at most one enqueue', () => {
-    fc.assert(
+  test('every proof shows its anomaly on its own, and is minimal if it has at most one enqueue', async () => {
+    await fc.assert(
       fc.property(histories, (history) => {
         const check = createTotalQueueChecker({ delivery: 'exactly-once' })
         for (const { type, ops } of listAnomalies(check(history, unlimited))) {

@@ -6,12 +6,7 @@ import type { ResourceMeter } from '../../shared/limits.ts'
 import { formatChange, type WatchCall } from './events.ts'
 
 export type OrderAnomaly =
-  | 'before-start'
-  | 'out-of-order'
-  | 'duplicated'
-  | 'split-transaction'
-  | 'after-progress'
-  | 'nonmonotonic-progress'
+  'before-start' | 'out-of-order' | 'duplicated' | 'split-transaction' | 'after-progress' | 'nonmonotonic-progress'
 
 /** An event or a progress notice that violates the order of the stream. */
 export interface MisplacedNotice {

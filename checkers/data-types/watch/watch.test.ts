@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
@@ -282,8 +282,8 @@ const buildHistory = ({
 describe('on random histories', () => {
   const check = createWatchChecker({ promise: 'linearizable', graceMs: 0 })
 
-  test('the checker agrees with the oracle, and every proof is minimal', () => {
-    fc.assert(
+  test('the checker agrees with the oracle, and every proof is minimal', async () => {
+    await fc.assert(
       fc.property(scenarios.map(buildHistory), (history) => {
         const anomalies = listAnomalies(check(history, unlimited))
         const types = anomalies.map(({ type }) => type)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { Limits } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
@@ -29,7 +29,7 @@ const simulateQueue = (seed: number, { operations, threads, removals, unknown = 
   const items: number[] = []
   const open = new Map<number, { f: string; value: number | null; done: boolean }>()
   const process = Array.from({ length: threads }, (_, thread) => thread)
-  for (let invoked = 0; invoked < operations || open.size > 0; ) {
+  for (let invoked = 0; invoked < operations || open.size > 0;) {
     const thread = randomBelow(threads)
     const pending = open.get(thread)
     if (pending === undefined) {
@@ -89,7 +89,7 @@ describe('a queue history with a few repeated elements', () => {
     })
     expect(refused.length).toBeGreaterThan(5)
   })
-  test('gets the same verdict from the checker, the witness search and brute force', () => {
+  test('gets the same verdict from the checker, the witness search and brute force', async () => {
     const seen = { true: 0, false: 0 }
     const shape = fc.record({
       operations: fc.integer({ min: 4, max: 8 }),
@@ -98,7 +98,7 @@ describe('a queue history with a few repeated elements', () => {
       unknown: fc.constantFrom(0, 0, 15),
       wrong: fc.boolean(),
     })
-    assertWithCoverage(
+    await assertWithCoverage(
       fc.property(fc.nat(100_000), shape, (seed, chosenShape) => {
         const history = simulateQueue(seed, chosenShape)
         const linear = bruteForceLinearizable(history, queue)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { NONE } from '../../core/history/history.ts'
 import { type RegisterSettings, UnsupportedOperationError } from '../../core/model.ts'
@@ -12,9 +12,9 @@ import { VersionTable } from './versions.ts'
 const settings: RegisterSettings = { initial: null, failedCas: 'observe', cas: true }
 
 describe('the columns of a register history', () => {
-  test('hold the same operations and values that the cas-register model parses', () => {
+  test('hold the same operations and values that the cas-register model parses', async () => {
     const choice = fc.constantFrom('observe' as const, 'drop' as const)
-    fc.assert(
+    await fc.assert(
       fc.property(randomHistories(casRegisterDataType, 9), choice, (history, failedCas) => {
         const model = configure({ failedCas })
         const found = toRegisterColumns(history, { ...settings, failedCas })
@@ -72,7 +72,7 @@ describe('the columns of a register history', () => {
 })
 
 describe('version numbers', () => {
-  test('are equal exactly when both key and value are equal', () => {
+  test('are equal exactly when both key and value are equal', async () => {
     const value = fc.oneof(
       fc.integer({ min: -3, max: 3 }),
       fc.constantFrom(null, 'a', '1', 1.5, 2 ** 40, true, -0),
@@ -84,7 +84,7 @@ describe('version numbers', () => {
       { least: -1, greatest: 1 },
       { least: -3, greatest: 2 ** 30 },
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat(3), value), { maxLength: 60 }), span, (pairs, near) => {
         const versions = new VersionTable(4, null, 2, near)
         const numbers = new Map<string, number>()

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
@@ -45,9 +45,9 @@ describe('the block algorithm agrees with the search and with brute force', () =
     },
   }
   for (const [kind, odds] of Object.entries(kinds))
-    test(kind, () => {
+    test(kind, async () => {
       const seen = { true: 0, false: 0, undefined: 0 }
-      assertWithCoverage(
+      await assertWithCoverage(
         fc.property(uniqueWriteHistories(8, odds), (history) => {
           const linear = bySearch(history)
           const found = byBlocks(history)

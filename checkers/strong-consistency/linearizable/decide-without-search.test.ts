@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
@@ -25,9 +25,9 @@ const anomalies = (history: History) => requireAnomalies(check(history, unlimite
 
 describe('the stale read finder', () => {
   for (const subject of [registerDataType, casRegisterDataType])
-    test(`raises no false alarm on a ${subject.model.name}, and finds most violations`, () => {
+    test(`raises no false alarm on a ${subject.model.name}, and finds most violations`, async () => {
       const seen = { refuted: 0, missed: 0 }
-      assertWithCoverage(
+      await assertWithCoverage(
         fc.property(randomHistories(subject, 7), (history) => {
           const all = toRegisterColumns(history, casRegister.registers!)
           const refuted = findStaleReads(all, new Set(all.key), () => {}).size > 0
@@ -42,10 +42,10 @@ describe('the stale read finder', () => {
 })
 
 describe('a proof for registers with unique values', () => {
-  test('is minimal: dropping any operation that no other depends on makes it linearizable', () => {
+  test('is minimal: dropping any operation that no other depends on makes it linearizable', async () => {
     let proofs = 0
     const histories = uniqueWriteHistories(9, { unknown: 10, wrong: 20, reportsFoundValue: true })
-    assertWithCoverage(
+    await assertWithCoverage(
       fc.property(histories, (history) => {
         const verdict = check(history, unlimited)
         if (verdict.valid !== false) return

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import casRegister from '../../models/cas-register.ts'
 import { splitIntoParts } from '../../shared/part.ts'
@@ -10,9 +10,9 @@ import { explainViolation } from './explain-violation.ts'
 const numRuns = propertyRuns(3000)
 
 describe('the explanation of a violation', () => {
-  test('never claims a stale read or an unwritten value in a linearizable history', () => {
+  test('never claims a stale read or an unwritten value in a linearizable history', async () => {
     let right = 0
-    assertWithCoverage(
+    await assertWithCoverage(
       fc.property(randomHistories(casRegisterDataType, 7), (history) => {
         if (!bruteForceLinearizable(history, casRegister)) return
         right++

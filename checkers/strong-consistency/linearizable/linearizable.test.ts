@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Limits, unlimited } from '../../core/checker.ts'
 import { History } from '../../core/history/history.ts'
@@ -203,10 +203,10 @@ describe('the checker agrees with brute force', () => {
     kv: kvDataType,
   }
   for (const [name, subject] of Object.entries(subjects))
-    test(`on random histories of a ${name}`, () => {
+    test(`on random histories of a ${name}`, async () => {
       const checker = linearizable(subject.model)
       const seen = { true: 0, false: 0 }
-      assertWithCoverage(
+      await assertWithCoverage(
         fc.property(randomHistories(subject as TestedDataType<unknown>, 6), (history) => {
           const linear = bruteForceLinearizable(history, subject.model)
           seen[`${linear}`]++
@@ -241,10 +241,10 @@ describe('a proof', () => {
     register: registerDataType,
     'cas-register': casRegisterDataType,
   }))
-    test(`for a ${name} is minimal: dropping any operation that no other depends on makes it linearizable`, () => {
+    test(`for a ${name} is minimal: dropping any operation that no other depends on makes it linearizable`, async () => {
       const { model } = subject
       let proofs = 0
-      assertWithCoverage(
+      await assertWithCoverage(
         fc.property(randomHistories(subject, 8), (history) => {
           const verdict = linearizable(model)(history, unlimited)
           if (verdict.valid !== false) return
@@ -270,8 +270,8 @@ describe('a proof', () => {
       )
     })
 
-  test('of at most five operations is found when a stale read is injected into a long valid history', () => {
-    fc.assert(
+  test('of at most five operations is found when a stale read is injected into a long valid history', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 2 ** 31 - 1 }), (random) => {
         const history = generateLinearizableHistory(random, 400)
         expect(check(history, unlimited).valid).toBe(true)

@@ -76,7 +76,7 @@ class Dependents<S, O> {
     const groups = new Set(dropped.map((number) => this.group(number)))
     const ungrouped = dropped.filter((number) => this.group(number) === undefined)
     const lostFrom = new Map(ungrouped.map((number) => [number, part.start[number]!]))
-    for (let causes = new Map(lostFrom); causes.size > 0; ) {
+    for (let causes = new Map(lostFrom); causes.size > 0;) {
       const lost = this.lostByClass(causes)
       causes = new Map()
       for (const number of kept) {

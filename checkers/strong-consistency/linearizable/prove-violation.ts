@@ -164,7 +164,7 @@ const findInstallBefore = (
   let at = op + 1
   while (at < size && at < op + MAX_SCAN && end[op] !== NEVER && start[at]! < end[op]!) at++
   let found = NONE
-  for (const least = Math.max(0, op - MAX_SCAN); --at >= least; ) {
+  for (const least = Math.max(0, op - MAX_SCAN); --at >= least;) {
     if (installed[at] !== version || at === op) continue
     if (observed[at] === NONE) return at
     if (found === NONE && observed[at] !== version) found = at

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
@@ -92,10 +92,10 @@ const histories: Record<string, { model: Model; of: fc.Arbitrary<History>; runs:
 
 describe('keys that are searched in turns', () => {
   for (const [name, { model, of, runs }] of Object.entries(histories))
-    test(`get the same verdict as when each key is checked alone: ${name}`, () => {
+    test(`get the same verdict as when each key is checked alone: ${name}`, async () => {
       const check = linearizable(model)
       const seen = { true: 0, false: 0 }
-      assertWithCoverage(
+      await assertWithCoverage(
         fc.property(of, (history) => {
           const verdict = check(history, unlimited)
           const alone = history.keys.map((key) => {
@@ -113,8 +113,8 @@ describe('keys that are searched in turns', () => {
       )
     })
 
-  test('are reported as a count of undecided keys when the limits end the search', () => {
-    const history = interleave(fc.sample(hardKey, { numRuns: 30, seed: FIXED_SEED }))
+  test('are reported as a count of undecided keys when the limits end the search', async () => {
+    const history = interleave(await fc.sample(hardKey, { numRuns: 30, seed: FIXED_SEED }))
     const reasons = [25, 30, 35, 40].map((maxPolls) => {
       let polls = 0
       const limits = { exceeded: () => (++polls > maxPolls ? 'out of memory' : undefined) }

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { History } from '../../core/history/history.ts'
 import type { Model } from '../../core/model.ts'
@@ -53,10 +53,10 @@ describe('the search, with all pruning rules on from the start or all off,', () 
     'key-value stores': randomHistories(kvDataType as TestedDataType<unknown>, 6),
   }
   for (const [name, arbitrary] of Object.entries(histories))
-    test(`agrees with brute force on ${name}, and finds valid linearizations`, () => {
+    test(`agrees with brute force on ${name}, and finds valid linearizations`, async () => {
       const model: Model = name.startsWith('key') ? kvDataType.model : (casRegister as Model)
       const seen = { true: 0, false: 0 }
-      assertWithCoverage(
+      await assertWithCoverage(
         fc.property(arbitrary, fc.boolean(), (history, all) => {
           const linear = bruteForceLinearizable(history, model)
           seen[`${linear}`]++

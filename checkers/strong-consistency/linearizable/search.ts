@@ -339,7 +339,7 @@ export class LinearizationSearch {
     const state = stack[base + STATE]!
     let k = stack[base + K]!
     let hasApplied = false
-    for (let passed = true; passed && k < plan.required; ) {
+    for (let passed = true; passed && k < plan.required;) {
       if (this.rules.pureFirst)
         for (let entry = plan.offset[k]!; entry < plan.offset[k + 1]!; entry++) {
           const op = plan.open[entry]!

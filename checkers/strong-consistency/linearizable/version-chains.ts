@@ -138,7 +138,7 @@ export class VersionChains {
    */
   private markObservedWrites(observer: number): void {
     const { start, end, observed, versions } = this.registers
-    for (let op = observer; observed[op] !== NONE; ) {
+    for (let op = observer; observed[op] !== NONE;) {
       const version = observed[op]!
       const cause = this.producer[version]!
       if (cause === NONE && version >= versions.keys) this.contradict(versions.key(version), [start[op]!])

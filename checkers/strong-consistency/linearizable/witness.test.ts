@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { History, type Key } from '../../core/history/history.ts'
@@ -46,9 +46,9 @@ const truncateAt = (history: History, key: Key | undefined, until: number): Hist
 
 describe('findWitness', () => {
   for (const [name, { model, histories }] of Object.entries(subjects))
-    test(`agrees with the checker on histories of ${name}, and locates the first impossible completion`, () => {
+    test(`agrees with the checker on histories of ${name}, and locates the first impossible completion`, async () => {
       const seen = { true: 0, false: 0 }
-      assertWithCoverage(
+      await assertWithCoverage(
         fc.property(histories, (history) => {
           const found = findWitness(history, model, unlimited)
           expect(found.valid).toBe(linearizable(model)(history, unlimited).valid)

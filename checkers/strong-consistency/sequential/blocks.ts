@@ -138,7 +138,7 @@ const findEffectiveOperations = (
   for (let op = 0; op < size; op++) {
     if (end[op] === NEVER) continue
     counts[op] = 1
-    for (let at = op; observed[at] !== NONE; ) {
+    for (let at = op; observed[at] !== NONE;) {
       const source = producer[observed[at]!]!
       if (source === NONE || end[source] !== NEVER || counts[source] === 1) break
       counts[source] = 1

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
@@ -41,10 +41,10 @@ describe('the verdict agrees with brute force or the general search', () => {
     'a key-value store': { histories: randomHistories(kvDataType, 7), model: kv },
   }
   for (const [name, { histories, model }] of Object.entries(generators))
-    test(`on ${name}, and each proof is minimal`, () => {
+    test(`on ${name}, and each proof is minimal`, async () => {
       const check = sequential(model)
       const seen = { true: 0, false: 0 }
-      assertWithCoverage(
+      await assertWithCoverage(
         fc.property(histories, (history) => {
           const consistent = bruteForceSequential(history, model)
           seen[`${consistent}`]++
@@ -78,10 +78,10 @@ describe('the verdict agrees with brute force or the general search', () => {
     }
   }
 
-  test('on writes whose order follows only from all reads together', () => {
+  test('on writes whose order follows only from all reads together', async () => {
     const seen = { true: 0, false: 0 }
     let decided = 0
-    assertWithCoverage(
+    await assertWithCoverage(
       fc.property(randomImplications(4, 12), (history) => {
         const blocks = decideByBlocks(toRegisterColumns(history, casRegister.registers!), unlimited)
         const search = new AlternatingSearch(groupByProcess(history, casRegister), unlimited, '').run()

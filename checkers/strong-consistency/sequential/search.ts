@@ -111,7 +111,7 @@ export class SequentialSearch<S, O> {
 
   private performPure(): void {
     const { classes } = this.program
-    for (let moved = true; moved; ) {
+    for (let moved = true; moved;) {
       moved = false
       for (let chain = 0; chain < this.chains.length; chain++)
         for (;;) {

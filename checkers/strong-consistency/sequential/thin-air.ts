@@ -57,7 +57,7 @@ const findPossibleVersions = ({ size, observed, installed, versions }: RegisterC
 const findCore = ({ size, observed, installed, start }: RegisterColumns, op: number): number[] => {
   const ops = new Set([op])
   const wanted = new Set([observed[op]!])
-  for (let before = -1; before < wanted.size; ) {
+  for (let before = -1; before < wanted.size;) {
     before = wanted.size
     for (let other = 0; other < size; other++) {
       if (installed[other] === NONE || !wanted.has(installed[other]!)) continue

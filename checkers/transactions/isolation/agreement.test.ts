@@ -1,7 +1,7 @@
 /**
  * Compares the isolation levels with their definitions on small random histories, and checks the proofs of violations.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
@@ -76,8 +76,8 @@ describe.each(types)('%s', (type) => {
     type === 'list-append' ? { x: [91, 92], y: [93] } : { x: 91, y: 92 },
   )
 
-  test('a level holds exactly when its definition allows the history', () => {
-    fc.assert(
+  test('a level holds exactly when its definition allows the history', async () => {
+    await fc.assert(
       fc.property(
         transactionalHistories(type, 5),
         initials,
@@ -102,8 +102,8 @@ describe.each(types)('%s', (type) => {
     )
   })
 
-  test('the operations that an anomaly lists still violate the level when all others are removed', () => {
-    fc.assert(
+  test('the operations that an anomaly lists still violate the level when all others are removed', async () => {
+    await fc.assert(
       fc.property(transactionalHistories(type, 6), fc.constantFrom(...names), (history, level) => {
         const verdict = checkers[type](level)(history, unlimited)
         if (verdict.valid !== false) return
@@ -119,10 +119,10 @@ describe.each(types)('%s', (type) => {
   })
 })
 
-test('a history that is valid at a level is valid at every weaker level', () => {
-  fc.assert(
-    fc.property(fc.constantFrom(...types), fc.nat(), (type, pick) => {
-      const [history] = fc.sample(transactionalHistories(type, 7), { seed: pick, numRuns: 1 })
+test('a history that is valid at a level is valid at every weaker level', async () => {
+  await fc.assert(
+    fc.property(fc.constantFrom(...types), fc.nat(), async (type, pick) => {
+      const [history] = await fc.sample(transactionalHistories(type, 7), { seed: pick, numRuns: 1 })
       const valid = (level: string) => checkers[type](level)(history!, unlimited).valid
       for (const level of isolationLevels)
         if (valid(level) === true)

@@ -1,5 +1,5 @@
 /** Tests that a violation among a few transactions is still found when they are part of a long history. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
@@ -49,14 +49,14 @@ describe.each(Object.keys(checkers) as DataType[])('%s', (type) => {
   const weakestViolatedLevels = (history: History, level: string): string =>
     String(checkers[type](level)(history, unlimited).stats?.not)
 
-  test('a history violates the same levels after 1,100 transactions on other keys  are appended', () => {
+  test('a history violates the same levels after 1,100 transactions on other keys  are appended', async () => {
     // Keep only histories that violate a strong level. Violations of weaker levels are found at any history length.
     const subtle = transactionalHistories(type, 5).filter((history) =>
       /^(consistent-view|repeatable-read|prefix|snapshot|serializable)/.test(
         weakestViolatedLevels(history, 'serializable'),
       ),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(subtle, fc.constantFrom('serializable', 'causal'), (history, level) => {
         expect(weakestViolatedLevels(withManyTransactions(history, type), level)).toBe(
           weakestViolatedLevels(history, level),

@@ -1,5 +1,5 @@
 /** Compares `classifyCycles` with a brute-force enumeration of all cycles in small graphs. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { findCyclicComponents } from '../../shared/components.ts'
 import { buildDigraph, EdgeList } from '../../shared/graph.ts'
@@ -81,8 +81,8 @@ const expectedClasses = (all: readonly Edge[]): ReadonlyMap<string, number> => {
   return new Map(kept)
 }
 
-test('the cycle classes of a random graph and their shortest cycles match brute force', () => {
-  fc.assert(
+test('the cycle classes of a random graph and their shortest cycles match brute force', async () => {
+  await fc.assert(
     fc.property(edges, (all) => {
       const list = new EdgeList(NODES)
       for (const { from, to, relation } of all) list.add(from, to, relation)

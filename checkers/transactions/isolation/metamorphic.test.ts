@@ -2,7 +2,7 @@
  * Metamorphic tests. Renaming must not change which levels a history violates, and weakening its order must not add
  * violations.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
@@ -60,8 +60,8 @@ const changes: Readonly<Record<string, (events: readonly EventInput[], pick: num
 }
 
 describe.each(types)('%s', (type) => {
-  test.each(Object.entries(changes))('no new level is violated if %s', (_, change) => {
-    fc.assert(
+  test.each(Object.entries(changes))('no new level is violated if %s', async (_, change) => {
+    await fc.assert(
       fc.property(transactionalHistories(type, 7), fc.nat(2 ** 16 - 1), (history, pick) => {
         const events = toEvents(history)
         const before = classifyHistory(type, events).broken
@@ -72,8 +72,8 @@ describe.each(types)('%s', (type) => {
     )
   })
 
-  test('renaming keys, values and processes does not change the result', () => {
-    fc.assert(
+  test('renaming keys, values and processes does not change the result', async () => {
+    await fc.assert(
       fc.property(transactionalHistories(type, 7), (history) => {
         const events = toEvents(history)
         const renamed = (value: unknown): unknown =>

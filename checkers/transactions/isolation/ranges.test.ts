@@ -1,5 +1,5 @@
 /** Edges through helper nodes must reach the same targets as direct edges. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { buildDigraph, EdgeList } from '../../shared/graph.ts'
 import { PASS, RW } from '../../shared/relations.ts'
@@ -22,8 +22,8 @@ const reachableTargets = (edges: EdgeList, from: number, transactions: number): 
 
 const MAX_NODES = 60
 
-test('linkWithout reaches exactly the targets in the range that are not excluded', () => {
-  fc.assert(
+test('linkWithout reaches exactly the targets in the range that are not excluded', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: MAX_NODES }),
       fc.nat(MAX_NODES),
@@ -40,9 +40,9 @@ test('linkWithout reaches exactly the targets in the range that are not excluded
   )
 })
 
-test('linkAll links each source to every other target with O(n log n) edges', () => {
+test('linkAll links each source to every other target with O(n log n) edges', async () => {
   const some = fc.uniqueArray(fc.nat(MAX_NODES - 1), { maxLength: MAX_NODES })
-  fc.assert(
+  await fc.assert(
     fc.property(some, some, (sources, targets) => {
       const edges = new EdgeList(MAX_NODES)
       addAllPairEdges(edges, sources, targets, RW)

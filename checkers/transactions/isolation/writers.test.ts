@@ -1,5 +1,5 @@
 /** Compares `WriterIndex` with a Map, for values that are numbered globally, per key, or in large strides. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type EventInput, HistoryBuilder } from '../../core/history/history.ts'
 import { NONE } from '../../core/history/typed-arrays.ts'
@@ -43,9 +43,9 @@ const value = fc.oneof(
   fc.integer(),
 )
 
-test('finds the first write of a value to a key, or NONE if there is none', () => {
+test('finds the first write of a value to a key, or NONE if there is none', async () => {
   const writes = fc.array(fc.tuple(key, value), { minLength: 1, maxLength: 400 })
-  fc.assert(fc.property(writes, fc.array(fc.tuple(key, value)), expectSameAsMap), { numRuns: 200 })
+  await fc.assert(fc.property(writes, fc.array(fc.tuple(key, value)), expectSameAsMap), { numRuns: 200 })
 })
 
 test.each<[string, (at: number) => Write]>([

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
@@ -52,9 +52,9 @@ const histories = fc
 
 const numbers = (text: number | string | undefined): number[] => [...String(text).matchAll(/\d+/g)].map(Number)
 
-test('the reported k of k-atomicity is exact for k <= 2, and is a correct range for larger k', () => {
+test('the reported k of k-atomicity is exact for k <= 2, and is a correct range for larger k', async () => {
   const seen = new Map<string, number>()
-  assertWithCoverage(
+  await assertWithCoverage(
     fc.property(histories, (history) => {
       const verdict = boundedStaleness({})(history, unlimited)
       expect(verdict.valid).toBe(true)
@@ -77,9 +77,9 @@ test('the reported k of k-atomicity is exact for k <= 2, and is a correct range 
   )
 })
 
-test('the reported staleness is the smallest Δ that brute force accepts', () => {
+test('the reported staleness is the smallest Δ that brute force accepts', async () => {
   const seen = { zero: 0, more: 0 }
-  assertWithCoverage(
+  await assertWithCoverage(
     fc.property(histories, (ticks) => {
       // Use integer milliseconds so that Δ is an integer too, and give each event a distinct time.
       const history = History.from(
@@ -97,9 +97,9 @@ test('the reported staleness is the smallest Δ that brute force accepts', () =>
 })
 
 for (const versions of [1, 2, 3])
-  test(`with a bound of ${versions} versions, verdicts match brute force and each proof is minimal`, () => {
+  test(`with a bound of ${versions} versions, verdicts match brute force and each proof is minimal`, async () => {
     let proofs = 0
-    assertWithCoverage(
+    await assertWithCoverage(
       fc.property(histories, (history) => {
         const verdict = boundedStaleness({ versions })(history, unlimited)
         if (verdict.valid !== 'unknown') expect(verdict.valid).toBe(bruteForceKAtomic(history, versions))

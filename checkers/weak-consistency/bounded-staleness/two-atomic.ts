@@ -62,7 +62,7 @@ class WriteOrderSearch {
   place(first: number): boolean {
     const readsBefore = this.readsLeft
     const taken: number[] = []
-    for (let write = first; write !== NONE; ) {
+    for (let write = first; write !== NONE;) {
       taken.push(write)
       const next = this.canBeLast(write) ? this.take(write) : CONTRADICTION
       if (next !== CONTRADICTION) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
@@ -233,8 +233,8 @@ const listAnomalyElements = (verdict: Verdict): readonly string[] =>
 const orders = fc.constantFrom('any' as const, 'realtime' as const)
 
 describe.each(['set', 'register'] as const)('on random histories of a %s', (kind) => {
-  test('the checker finds exactly the anomalies that the definition gives, for the orders "any" and "realtime"', () => {
-    fc.assert(
+  test('the checker finds exactly the anomalies that the definition gives, for the orders "any" and "realtime"', async () => {
+    await fc.assert(
       fc.property(replicaHistories(kind), orders, (history, order) => {
         const verdict = createEventualChecker({ order })(history, unlimited)
         const expected = findEventualAnomalies(history, order)
@@ -249,8 +249,8 @@ describe.each(['set', 'register'] as const)('on random histories of a %s', (kind
     )
   })
 
-  test('every proof is a violation by itself, and is minimal', () => {
-    fc.assert(
+  test('every proof is a violation by itself, and is minimal', async () => {
+    await fc.assert(
       fc.property(replicaHistories(kind), (history) => {
         for (const { type, ops } of listAnomalies(eventualChecker(history, unlimited))) {
           const showsAnomaly = (some: readonly number[]): boolean =>

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { parseHistoryLines } from '../../testing/histories.ts'
@@ -31,9 +31,9 @@ describe('a level that is undecided because of repeated values', () => {
   })
 })
 
-test('with repeated values, the verdicts respect the implications between levels', () => {
+test('with repeated values, the verdicts respect the implications between levels', async () => {
   const histories = weakHistories({ operations: 7, unique: false, indeterminate: 2 })
-  fc.assert(
+  await fc.assert(
     fc.property(histories, (history) => {
       const verdicts = new Map(
         levels.map(({ name, plugin }) => [name, withLevelFallback(name, plugin.check)(history, unlimited).valid]),

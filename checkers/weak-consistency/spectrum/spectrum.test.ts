@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
@@ -21,8 +21,8 @@ const valid = ({ plugin }: ConsistencyLevel, history: History) => plugin.check(h
 const names = (of: readonly ConsistencyLevel[]) => of.map(({ name }) => name)
 
 describe('the spectrum', () => {
-  test('is consistent: if a level holds on a random history, no weaker level is violated', () => {
-    fc.assert(
+  test('is consistent: if a level holds on a random history, no weaker level is violated', async () => {
+    await fc.assert(
       fc.property(histories, (history) => {
         const broken = levels.filter((level) => valid(level, history) === false)
         for (const level of levels.filter((one) => valid(one, history) === true))
@@ -33,8 +33,8 @@ describe('the spectrum', () => {
     )
   })
 
-  test('agrees with checking each level separately', () => {
-    fc.assert(
+  test('agrees with checking each level separately', async () => {
+    await fc.assert(
       fc.property(histories, (history) => {
         const kept = levels.filter((level) => valid(level, history) === true)
         const broken = levels.filter((level) => valid(level, history) === false)

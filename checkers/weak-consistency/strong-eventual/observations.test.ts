@@ -1,5 +1,5 @@
 /** Tests the check of the `observed` field. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
@@ -66,9 +66,9 @@ test('the adds of other clients count only if the system claims the order of eac
   expect(findProof('or-set', events, 'replica')).toEqual([0, 2])
 })
 
-test.each(['or-set', 'mv-register'])('a correct %s is accepted, and rejected if it observes nothing', (name) => {
+test.each(['or-set', 'mv-register'])('a correct %s is accepted, and rejected if it observes nothing', async (name) => {
   const replacing = name === 'or-set' ? 'remove' : 'write'
-  fc.assert(
+  await fc.assert(
     fc.property(crdtHistories(name), ({ history }) => {
       expect(findProof(name, history, 'replica')).toBeUndefined()
       const all = [...history.operations()].filter(({ invoke }) => invoke.f !== 'read')

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../../core/checker.ts'
 import type { History, Operation } from '../../core/history/history.ts'
@@ -223,8 +223,8 @@ const hasReversedTimestamps = (history: History, { updates }: CrdtDefinition): b
 }
 
 describe.each(crdtDefinitions)('on random histories of a $name', (crdt) => {
-  test('exactly the wrong states are found, and every proof is minimal', () => {
-    fc.assert(
+  test('exactly the wrong states are found, and every proof is minimal', async () => {
+    await fc.assert(
       fc.property(crdtHistories(crdt.name), ({ history, wrong }) => {
         const check = createStrongEventualChecker({ crdt })
         const verdict = check(history, unlimited)

@@ -33,7 +33,7 @@ const claim = {
 export default defineSystem({
   summary: 'Antietcd',
   image: {
-    conda: ['nodejs=24.16.0'],
+    conda: ['nodejs=26.10.0'],
     modules: { versions: { antietcd: '1.3.1', tinyraft: '1.0.1', ws: '8.23.4' } },
   },
   version: '1.3.1',

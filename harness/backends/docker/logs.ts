@@ -78,7 +78,7 @@ const createTimestampStripper = (): ((payload: Buffer) => Buffer) => {
 }
 
 const findLastFrameEnd = (framed: Buffer): number => {
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const end = at + 8 <= framed.length ? at + 8 + framed.readUInt32BE(at + 4) : Infinity
     if (end > framed.length) return at
     at = end

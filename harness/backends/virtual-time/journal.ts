@@ -95,7 +95,7 @@ export class Journal implements BackendCacheEntry {
     for (const older of idle.slice(0, -1)) if (isTooMuch()) await succeeds(older.trim(findSnapshotBudget() / 4))
     if (this.bytes <= MAX_REMEMBERED_BYTES) return
     const needed = this.listPathsToBranchPoints()
-    for (let kept = this.runs; this.bytes > MAX_REMEMBERED_BYTES / 2; ) {
+    for (let kept = this.runs; this.bytes > MAX_REMEMBERED_BYTES / 2;) {
       kept = Math.floor(kept / 2)
       this.forgetRunsUpTo(this.runs - kept, needed)
     }

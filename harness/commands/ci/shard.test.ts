@@ -1,6 +1,6 @@
 /** Every case is in exactly one shard, every machine computes the same split, and shards take about equally long. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { estimateMs as estimateRunMs } from '../../backends/index.ts'
 import type { Case } from './case.ts'
@@ -31,8 +31,8 @@ const best = ([cost, ...rest]: readonly number[], of: number, loads = Array(of).
     : Math.min(...loads.map((load, at) => best(rest, of, loads.with(at, load + cost))))
 
 describe('shards', () => {
-  test('together contain every case exactly once, in the order of the matrix', () => {
-    fc.assert(
+  test('together contain every case exactly once, in the order of the matrix', async () => {
+    await fc.assert(
       fc.property(anyCases, fc.integer({ min: 1, max: 8 }), (cases, of) => {
         const parts = Array.from({ length: of }, (_, nth) => selectShard(cases, { index: nth + 1, of }))
         const places = parts.map((part) => part.map((one) => cases.indexOf(one)))
@@ -42,9 +42,9 @@ describe('shards', () => {
     )
   })
 
-  test('take about the same time: none is longer than 4/3 of the optimum', () => {
+  test('take about the same time: none is longer than 4/3 of the optimum', async () => {
     const few = fc.array(fc.integer({ min: 1, max: 600 }), { minLength: 1, maxLength: 7 })
-    fc.assert(
+    await fc.assert(
       fc.property(few, fc.integer({ min: 1, max: 3 }), (times, of) => {
         const cases = times.map((timeLimitS, nth) => makeCase(`${nth}`, { timeLimitS }))
         const loads = Array.from({ length: of }, (_, nth) =>

@@ -2,7 +2,7 @@
  * No prefix of a correct history may stop a run. `workloads/shared/promise-table.test.ts` does the same for each
  * promise, with stores that provide no stronger guarantee.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type Checker, unlimited } from '../../../checkers/core/checker.ts'
 import { type EventInput, History } from '../../../checkers/core/history/history.ts'
@@ -67,8 +67,8 @@ test.each(pairs)('a correct run of %s on %s with faults is never stopped early',
   }
 })
 
-test('a log run is stopped early only if its full history is a violation', () => {
-  fc.assert(
+test('a log run is stopped early only if its full history is a violation', async () => {
+  await fc.assert(
     fc.property(fc.oneof(correctLogHistories, logHistories), (history) => {
       if (logChecker(history, unlimited).valid !== false)
         expect(listPrefixAnomalies(history, { log: logChecker })).toEqual([])

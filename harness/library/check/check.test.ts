@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { DefiniteError } from '../../base/errors.ts'
 import { builtInCheckers, builtInModels } from '../../judge/built-in.ts'
@@ -73,7 +73,7 @@ describe('a user-defined model', () => {
   })
 
   test('agrees with a brute-force search, even if it mutates its state', async () => {
-    const property = fc.asyncProperty(fc.array(call, { maxLength: 6 }), async (drawn) => {
+    const property = fc.property(fc.array(call, { maxLength: 6 }), async (drawn) => {
       const calls = drawn.map((one, at) => {
         const from = one.start * 20 + at
         return { ...one, from, to: from + one.length * 20 + 10 }

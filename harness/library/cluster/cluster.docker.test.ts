@@ -38,8 +38,8 @@ const write = (name: string, text: string): string => {
 }
 
 /** Runs a script in the test project. schism labels every Docker object that it creates for the script with `job`. */
-const run = (file: string, job: string, nodeOptions: readonly string[] = []) =>
-  execa('node', [...nodeOptions, file], {
+const run = (file: string, job: string) =>
+  execa('node', [file], {
     cwd: folder,
     env: { SCHISM_JOB: job },
     reject: false,
@@ -87,7 +87,7 @@ test('the example in the docs shows that a Redis failover loses a write', async 
   const { file, text } = readGuideSection('guides/library.md', 'Clusters and faults')[0]!
   expect(text.trim().split('\n').length).toBeLessThanOrEqual(30)
   const job = `example-${process.pid}`
-  const result = await run(write(file!, text), job, ['--import', import.meta.resolve('tsx')])
+  const result = await run(write(file!, text), job)
   expect(result.exitCode, result.all).toBe(0)
   expect(result.stdout).toMatch(/pass 1/)
   expect(await countCreated(job)).toBe(0)

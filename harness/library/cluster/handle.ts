@@ -7,9 +7,6 @@ import type { OwnerConnection } from './connection.ts'
 import type { ClusterLayout } from './messages.ts'
 import type { ActiveFault, Endpoint, HealEvidence, NodeInfo, TestCluster } from './types.ts'
 
-/** Jest's sandbox lacks `Symbol.asyncDispose` on Node 20. Transpiled `await using` then uses this fallback symbol. */
-const asyncDispose: typeof Symbol.asyncDispose = Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')
-
 const LOG_LINES = 10_000
 
 export class ClusterHandle implements TestCluster {
@@ -57,7 +54,7 @@ export class ClusterHandle implements TestCluster {
         healing ??= connection.call('heal', episode)
         return healing
       },
-      [asyncDispose]: async () => {
+      [Symbol.asyncDispose]: async () => {
         if (this.#active.has(active) && !connection.isStopped) await active.heal()
       },
     }
@@ -90,7 +87,7 @@ export class ClusterHandle implements TestCluster {
     return this.#connection.stop().finally(this.#endRedirection)
   }
 
-  [asyncDispose](): Promise<void> {
+  [Symbol.asyncDispose](): Promise<void> {
     return this.stop()
   }
 

@@ -20,6 +20,5 @@ import { type HistoryMatchers, matchers } from './matchers.ts'
 expect.extend(matchers)
 
 declare module 'vitest' {
-  // biome-ignore lint/suspicious/noExplicitAny: a declaration must repeat the type parameters of vitest
-  interface Matchers<T = any> extends HistoryMatchers {}
+  interface Matchers<R extends void | Promise<void>, T> extends HistoryMatchers {}
 }

@@ -1,5 +1,5 @@
 /** Runs one program under one schedule, and records its history. */
-import type fc from 'fast-check'
+import type * as fc from 'fast-check'
 import { copyValue, formatValue, getTypeTag, isPlainObject } from '../../../checkers/core/js-values.ts'
 import { UsageError } from '../../base/errors.ts'
 import { BLOCKED, truncateText } from '../../judge/own-model.ts'
@@ -44,6 +44,7 @@ const settle = (): Promise<void> =>
     port2.postMessage(0)
   })
 
+/** @internal because CommonJS cannot import the types of fast-check */
 export class ProgramExecution {
   /** The steps of the execution, one line each. */
   readonly trace: string[] = []
@@ -197,7 +198,7 @@ export class ProgramExecution {
     this.wake()
     await released
     if (this.pauses.at(-1) !== released) this.preemptions++
-    this.pauses.splice(this.pauses.indexOf(released), 1)
+    void this.pauses.splice(this.pauses.indexOf(released), 1)
     if (label !== undefined) this.trace.push(`  ${label}`)
   }
 

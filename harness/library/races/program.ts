@@ -2,7 +2,7 @@
  * Generates concurrent programs with fast-check. As in Lincheck, the threads run between a sequential prefix and
  * suffix.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { UsageError } from '../../base/errors.ts'
 
 export interface ProgramCall {
@@ -23,9 +23,14 @@ export interface ProgramCall {
  */
 export type Program = readonly ProgramCall[]
 
+/** @internal */
 export type ArgumentGenerators = Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>>
 
-/** Returns a fast-check arbitrary that generates concurrent programs. @throws UsageError */
+/**
+ * Returns a fast-check arbitrary that generates concurrent programs.
+ * @throws UsageError
+ * @internal because CommonJS cannot import the types of fast-check
+ */
 export const programArbitrary = (
   generators: ArgumentGenerators,
   threads: number,

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type CallOf, defineModel, type Model } from '../check/index.ts'
 import { assertNoRaces, findRaces, type Scheduler } from './index.ts'

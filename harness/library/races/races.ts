@@ -103,7 +103,7 @@ export const findRaces = async <T, Names extends string, State>(
  *
  * @example
  * ```ts
- * import fc from 'fast-check'
+ * import * as fc from 'fast-check'
  * import { assertNoRaces, type Scheduler } from 'schism/races'
  *
  * function createWallet(scheduler: Scheduler) {

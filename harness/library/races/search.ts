@@ -12,7 +12,7 @@
  * A search that finds nothing costs `programs` × `schedules` executions, each followed by a linearizability check. The
  * approach follows Lincheck (Koval et al., CAV 2023).
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { makeUnjudgedVerdict } from '../../../results/unjudged.ts'
 import { UsageError } from '../../base/errors.ts'
 import type { JudgedHistory } from '../check/prepare.ts'
@@ -118,7 +118,7 @@ export class RaceSearch {
       shrunk = failure ?? shrunk
       return failure === undefined
     }
-    const property = fc.asyncProperty(drawPrograms(maxLength), async (program) => {
+    const property = fc.property(drawPrograms(maxLength), async (program) => {
       if (crash !== undefined) return true
       // An error in the model or in `create` is not a race, so fast-check must not shrink it.
       return passes(program).catch((error: unknown) => {
@@ -126,13 +126,14 @@ export class RaceSearch {
         return false
       })
     })
-    await fc.check(property, { seed, numRuns })
+    // The default plug-in would throw the failure, which `passes` has already kept.
+    await fc.assert(property, { seed, numRuns, noDefaultPlugins: true, noGlobalPlugins: true })
     if (crash !== undefined) throw crash.error
     return found && shrunk && { found, shrunk }
   }
 
   private async explore(program: Program, count: number, patienceMs: number, like?: FailedExecution) {
-    for (const schedule of this.drawSchedules(program, count)) {
+    for (const schedule of await this.drawSchedules(program, count)) {
       const failure = await this.execute(program, schedule, patienceMs)
       if (failure !== undefined && failure.isDeadlock === (like ?? failure).isDeadlock) return failure
     }
@@ -142,7 +143,7 @@ export class RaceSearch {
   /** Tries `count` schedules of a failing program, and returns the failure with the fewest preemptions. */
   private async findSimplestSchedule(known: FailedExecution, count: number): Promise<FailedExecution> {
     let simplest = known
-    for (const schedule of this.drawSchedules(known.program, count)) {
+    for (const schedule of await this.drawSchedules(known.program, count)) {
       const failure = await this.execute(known.program, schedule, SHRINK_PATIENCE_MS)
       if (failure?.isDeadlock === false && failure.preemptions < simplest.preemptions) simplest = failure
     }
@@ -152,9 +153,9 @@ export class RaceSearch {
   /**
    * Generates `count` random schedules. They are seeded by the program, so a larger `count` only extends the same list.
    */
-  private drawSchedules(program: Program, count: number): readonly fc.Scheduler[] {
+  private drawSchedules(program: Program, count: number): Promise<readonly fc.Scheduler[]> {
     const seed = this.plan.seed ^ fc.hash(fc.stringify(program))
-    return fc.sample(fc.scheduler(), { seed, numRuns: count })
+    return fc.sample(fc.scheduler(), { seed, numRuns: count, noGlobalPlugins: true })
   }
 
   private async execute(program: Program, schedule: fc.Scheduler, patienceMs: number) {

@@ -1,7 +1,7 @@
 /**
  * Plans that the search and the minimizer make from a run must blame no correct application, whatever IDs it returns.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Call } from '../../../checkers/core/history/history.ts'
 import { FAILED_ASSERTION } from '../../../checkers/data-types/invariants/calls.ts'
@@ -141,7 +141,7 @@ const shapes = fc.record({
 })
 
 test('no run of the search or the minimizer, and no other order of a run, blames a correct store', async () => {
-  const property = fc.asyncProperty(shapes, fc.nat(1000), async (shape, seed) => {
+  const property = fc.property(shapes, fc.nat(1000), async (shape, seed) => {
     const sample = await play(shape, seed)
     const searched = new SampledRun(sample.calls, []).chooseSets().map((set) => {
       const script = toScript(set)
@@ -162,7 +162,7 @@ test('no run of the search or the minimizer, and no other order of a run, blames
 })
 
 test('the whole plan of a run makes the same calls', async () => {
-  const property = fc.asyncProperty(shapes, fc.nat(1000), async (shape, seed) => {
+  const property = fc.property(shapes, fc.nat(1000), async (shape, seed) => {
     const { calls } = await play(shape, seed)
     expect((await play(shape, seed, toPlan(calls))).calls).toEqual(calls)
   })

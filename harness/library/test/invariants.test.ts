@@ -1,6 +1,6 @@
 /** Runs each invariant through a whole run on virtual time, against a correct application and against broken ones. */
 import assert from 'node:assert'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../../checkers/core/checker.ts'
 import { type EventInput, History } from '../../../checkers/core/history/history.ts'
@@ -96,7 +96,7 @@ describe('exactlyOnce', () => {
 
   const call = fc.record({ key: fc.nat(3), type: fc.constantFrom('ok', 'fail', 'info' as const) })
 
-  test('agrees with counting the effects of each key', () => {
+  test('agrees with counting the effects of each key', async () => {
     const check = once.createChecker({
       name: NAME,
       actions: ['put'],
@@ -120,7 +120,7 @@ describe('exactlyOnce', () => {
       })
       expect(new Set(listAnomalyTypes(check(History.from(events), unlimited)))).toEqual(new Set(expected))
     })
-    fc.assert(property, { numRuns: 1000 })
+    await fc.assert(property, { numRuns: 1000 })
   })
 })
 

@@ -30,7 +30,8 @@ const withoutRefusals = (socket: Socket, onRefusal: (status: number) => void): D
       done(null, Buffer.from(rest, 'latin1'))
     },
   })
-  return Duplex.from({ readable: socket.pipe(readable), writable: socket })
+  // Node takes a pair of its own streams, but its types know only pairs of web streams.
+  return Duplex.from({ readable: socket.pipe(readable), writable: socket } as never)
 }
 
 export class OutsideHosts {

@@ -13,14 +13,14 @@ export interface Route {
  * Node's own undici keeps its connections here. The package would be a second copy, and takes long to load on virtual
  * time.
  */
-const GLOBAL_DISPATCHER = Symbol.for('undici.globalDispatcher.1')
+const GLOBAL_DISPATCHER = Symbol.for('undici.globalDispatcher.2')
 
 /** Calls `keep` with each `Set-Cookie` header of the answer that a handler gets. */
 const onCookies = (handler: Dispatcher.DispatchHandler, keep: (text: string) => unknown): void => {
-  const { onHeaders } = handler
-  handler.onHeaders = function (status, raw, ...rest) {
-    for (let at = 0; at < raw.length; at += 2) if (/^set-cookie$/i.test(`${raw[at]}`)) keep(`${raw[at + 1]}`)
-    return onHeaders!.call(this, status, raw, ...rest)
+  const { onResponseStart } = handler
+  handler.onResponseStart = function (controller, status, headers, statusText) {
+    for (const text of [headers['set-cookie'] ?? []].flat()) keep(text)
+    onResponseStart!.call(this, controller, status, headers, statusText)
   }
 }
 

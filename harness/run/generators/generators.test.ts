@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { Call, History } from '../../../checkers/core/history/history.ts'
 import { milliseconds, seconds } from '../../base/clock.ts'
@@ -167,7 +167,7 @@ describe('assignment of calls to threads', () => {
 describe('keys', () => {
   test('perKey never uses more than the given number of threads on one key', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: 1, max: 12 }), fc.integer({ min: 1, max: 5 }), async (threads, perGroup) => {
+      fc.property(fc.integer({ min: 1, max: 12 }), fc.integer({ min: 1, max: 5 }), async (threads, perGroup) => {
         const generator = limit(
           150,
           perKey(perGroup, () => limit(10, repeat(call('read')))),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
 import { Scheduler } from '../../backends/shared/simulated/scheduler.ts'
@@ -34,8 +34,8 @@ const pairs = (episodes: readonly PlannedEpisode[]) => {
 }
 
 describe('a generated schedule', () => {
-  test('has every requested fault and is valid', () => {
-    fc.assert(
+  test('has every requested fault and is valid', async () => {
+    await fc.assert(
       fc.property(fc.integer(), fc.integer({ min: 5, max: 300 }), (seed, timeLimitS) => {
         const episodes = generate(seed, timeLimitS)
         expect(new Set(episodes.map(({ fault }) => fault))).toEqual(new Set(all.keys()))
@@ -44,8 +44,8 @@ describe('a generated schedule', () => {
     )
   })
 
-  test('has quiet windows, and only compatible faults overlap', () => {
-    fc.assert(
+  test('has quiet windows, and only compatible faults overlap', async () => {
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         const episodes = generate(seed, 300) as readonly Timed[]
         for (const [a, b] of pairs(episodes)) expect(mayOverlap(a, b, all)).toBe(true)
@@ -68,7 +68,7 @@ describe('a generated schedule', () => {
 
   test('of real faults is always valid, for any seed and cluster size', async () => {
     const { faults } = await loadCatalog()
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer(), fc.integer({ min: 1, max: 7 }), (seed, nodes) => {
         const topology = { ...testTopology(nodes), hasMembership: true }
         const possible = new Map([...faults].filter(([, fault]) => hasPossiblePlan(fault, topology)))

@@ -63,7 +63,7 @@ const alternate = (request: ScheduleRequest): Schedule => {
   const planned = createPlanner(request)
   const draw = (): number => roundSeconds(Math.max(SHORTEST_S, 2 * intervalS * random.float()))
   const episodes: PlannedEpisode[] = []
-  for (let at = 0; at === 0 || at + SHORTEST_S < timeLimitS; ) {
+  for (let at = 0; at === 0 || at + SHORTEST_S < timeLimitS;) {
     const length = Math.min(draw(), roundSeconds(timeLimitS - at))
     episodes.push({ at, for: length, fault, plan: planned(fault) })
     at = roundSeconds(at + length + draw())
@@ -85,7 +85,7 @@ const takeTurns = (request: ScheduleRequest): Schedule => {
   const planned = createPlanner(request)
   const overlaps = random.fork('overlaps')
   let at = draw(QUIET_S)
-  for (let turn: string[] = []; ; ) {
+  for (let turn: string[] = []; ;) {
     if (turn.length === 0) turn = random.shuffle([...faults.keys()])
     const length = draw(FAULT_S)
     if (at + length > timeLimitS) return limitEpisodeCounts({ episodes }, request)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { seconds, sleep } from '../../base/clock.ts'
 import { episode, runSchedule } from '../../testing/schedules.ts'
@@ -28,7 +28,7 @@ describe('for any schedule', () => {
 
   test('a fault is never active twice, and each episode is healed or recorded as skipped', async () => {
     await fc.assert(
-      fc.asyncProperty(episodes, behaviour, fc.integer({ min: 1, max: 60 }), async (planned, how, limitS) => {
+      fc.property(episodes, behaviour, fc.integer({ min: 1, max: 60 }), async (planned, how, limitS) => {
         const { testRun, executed, message } = await runSchedule(planned, {
           faults: { cut: how, kill: how },
           limitS,

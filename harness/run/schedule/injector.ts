@@ -25,14 +25,6 @@ export interface InjectorOptions extends EpisodeRunnerOptions {
   readonly repairMs?: number | undefined
 }
 
-/** A promise that can be resolved from outside. */
-class Deferred {
-  resolve: () => void = () => {}
-  readonly promise = new Promise<void>((resolve) => {
-    this.resolve = resolve
-  })
-}
-
 /** An abort reason: the remaining episodes are skipped on purpose, so they need no warning. */
 export const STOPPED_AT_VIOLATION = 'the run was stopped at a violation'
 
@@ -44,13 +36,13 @@ export class Injector {
   private readonly queues = new Map<string, Promise<void>>()
   private readonly performer: EpisodeRunner
   /** Resolved when an episode ends: healed, replaced or skipped. */
-  private readonly ends: readonly Deferred[]
+  private readonly ends: readonly PromiseWithResolvers<void>[]
   /** Episodes whose trigger has fired. */
   private readonly triggered = new Set<number>()
   /** The events that aimed episodes have hit. */
   private readonly events = new Map<number, FiredTrigger>()
   /** Resolved when the plan goes on after a checkpoint. */
-  private readonly passages: ReadonlyMap<number, Deferred>
+  private readonly passages: ReadonlyMap<number, PromiseWithResolvers<void>>
   private start: number
   /** Is called before a fault that may have torn data is healed. */
   onTornData: ((healed: Promise<void>) => void) | undefined
@@ -63,8 +55,8 @@ export class Injector {
   constructor(private readonly options: InjectorOptions) {
     this.start = options.clock.now()
     this.performer = new EpisodeRunner(options)
-    this.ends = options.schedule.episodes.map(() => new Deferred())
-    this.passages = new Map(options.schedule.checkpoints?.map((at) => [at, new Deferred()]))
+    this.ends = options.schedule.episodes.map(() => Promise.withResolvers<void>())
+    this.passages = new Map(options.schedule.checkpoints?.map((at) => [at, Promise.withResolvers<void>()]))
   }
 
   /** Waits for the episodes that are planned to end before a time, s. */
@@ -96,7 +88,10 @@ export class Injector {
     const either = AbortSignal.any([signal, failing.signal])
     // Every waiting episode adds a listener to this signal, so Node's listener limit is lifted.
     setMaxListeners(0, either)
-    for (const { resolve } of this.passages.values()) either.addEventListener('abort', resolve)
+    const releasePassages = (): void => {
+      for (const { resolve } of this.passages.values()) resolve()
+    }
+    either.addEventListener('abort', releasePassages)
     const results = await Promise.allSettled(
       this.groupReplacements().map((chain) =>
         this.runGroup(chain, either).catch((error: unknown) => {
@@ -105,7 +100,7 @@ export class Injector {
         }),
       ),
     )
-    for (const { resolve } of this.passages.values()) either.removeEventListener('abort', resolve)
+    either.removeEventListener('abort', releasePassages)
     const failed = results.find((result) => result.status === 'rejected')
     // After an infrastructure failure, skipped episodes get no warnings. The warnings would bury the real error.
     const isBroken = signal.reason instanceof EnvironmentError || (failed && this.options.isInexact)
@@ -365,7 +360,7 @@ export class Injector {
   /** Waits until no other episode of the fault is active. @returns a function that lets the next one start */
   private async waitForTurn(fault: string): Promise<() => void> {
     const before = this.queues.get(fault)
-    const turn = new Deferred()
+    const turn = Promise.withResolvers<void>()
     this.queues.set(fault, turn.promise)
     await before
     return turn.resolve

@@ -1,7 +1,7 @@
 /** Whatever a schedule file holds, schism accepts it or refuses it with a usage error that names the file. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { edgeCaseEdits, inheritedNames, withEdits } from '../../../checkers/testing/odd-values.ts'
 import { assertWithCoverage, propertyRuns } from '../../../checkers/testing/runs.ts'
@@ -31,10 +31,10 @@ const findRefusal = (text: string): string | undefined => {
 
 const withPlan = (plan: string): string => `{"episodes":[{"at":1,"for":1,"fault":"kill","plan":${plan}}]}`
 
-test('a randomly corrupted schedule is either accepted or refused with an error that names the file', () => {
+test('a randomly corrupted schedule is either accepted or refused with an error that names the file', async () => {
   const plain = [...faults].filter(([, { needs }]) => !needs.some((need) => /version|member/i.test(need)))
   let refused = 0
-  assertWithCoverage(
+  await assertWithCoverage(
     fc.property(fc.constantFrom(...plain), fc.nat(9), edgeCaseEdits(), ([name, fault], nth, edits) => {
       const episode = { for: 1, fault: name, plan: fault.plan(topology, random(nth), nth) }
       const episodes = [

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { Schedule } from '../../../results/schedule.ts'
 import { loadCatalog } from '../../base/catalog.ts'
@@ -39,11 +39,11 @@ describe.each([...templates])('template %s', (name, template: Template) => {
       expect(make(name, { nodes, limitS: 60 }).episodes).not.toEqual([])
   })
 
-  test('makes the same schedule from the same seed, for any parameters', () => {
+  test('makes the same schedule from the same seed, for any parameters', async () => {
     const values = fc.record(
       Object.fromEntries(Object.entries(template.parameters).map(([key, option]) => [key, anyValue(option)])),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(values, fc.integer(), (given, seed) => {
         const asked = `${name}:${Object.entries(given)
           .map((pair) => pair.join('='))

@@ -3,7 +3,8 @@
  * workload, options and faults. The same hunt and seed always give the same run.
  */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
+import { xorshift128plus } from 'pure-rand/generator/xorshift128plus'
 import { formatOption, type OptionValue } from '../../../checkers/core/options.ts'
 import { testsProgram } from '../../../results/backends.ts'
 import type { RunRecord, RunSpec, SystemSpec } from '../../../results/run.ts'
@@ -155,6 +156,16 @@ const fitProcesses = ({ episodes }: Schedule, { members }: Topology, hunt: Hunt,
 export const canInject = (episode: PlannedEpisode, abilities: readonly string[], faults: ReadonlyMap<string, Fault>) =>
   listRequiredAbilities({ episodes: [episode] }, faults)[episode.fault]!.every((need) => abilities.includes(need))
 
+/** fast-check's bias in the first run of a property: every second choice prefers small and extreme values. */
+const FIRST_BIAS = 2
+
+/** Returns the first value of `fc.sample` for this seed, which is available only as a promise. */
+const drawOne = <T>(arbitrary: fc.Arbitrary<T>, seed: number): T => {
+  const generator = xorshift128plus(seed | 0)
+  generator.jump()
+  return arbitrary.generate(new fc.Random(generator), FIRST_BIAS).value
+}
+
 const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog) => {
   const system = requirePlugIn('system', catalog.systems, hunt.system)
   const supported = hunt.workload === undefined ? supportedWorkloads(system, catalog, hunt) : []
@@ -177,7 +188,7 @@ const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog) => {
         ? fc.constant<string[]>([])
         : fc.uniqueArray(fc.constantFrom(...faults), { minLength: 1, maxLength: MAX_FAULTS }),
   })
-  const drawn = fc.sample(configuration, { seed, numRuns: 1 })[0]!
+  const drawn = drawOne(configuration, seed)
   if (!testsProgram(hunt)) return drawn
   // Put a client on every node. A split brain is visible only with clients on both sides, and a program gets too few
   // runs to rely on luck.

@@ -129,7 +129,7 @@ const relays: Pattern = (builder, { faults, topology, timeLimitS }, chance) => {
   const ways = ['partition', 'pause', 'kill'].filter((name) => faults.has(name))
   const names = drawReplicas(topology, chance)
   let away: readonly string[] = []
-  for (let at = drawLogUniform(GAP_S, chance); at < timeLimitS; ) {
+  for (let at = drawLogUniform(GAP_S, chance); at < timeLimitS;) {
     const present = chance.shuffle(names.filter((name) => !away.includes(name)))
     away = present.splice(0, chance.int(1, Math.max(1, minorityOf(names.length))))
     const awayS = drawLogUniform(UNAVAILABLE_S, chance)

@@ -110,7 +110,7 @@ const drawPlan = (fault: string, targets: string, chance: Random): Json => {
 const drawWindows = (timed: readonly PlannedEpisode[], timeLimitS: number, chance: Random) => {
   const edges = timed.flatMap((one) => [one.at!, one.at! + one.for]).toSorted((a, b) => a - b)
   const windows = []
-  for (let free = 0; ; ) {
+  for (let free = 0; ;) {
     const edge = chance.int(1, 4) > 1 ? edges.find((time) => time >= free) : undefined
     const at = roundSeconds(edge ?? free)
     const length = roundSeconds(Math.min(drawLogUniform(WINDOW_S, chance), timeLimitS - at))

@@ -122,7 +122,7 @@ const narrowFaults: MinimizerPass = async (minimizer) => {
   if (listNarrowerRuns(minimizer).length === 0) return
   while (minimizer.best.run.schedule.episodes.length > 1)
     if (!(await keepFirstOf(minimizer, [removeEpisodes], 0))) break
-  for (let round = 0; round < NARROWING_ROUNDS && !minimizer.isOver(); ) {
+  for (let round = 0; round < NARROWING_ROUNDS && !minimizer.isOver();) {
     const runs = listNarrowerRuns(minimizer).map((run) =>
       round === 0 ? keepBeginning(run) : { ...run, seed: run.seed + round - 1 },
     )
@@ -161,7 +161,7 @@ const shortenRequests: MinimizerPass = async (minimizer) => {
 
 /** Tries the run without each of its faults, so that the finding can say whether it needs them all. */
 const tryEachFault: MinimizerPass = async (minimizer) => {
-  for (let isSmaller = true; isSmaller; ) {
+  for (let isSmaller = true; isSmaller;) {
     minimizer.forgetFailures()
     const before = minimizer.refutations
     isSmaller = await keepFirstOf(minimizer, [removeOneEpisode], 0)

@@ -159,7 +159,7 @@ export class Minimizer {
 
   /** Applies a reduction repeatedly, until none of its variants reproduces the anomaly. */
   async applyWhilePossible(reduction: Reduction): Promise<void> {
-    for (let isSmaller = true; isSmaller; ) {
+    for (let isSmaller = true; isSmaller;) {
       isSmaller = false
       for (const candidate of reduction(this.best.run)) {
         if (this.isOver()) return
@@ -188,7 +188,7 @@ export class Minimizer {
     const all = () => list(this.best.run)
     const halve = (part: number): number => (part === 1 ? 0 : Math.ceil(part / 2))
     for (let part = Math.ceil(all().length / 2); part >= 1; part = halve(part))
-      for (let from = 0; from < all().length; ) {
+      for (let from = 0; from < all().length;) {
         if (this.isOver()) return
         const seeds = Math.min(seedsPerSize, Math.ceil((seedsPerSize * part) / all().length))
         const rest = put(this.best.run, all().toSpliced(from, part))

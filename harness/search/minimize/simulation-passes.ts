@@ -97,7 +97,7 @@ const cutEnd: MinimizerPass = async (minimizer) => {
     if (await minimizer.tryCandidate(keepTimeSpan(minimizer.best.run, 0, middle), 1)) end = middle
     else tooEarly = middle
   }
-  for (let tooFew = -1; ; ) {
+  for (let tooFew = -1; ;) {
     const { run } = minimizer.best
     const count = Math.ceil((tooFew + run.schedule.episodes.length) / 2)
     if (count >= run.schedule.episodes.length) return
@@ -145,7 +145,7 @@ const removeWithSameLuck: MinimizerPass = async (minimizer) => {
  * Alternates between guessing and removing, because each makes the other's candidates cheaper and more likely to work.
  */
 const cutDown: MinimizerPass = async (minimizer) => {
-  for (let before = -1; before < minimizer.improvements && !isSmallEnough(minimizer.best); ) {
+  for (let before = -1; before < minimizer.improvements && !isSmallEnough(minimizer.best);) {
     await minimizer.withinShare(EXCERPTS_TIME_SHARE, isolateCause)
     before = minimizer.improvements
     await useActualTimes(minimizer)
@@ -190,7 +190,7 @@ const keepRelevantCalls: MinimizerPass = async (minimizer) => {
 }
 
 const reduceUntilStable: MinimizerPass = async (minimizer) => {
-  for (let before = -1; before < minimizer.improvements && !minimizer.isOver(); ) {
+  for (let before = -1; before < minimizer.improvements && !minimizer.isOver();) {
     before = minimizer.improvements
     await useActualTimes(minimizer)
     // Try the largest reductions first.

@@ -211,7 +211,7 @@ export class Packer {
     const tasks = [first]
     const takeAt = (level: number) => agenda.take(mayFollow(level, isBusy))
     const limit = isBusy ? BUSY_LIMIT : LIMITS[first.level]
-    for (let lengthS = 0; tasks.length < limit.scripts && lengthS < limit.lengthS; ) {
+    for (let lengthS = 0; tasks.length < limit.scripts && lengthS < limit.lengthS;) {
       const looksAhead = first.level === 1 && tasks.length % SCRIPTS_PER_LOOK_AHEAD === 0
       const task = (looksAhead && takeAt(2)) || takeAt(first.level)
       if (task === undefined) break

@@ -1,5 +1,5 @@
 import { execa } from 'execa'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { requireToolchain } from '../../testing/toolchains.ts'
 import { interpolate } from './interpolate.ts'
@@ -81,7 +81,7 @@ describe('variables of a compose file', () => {
   })
 
   test('random expressions expand as they do in bash', async () => {
-    const samples = fc.sample(expression, { numRuns: 300, seed: 7 })
+    const samples = await fc.sample(expression, { numRuns: 300, seed: 7 })
     const script = samples.map((text) => `printf '%s\\n' "${text}"`).join('\n')
     const { stdout } = await execa('bash', ['-c', script], {
       env: variables,

@@ -1,6 +1,5 @@
 /** Chooses the changes and locks of files before which a search holds or kills a step of a visit. */
 import { maskIds, type RecordedRun } from '../../../harness/index.ts'
-import { groupBy } from '../../shared/crash-states.ts'
 
 /** Calls of one kind on one file that are closer than this belong together, s. */
 const BURST_S = 0.001
@@ -16,7 +15,7 @@ const ACTIONS = { name: 'creating, renaming or removing', write: 'writing', lock
 export const listFileChanges = ({ events, calls, fromS, untilS }: RecordedRun) => {
   const repeats = new Map<string, number>()
   const changes = events.filter((event) => event.type === 'file-change').filter(({ at }) => at > fromS && at < untilS)
-  return [...groupBy(changes, (change) => change.node)].flatMap(([node, own]) =>
+  return [...Map.groupBy(changes, (change) => change.node)].flatMap(([node, own]) =>
     own.flatMap(({ action, file, at }, index) => {
       const before = own[index - 1]
       const continues = before?.file === file && before.action === action && at - before.at < BURST_S

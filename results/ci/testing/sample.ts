@@ -1,5 +1,5 @@
 /** Sample CI records for tests: one case for each result, and hostile text that reports must escape. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type CaseRecord, type CiRecord, caseResult } from '../record.ts'
 
 export const makeCase = (given: Partial<CaseRecord> = {}): CaseRecord => ({

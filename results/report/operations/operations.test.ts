@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type EventInput, History } from '../../../checkers/core/history/history.ts'
 import { encodeAttachments } from '../attachments.ts'
@@ -75,8 +75,8 @@ const histories = fc
 describe('operation encoding', () => {
   const longRun = sampleRun('register', { seconds: 10, rate: 4000 })
 
-  test('round-trips generated histories', () => {
-    fc.assert(
+  test('round-trips generated histories', async () => {
+    await fc.assert(
       fc.property(histories, (history) => {
         expect(facts(roundTripOperations(history))).toEqual(expected(history))
       }),

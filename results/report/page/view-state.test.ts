@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { View } from './view-state.ts'
 
@@ -15,7 +15,7 @@ test('a view never starts before the run, whatever the URL asks for', () => {
 })
 
 describe('a view', () => {
-  test('never leaves the run, however it is moved', () => {
+  test('never leaves the run, however it is moved', async () => {
     const number = fc.oneof(fc.double(), fc.double({ min: -1e11, max: 1e11, noNaN: true }))
     const moves = fc.oneof(
       fc.record({ from: number, to: number }).map((window) => (view: View) => view.setWindow(window)),
@@ -26,7 +26,7 @@ describe('a view', () => {
             view.zoom(factor, around),
       ),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(moves), (all) => {
         const view = new View(RUN)
         for (const move of all) {
@@ -40,9 +40,9 @@ describe('a view', () => {
     )
   })
 
-  test('round-trips through its URL fragment', () => {
+  test('round-trips through its URL fragment', async () => {
     const texts = fc.string({ minLength: 1 })
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 0 }),
         fc.integer({ min: 0, max: END - 2e9 }),

@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { chunkMessageLog } from '../message-pieces.ts'
 import { sampleRun } from '../sample.test-helper.ts'
@@ -20,7 +20,7 @@ test('a violation begins with its rule, ends with its report, and leaves the sta
   expect([lines.join(), consoleReport(sample)].map((text) => text.includes('p99'))).toEqual([false, true])
 })
 
-test('however much the system and the checkers say, a violation leaves room on 40 lines of 100 columns', () => {
+test('however much the system and the checkers say, a violation leaves room on 40 lines of 100 columns', async () => {
   const text = fc
     .array(fc.integer({ min: 1, max: 150 }), { maxLength: 40, size: 'max' })
     .map((lengths) => lengths.map((length) => 'x'.repeat(length)).join(' '))
@@ -33,5 +33,5 @@ test('however much the system and the checkers say, a violation leaves room on 4
     expect(lines.length).toBeLessThanOrEqual(34)
     expect(lines.filter((line) => [...line].length > 100)).toEqual([])
   })
-  fc.assert(property, { numRuns: 40 })
+  await fc.assert(property, { numRuns: 40 })
 })

@@ -68,7 +68,7 @@ export class ClientProgram {
 
   /** Whether the shell could not start the program at all. */
   get isMissing(): boolean {
-    return isNotStarted(this.child.exitCode, this.errors)
+    return isNotStarted(this.child.nodeChildProcess.exitCode, this.errors)
   }
 
   /**
@@ -100,7 +100,7 @@ export class ClientProgram {
     const { waiting } = this
     this.waiting = undefined
     waiting?.reject(this.broken)
-    killTree(this.child)
+    killTree(this.child.nodeChildProcess)
     return this.broken
   }
 
@@ -109,7 +109,7 @@ export class ClientProgram {
     if (this.closed) return
     this.closed = true
     this.child.stdin.end()
-    const timer = setTimeout(() => killTree(this.child), END_MS)
+    const timer = setTimeout(() => killTree(this.child.nodeChildProcess), END_MS)
     void this.child.finally(() => clearTimeout(timer))
   }
 

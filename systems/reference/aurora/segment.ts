@@ -85,7 +85,7 @@ export class Segment {
   }
 
   private extendChain(): void {
-    for (let next = this.recordsAfterGap.get(this.scl); next !== undefined; ) {
+    for (let next = this.recordsAfterGap.get(this.scl); next !== undefined;) {
       this.recordsAfterGap.delete(next.prev)
       this.chain.push(next)
       next = this.recordsAfterGap.get(next.lsn)

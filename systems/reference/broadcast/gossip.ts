@@ -4,7 +4,7 @@
  * and pull (section 1.3): from time to time each node compares all items with a random other node, which misses none.
  */
 import type { Json } from '../../../harness/index.ts'
-import { groupBy, peersOf } from '../shared/world.ts'
+import { peersOf } from '../shared/world.ts'
 import type { Dissemination, DisseminationOptions } from './dissemination.ts'
 import type { BroadcastItem } from './item.ts'
 
@@ -70,7 +70,7 @@ export class Gossip implements Dissemination {
 
 const digestOf = (items: readonly BroadcastItem[]): Digest =>
   Object.fromEntries(
-    [...groupBy(items, ({ incarnation }) => incarnation)].map(([incarnation, group]) => {
+    [...Map.groupBy(items, ({ incarnation }) => incarnation)].map(([incarnation, group]) => {
       const known = group.map(({ number }) => number).sort((a, b) => a - b)
       const gap = known.findIndex((number, n) => number !== n + 1)
       const upTo = gap < 0 ? known.length : gap

@@ -4,7 +4,7 @@
  * and the sender asks again while it waits.
  */
 import type { Message, World } from '../../../harness/index.ts'
-import { groupBy, peersOf } from '../shared/world.ts'
+import { peersOf } from '../shared/world.ts'
 import { type BroadcastItem, getIncarnationNode, getItemId } from './item.ts'
 
 const RETRY_MS = 100
@@ -68,7 +68,7 @@ export class StabilityTracker {
     this.world.after(RETRY_MS, () => {
       this.isAsking = false
       if (this.waiting.size === 0) return
-      for (const [channel, waiting] of groupBy(this.waiting.values(), ({ channel }) => channel)) {
+      for (const [channel, waiting] of Map.groupBy(this.waiting.values(), ({ channel }) => channel)) {
         const names = waiting.map(({ name }) => name)
         const own = names.filter((name) => this.isDelivered(channel, name))
         this.count(this.world.self, channel, own)

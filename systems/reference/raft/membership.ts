@@ -13,8 +13,7 @@ export interface Configuration {
 }
 
 export type MembershipChange =
-  | { readonly add: string; readonly remove?: never }
-  | { readonly remove: string; readonly add?: never }
+  { readonly add: string; readonly remove?: never } | { readonly remove: string; readonly add?: never }
 
 export const isVoter = ({ voters }: Configuration, name: string, identity: unknown): boolean =>
   voters[name] !== undefined && voters[name] === identity

@@ -1,5 +1,6 @@
 /** The parts that all reference systems have in common: their containers, the `bug` option, and their servers. */
 import {
+  CONDA_NODE,
   defineSystem,
   type Option,
   type Options,
@@ -70,7 +71,7 @@ export const defineReferenceSystem = <Bug extends string, const O extends Option
   const all: Options = { bug, ...options }
   return defineSystem({
     summary: `${summary}; optional seeded bugs`,
-    image: { packages: ['nodejs'] },
+    image: { conda: [CONDA_NODE] },
     spec: programContainerSpec(file),
     version: 'reference',
     members: servers,

@@ -21,17 +21,6 @@ export const removeMatching = <T>(items: T[], fits: (item: T) => boolean): reado
   return found
 }
 
-/** `Map.groupBy`, which Node 18 lacks. */
-export const groupBy = <T>(items: Iterable<T>, keyOf: (item: T) => string): ReadonlyMap<string, readonly T[]> => {
-  const groups = new Map<string, T[]>()
-  for (const item of items) {
-    const key = keyOf(item)
-    if (!groups.has(key)) groups.set(key, [])
-    groups.get(key)!.push(item)
-  }
-  return groups
-}
-
 /** The 32-bit FNV-1a hash of a text (Fowler, Noll, Vo 1991). */
 export const fnv1a = (text: string): number => {
   let hash = 0x811c9dc5

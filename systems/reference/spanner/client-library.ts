@@ -8,7 +8,7 @@ import { type Body, errorCodes, type Message, type World } from '../../../harnes
 import { refuse, reply, replyUnknown } from '../shared/replies.ts'
 import type { LockOwner, LockRequest } from '../shared/transactions/lock-table.ts'
 import type { Access, ReadTarget, TransactionRequest, Write } from '../shared/transactions/messages.ts'
-import { groupBy, uniqueName } from '../shared/world.ts'
+import { uniqueName } from '../shared/world.ts'
 import type { GroupClient } from './group-client.ts'
 import { readLocks } from './group-leader.ts'
 import type { GroupRequest, Outcome, ReadAnswer, ReadResult, TransactionPart } from './messages.ts'
@@ -92,7 +92,7 @@ export class ClientLibrary {
   }
 
   private read(message: Message, keys: readonly string[]): void {
-    const byGroup = groupBy(keys, findGroup)
+    const byGroup = Map.groupBy(keys, findGroup)
     const wanted = [...byGroup].map(([group, own]) => [group, { keys: own }] as const)
     this.readAll(message, wanted, (found) => {
       const values = keys.map((key) => {

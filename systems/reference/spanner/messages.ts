@@ -69,5 +69,4 @@ export type ReadResult =
 
 /** The answer to a read: `aborted` is the reason if the transaction was aborted. */
 export type ReadAnswer =
-  | { readonly found: ReadResult; readonly term: number; readonly aborted?: never }
-  | { readonly aborted: string }
+  { readonly found: ReadResult; readonly term: number; readonly aborted?: never } | { readonly aborted: string }

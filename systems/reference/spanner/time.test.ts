@@ -76,7 +76,7 @@ describe('the time daemon', () => {
 
   /** Delivers messages until no more are sent. */
   const deliver = (servers: readonly Server[]): void => {
-    for (let moved = true; moved; ) {
+    for (let moved = true; moved;) {
       moved = false
       for (const { world } of servers) {
         const { sent } = world

@@ -6,7 +6,7 @@
 import type { Json, Message, World } from '../../../harness/index.ts'
 import { refuse, reply, replyUnknown } from '../shared/replies.ts'
 import type { ReadTarget, TransactionRequest, Write } from '../shared/transactions/messages.ts'
-import { groupBy, uniqueName } from '../shared/world.ts'
+import { uniqueName } from '../shared/world.ts'
 import type { HasBug } from './bugs.ts'
 import type { FetchResult, Outcome, TransactionPart } from './commands.ts'
 import { ReadSet } from './footprint.ts'
@@ -107,7 +107,7 @@ export class ClientCoordinator {
   }
 
   private read(message: Message, open: OpenTransaction, keys: readonly string[]): void {
-    const byShard = groupBy(keys, (key) => this.findShard(key))
+    const byShard = Map.groupBy(keys, (key) => this.findShard(key))
     const found = new Map<string, Json>()
     let missing = byShard.size
     for (const [shard, own] of byShard)

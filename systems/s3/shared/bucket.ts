@@ -150,7 +150,7 @@ export class Bucket {
     const { parameters, root, entries, findNextPage } = listings[what]
     const all: Listed[] = []
     const pages = new Set<string>()
-    for (let page = {}; ; ) {
+    for (let page = {}; ;) {
       const query = { ...parameters, ...page, prefix, 'max-keys': String(pageSize) }
       const { body } = await this.send('GET', '', { query }, signal)
       const listing = requireRoot(body, root)

@@ -108,7 +108,7 @@ const serve = async (
   const server = createServer((socket) => {
     socket.once('data', () => {
       if (greeting === 'welcome') socket.write(Buffer.concat([authenticated, idle]))
-      socket.on('data', (data) => {
+      socket.on('data', (data: Buffer) => {
         if (data[0] === 'X'.charCodeAt(0)) return
         statements.push(data)
         behaviour(socket)

@@ -60,8 +60,7 @@ const createContext = (given: WorkerArguments): WorkerContext => {
 const startAgain = async (error: unknown): Promise<never> => {
   console.log(`the library did not start: ${String(error)}`)
   await sleep(RESTART_MS)
-  const { execve } = process as unknown as { execve(file: string, argv: string[]): never }
-  return execve(process.execPath, process.argv)
+  return process.execve!(process.execPath, process.argv)
 }
 
 /** Runs a worker. The first argument of the process is its `WorkerArguments` as JSON. */

@@ -8,6 +8,7 @@ import { extname, join } from 'node:path'
 import {
   bundle,
   type Claim,
+  CONDA_NODE,
   type DataType,
   type Image,
   type NodeSpec,
@@ -52,7 +53,6 @@ export interface WorkerSystem<O extends Options = Options> {
   claims(options: OptionValues<O>): { readonly [T in DataType]?: Claim }
 }
 
-const NODE = 'nodejs=24.16.0'
 /** This file is below `/opt`, so that Node finds the image's packages in `/opt/node_modules`. */
 const MAIN = '/opt/worker/main.mjs'
 const SHARED_FOLDER = '/shared'
@@ -104,7 +104,7 @@ export const defineWorkerSystem = async <const O extends Options>(
   const [version] = Object.values(packages)
   if (version === undefined) throw new UsageError('packages: expected the library under test')
   const imageWith = (changed: Packages): Image => ({
-    conda: [NODE],
+    conda: [CONDA_NODE],
     modules: { versions: { ...packages, ...changed }, ...(asOf !== undefined && { asOf }) },
   })
   const defaults = Object.entries(options).map(([name, option]) => [name, option.default])

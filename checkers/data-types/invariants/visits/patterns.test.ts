@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { compare, compareIds } from './differences.ts'
 import { CLOCK_SHIFT_S, NoiseLearner } from './patterns.ts'
@@ -67,20 +67,20 @@ test.each<[string, unknown, unknown, unknown, string]>([
   ['and those may differ', '<b>1</b> at 0:01', '<b>1</b>  at 1:02', '<b>1</b> at 0:03', ''],
 ])('%s', (_, plain, shifted, value, difference) => expect(judge(plain, shifted, value)).toBe(difference))
 
-test('each run fits the pattern that it has helped to make', () =>
-  fc.assert(
+test('each run fits the pattern that it has helped to make', async () =>
+  await fc.assert(
     fc.property(fc.jsonValue(), fc.jsonValue(), (one, other) => {
       const comparison = { pattern: new NoiseLearner().learn([one, other], 'x'), value: one, path: 'x' }
       expect([compare(comparison), compareIds([comparison])]).toEqual([[], undefined])
     }),
   ))
 
-test('rows that refer to each other fit exactly if some renaming makes them equal', () => {
+test('rows that refer to each other fit exactly if some renaming makes them equal', async () => {
   const id = fc.integer({ min: 0, max: 2 })
   const edges = fc.array(fc.tuple(id, id), { minLength: 3, maxLength: 3 })
   const toRows = (all: number[][], shift: number) => all.map(([a, b]) => pair(a! + shift, b! + shift))
   const renamings = ['012', '021', '102', '120', '201', '210']
-  fc.assert(
+  await fc.assert(
     fc.property(edges, edges, (ours, theirs) => {
       const [plain, shifted, seen] = [toRows(ours, 0), toRows(ours, 1000), toRows(theirs, 7)]
       const isEqual = renamings.some(

@@ -1,5 +1,5 @@
 /** Tests that the fast algorithms agree with the general search and leave few histories undecided. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../../core/checker.ts'
 import type { History } from '../../../core/history/history.ts'
@@ -28,9 +28,9 @@ for (const kind of collectionKinds)
     describe(`a ${kind.model.name} ${name}`, () => {
       const { model } = kind
 
-      test('gets the same verdict as from the general search', () => {
+      test('gets the same verdict as from the general search', async () => {
         const seen = { right: 0, wrong: 0, undecided: 0 }
-        assertWithCoverage(
+        await assertWithCoverage(
           fc.property(uniqueElementHistories(kind, 12, faults), (history) => {
             const expected = isLinearizableBySearch(history, model)
             for (const part of splitIntoParts(history, model)) {
@@ -54,9 +54,9 @@ for (const kind of collectionKinds)
         )
       })
 
-      test('gets proofs that violate the model and are minimal', () => {
+      test('gets proofs that violate the model and are minimal', async () => {
         let proofs = 0
-        assertWithCoverage(
+        await assertWithCoverage(
           fc.property(uniqueElementHistories(kind, 8, faults), (history) => {
             const [part] = splitIntoParts(history, model)
             if (part === undefined) return

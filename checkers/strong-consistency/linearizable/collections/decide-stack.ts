@@ -76,7 +76,7 @@ class StackDecision {
   }
 
   private queueRuns(from: number, to: number): void {
-    for (let start = from; start < to; ) {
+    for (let start = from; start < to;) {
       const free = this.cover.firstBelow(start, to, 1)
       const end = free < 0 ? to : free
       if (end > start) this.runs.push(start, end)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Limits, unlimited } from '../../../core/checker.ts'
 import { type EventInput, History } from '../../../core/history/history.ts'
@@ -12,12 +12,12 @@ import { linearizable } from '../index.ts'
  * Builds a history of four clients on a correct collection that grows to hundreds of elements. With `hasWrongPeek`, one
  * peek returns an element from the middle.
  */
-const longHistory = ({ insert, remove, next }: CollectionKind, hasWrongPeek: boolean): History => {
+const longHistory = async ({ insert, remove, next }: CollectionKind, hasWrongPeek: boolean): Promise<History> => {
   const events: EventInput[] = []
   const items: number[] = []
   const open = new Map<number, EventInput>()
   let wrong: number | undefined
-  const randomNumbers = fc.sample(fc.noBias(fc.nat(399)), { numRuns: 6000, seed: FIXED_SEED })
+  const randomNumbers = await fc.sample(fc.noBias(fc.nat(399)), { numRuns: 6000, seed: FIXED_SEED })
   randomNumbers.forEach((random, turn) => {
     const process = random % 4
     const completion = open.get(process)
@@ -47,10 +47,10 @@ const limits: Limits = { exceeded: (bytes) => (bytes > 50e6 ? 'memory' : undefin
 describe.each(collectionKinds)('a $model.name with peeks', (kind) => {
   const check = linearizable(kind.model)
 
-  test('gets the same verdict as from brute force, and its proof violates the model on its own', () => {
+  test('gets the same verdict as from brute force, and its proof violates the model on its own', async () => {
     const seen = { true: 0, false: 0 }
     const histories = uniqueElementHistories(kind, 8, { wrong: 25, unknown: 10, peeks: 60 })
-    assertWithCoverage(
+    await assertWithCoverage(
       fc.property(histories, (history) => {
         const verdict = check(history, unlimited)
         const expected = bruteForceLinearizable(history, kind.model)
@@ -66,9 +66,9 @@ describe.each(collectionKinds)('a $model.name with peeks', (kind) => {
     )
   })
 
-  test('is decided when it holds hundreds of elements', () => {
-    expect(check(longHistory(kind, false), limits).valid).toBe(true)
-    const verdict = check(longHistory(kind, true), limits)
+  test('is decided when it holds hundreds of elements', async () => {
+    expect(check(await longHistory(kind, false), limits).valid).toBe(true)
+    const verdict = check(await longHistory(kind, true), limits)
     expect(verdict.valid === false && verdict.anomalies[0].ops.length).toBeLessThan(8)
     expect(verdict.valid).toBe(false)
   })

@@ -1,5 +1,5 @@
 /** Tests that the fast algorithms for sets, and the split into independent objects, agree with brute force. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../../core/checker.ts'
 import { type EventInput, History } from '../../../core/history/history.ts'
@@ -90,9 +90,9 @@ const cases: Record<string, { histories: fc.Arbitrary<History>; maxUndecided: nu
 
 describe('decidePart agrees with brute force on', () => {
   for (const [name, { histories, maxUndecided }] of Object.entries(cases))
-    test(name, () => {
+    test(name, async () => {
       const seen = { true: 0, false: 0, left: 0, atOnce: 0 }
-      assertWithCoverage(
+      await assertWithCoverage(
         fc.property(histories, (history) => {
           const linear = bruteForceLinearizable(history, set)
           const { valid, left, ops } = decideAndSearch(history, set)
@@ -111,10 +111,10 @@ describe('decidePart agrees with brute force on', () => {
       )
     })
 
-  test('multi-register histories, which it splits into independent registers', () => {
+  test('multi-register histories, which it splits into independent registers', async () => {
     const subject = collectionDataTypes.find(({ model }) => model.name === 'multi-register')!
     let splitCount = 0
-    assertWithCoverage(
+    await assertWithCoverage(
       fc.property(randomHistories(subject, 6), (history) => {
         const { valid, left } = decideAndSearch(history, multiRegister)
         if (left > splitIntoParts(history, multiRegister).length) splitCount++

@@ -66,7 +66,7 @@ export class FreeIndexFinder {
     const { next } = this
     let free = place
     while (next[free] !== free) free = next[free]!
-    for (let at = place; next[at] !== free; ) {
+    for (let at = place; next[at] !== free;) {
       const after = next[at]!
       next[at] = free
       at = after

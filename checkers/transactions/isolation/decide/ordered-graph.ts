@@ -155,7 +155,7 @@ export class OrderedGraph {
     this.budget.spend(size + this.edges)
     for (let at = 0; at < size; at++) {
       let depth = -1
-      for (let next = preferred[at]!; depth >= 0 || mark[preferred[at]!] !== placed; ) {
+      for (let next = preferred[at]!; depth >= 0 || mark[preferred[at]!] !== placed;) {
         if (next !== NONE) {
           stack[++depth] = next
           edgeAt[depth] = firstIn[next]!

@@ -18,8 +18,7 @@ export interface ProofClaim extends OrderingFact {
 }
 
 export type RefutationProof =
-  | { readonly cycle: readonly ProofClaim[] }
-  | { readonly question: string; readonly cases: readonly ProofCase[] }
+  { readonly cycle: readonly ProofClaim[] } | { readonly question: string; readonly cases: readonly ProofCase[] }
 
 export interface ProofCase {
   readonly assumption: ProofClaim
@@ -123,7 +122,7 @@ class ProofState {
 
   /** Unit propagation: resolves every choice that has only one alternative left. @returns a cycle, if one appears */
   private conclude(): readonly ProofClaim[] | undefined {
-    for (let before = -1; before !== this.claims.length; ) {
+    for (let before = -1; before !== this.claims.length;) {
       before = this.claims.length
       this.budget.spend(this.choices.length * 20)
       const left: OpenChoice[] = []

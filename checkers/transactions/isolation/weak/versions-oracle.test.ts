@@ -2,7 +2,7 @@
  * The checker assumes that a violation of a weak level, such as read atomic, also violates certain Adya levels. This
  * test confirms that on register histories by trying every version order.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { unlimited } from '../../../core/checker.ts'
 import type { History } from '../../../core/history/history.ts'
@@ -123,9 +123,9 @@ const satisfiedAdyaLevels = (history: History): ReadonlySet<string> => {
   return found
 }
 
-test('an Adya level that the checker reports as violated is violated under every version order', () => {
+test('an Adya level that the checker reports as violated is violated under every version order', async () => {
   let checkedHistories = 0
-  assertWithCoverage(
+  await assertWithCoverage(
     fc.property(transactionalHistories('rw-register', 5), (history) => {
       const { stats = {} } = createRwRegisterChecker('causal')(history, unlimited)
       const broken = `${stats.not}, ${stats.alsoNot}`.split(', ')

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type ClockShift, decodeHeader, encodeHeader, noShift, noShifts, shiftTime } from './header.ts'
 import { type ActiveSkew, buildHeader, noSkews, replaceSkew, type Skews, sumSkews } from './skews.ts'
@@ -24,8 +24,8 @@ const ahead = (skews: Skews, s: number) => {
 }
 
 describe('a header', () => {
-  test('decodes to the shifts in its active slot', () => {
-    fc.assert(
+  test('decodes to the shifts in its active slot', async () => {
+    await fc.assert(
       fc.property(fc.nat(1000), shift, shift, (counter, wall, monotonic) => {
         const shifts = { wall, monotonic }
         expect(decodeHeader(encodeHeader(counter, shifts, noShifts))).toEqual(shifts)

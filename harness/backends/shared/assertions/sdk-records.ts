@@ -55,7 +55,7 @@ export class SdkRecords {
   add(piece: Buffer): void {
     this.bytes += piece.length
     if (this.bytes > MAX_FILE_BYTES) throw new Error(`more than ${MAX_FILE_BYTES} bytes`)
-    for (let from = 0; from < piece.length; ) {
+    for (let from = 0; from < piece.length;) {
       const end = piece.indexOf(NEWLINE, from)
       const to = end < 0 ? piece.length : end
       if (this.line.length < MAX_LINE_BYTES) this.line = Buffer.concat([this.line, piece.subarray(from, to)])

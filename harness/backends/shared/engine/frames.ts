@@ -8,7 +8,7 @@ export const joinFrames = (framed: Buffer): Buffer => Buffer.concat(splitFrames(
 
 export const splitFrames = (framed: Buffer): readonly Buffer[] => {
   const payloads: Buffer[] = []
-  for (let at = 0; at + 8 <= framed.length; ) {
+  for (let at = 0; at + 8 <= framed.length;) {
     const end = at + 8 + framed.readUInt32BE(at + 4)
     payloads.push(framed.subarray(at + 8, end))
     at = end

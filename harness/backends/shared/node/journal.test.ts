@@ -1,6 +1,6 @@
 import { copyFileSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { Json } from '../../../../checkers/shared/fault-events.ts'
 import { createTestFolder } from '../../../../results/testing/folders.ts'
@@ -80,8 +80,8 @@ const write: fc.Arbitrary<Step> = fc.oneof(
 const asJson = (content: Seen): unknown => JSON.parse(JSON.stringify(content))
 
 describe('a journal', () => {
-  it('matches an in-memory model, both live and after reopening, however often it is compacted', () => {
-    fc.assert(
+  it('matches an in-memory model, both live and after reopening, however often it is compacted', async () => {
+    await fc.assert(
       fc.property(fc.array(write, { maxLength: 60 }), fc.constantFrom(100, 400, 1e6), (steps, at) => {
         emptied()
         const [journal, model] = [new Journal(folder, at), new Model()]
@@ -124,7 +124,7 @@ describe('a journal', () => {
   it('keeps all synced writes and a prefix of the unsynced ones after a power failure', async () => {
     const plan = fc.array(fc.oneof(write, fc.constant('sync' as const)), { maxLength: 40 })
     await fc.assert(
-      fc.asyncProperty(plan, fc.double({ min: 0, max: 1, noNaN: true }), async (steps, chance) => {
+      fc.property(plan, fc.double({ min: 0, max: 1, noNaN: true }), async (steps, chance) => {
         emptied()
         const [journal, model] = [new Journal(folder), new Model()]
         const states = [asJson(seen(model))]

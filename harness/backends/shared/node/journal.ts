@@ -158,6 +158,6 @@ const checksum = (text: string | Buffer): string =>
 /** Writes the whole text to a file, and returns the number of bytes written. */
 const writeAll = (file: number, text: string): number => {
   const bytes = Buffer.from(text)
-  for (let done = 0; done < bytes.length; ) done += writeSync(file, bytes, done)
+  for (let done = 0; done < bytes.length;) done += writeSync(file, bytes, done)
   return bytes.length
 }

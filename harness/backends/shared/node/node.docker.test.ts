@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { wallTime } from '../../../base/clock.ts'
 import { DefiniteError } from '../../../base/errors.ts'
 import type { NodeConnection } from '../../../plugin/capabilities/messages.ts'
+import { CONDA_NODE } from '../../../plugin/container.ts'
 import type { Body } from '../../../plugin/program.ts'
 import type { RunningCluster } from '../../cluster.ts'
 import { dockerCluster } from '../../docker/docker.ts'
@@ -32,7 +33,7 @@ describe('a program in a container', () => {
 
   beforeAll(async () => {
     const base = toySystem({
-      image: { packages: ['nodejs'] },
+      image: { conda: [CONDA_NODE] },
       ready: async (cluster) => {
         for (const { name } of cluster.nodes) {
           const conversation = await cluster.messages!.open(name)

@@ -4,6 +4,7 @@
 import { asDefinition } from '../../../base/define.ts'
 import { DefiniteError, MalformedAnswer } from '../../../base/errors.ts'
 import type { OpenClient } from '../../../plugin/client.ts'
+import { CONDA_NODE } from '../../../plugin/container.ts'
 import type { Peer } from '../../../plugin/members.ts'
 import type { Options, OptionValues } from '../../../plugin/options.ts'
 import type { Program, World } from '../../../plugin/program.ts'
@@ -60,7 +61,7 @@ export const defineSimulation = <const O extends Options = Record<never, never>>
   const defaults = Object.entries(options).map(([name, option]) => [name, option.default])
   const dataTypes = Object.keys(given.claims?.(Object.fromEntries(defaults)) ?? {})
   const system: System<O> = {
-    image: { packages: ['nodejs'] },
+    image: { conda: [CONDA_NODE] },
     version: 'own',
     // A placeholder: only the loader knows the system's file, so the loader replaces this.
     spec: programContainerSpec(undefined),

@@ -10,8 +10,7 @@ import { PORT } from './wire.ts'
 const made = new Map<string, Promise<string>>()
 
 /**
- * Bundles a program into one script for Node 18, so that a code change needs no new image. The result is cached per
- * process.
+ * Bundles a program into one script, so that a code change needs no new image. The result is cached per process.
  * @param system the file whose default export is the system
  */
 export const bundleProgram = (system: string, inside?: BundleRequest['inside']): Promise<string> => {

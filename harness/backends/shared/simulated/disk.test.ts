@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { random } from '../../../base/random.ts'
 import type { Storage } from '../../../plugin/program.ts'
@@ -23,8 +23,8 @@ const runSteps = (storage: Storage, steps: readonly Step[]): { written: number; 
   return { written, synced }
 }
 
-test('a power failure keeps a prefix of the writes that includes all synced writes', () => {
-  fc.assert(
+test('a power failure keeps a prefix of the writes that includes all synced writes', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom<Step>('append', 'append', 'sync')), fc.integer(), (steps, seed) => {
       const disk = new SimDisk()
       // Every sync completes at once.

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { EventQueue, type QueueEntry } from './queue.ts'
 
@@ -10,8 +10,8 @@ const action = fc.oneof(
   },
 )
 
-test('pops entries in time order, even after arbitrary removals', () => {
-  fc.assert(
+test('pops entries in time order, even after arbitrary removals', async () => {
+  await fc.assert(
     fc.property(fc.array(action, { maxLength: 200, size: 'max' }), (actions) => {
       const queue = new EventQueue<QueueEntry>()
       const pushed: QueueEntry[] = []

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { milliseconds, seconds, sleep } from '../../../base/clock.ts'
 import { EventStorm, Scheduler } from './scheduler.ts'
@@ -6,7 +6,7 @@ import { EventStorm, Scheduler } from './scheduler.ts'
 describe('virtual time', () => {
   test('runs events in time order, and ties in the order of scheduling', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.integer({ min: 0, max: 20 })), async (times) => {
+      fc.property(fc.array(fc.integer({ min: 0, max: 20 })), async (times) => {
         const scheduler = new Scheduler()
         const seen: (readonly [time: number, place: number])[] = []
         for (const [place, time] of times.entries()) scheduler.at(time, () => seen.push([scheduler.now(), place]))

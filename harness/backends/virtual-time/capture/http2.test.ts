@@ -5,7 +5,7 @@ import { buffer } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import * as grpc from '@grpc/grpc-js'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import protobuf from 'protobufjs'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { propertyRuns } from '../../../../checkers/testing/runs.ts'
@@ -64,7 +64,7 @@ describe('HTTP/2', () => {
 
   beforeAll(async () => {
     let slow: ServerHttp2Stream
-    const server = createServer().on('stream', (stream, { ':path': path }) => {
+    const server = createServer().on('stream', (stream: ServerHttp2Stream, { ':path': path }) => {
       stream.on('error', () => {}).resume()
       if (path === '/long') stream.close(2)
       else if (path !== '/fast') slow = stream
@@ -133,9 +133,9 @@ describe('HTTP/2', () => {
     expect(`${read(...hostile)} ${joinBytes(readStored(...hostile))}`).not.toContain('hunter')
   })
 
-  test('no damaged frame makes the decoder throw or hang', () => {
+  test('no damaged frame makes the decoder throw or hang', async () => {
     const property = fc.property(damaged(parts), (other) => void readOrGiveUp(...other))
-    fc.assert(property, { numRuns: propertyRuns(100), endOnFailure: true })
+    await fc.assert(property, { numRuns: propertyRuns(100), endOnFailure: true })
   })
 })
 
@@ -199,6 +199,6 @@ describe('gRPC', () => {
       damaged(await recordCalls(grpc.compressionAlgorithms.identity)),
       (other) => void readOrGiveUp(...other),
     )
-    fc.assert(property, { numRuns: propertyRuns(300), endOnFailure: true })
+    await fc.assert(property, { numRuns: propertyRuns(300), endOnFailure: true })
   })
 })

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createConnection } from 'mysql2/promise'
 import { expect, test } from 'vitest'
 import { propertyRuns } from '../../../../checkers/testing/runs.ts'
@@ -83,9 +83,12 @@ test("the attributes of MySQL 8's statements are skipped", async () => {
   greeting[greeting.indexOf(0, 5) + 20]! |= 8
   const server = createServer((socket) => {
     socket.on('error', () => {}).write(greeting)
-    socket.on('data', ([, , , sequence, command]) => {
-      const isPreparation = sequence === 0 && command === 22
-      socket.write(packet(sequence! + 1, isPreparation ? `\0\x01${'\0'.repeat(10)}` : '\0'.repeat(7)))
+    socket.on('data', ([, , , sequence, command]: Buffer) => {
+      if (sequence !== 0 || command !== 22) return void socket.write(packet(sequence! + 1, '\0'.repeat(7)))
+      // The prepared statement 1 has no column and one parameter. Its definition follows, and then the end.
+      socket.write(packet(1, `\0\x01${'\0'.repeat(5)}\x01${'\0'.repeat(4)}`))
+      socket.write(packet(2, `\x03def\0\0\0\x01?\0\x0c\x3f${'\0'.repeat(11)}`))
+      socket.write(packet(3, '\xfe\0\0\0\0'))
     })
   })
   const talk = await record(await listen(server), async (port) => {
@@ -112,7 +115,7 @@ test('an answer that claims billions of columns ends the decoding of its connect
   expect(readOrGiveUp(...login, ['>', packet(0, '\x03DO 1')], ['<', answer]).at(-1)).toBe('18 bytes')
 })
 
-test('no damaged packet makes the decoder throw or hang', () => {
+test('no damaged packet makes the decoder throw or hang', async () => {
   const property = fc.property(damaged(parts), (other) => void readOrGiveUp(...other))
-  fc.assert(property, { numRuns: propertyRuns(500), endOnFailure: true })
+  await fc.assert(property, { numRuns: propertyRuns(500), endOnFailure: true })
 })

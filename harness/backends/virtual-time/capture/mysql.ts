@@ -267,7 +267,7 @@ class Session {
 
   /** @param prepared the statement, if it is a prepared one */
   private *readResults(prepared?: Pick<Statement, 'columns'>): Answer {
-    for (let status = STATUS.moreResults; status & STATUS.moreResults; ) {
+    for (let status = STATUS.moreResults; status & STATUS.moreResults;) {
       const payload = yield* this.readFirst()
       if (payload[0] === ANSWER.localFile) continue
       if (payload[0] === ANSWER.ok) {

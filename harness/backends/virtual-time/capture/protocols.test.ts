@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { serialize } from 'pg-protocol'
 import { describe, expect, test } from 'vitest'
 import { propertyRuns } from '../../../../checkers/testing/runs.ts'
@@ -114,7 +114,7 @@ describe('a connection is readable', () => {
   })
 })
 
-test('no bytes make a protocol throw', () => {
+test('no bytes make a protocol throw', async () => {
   const starts = fc.constantFrom<readonly Part[]>(
     postgres,
     [['>', 'GET / HTTP/1.1\r\n\r\n']],
@@ -126,7 +126,7 @@ test('no bytes make a protocol throw', () => {
       fc.uint8Array().map((bytes) => Buffer.from(bytes)),
     ),
   )
-  fc.assert(fc.property(starts, noise, (start, rest) => void read(...start, ...rest)))
+  await fc.assert(fc.property(starts, noise, (start, rest) => void read(...start, ...rest)))
 })
 
 const GET: Part = ['>', 'GET / HTTP/1.1\r\n\r\n']
@@ -141,7 +141,7 @@ test.each<[string, readonly Part[]]>([
   expect(readOrGiveUp(...parts).at(-1)).toContain('abc')
 })
 
-test('no damaged conversation makes a protocol throw or hang', () => {
+test('no damaged conversation makes a protocol throw or hang', async () => {
   const conversations: readonly (readonly Part[])[] = [
     postgres,
     [GET, ['<', 'HTTP/1.1 200 OK\r\ncontent-length: 40\r\n\r\nabc'], GET],
@@ -161,7 +161,7 @@ test('no damaged conversation makes a protocol throw or hang', () => {
     parts.map((part, at) => damage(part).map((other) => parts.with(at, other))),
   )
   const property = fc.property(fc.oneof(...damaged), (parts) => void readOrGiveUp(...parts))
-  fc.assert(property, { numRuns: propertyRuns(1000), endOnFailure: true })
+  await fc.assert(property, { numRuns: propertyRuns(1000), endOnFailure: true })
 })
 
 describe('a capture', () => {

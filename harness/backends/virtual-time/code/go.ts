@@ -101,7 +101,7 @@ class GoTable {
     const lines = this.readValues(record, FIELDS.lines)
     const rows: LineRow[] = []
     let address = this.textStart + this.bytes.readUInt32LE(record)
-    for (let f = 0, l = 0; f < files.length && l < lines.length; ) {
+    for (let f = 0, l = 0; f < files.length && l < lines.length;) {
       rows.push({ address, file: this.readFile(record, files[f]!.value), line: lines[l]!.value })
       address = Math.min(files[f]!.end, lines[l]!.end)
       if (files[f]!.end === address) f++

@@ -26,7 +26,7 @@ export const demangle = (symbol: string, hasStatics = false): string => {
   const [start, isStandard] = /^_Z[ZLN]*[KVRO]*(S[a-z])?|^_R.*?Cs\w*?_/.exec(symbol) ?? []
   if (start === undefined) return symbol
   const names = isStandard ? ['std'] : []
-  for (let at = start.length; /\d/.test(symbol[at] ?? ''); ) {
+  for (let at = start.length; /\d/.test(symbol[at] ?? '');) {
     const [digits] = /^\d+/.exec(symbol.slice(at))!
     at += digits.length + Number(digits)
     names.push(symbol.slice(at - Number(digits), at))

@@ -43,7 +43,7 @@ const readRules = (bytes: Buffer, at: number, distance: number): Rules | undefin
     if (cursor.bytes.length > MAX_PROGRAM_SIZE) return undefined
     const extraSize = cursor.unsigned()
     cursor.at += extraSize
-    for (let position = 0; cursor.at < cursor.bytes.length && position <= distance; ) {
+    for (let position = 0; cursor.at < cursor.bytes.length && position <= distance;) {
       const code = cursor.fixed(1)
       const save = (register: number, offset: number | undefined): void => {
         if (register < 32) rules.saved[register] = offset

@@ -10,6 +10,7 @@ import { isInside, relativePath } from '../../../../results/platform.ts'
 import { isNodePortable } from '../../../base/platform.ts'
 import { withTempFolder } from '../../../base/temp-folder.ts'
 import { pathInPackage } from '../../../base/version.ts'
+import { CONDA_NODE } from '../../../plugin/container.ts'
 import { type ArchiveEntry, packEntries } from '../../shared/engine/archive.ts'
 import { buildImage, type PreparedImage } from '../../shared/engine/build.ts'
 import { computeImageTag } from '../../shared/engine/dockerfile.ts'
@@ -20,9 +21,6 @@ import { downloadFromNpm } from '../../shared/engine/npm.ts'
 import { readPins } from '../../shared/engine/pins.ts'
 import { FileSet, findPackageFolder, listAncestors } from './files.ts'
 import { containerPaths } from './protocol.ts'
-
-/** The Node of job containers, unless this process's own one can run there. */
-export const CONDA_NODE = 'nodejs=24.16.0'
 
 /** A static busybox can run in the container of any image. */
 export const BUILD_TOOLS = { packages: ['busybox-static', 'gcc', 'libc6-dev'] }
@@ -89,7 +87,7 @@ export const ensureJobImage = async (
   // Clients on virtual time run in this Node, and another version or even another path would give other histories.
   const hasOwnNode = isNodePortable() && process.arch === toNodeArchitecture(processor)
   const files = await ensureFilesImage(engine, installation, hasOwnNode, request)
-  const debian = ['libstdc++6', ...packages]
+  const debian = ['libstdc++6', 'libatomic1', ...packages]
   const source = hasOwnNode ? { packages: debian } : { conda: [CONDA_NODE], debian }
   const { cache, transfer } = containerPaths
   const base = await prepareImage(engine, 'runtimes', source, request)

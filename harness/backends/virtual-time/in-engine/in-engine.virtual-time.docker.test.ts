@@ -64,9 +64,9 @@ describe.skipIf(process.getuid?.() !== 0)('virtual time in the engine', () => {
     const images = [baseImage]
     for (const [label, packages] of [
       ['compiler', BUILD_TOOLS.packages],
-      ['runtimes', ['libstdc++6']],
-      ['runtimes', ['libstdc++6', 'gdb']],
-      ['runtimes', ['libstdc++6', 'perl']],
+      ['runtimes', ['libstdc++6', 'libatomic1']],
+      ['runtimes', ['libstdc++6', 'libatomic1', 'gdb']],
+      ['runtimes', ['libstdc++6', 'libatomic1', 'perl']],
       ['etcd', ['etcd-server']],
     ] as const)
       images.push((await ensureDebianImage(openEngine(), label, { packages }, building)).name)

@@ -1,6 +1,6 @@
 /** What crosses the pipes between schism and the clients' process tree. */
 import { once } from 'node:events'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BrokenClient, DefiniteError, MalformedAnswer, Refused } from '../../../base/errors.ts'
 import { outcomeOfError } from '../../../run/outcomes.ts'
@@ -37,7 +37,7 @@ test('any data arrives unchanged through a pipe of ASCII', async () => {
   const other = new Rpc({ echo }, (line) => caller.receive(toAscii(line)))
   const data = fc.anything({ withBigInt: true, withMap: true, stringUnit: 'binary' })
   await fc.assert(
-    fc.asyncProperty(data, async (value) => {
+    fc.property(data, async (value) => {
       expect(await caller.call('echo', value)).toEqual(value)
     }),
   )

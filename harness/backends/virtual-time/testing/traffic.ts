@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server } from 'node:net'
 import { createContext, runInContext } from 'node:vm'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Packet } from '../capture/packet.ts'
 import { decodePackets } from '../capture/protocols.ts'
 

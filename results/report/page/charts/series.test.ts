@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type EventInput, History } from '../../../../checkers/core/history/history.ts'
 import type { Operations } from '../../operations/operations.ts'
@@ -36,8 +36,8 @@ const whole = { from: 0, to: endNs }
 const sum = (column: readonly (number | null)[]): number =>
   column.slice(0, -1).reduce<number>((total, n) => total + (n ?? 0), 0)
 
-const property = (holds: (drawn: readonly Drawn[], operations: Operations) => void): void => {
-  fc.assert(
+const property = async (holds: (drawn: readonly Drawn[], operations: Operations) => void): Promise<void> => {
+  await fc.assert(
     fc.property(fc.array(operation, { minLength: 1, maxLength: 40 }), (drawn) => {
       holds(drawn, roundTripOperations(historyOf(drawn)))
     }),
@@ -48,8 +48,8 @@ const property = (holds: (drawn: readonly Drawn[], operations: Operations) => vo
 const column = ({ y }: Series, at: number) => y[at]!
 
 describe('over the whole run', () => {
-  test('rates add up to all completions, by outcome and kind', () => {
-    property((drawn, operations) => {
+  test('rates add up to all completions, by outcome and kind', async () => {
+    await property((drawn, operations) => {
       const { fs } = operations
       for (const f of [undefined, ...fs.keys()]) {
         const series = computeThroughput(all(operations, f), whole)
@@ -62,8 +62,8 @@ describe('over the whole run', () => {
     })
   })
 
-  test('availability is the share of invocations per bin that were ok or failed without an error', () => {
-    property((drawn, operations) => {
+  test('availability is the share of invocations per bin that were ok or failed without an error', async () => {
+    await property((drawn, operations) => {
       const { x, y, stepS } = computeAvailability(all(operations), whole)
       x.slice(0, -1).forEach((from, bin) => {
         const begun = drawn.filter(({ at }) => Math.floor(at / 1e3 / stepS) === Math.round(from / stepS))
@@ -73,8 +73,8 @@ describe('over the whole run', () => {
     })
   })
 
-  test('quantiles are ordered, the median is an observed latency, and max is the slowest one', () => {
-    property((drawn, operations) => {
+  test('quantiles are ordered, the median is an observed latency, and max is the slowest one', async () => {
+    await property((drawn, operations) => {
       const { y } = latencyQuantiles(all(operations), whole, 'ok')
       const took = drawn.filter(({ end }) => end === 'ok').map((one) => one.took)
       const [p50, p95, p99, max] = y as [number[], number[], number[], number[]]

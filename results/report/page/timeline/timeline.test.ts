@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type EventInput, History } from '../../../../checkers/core/history/history.ts'
 import { findTexts, type Operations } from '../../operations/operations.ts'
@@ -43,8 +43,8 @@ const runs = fc
   })
 
 describe('lanes', () => {
-  test('follow the threads and have no overlapping bars, with or without a known thread count', () => {
-    fc.assert(
+  test('follow the threads and have no overlapping bars, with or without a known thread count', async () => {
+    await fc.assert(
       fc.property(runs, fc.constantFrom(THREADS, undefined), ({ operations, endNs }, threads) => {
         const { laneOf, processes, until } = assignLanes(operations, threads, endNs)
         const { process, from } = operations.columns
@@ -72,8 +72,8 @@ describe('lanes', () => {
   })
 })
 
-test('range queries and prefix sums of the lane index match a linear scan', () => {
-  fc.assert(
+test('range queries and prefix sums of the lane index match a linear scan', async () => {
+  await fc.assert(
     fc.property(
       runs,
       fc.integer({ min: -5, max: 100 }),
@@ -123,8 +123,8 @@ describe('a filter', () => {
     starts: Float64Array.from([0, ...texts], (_, at) => texts.slice(0, at).join('').length),
   })
 
-  test('selects exactly the matching operations', () => {
-    fc.assert(
+  test('selects exactly the matching operations', async () => {
+    await fc.assert(
       fc.property(runs, ({ operations }) => {
         const facts = Array.from({ length: operations.length }, (_, at) => operations.facts(at))
         const places = (wanted: (fact: (typeof facts)[number]) => boolean) =>
@@ -144,8 +144,8 @@ describe('a filter', () => {
     )
   })
 
-  test('matches Unicode substrings, and never across two strings', () => {
-    fc.assert(
+  test('matches Unicode substrings, and never across two strings', async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(
           fc.array(fc.string({ unit: fc.constantFrom('a', 'B') })),
@@ -179,8 +179,8 @@ test('the first violation is the one whose last operation came first', () => {
   expect(findFirstViolation(operations, { violations: [{ type: 'a', ops: [77] }] })).toEqual([])
 })
 
-test('ticks lie inside the window and have distinct labels', () => {
-  fc.assert(
+test('ticks lie inside the window and have distinct labels', async () => {
+  await fc.assert(
     fc.property(
       fc.double({ min: 0, max: 1e13, noNaN: true }),
       fc.double({ min: 1000, max: 1e13, noNaN: true }),

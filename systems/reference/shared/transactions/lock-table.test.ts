@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type LockClaim, type LockEffects, type LockOwner, LockTable, type Mode } from './lock-table.ts'
 
@@ -154,8 +154,8 @@ const runSteps = (stepList: readonly Step[], check: (oracle: Oracle, table: Lock
 }
 
 describe('after any sequence of claims and releases', () => {
-  test('all locks that are held are compatible', () => {
-    fc.assert(
+  test('all locks that are held are compatible', async () => {
+    await fc.assert(
       fc.property(steps, (stepList) =>
         runSteps(stepList, (oracle, table) => {
           const held = [...oracle.held.values()].flat()
@@ -168,8 +168,8 @@ describe('after any sequence of claims and releases', () => {
     )
   })
 
-  test('a transaction waits only for older or prepared ones, so there is no deadlock', () => {
-    fc.assert(
+  test('a transaction waits only for older or prepared ones, so there is no deadlock', async () => {
+    await fc.assert(
       fc.property(steps, (stepList) =>
         runSteps(stepList, (oracle) => {
           const held = [...oracle.held.values()].flat()
