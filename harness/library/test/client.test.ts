@@ -2,7 +2,7 @@
 import assert from 'node:assert'
 import { EventEmitter, once } from 'node:events'
 import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, createServer as createTcpServer } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { afterAll, describe, expect, test, vi } from 'vitest'
 import { BrokenClient, Refused } from '../../base/errors.ts'
@@ -82,6 +82,21 @@ test.each<[string, (app: App) => unknown]>([
   ['alias', (app) => app.get('/to/http://alias/echo')],
 ])('a request arrives with the host name %s', async (host, act) => {
   expect(await call(act)).toMatchObject({ host })
+})
+
+test('a request over TLS offers only HTTP/1.1, so that clients do not share a connection', async () => {
+  let hello = ''
+  const tls = createTcpServer((socket) =>
+    socket.once('data', (bytes: Buffer) => {
+      hello = bytes.toString('latin1')
+      socket.destroy()
+    }),
+  )
+  await once(tls.listen(0, '127.0.0.1'), 'listening')
+  await classify((app) => app.get(`https://api:${(tls.address() as AddressInfo).port}/`))
+  tls.close()
+  // The list of ALPN has nine bytes: one name with its length.
+  expect(hello).toContain('\0\x09\x08http/1.1')
 })
 
 test('a redirect cannot leave the application', async () => {

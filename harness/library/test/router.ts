@@ -46,7 +46,9 @@ export const createRouter = (
       onCookies(handler, (text) => jar.setCookieSync(text, url, { ignoreError: true }))
     }
     const shared: Dispatcher = Object(globalThis)[GLOBAL_DISPATCHER]
-    return shared.dispatch({ ...options, origin: origin.origin, headers }, handler)
+    // With HTTP/2, all clients would share one connection, and an answer that is cut off could look complete.
+    const routed = { ...options, origin: origin.origin, headers, allowH2: false }
+    return shared.dispatch(routed, handler)
   }
   return { dispatch } as never
 }
