@@ -55,7 +55,7 @@ const build = async (folder: string): Promise<void> => {
 const findFailure = async (folder: string, { test, title = '' }: Mutation, active: string) => {
   const report = join(folder, 'mutation.json')
   rmSync(report, { force: true })
-  const options = ['--bail=1', '--experimental.fsModuleCache', `--testNamePattern=${title}`]
+  const options = ['--bail=1', `--testNamePattern=${title}`]
   await execa('vitest', ['run', '--project=unit', test, ...options, '--reporter=json', `--outputFile=${report}`], {
     cwd: folder,
     preferLocal: true,
