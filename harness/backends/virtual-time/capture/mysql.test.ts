@@ -87,7 +87,7 @@ test("the attributes of MySQL 8's statements are skipped", async () => {
       if (sequence !== 0 || command !== 22) return void socket.write(packet(sequence! + 1, '\0'.repeat(7)))
       // The prepared statement 1 has no column and one parameter. Its definition follows, and then the end.
       socket.write(packet(1, `\0\x01${'\0'.repeat(5)}\x01${'\0'.repeat(4)}`))
-      socket.write(packet(2, `\x03def\0\0\0\x01?\0\x0c\x3f${'\0'.repeat(11)}`))
+      socket.write(packet(2, `\x03def\0\0\0\x01?\0\0\x0c\x3f${'\0'.repeat(11)}`))
       socket.write(packet(3, '\xfe\0\0\0\0'))
     })
   })
