@@ -104,7 +104,8 @@ export interface HelperProcess {
  */
 export const isNodePortable = (): boolean => {
   const settings = Object.entries(process.config.variables)
-  const usesLibraries = settings.some(([name, value]) => name.startsWith('node_shared') && value)
+  // Some of these settings are lists of folders, which may be empty.
+  const usesLibraries = settings.some(([name, value]) => name.startsWith('node_shared') && value === true)
   if (process.platform !== 'linux' || usesLibraries) return false
   const { header } = process.report.getReport() as { header: { glibcVersionCompiler?: string } }
   return Number.parseInt(header.glibcVersionCompiler?.split('.')[1] ?? '', 10) <= DEBIAN_GLIBC
