@@ -23,9 +23,13 @@ test('with --runs, a hunt searches systematically from a snapshot, and more runs
   const branches = long.trials.filter(({ strategy }: { strategy: string }) => strategy === 'systematic')
   expect(branches).toMatchObject(Array(6).fill({ cost: { boots: 0, restores: 1 } }))
   // Without a seed, the second hunt continues the first.
-  await hunt('--runs 4')
-  const { coverage } = JSON.parse((await hunt('--runs 3 --json')).stdout)
-  expect(coverage).toMatchObject({ earlierRuns: 4, systematic: long.coverage.systematic })
+  const first = await hunt('--runs 4')
+  const second = await hunt('--runs 3 --json')
+  const { coverage } = JSON.parse(second.stdout)
+  expect(coverage, first.stdout + first.stderr + second.stderr).toMatchObject({
+    earlierRuns: 4,
+    systematic: long.coverage.systematic,
+  })
 })
 
 test('the summary says why a strategy had no run', async () => {
