@@ -90,12 +90,17 @@ describe('a thread that loops without a system call goes on, and does so exactly
       expect(stuck).toMatch(/computed for 0.5 s without a system call/)
     })
 
-  test('unless the loop is gone when the run is repeated', async () => {
+  test.each([
+    ['waits', 'read n < /host/file; echo 1 > /host/file; while [ $n = 0 ]; do :; done; sleep 1'],
+    ['seems to time itself', '/cases solo count_for_ever_once'],
+  ])('unless a loop that %s is gone when the run is repeated', async (_, script) => {
     const folder = mkdtempSync(join(tmpdir(), 'host-'))
     // Both attempts make the same system calls, and read other bytes.
     writeFileSync(join(folder, 'file'), '0\n')
-    const script = 'read n < /host/file; echo 1 > /host/file; while [ $n = 0 ]; do :; done; sleep 1'
-    const mounts = [[folder, '/host']] as const
+    const mounts = [
+      [folder, '/host'],
+      [await ensureCases(), '/cases'],
+    ] as const
     const { stuck } = await runSupervised(['sh', '-c', script], { spinLimitMs: 500, mounts })
     expect(stuck).toMatch(/did not repeat a run in which a thread had looped/)
   })

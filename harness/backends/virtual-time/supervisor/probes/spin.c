@@ -24,16 +24,22 @@
 /* Values of `address` that are none. */
 #define TRY_AGAIN 0
 #define LET_TIME_PASS 1
+/*
+ * Comes before LET_TIME_PASS, which would end a loop and a run without that loop alike. So the
+ * thread must first show that it computes for long at this step again.
+ */
+#define CONFIRM_LOOP 2
 
 /* What a thread gets that has measured its own computing: four readings that take a second. */
 #define SLOW_READINGS 4
 
 static struct avoid_dead_end_arguments dead_ends[MAX_DEAD_ENDS];
 static size_t dead_end_count;
-/* Whether this run has yet to rest at the step of each. */
+/* Whether this run has yet to meet the loop at the step of each. */
 static bool is_expected[MAX_DEAD_ENDS];
 
 SERVE(avoid_dead_end) {
+  if (dead_end_count > 0 && dead_ends[dead_end_count - 1].address == CONFIRM_LOOP) dead_end_count--;
   if (dead_end_count == MAX_DEAD_ENDS) return;
   is_expected[dead_end_count] = in.address > LET_TIME_PASS;
   dead_ends[dead_end_count++] = in;
@@ -66,7 +72,7 @@ void avoid_dead_ends(Thread *thread) {
     }
     if (i < spin->known_dead_ends) continue;
     spin->known_dead_ends++;
-    if (!is_same_program || dead_ends[i].address <= LET_TIME_PASS) continue;
+    if (!is_same_program || dead_ends[i].address <= CONFIRM_LOOP) continue;
     if (spin->loop_count == MAX_LOOPS) {
       is_expected[i] = false;
       continue;
@@ -189,9 +195,16 @@ static Loop describe_loop(const Thread *thread, Sample *samples) {
 static bool is_known(long address, const Thread *thread) {
   for (size_t i = 0; i < dead_end_count; i++)
     if (dead_ends[i].address == address && dead_ends[i].program == thread->process->program &&
-        (address > LET_TIME_PASS || dead_ends[i].step == steps))
+        (address > CONFIRM_LOOP || dead_ends[i].step == steps))
       return true;
   return false;
+}
+
+static void report_dead_end(const Thread *thread, long address) {
+  discard_events();
+  SEND(dead_end, .step = steps, .program = thread->process->program, .address = address);
+  flush_events();
+  _exit(0);
 }
 
 /*
@@ -201,19 +214,17 @@ static bool is_known(long address, const Thread *thread) {
  */
 void look_for_dead_end(Thread *thread, bool is_overdue) {
   static Sample samples[SAMPLES];
+  if (is_known(CONFIRM_LOOP, thread)) report_dead_end(thread, LET_TIME_PASS);
   /* No way out is left, or sampling has failed here too often. */
   if (dead_end_count == MAX_DEAD_ENDS || is_known(TRY_AGAIN, thread)) return;
   bool has_samples = take_samples(thread, samples);
   Loop loop = has_samples ? describe_loop(thread, samples) : (Loop){TRY_AGAIN, true};
   bool times_itself = !loop.is_waiting && shared_clock->readings >= 2;
-  long address = times_itself && !is_known(LET_TIME_PASS, thread) ? LET_TIME_PASS : loop.address;
+  long address = times_itself && !is_known(LET_TIME_PASS, thread) ? CONFIRM_LOOP : loop.address;
   bool has_way_out = address && !is_known(address, thread);
   if (has_samples && !(has_way_out && (loop.is_waiting || is_overdue))) {
     ptrace(PTRACE_CONT, thread->tid, 0, 0);
     return;
   }
-  discard_events();
-  SEND(dead_end, .step = steps, .program = thread->process->program, .address = address);
-  flush_events();
-  _exit(0);
+  report_dead_end(thread, address);
 }

@@ -70,6 +70,18 @@ SOLO_CASE(calibrate_for_long) {
   printf("%ld\n", read_ns(CLOCK_MONOTONIC));
 }
 
+/* Looks like a loop that times itself. It never ends, but only in the first attempt. */
+SOLO_CASE(count_for_ever_once) {
+  int file = open("/host/file", O_RDWR);
+  char state = 0;
+  pread(file, &state, 1, 0);
+  pwrite(file, "1", 1, 0);
+  read_ns(CLOCK_MONOTONIC);
+  read_ns(CLOCK_MONOTONIC);
+  for (volatile unsigned long i = 0; state == '0'; i++) continue;
+  sleep_ms(BRIEF);
+}
+
 #ifdef __x86_64__
 /* Makes a system call only while somebody steps through it, so every attempt to sample it fails. */
 SOLO_CASE(evade_samples) {
