@@ -1,4 +1,5 @@
 /** The strategies of a hunt, on a small store that syncs its log. */
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
@@ -7,11 +8,16 @@ import { commandIn } from '../../testing/command.ts'
 import { locatePython } from '../../testing/toolchains.ts'
 
 const STORE = join(import.meta.dirname, '../../backends/virtual-time/testing/durable-kv.py')
-const schism = commandIn({ cwd: createTestFolder() })
+/**
+ * A hunt only continues on the same build, which includes the program's project and the installed runtimes. Other tests
+ * write caches into the checkout, and each login shell changes pyenv's shims. So neither may belong to this build.
+ */
+const project = createTestFolder({ 'store/kv.py': readFileSync(STORE) })
+const schism = commandIn({ cwd: project, env: { PATH: '/usr/bin:/bin', PYENV_ROOT: '' } })
 
 const toHunt = (more: string): readonly string[] => {
   const words = `-w lin-kv --nodes 1 -o threads-per-key=5 -o values=unique --time-limit 1 --jobs 1 ${more}`
-  return ['hunt', '--program', `${locatePython()} -S '${STORE}'`, ...words.split(' ')]
+  return ['hunt', '--program', `${locatePython()} -S '${join(project, 'store/kv.py')}'`, ...words.split(' ')]
 }
 const hunt = (more: string) => schism(...toHunt(more))
 
