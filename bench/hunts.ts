@@ -14,6 +14,7 @@ import { availableParallelism, cpus } from 'node:os'
 import { basename, dirname } from 'node:path'
 import { parseArgs } from 'node:util'
 import { execa } from 'execa'
+import { messageOf } from '../harness/base/errors.ts'
 import { runConcurrently } from '../harness/base/promises.ts'
 import { pathInPackage } from '../harness/base/version.ts'
 import { writeAtomically } from '../results/store.ts'
@@ -42,11 +43,18 @@ const parseCount = (name: string, text: string | undefined, usual: number): numb
   text === undefined ? usual : /^[1-9]\d*$/.test(text) ? Number(text) : refuse(`--${name} ${text}: expected a count`)
 
 const text = { type: 'string' } as const
-const { values, positionals } = parseArgs({
-  args: process.argv.slice(3),
-  allowPositionals: true,
-  options: { save: text, checkout: text, jobs: text, cap: text, seeds: text },
-})
+const options = { save: text, checkout: text, jobs: text, cap: text, seeds: text }
+
+const readArguments = () => {
+  try {
+    return parseArgs({ args: process.argv.slice(3), allowPositionals: true, options })
+  } catch (error) {
+    const [problem] = messageOf(error).split(/\.\s/)
+    return refuse(`${problem}; expected --${Object.keys(options).join(', --')}, each with a value`)
+  }
+}
+
+const { values, positionals } = readArguments()
 const tierName = Object.hasOwn(TIERS, positionals[0] ?? '') ? (positionals.shift() as keyof typeof TIERS) : 'full'
 const { hasControls, bugs: tierBugs, ...tier } = TIERS[tierName]
 const jobs = parseCount('jobs', values.jobs, availableParallelism())
