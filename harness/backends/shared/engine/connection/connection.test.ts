@@ -174,6 +174,17 @@ describe.skipIf(process.platform === 'win32')('a connection', () => {
     await expect(askName()).rejects.toThrow('broke the connection off')
   })
 
+  it('connects again if the idle connection has expired while this process was busy', async () => {
+    const server = await serve('engine.sock')
+    // Node gives an idle connection up one second before the server would.
+    server.keepAliveTimeout = 2000
+    vi.stubEnv('DOCKER_HOST', `unix://${home}/engine.sock`)
+    await askName()
+    await wait(10)
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1100)
+    expect(await askName()).toBe('engine.sock')
+  })
+
   it('gives up on a socket that never answers', async () => {
     const server = (await serve('engine.sock')).removeAllListeners('request')
     vi.stubEnv('DOCKER_HOST', `unix://${home}/engine.sock`)

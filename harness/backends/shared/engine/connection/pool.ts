@@ -24,9 +24,10 @@ const LOGINS_AT_ONCE = 3
 /** We close idle sockets after this time. If the engine or a proxy closed one first, that could race with a request. */
 const IDLE_MS = 5000
 
-/** Every HTTP request goes through `Agent.addRequest`, which Node's types do not declare. */
-const { addRequest } = Agent.prototype as unknown as {
+/** Every HTTP request goes through these methods of `Agent`, which Node's types do not declare. */
+const { addRequest, createSocket } = Agent.prototype as unknown as {
   addRequest(this: Agent, request: ClientRequest, options: unknown): void
+  createSocket(this: Agent, request: ClientRequest, options: unknown, onSocket: unknown): void
 }
 
 /** Emits an error on the request if its response is cut short. dockerode would otherwise wait forever for the rest. */
@@ -131,7 +132,16 @@ export class ConnectionPool extends Agent {
     this.serve()
   }
 
-  /** Gives Node a connection from `unused`. `serve` passes a request to Node only when a connection is available. */
+  /**
+   * Node calls this if it has no idle connection for a request. It may have just discarded those that `serve` has
+   * counted, because they have expired while this process was busy. The request then waits again.
+   */
+  createSocket(request: ClientRequest, options: unknown, onSocket: unknown): void {
+    if (this.unused.size === 0) this.waiting.unshift({ request, options })
+    else createSocket.call(this, request, options, onSocket)
+  }
+
+  /** Gives Node a connection from `unused`. */
   override createConnection(): Connection {
     const [connection] = this.unused
     this.unused.delete(connection!)
