@@ -16,15 +16,18 @@ const builds = new Map<string, Promise<string>>()
 /**
  * Returns the path of the supervisor, and builds it if the cache lacks it. That takes a few seconds.
  * @param flags more flags for the compiler, such as sanitizers
+ * @param processor the one for which `CC` compiles, by Node's name for it
  * @throws EnvironmentError if there is no C compiler, or the build fails
  */
-export const ensureSupervisor = (flags: readonly string[] = []): Promise<string> => {
+export const ensureSupervisor = (flags: readonly string[] = [], processor: string = process.arch): Promise<string> => {
   // schism's images bring a supervisor, and no compiler.
   const { SCHISM_SUPERVISOR: built } = process.env
   if (built && flags.length === 0) return Promise.resolve(join(built, 'supervisor'))
-  const key = flags.join(' ')
+  // Machines with different processors may share a home folder.
+  const key = [processor, ...flags].join(' ')
+  const find = () => findOrBuild(key, flags)
   // A long-lived process, such as a worker, must survive the removal of the cache.
-  const found = builds.get(key)?.then((path) => (existsSync(path) ? path : findOrBuild(flags))) ?? findOrBuild(flags)
+  const found = builds.get(key)?.then((path) => (existsSync(path) ? path : find())) ?? find()
   builds.set(key, found)
   return found
 }
@@ -36,16 +39,15 @@ const listSources = (): readonly string[] =>
     .filter((path) => isFile(path) && !path.endsWith('.md'))
     .toSorted()
 
-const digestSources = (flags: readonly string[]): string =>
+const digestSources = (key: string): string =>
   listSources()
     .reduce((hash, file) => hash.update(readFileSync(file)), createHash('sha256'))
-    // Machines with different processors may share a home folder.
-    .update([process.arch, ...flags].join(' '))
+    .update(key)
     .digest('hex')
     .slice(0, 16)
 
-const findOrBuild = async (flags: readonly string[]): Promise<string> => {
-  const folder = join(cacheFolder('virtual-time'), digestSources(flags))
+const findOrBuild = async (key: string, flags: readonly string[]): Promise<string> => {
+  const folder = join(cacheFolder('virtual-time'), digestSources(key))
   if (!existsSync(folder))
     await build(folder, flags).catch((error: { readonly stderr?: string }) => {
       const why = error.stderr?.split('\n').find((line) => line.includes('error'))

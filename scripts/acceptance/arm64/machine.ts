@@ -41,8 +41,8 @@ const machine = join(cacheFolder('arm64'), digest(scripts, NPM_PACKAGES))
 /** The emulator would need many minutes to compile these, so the host fills the machine's cache. */
 const crossCompile = async (): Promise<void> => {
   Object.assign(process.env, { CC: COMPILER, XDG_CACHE_HOME: join(machine, 'cache') })
-  await ensureSupervisor()
-  await ensureSupervisor(listSanitizers('arm64'))
+  await ensureSupervisor([], 'arm64')
+  await ensureSupervisor(listSanitizers('arm64'), 'arm64')
   await buildCases('arm64', COMPILER)
 }
 
