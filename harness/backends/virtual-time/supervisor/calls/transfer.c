@@ -209,15 +209,18 @@ static void write_to(Thread *thread, const Target *target) {
   if (!may_block(thread, target)) return;
   /* A batch sends as many messages as fit. */
   size_t size = thread->registers.call == SYS_sendmmsg ? 0 : measure_buffers(thread);
-  if (size > PIPE_BUF && is_plain(thread)) return write_in_parts(thread, target, size);
+  /*
+   * An eventfd has no file type. It takes only eight bytes of a write, and whether it does depends
+   * on their value.
+   */
+  bool takes_any_bytes = is_plain(thread) && target->file.st_mode & S_IFMT;
+  if (size > PIPE_BUF && takes_any_bytes) return write_in_parts(thread, target, size);
   /*
    * `poll` cannot tell whether a long message fits, or whether the receiver of a datagram has room.
    * And a socket takes more bytes long after `poll` has stopped calling it writable.
    */
   bool is_writable = is_ready(target, POLLOUT);
-  /* An eventfd has no file type. Whether it takes a write depends on the value. */
-  bool is_certain = is_writable && is_plain(thread) && target->file.st_mode & S_IFMT;
-  if (is_certain || has_signal(thread) || try_anyway(thread, target)) return;
+  if ((is_writable && takes_any_bytes) || has_signal(thread) || try_anyway(thread, target)) return;
   if (!is_writable) wait_for_target(thread, target, POLLOUT);
   else retry_later(thread, find_socket_deadline(thread, target->copy, SO_SNDTIMEO));
 }

@@ -164,6 +164,14 @@ CASE(a_write_that_would_overflow_an_eventfd_waits_for_a_read) {
   TAKES(BRIEF, LATER(read(fd, text, 8)); EQUAL(SYS(write, fd, &(long){-2}, 8L), 8));
 }
 
+/* Linux 6.1 takes the first value, and newer versions refuse the write. */
+CASE(a_long_write_gives_an_eventfd_at_most_one_value) {
+  static const long values[1024] = {1};
+  int fd = SYS(eventfd2, 0, 0);
+  long result = SYS(write, fd, values, sizeof values);
+  CHECK(result == 8 || result == -EINVAL);
+}
+
 CASE(opening_a_fifo_waits_although_it_has_the_flag_for_a_new_file) {
   mkfifo("exclusive", 0600);
   TAKES(BRIEF, LATER(open("exclusive", O_WRONLY)); CHECK(open("exclusive", O_RDONLY | O_EXCL) > 0));
