@@ -60,6 +60,11 @@ export default defineWorkload({
       default: false,
       drawn: [false, true],
     },
+    'from-now': {
+      type: 'flag',
+      summary: 'whether some watches name no revision, and so start at the current one',
+      default: true,
+    },
     'watch-ms': {
       type: 'integer',
       summary: 'duration of one call of a watch',
@@ -92,7 +97,7 @@ export default defineWorkload({
     const watchOptions = { forMs, progress: options.progress }
     const watchers = Array.from({ length: threads - writers }, (_, nth) => {
       const choices = stream(random.fork(`watcher ${nth}`).seed)
-      return [1, WatcherGenerator.start(choices, watchOptions)] as const
+      return [1, WatcherGenerator.start(choices, { ...watchOptions, fromNow: options['from-now'] })] as const
     })
     return {
       generator: reserve([[writers, writer]], reserve(watchers.slice(1), watchers[0]?.[1] ?? writer)),

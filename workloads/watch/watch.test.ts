@@ -16,7 +16,7 @@ import workload from './index.ts'
 
 const THREADS = 5
 
-const run = async (options: OptionValues, bug?: WatchBug): Promise<Verdict> => {
+const record = async (options: OptionValues, bug?: WatchBug) => {
   const defaults = Object.entries(workload.options).map(([name, option]) => [name, option.default])
   const plan = workload.plan({
     random: random(1),
@@ -31,8 +31,18 @@ const run = async (options: OptionValues, bug?: WatchBug): Promise<Verdict> => {
     generator: phases(timeLimit(seconds(60), main), plan.final as Generator<WatchCall>),
     invoke: new WatchServer(bug).invoke,
   })
+  return { plan, history }
+}
+
+const run = async (options: OptionValues, bug?: WatchBug): Promise<Verdict> => {
+  const { plan, history } = await record(options, bug)
   return plan.checkers.watch!(history, unlimited)
 }
+
+test.each([true, false])('a watch may name no revision, unless from-now is false: %s', async (fromNow) => {
+  const { history } = await record({ 'from-now': fromNow, 'watch-ms': 20 })
+  expect(JSON.stringify([...history]).includes('"from":null')).toBe(fromNow)
+})
 
 describe('a watch server', () => {
   test.each<OptionValues>([
@@ -48,6 +58,7 @@ describe('a watch server', () => {
   test.each([
     ['rewinds', 'out-of-order', {}],
     ['ignores-future', 'before-start', {}],
+    ['ignores-future', 'before-start', { 'from-now': false }],
     ['forgets-deletes', 'missing', { compact: 5 }],
     ['goes-silent', 'undelivered', {}],
     ['early-progress', 'after-progress', { progress: true }],

@@ -14,6 +14,11 @@ export interface WatchOptions {
   readonly progress: boolean
 }
 
+interface WatcherOptions extends WatchOptions {
+  /** Whether some watches name no revision, and so start at the current one. */
+  readonly fromNow: boolean
+}
+
 /** The range for the number of calls per watch. */
 const CALLS_PER_WATCH = { min: 5, max: 60 }
 /**
@@ -46,13 +51,13 @@ export const PAUSE_AFTER_ERROR_NS = milliseconds(200)
 
 export class WatcherGenerator implements Generator<WatchCall> {
   private constructor(
-    private readonly options: WatchOptions,
+    private readonly options: WatcherOptions,
     private readonly state: State,
   ) {}
 
-  static start(stream: Stream, options: WatchOptions): WatcherGenerator {
+  static start(stream: Stream, options: WatcherOptions): WatcherGenerator {
     const rng = new Draws(stream)
-    const next = { from: pickStartRevision(rng, 0) }
+    const next = { from: pickStartRevision(rng, 0, options) }
     const callsLeft = rng.int(CALLS_PER_WATCH.min, CALLS_PER_WATCH.max)
     const state = { stream: rng.stream, next, newest: 0, resume: next.from, callsLeft, at: 0 }
     return new WatcherGenerator(options, state)
@@ -104,7 +109,7 @@ export class WatcherGenerator implements Generator<WatchCall> {
     const isFromNow = typeof next === 'object' && next.from === null
     const after = { newest: isFromNow ? Math.max(seen, position - 1) : seen, resume: position }
     if (callsLeft > 0) return { ...after, next: 'follow', callsLeft: callsLeft - 1 }
-    const from = pickStartRevision(rng, after.newest)
+    const from = pickStartRevision(rng, after.newest, this.options)
     return {
       ...after,
       next: { from },
@@ -127,10 +132,10 @@ export const createOpenWatchCall = (from: number | null, { forMs, progress }: Wa
  * Picks the next watch's start revision: now (null), just after the newest revision seen, in the past, or in the
  * future.
  */
-const pickStartRevision = (rng: Draws, newest: number): number | null => {
+const pickStartRevision = (rng: Draws, newest: number, { fromNow }: WatcherOptions): number | null => {
   const kind = rng.int(1, 6)
-  if (kind === 1) return null
-  if (kind === 2) return newest + 1
+  if (kind === 1 && fromNow) return null
+  if (kind <= 2) return newest + 1
   return kind <= 4 ? Math.max(1, newest - rng.int(0, MAX_REVISIONS_BACK)) : newest + rng.int(1, MAX_REVISIONS_AHEAD)
 }
 
