@@ -2,9 +2,10 @@
  * How a Galera node starts. One node must bootstrap the cluster, and the others join it. After all nodes were killed,
  * that must be the node with the newest transactions, which an administrator would normally pick by hand.
  *
- * Here, each node publishes its last transaction and whether its server is up, and polls the others. If any server is
- * up, the node joins it. If all nodes answer and none is up, the node with the highest sequence number bootstraps; ties
- * go to the first in the list. For example, with g1 at 40 and both g2 and g3 at 42, g2 bootstraps.
+ * Here, each node publishes whether its server is up, its last transaction and its last primary component, and polls
+ * the others. If any server is up and has such a component, the node joins it. A server without one gives up after
+ * 30 s. If all nodes answer and none is up, the node with the highest sequence number bootstraps; ties go to the first
+ * in the list. For example, with g1 at 40 and both g2 and g3 at 42, g2 bootstraps.
  */
 
 import type { NodeSpec, Peer } from '../../../harness/index.ts'
@@ -52,6 +53,8 @@ peers=$3
 shift 3
 data=${OWN_FOLDER}
 state=/run/schism-state
+# Galera saves the identity of the node and the members of its last primary component here.
+view=$data/gvwstate.dat
 mkdir -p /run/mysqld
 chown mysql:mysql /run/mysqld
 
@@ -65,15 +68,15 @@ told=$(position "$@")
 # No data, or unreadable data.
 [ -n "$told" ] || told=00000000-0000-0000-0000-000000000000:-1
 echo "down $told" > $state
-socat TCP-LISTEN:${AGREEMENT_PORT},fork,reuseaddr "SYSTEM:cat $state" &
+socat TCP-LISTEN:${AGREEMENT_PORT},fork,reuseaddr "SYSTEM:cat $state $view 2> /dev/null || true" &
 
-# Prints a line for each node: its address, whether its server runs, its last transaction.
+# Prints a line for each node: its address, whether its server runs, its last transaction, its saved view.
 ask() {
   for peer in $peers; do
     if [ $peer = $own ]; then
       echo "$peer $(cat $state)"
     else
-      echo "$peer $(timeout 1 socat -u TCP:$peer:${AGREEMENT_PORT},connect-timeout=1 - 2> /dev/null)"
+      echo $peer $(timeout 1 socat -u TCP:$peer:${AGREEMENT_PORT},connect-timeout=1 - 2> /dev/null)
     fi
   done
 }
@@ -81,7 +84,13 @@ ask() {
 begin=
 while :; do
   answers=$(ask)
-  if echo "$answers" | grep -q ' up '; then break; fi
+  if echo "$answers" | grep -q ' up .* member: '; then
+    # A bootstrap ends the old component. A node that restored it would wait for its members for ever.
+    # Each restart changes a later part of the identity.
+    identity=$(grep -s ^my_uuid: $view | cut -d' ' -f2 | cut -d- -f1)
+    echo "$answers" | grep -q " up .* member: $identity-" || rm -f $view
+    break
+  fi
   if [ "$(echo "$answers" | grep -c ' down ')" = "$(echo $peers | wc -w)" ]; then
     first=$(echo "$answers" | tr ':' ' ' | sort -s -k4,4nr | head -1 | cut -d' ' -f1)
     if [ $first = $own ]; then
@@ -100,7 +109,7 @@ ${buildInitDataScript(TABLES)}
     sync -f ${DATA_FOLDER}
   fi
   # Allows this node to start the cluster.
-  rm -f $data/gvwstate.dat
+  rm -f $view
   [ ! -f $data/grastate.dat ] || sed -i 's/^safe_to_bootstrap: 0/safe_to_bootstrap: 1/' $data/grastate.dat
 fi
 install -d -o mysql -g mysql $data
