@@ -75,6 +75,19 @@ export const startQueue = async () => {
       await worker.awaitText(/waits at/)
       return worker
     },
+    /** Freezes a worker, and keeps its heartbeat from expiring. @returns a function that resumes the worker */
+    pauseWorker: async ({ child, printed }: SchismProcess) => {
+      const name = printed().match(/worker (\S+), /)![1]
+      const findHeartbeat = async (): Promise<string> => {
+        for (; ; await delay(50))
+          for (const key of (await ask('keys', 'schism:workers:*')).split('\n'))
+            if ((await ask('get', key)).includes(`"name":"${name}"`)) return key
+      }
+      const key = await findHeartbeat()
+      child.kill('SIGSTOP')
+      await ask('persist', key)
+      return () => void child.kill('SIGCONT')
+    },
     restart: async (): Promise<void> => {
       await kill()
       await delay(1000)

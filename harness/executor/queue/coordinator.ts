@@ -10,20 +10,19 @@ import type { Redis } from 'ioredis'
 import type { BackendName } from '../../../results/backends.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { INTERRUPTION, type Reason } from '../../../results/outcome.ts'
-import { shortenPath } from '../../../results/replay-command.ts'
 import { backends, isQuick } from '../../backends/index.ts'
 import { classifyError } from '../../base/classify-error.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { succeeds } from '../../base/promises.ts'
 import { withReasons } from '../../judge/record.ts'
-import type { ReportText } from '../../judge/report.ts'
 import { type Executor, type ExecutorOptions, failedResult, type Job, type RunResult } from '../executor.ts'
 import { writeFiles } from '../run-files.ts'
-import { unpackJobResult } from './delivery.ts'
+import { shortenEnding, unpackJobResult } from './delivery.ts'
 import { BadEntry, reportOnce } from './entries.ts'
 import type { RunInputs } from './inputs.ts'
 import { describeJob, explainFailure, findStoredJob, signJob } from './jobs.ts'
 import {
+  ENTRY_TTL_MS,
   formatJobId,
   formatQueueName,
   type Heartbeat,
@@ -184,11 +183,19 @@ export class Coordinator implements Executor {
       if (worker && error === undefined) this.failures.noteSuccess(worker)
       if (worker && error !== undefined && error.code !== 'run-timeout' && !this.isWithdrawing) {
         failures.push({ worker, reason: error.message, isCrash: error.code === 'run-lost' })
+        await this.awaitJoiningWorkers()
         const workers = this.workersFor(job.spec.backend).map(({ id }) => id)
         if (this.failures.shouldRetry(failures, workers)) continue
       }
       return this.receive(ended)
     }
+  }
+
+  /** Waits until each worker has joined or refused. A broken worker can fail a run before the others have answered. */
+  private async awaitJoiningWorkers(): Promise<void> {
+    const deadlineMs = monotonicMs() + ENTRY_TTL_MS
+    const isJoining = ({ sessions, trouble }: Heartbeat) => (trouble ?? sessions[this.id]) === undefined
+    while (this.workers.some(isJoining) && monotonicMs() < deadlineMs && !this.isWithdrawing) await delay(TICK_MS / 5)
   }
 
   private receive({ result, files, worker }: JobResultPayload): RunResult {
@@ -385,11 +392,4 @@ export class Coordinator implements Executor {
     if (this.said.get(subject) !== line) print(line)
     this.said.set(subject, line)
   }
-}
-
-/** A worker cannot shorten paths, because it does not know the coordinator's working directory. */
-const shortenEnding = (report: ReportText, store: string): ReportText => {
-  const { screen } = report
-  if (screen === undefined) return report
-  return { ...report, screen: { ...screen, ending: screen.ending.replaceAll(store, () => shortenPath(store) || '.') } }
 }

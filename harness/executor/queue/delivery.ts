@@ -1,6 +1,8 @@
 /** Carries the result of a run from a worker to the coordinator. */
 import { promisify } from 'node:util'
 import { gunzip, gzip } from 'node:zlib'
+import { shortenPath } from '../../../results/replay-command.ts'
+import type { ReportText } from '../../judge/report.ts'
 import { BadEntry, parseEntry } from './entries.ts'
 import { type JobResultPayload, jobResultSchema } from './protocol.ts'
 import type { Signer } from './signer.ts'
@@ -28,4 +30,11 @@ export const unpackJobResult = async (
   const isPlain = packed[0] === '{'.charCodeAt(0)
   const text = isPlain ? packed : await promisify(gunzip)(packed).catch(() => '')
   return parseEntry<JobResultPayload>('result', jobResultSchema, text.toString())
+}
+
+/** A worker cannot shorten paths, because it does not know the coordinator's working directory. */
+export const shortenEnding = (report: ReportText, store: string): ReportText => {
+  const { screen } = report
+  if (screen === undefined) return report
+  return { ...report, screen: { ...screen, ending: screen.ending.replaceAll(store, () => shortenPath(store) || '.') } }
 }

@@ -167,7 +167,7 @@ test('a run that times out is an error, and the next run still executes', async 
   expect(exitCode).toBe(253)
 })
 
-test('a worker on which every run fails is excluded, and its runs are retried elsewhere', async () => {
+test('a worker on which every run fails is excluded, and its runs are retried on one that joins later', async () => {
   const broken = makeFolder('broken')
   // The good worker's first run waits for the file `go`, so that the broken one gets the other runs.
   const start = `import { existsSync } from 'node:fs'
@@ -175,16 +175,18 @@ test('a worker on which every run fails is excluded, and its runs are retried el
     await import('./node.mjs')`
   for (const folder of [cwd, broken]) writeFileSync(join(folder, 'start.mjs'), start)
   cpSync(join(root, 'examples/program/node.mjs'), join(cwd, 'node.mjs'))
-  const programs = ['--backend', 'programs', '--allow-code']
-  await queue.startWorker('broken', { ...cheap, cwd: broken }, ...programs)
-  await queue.startWorker('good', cheap, ...programs)
+  const programs = SIM.with(1, 'programs')
+  const resumeGood = await queue.pauseWorker(await queue.startWorker('good', cheap, ...programs))
+  const failing = await queue.startWorker('broken', { ...cheap, cwd: broken }, ...programs)
+  const resumed = failing.awaitText(/^(?!starts).*, seed 1: /m).finally(resumeGood)
   const system = ['--program', 'node start.mjs', '-w', 'echo', '--nodes', '1', '--faults', 'none']
   system.push('--backend', 'programs', '-o', 'init-ms=60000')
   const options = ['--time-limit', '1', '--seeds', '1..3', '--json', '--queue', queue.address]
   const onStderr = (text: string) => text.includes('takes no runs') && writeFileSync(join(cwd, 'go'), '')
   const { exitCode, stdout, stderr } = await commandIn({ cwd, env: queueEnv, onStderr })('hunt', ...system, ...options)
+  await resumed
   expect(stderr).toMatch(/^schism: worker broken takes no runs: 3 runs failed there \(/)
-  expect([exitCode, JSON.parse(stdout).trials.length]).toEqual([0, 3])
+  expect([exitCode, JSON.parse(stdout).trials.length], stdout).toEqual([0, 3])
 })
 
 test('without a worker, the budget still ends a hunt', async () => {
