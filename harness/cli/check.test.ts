@@ -309,6 +309,16 @@ describe('many files', () => {
     expect(stdout.split('\n').slice(-2)).toEqual(summary)
   })
 
+  test('get a headline each, and only the first violation gets its report, unless the output is verbose', async () => {
+    const alone = (await schism('check', stale)).stdout
+    expect(alone).toMatch(/^level +keeps /m)
+    const headlines = (await schism('check', '--quiet', set, stale, stale)).stdout.split('\n\n')[0]
+    const { stdout } = await schism('check', set, stale, stale)
+    expect(stdout.slice(0, stdout.lastIndexOf('\n\n'))).toBe(`${headlines}\n\n${alone}`)
+    const verbose = await schism('check', '--verbose', set, stale, stale)
+    expect(verbose.stdout.match(/keeps \w+/g)).toHaveLength(2)
+  })
+
   test('are still checked if one file exceeds the memory limit', async () => {
     const lines = Array.from({ length: 150_000 }, (_, at) =>
       event(at, 'invoke', 'write', `[${at} "${'x'.repeat(200)}${at}"]`),

@@ -131,12 +131,17 @@ async function checkHistories(args: CheckArguments, signal: AbortSignal): Promis
   const slots = new CoreSemaphore(threads)
   if (args.budget === undefined) delayMoreThreads(slots, threads, paths)
   const end = monotonicMs() + (args.budget ?? Number.POSITIVE_INFINITY)
+  let hasViolation = false
   const check = async (input: JudgeInput, nth: number): Promise<JudgeResult> => {
     // Inputs that start at once get the whole time budget. Later inputs get the remaining time.
     const leftMs = nth < threads ? (args.budget ?? Infinity) : Math.ceil(end - monotonicMs())
-    if (leftMs > 0) return pool.judge(input, Math.min(limits.timeoutMs, leftMs))
     const message = 'not checked before the time limit (--budget)'
-    return { verdict: makeUnjudgedVerdict(input.path, { code: 'not-run', message }) }
+    if (leftMs <= 0) return { verdict: makeUnjudgedVerdict(input.path, { code: 'not-run', message }) }
+    // Inputs start in their order, so the first violation starts before any other is known.
+    const isHeadlineOnly = output === 'headline' || (isList(args) && hasViolation)
+    const judged = await pool.judge({ ...input, isHeadlineOnly }, Math.min(limits.timeoutMs, leftMs))
+    hasViolation ||= judged.verdict.outcome === 'violation'
+    return judged
   }
   try {
     const checks = inputs.map((input, nth) => slots.use(1, () => check(input, nth)))
@@ -148,15 +153,20 @@ async function checkHistories(args: CheckArguments, signal: AbortSignal): Promis
   }
 }
 
+/** Whether the output is the headline of each history, followed by the report of the first violation. */
+const isList = ({ input, json, quiet, verbose }: CheckArguments): boolean =>
+  input.length > 1 && !json && !quiet && !verbose
+
 /** Prints the verdicts in the order of their inputs, each as soon as possible. */
 const printVerdicts = async (
   all: readonly Promise<JudgeResult>[],
   how: 'json' | 'report' | 'headline',
-  { verbose }: CheckArguments,
+  args: CheckArguments,
 ): Promise<readonly Conclusion[]> => {
   // The first failure ends the command. Later ones must not raise an unhandled rejection.
   for (const one of all) one.catch(() => {})
   const results: VerdictRecord[] = []
+  let firstViolation: string | undefined
   for (const one of all) {
     const judged = await one
     const { verdict } = judged
@@ -164,11 +174,13 @@ const printVerdicts = async (
     if (hasReason(verdict, 'malformed-input')) warn(verdict.reasons[0]!.message)
     else if (how !== 'json') {
       const { report } = await withReport(judged)
-      const text = verbose ? report.text : (await import('../judge/report.ts')).formatBriefly(report)
+      const text = args.verbose ? report.text : (await import('../judge/report.ts')).formatBriefly(report)
       const gap = results.length > 1 ? '\n' : ''
-      console.log(how === 'report' ? gap + text : text.split('\n\n')[0])
+      console.log(how === 'report' && !isList(args) ? gap + text : text.split('\n\n')[0])
+      if (verdict.outcome === 'violation') firstViolation ??= text
     }
   }
+  if (isList(args) && firstViolation !== undefined) console.log(`\n${firstViolation}`)
   if (how === 'json') printJson({ results })
   else if (results.length > 1) console.log(`\n${summarize(results)}`)
   return results

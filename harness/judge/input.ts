@@ -38,6 +38,8 @@ export interface JudgeInput extends ReadOptions {
   readonly isReadOnly?: boolean
   /** If true, only the verdict is saved, because a later call makes the report page. */
   readonly withoutPage?: boolean
+  /** If true, the console shows only the headline, so a violation needs no further explanation for it. */
+  readonly isHeadlineOnly?: boolean
   /** Whether the result includes the report page. */
   readonly withHtml?: boolean
   /** An existing verdict. If set, the checkers are skipped and only the report is made. */

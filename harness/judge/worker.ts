@@ -168,6 +168,8 @@ const withExplanation = async (
   history: History,
 ): Promise<VerdictRecord> => {
   if (input.choice !== undefined || verdict.valid !== false) return verdict
+  // The files of a run keep the explanation, even if the console does not show it.
+  if (input.isHeadlineOnly && (await findRun(input.path)) === undefined) return verdict
   const timeoutMs = Math.min(EXPLANATION_MS, limits.timeoutMs)
   try {
     return await explainViolation(verdict, checkers, history, startLimits({ ...limits, timeoutMs }))
