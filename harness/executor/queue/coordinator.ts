@@ -181,7 +181,7 @@ export class Coordinator implements Executor {
       const { worker, result } = ended
       const error = result.verdict.outcome === 'error' ? result.verdict.reasons[0] : undefined
       if (worker && error === undefined) this.failures.noteSuccess(worker)
-      if (worker && error !== undefined && error.code !== 'run-timeout' && !this.isWithdrawing) {
+      if (worker && error !== undefined && error.code !== 'run-timeout' && this.state === 'running') {
         failures.push({ worker, reason: error.message, isCrash: error.code === 'run-lost' })
         await this.awaitJoiningWorkers()
         const workers = this.workersFor(job.spec.backend).map(({ id }) => id)
@@ -195,7 +195,8 @@ export class Coordinator implements Executor {
   private async awaitJoiningWorkers(): Promise<void> {
     const deadlineMs = monotonicMs() + ENTRY_TTL_MS
     const isJoining = ({ sessions, trouble }: Heartbeat) => (trouble ?? sessions[this.id]) === undefined
-    while (this.workers.some(isJoining) && monotonicMs() < deadlineMs && !this.isWithdrawing) await delay(TICK_MS / 5)
+    while (this.workers.some(isJoining) && monotonicMs() < deadlineMs && this.state === 'running')
+      await delay(TICK_MS / 5)
   }
 
   private receive({ result, files, worker }: JobResultPayload): RunResult {
@@ -369,6 +370,8 @@ export class Coordinator implements Executor {
       if (this.said.has(id) && workers.every((one) => one.id !== id))
         this.say(id, `worker ${name} is gone; other workers repeat its runs`, printLine)
     this.workers = workers
+    const willing = workers.filter(({ sessions }) => (sessions[this.id] ?? JOINED) === JOINED)
+    this.failures.noteWorkers(willing.map(({ id }) => id))
     for (const { id, name, sessions, trouble } of workers) {
       const reason = trouble ?? sessions[this.id]
       if (reason === JOINED) this.say(id, `worker ${name} joined`, printLine)

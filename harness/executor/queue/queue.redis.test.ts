@@ -13,6 +13,7 @@ import {
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { execa } from 'execa'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import type { CiRecord } from '../../../results/ci/record.ts'
@@ -187,6 +188,30 @@ test('a worker on which every run fails is excluded, and its runs are retried on
   await resumed
   expect(stderr).toMatch(/^schism: worker broken takes no runs: 3 runs failed there \(/)
   expect([exitCode, JSON.parse(stdout).trials.length], stdout).toEqual([0, 3])
+})
+
+test('a run that fails on one of two workers after the budget has ended counts as not run', async () => {
+  const late = makeFolder('late')
+  // Both workers wait for the file, so each has one run when the budget ends. Only one has `node.mjs`.
+  const start = `import { existsSync } from 'node:fs'
+    while (!existsSync('${join(cwd, 'over')}')) await new Promise((resolve) => setTimeout(resolve, 50))
+    await import('./node.mjs')`
+  for (const folder of [cwd, late]) writeFileSync(join(folder, 'wait.mjs'), start)
+  cpSync(join(root, 'examples/program/node.mjs'), join(cwd, 'node.mjs'))
+  const programs = SIM.with(1, 'programs')
+  const [failing] = await Promise.all([
+    queue.startWorker('late', { ...cheap, cwd: late }, ...programs),
+    queue.startWorker('good', cheap, ...programs),
+  ])
+  const budgetMs = 5000
+  const words = `-w echo --nodes 1 --faults none --backend programs -o init-ms=60000 --time-limit 1 --budget ${budgetMs}ms`
+  const hunt = schism('hunt', '--program', 'node wait.mjs', ...words.split(' '), '--json', '--queue', queue.address)
+  // On a busy host, the budget may end before the worker gets a run.
+  await Promise.race([failing!.awaitText(/^starts /m).catch(() => {}), delay(6 * budgetMs, undefined, { ref: false })])
+  await delay(budgetMs)
+  writeFileSync(join(cwd, 'over'), '')
+  const { exitCode, stdout } = await hunt
+  expect([0, 2], stdout).toContain(exitCode)
 })
 
 test('without a worker, the budget still ends a hunt', async () => {

@@ -35,6 +35,15 @@ export class WorkerFailures {
   }
 
   /**
+   * Readmits the excluded workers if the others have left before any run has succeeded on them. Nothing shows then that
+   * the workers are to blame, and the command would wait for ever.
+   * @param workers the workers that take runs, or are about to
+   */
+  noteWorkers(workers: readonly string[]): void {
+    if ([...workers, ...this.proven].every((one) => this.excluded.has(one))) this.excluded.clear()
+  }
+
+  /**
    * @param failures all failures of one run so far, oldest first
    * @param workers the workers that support the run's backend
    */
