@@ -1,5 +1,5 @@
 /** `schism check` on a stored run: an incomplete check never overwrites the stored verdict. */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { createTestFolder } from '../../results/testing/folders.ts'
@@ -41,4 +41,25 @@ test('an infrastructure failure of the run stays when its history is checked aga
   const reasons = [{ code: 'fault-not-healed', message: 'a link stayed cut' }]
   writeFileSync(latest('verdict.json'), JSON.stringify({ ...verdict, outcome: 'error', reasons }))
   expect([(await schism('check', 'latest')).exitCode, storedOutcome()]).toEqual([253, 'error'])
+})
+
+test('a check without an invariant that has judged the run is unknown, and does not replace its verdict', async () => {
+  expect((await schism(...'test raft --backend sim --time-limit 2'.split(' '))).exitCode).toBe(0)
+  const verdict = JSON.parse(readFileSync(latest('verdict.json'), 'utf8'))
+  const stored = JSON.stringify({ ...verdict, checkers: { 'invariant charged once': { valid: true } } })
+  writeFileSync(latest('verdict.json'), stored)
+  const { exitCode, stdout } = await schism('check', 'latest')
+  expect([exitCode, readFileSync(latest('verdict.json'), 'utf8')]).toEqual([2, stored])
+  expect(stdout).toMatch(/lacks\s+"invariant\s+charged\s+once"/)
+})
+
+test('a check that finds no violation removes the Markdown report of an earlier one', async () => {
+  expect((await schism(...'test raft --backend sim --time-limit 2'.split(' '))).exitCode).toBe(0)
+  writeFileSync(latest('report.md'), 'a violation')
+  expect([(await schism('check', 'latest')).exitCode, existsSync(latest('report.md'))]).toEqual([0, false])
+})
+
+test('in a list of histories, the headline of a run is followed by its folder', async () => {
+  const { stdout } = await schism('check', finding, finding)
+  expect(stdout.split('\n\n')[0]!.split('\n')).toContain(`  ${finding}`)
 })

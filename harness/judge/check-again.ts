@@ -1,8 +1,8 @@
 /**
- * Rules for checking a stored run a second time. A truncated history or a check that hits its limits must not overwrite
- * a stored verdict.
+ * Rules for checking a stored run a second time. A truncated history, a missing checker or a check that hits its limits
+ * must not overwrite a stored verdict.
  */
-import { hasReason, outcomeOfReason } from '../../results/outcome.ts'
+import { hasReason, INVARIANT_PREFIX, outcomeOfReason } from '../../results/outcome.ts'
 import type { VerdictRecord } from '../../results/run.ts'
 import { withNotes, withReasons } from './record.ts'
 
@@ -11,6 +11,10 @@ export interface RecheckResult {
   /** Whether the new verdict replaces the stored one. */
   readonly replaces: boolean
 }
+
+/** The workloads of all test files have one name, so only the invariants show that a file does not belong to a run. */
+const findMissingChecker = (fresh: VerdictRecord, stored: VerdictRecord): string | undefined =>
+  Object.keys(stored.checkers).find((name) => name.startsWith(INVARIANT_PREFIX) && !Object.hasOwn(fresh.checkers, name))
 
 export const compareWithStored = (fresh: VerdictRecord, stored: VerdictRecord): RecheckResult => {
   // Errors and interrupts are copied from the stored verdict, because they cannot be recomputed from the history.
@@ -23,6 +27,11 @@ export const compareWithStored = (fresh: VerdictRecord, stored: VerdictRecord): 
       verdict: withReasons(verdict, [{ code: 'history-shortened', message }]),
       replaces: false,
     }
+  }
+  const missing = findMissingChecker(fresh, stored)
+  if (missing !== undefined) {
+    const message = `this check lacks "${missing}", which has judged the run; is it the file of another test?`
+    return { verdict: withReasons(verdict, [{ code: 'undecided', message }]), replaces: false }
   }
   const wasStopped = hasReason(fresh, 'out-of-time') || hasReason(fresh, 'out-of-memory')
   if (wasStopped && fresh.valid === 'unknown' && stored.valid !== 'unknown') {

@@ -9,6 +9,7 @@
 import { basename, extname, resolve } from 'node:path'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import { aliases } from '../../results/aliases.ts'
+import { printableLine } from '../../results/report/text.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { type Catalog, listPlugInNames, type PlugInOrigin } from '../base/catalog.ts'
 import { kindOfDefinition } from '../base/define.ts'
@@ -147,7 +148,11 @@ export const findUserWorkload = async (
   const workload = builtIn ?? own.workloads.get(run.workload)
   if (workload === undefined) {
     const option = run.workloadFile === undefined ? '--plug-in' : '--workload'
-    throw new UsageError(`${input.path}: unknown workload ${run.workload}; if it is your own, add ${option} FILE`)
+    const [file] = run.workloadFile === undefined ? listRunFiles(run) : [run.workloadFile]
+    const hint = file === undefined ? '' : ` (the run has used ${printableLine(file)})`
+    throw new UsageError(
+      `${input.path}: unknown workload ${run.workload}; if it is your own, add ${option} FILE${hint}`,
+    )
   }
   const missing = run.checkers?.find((name) => !own.checkers.has(name))
   if (missing !== undefined)

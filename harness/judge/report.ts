@@ -1,5 +1,6 @@
 /** Creates the reports of a verdict: `report.html` in the run's folder, and text for the console. */
 
+import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { isMainThread } from 'node:worker_threads'
 import type { History } from '../../checkers/core/history/history.ts'
@@ -114,7 +115,8 @@ export const renderPage = async (
 }
 
 const writeMarkdown = async (report: ConsoleReport & { readonly run: RunRecord }): Promise<void> => {
-  if (report.verdict.anomalies.length === 0) return
+  // An earlier check of the run may have found a violation.
+  if (report.verdict.anomalies.length === 0) return rmSync(join(report.folder, files.markdown), { force: true })
   const { markdownReport } = await import('../../results/report/render/markdown.ts')
   writeAtomically(report.folder, files.markdown, markdownReport(report))
 }
