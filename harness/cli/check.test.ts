@@ -30,6 +30,15 @@ describe('--html', () => {
     expect(readFileSync(page, 'utf8')).toContain('"outcome":"violation"')
   })
 
+  test.each(['--quiet', '--model=register'])(
+    'draws the longest order and the weaker levels with %s',
+    async (option) => {
+      const page = join(folder, 'explained.html')
+      await schism('check', stale, option, '--html', page)
+      expect(readFileSync(page, 'utf8')).toMatch(/"partial":\{.*"placement":\{/)
+    },
+  )
+
   test('keeps the verdict if the file cannot be written', async () => {
     const { exitCode, stderr } = await schism('check', set, '--json', '--html', join(folder, 'missing/set.html'))
     expect([exitCode, stderr]).toEqual([0, expect.stringContaining('could not write the report')])
@@ -38,6 +47,12 @@ describe('--html', () => {
   test('never overwrites a history', async () => {
     expect((await schism('check', '--html', set, stale)).exitCode).toBe(254)
   })
+})
+
+test('the plan of a finding is refused, with the command that records its history', async () => {
+  const plan = file('finding.json', [JSON.stringify({ violates: {}, version: 1 }, null, 2)])
+  const { exitCode, stderr } = await schism('check', plan)
+  expect([exitCode, stderr]).toEqual([254, expect.stringContaining(`"schism replay ${plan}"`)])
 })
 
 describe('a model with settings', () => {
@@ -317,6 +332,18 @@ describe('many files', () => {
     expect(stdout.slice(0, stdout.lastIndexOf('\n\n'))).toBe(`${headlines}\n\n${alone}`)
     const verbose = await schism('check', '--verbose', set, stale, stale)
     expect(verbose.stdout.match(/keeps \w+/g)).toHaveLength(2)
+  })
+
+  test('are still checked if an option does not fit one of them', async () => {
+    const lists = file('lists.edn', [ok(0, 'txn', '[[:append 1 1]]')])
+    const { exitCode, stdout, stderr } = await schism('check', lists, stale, '--promise', 'linearizable')
+    expect([exitCode, stderr]).toEqual([1, expect.stringContaining(`${lists}: unknown consistency`)])
+    expect(stdout).toContain('2 histories: 0 valid, 1 violation, 0 unknown, 1 error')
+  })
+
+  test('get one error if an option fits none of them', async () => {
+    const { exitCode, stdout, stderr } = await schism('check', stale, stale, '--promise', 'linearisable')
+    expect([exitCode, stdout, stderr.split('\n').length]).toEqual([254, '', 1])
   })
 
   test('are still checked if one file exceeds the memory limit', async () => {

@@ -5,12 +5,12 @@ import { keyNames } from '../../checkers/shared/key-names.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { FormatError } from '../../results/formats/format-error.ts'
 import { refuseRoundedNumbers } from '../../results/formats/rounded-numbers.ts'
-import { type Conclusion, hasReason, outcomes } from '../../results/outcome.ts'
+import { type Conclusion, hasReason, outcomeOfReason, outcomes } from '../../results/outcome.ts'
 import { printableLine } from '../../results/report/text.ts'
 import type { VerdictRecord } from '../../results/run.ts'
 import { makeUnjudgedVerdict } from '../../results/unjudged.ts'
 import { monotonicMs } from '../base/clock.ts'
-import { UsageError } from '../base/errors.ts'
+import { messageOf, UsageError } from '../base/errors.ts'
 import { CoreSemaphore } from '../executor/slots.ts'
 import { describeOutcomes } from '../judge/conclusions.ts'
 import type { CheckerChoice, JudgeInput } from '../judge/input.ts'
@@ -145,12 +145,35 @@ async function checkHistories(args: CheckArguments, signal: AbortSignal): Promis
   }
   try {
     const checks = inputs.map((input, nth) => slots.use(1, () => check(input, nth)))
-    const conclusions = await printVerdicts(checks, output, args)
+    const conclusions = await printVerdicts(isolateUsageErrors(checks, paths), output, args)
     savePage?.(await checks[0]!, output === 'report')
     return conclusions
   } finally {
     pool.close()
   }
+}
+
+/** An option may fit some histories and not others. It ends the command only if all of them refuse it alike. */
+const isolateUsageErrors = (checks: readonly Promise<JudgeResult>[], paths: readonly string[]) => {
+  const failures = checks.map((check) => check.then(() => undefined, messageOf))
+  const isCommon = async (message: string): Promise<boolean> => {
+    for (const failure of failures) if ((await failure) !== message) return false
+    return true
+  }
+  return checks.map((check, nth) =>
+    check.catch(async (error: unknown): Promise<JudgeResult> => {
+      if (!(error instanceof UsageError) || (await isCommon(error.message))) throw error
+      const path = paths[nth]!
+      return { verdict: makeUnjudgedVerdict(path, { code: 'malformed-input', message: `${path}: ${error.message}` }) }
+    }),
+  )
+}
+
+/** A headline in a list. That of a run names only the system, and that of a violation leaves out errors. */
+const formatListEntry = (headline: string, { input, outcome, reasons }: VerdictRecord): string => {
+  const errors = outcome === 'violation' ? reasons.filter((reason) => outcomeOfReason(reason) === 'error') : []
+  const details = [...(headline.includes(input) ? [] : [input]), ...errors.map(({ message }) => message)]
+  return [headline, ...details.map((line) => printableLine(line))].join('\n  ')
 }
 
 /** Whether the output is the headline of each history, followed by the report of the first violation. */
@@ -176,7 +199,9 @@ const printVerdicts = async (
       const { report } = await withReport(judged)
       const text = args.verbose ? report.text : (await import('../judge/report.ts')).formatBriefly(report)
       const gap = results.length > 1 ? '\n' : ''
-      console.log(how === 'report' && !isList(args) ? gap + text : text.split('\n\n')[0])
+      const headline = text.split('\n\n')[0]!
+      if (how === 'report' && !isList(args)) console.log(gap + text)
+      else console.log(all.length > 1 ? formatListEntry(headline, verdict) : headline)
       if (verdict.outcome === 'violation') firstViolation ??= text
     }
   }

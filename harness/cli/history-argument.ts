@@ -1,13 +1,14 @@
 /** The argument of the commands that read a history: a file, standard input, or any run. */
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { basename } from 'node:path'
 import { FINDING_PLAN_FILE, files, isFileOfRun, LATEST } from '../../results/store.ts'
+import { UsageError } from '../base/errors.ts'
 import type { ParsedOptionValues } from './command.ts'
 import { resolveStore, type storeOption } from './shared-options.ts'
 
 export const historyArgument = {
   type: 'text',
-  summary: 'history file, - for standard input, or a run: its ID, latest, its folder, or a finding',
+  summary: 'history file, - for standard input, or a run: its ID, latest, or its folder',
 } as const
 
 /**
@@ -16,7 +17,11 @@ export const historyArgument = {
  */
 export const findHistory = async (args: ParsedOptionValues<typeof storeOption>, text: string): Promise<string> => {
   const isPath = text === '-' || existsSync(text) || looksLikePath(text)
-  if (isPath && !(isBesideHistory(basename(text)) && existsSync(text))) return text
+  if (isPath && !(isBesideHistory(basename(text)) && existsSync(text))) {
+    if (isPlanOfFinding(text))
+      throw new UsageError(`${text}: this finding has a plan and no history; "schism replay ${text}" records one`)
+    return text
+  }
   // Import this module on demand, because it loads the schemas of all stored files.
   const { findRunFolder } = await import('../search/replay/find-run.ts')
   return findRunFolder(resolveStore(args), text)
@@ -24,6 +29,20 @@ export const findHistory = async (args: ParsedOptionValues<typeof storeOption>, 
 
 /** Whether an argument is a file path. `STORE/latest` contains a slash, but names a run. */
 const looksLikePath = (text: string): boolean => basename(text) !== LATEST && /[./\\]/.test(text)
+
+/** Larger files are histories, and are not read twice. */
+const MAX_PLAN_BYTES = 2 ** 20
+
+const isPlanOfFinding = (path: string): boolean => {
+  try {
+    const stats = statSync(path)
+    const isSmall = path.endsWith('.json') && stats.isFile() && stats.size <= MAX_PLAN_BYTES
+    return isSmall && 'violates' in JSON.parse(readFileSync(path, 'utf8'))
+  } catch {
+    // The reader of histories says what is wrong with the file.
+    return false
+  }
+}
 
 const isBesideHistory = (name: string): boolean =>
   name === FINDING_PLAN_FILE || (isFileOfRun(name) && name !== files.history)

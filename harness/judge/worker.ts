@@ -161,15 +161,17 @@ const withWitness = async (
 /** Time limit for explanations in reports; ms. */
 const EXPLANATION_MS = 10_000
 
+/** A page always shows the explanation. The files of a run keep it, even if the console shows only the headline. */
+const needsExplanation = async ({ withHtml, choice, isHeadlineOnly, path }: JudgeInput): Promise<boolean> =>
+  withHtml || (choice === undefined && (!isHeadlineOnly || (await findRun(path)) !== undefined))
+
 const withExplanation = async (
   { input, limits }: JudgeTask,
   verdict: VerdictRecord,
   checkers: Readonly<Record<string, Checker>>,
   history: History,
 ): Promise<VerdictRecord> => {
-  if (input.choice !== undefined || verdict.valid !== false) return verdict
-  // The files of a run keep the explanation, even if the console does not show it.
-  if (input.isHeadlineOnly && (await findRun(input.path)) === undefined) return verdict
+  if (verdict.valid !== false || !(await needsExplanation(input))) return verdict
   const timeoutMs = Math.min(EXPLANATION_MS, limits.timeoutMs)
   try {
     return await explainViolation(verdict, checkers, history, startLimits({ ...limits, timeoutMs }))
