@@ -2,14 +2,14 @@
  * Defines a user's simulated system from one program per node, and derives its clients, readiness check and containers.
  */
 import { asDefinition } from '../../../base/define.ts'
-import { DefiniteError, MalformedAnswer } from '../../../base/errors.ts'
+import { DefiniteError, MalformedAnswer, Refused } from '../../../base/errors.ts'
 import type { OpenClient } from '../../../plugin/client.ts'
 import { CONDA_NODE } from '../../../plugin/container.ts'
 import type { Peer } from '../../../plugin/members.ts'
 import type { Options, OptionValues } from '../../../plugin/options.ts'
 import type { Program, World } from '../../../plugin/program.ts'
 import type { System } from '../../../plugin/system.ts'
-import { isDefinite } from './message-errors.ts'
+import { errorCodes, isDefinite } from './message-errors.ts'
 import { programContainerSpec } from './spec.ts'
 
 type Optional = 'sizes' | 'members' | 'ready' | 'clients' | 'primaries' | 'membership' | 'spareDisks'
@@ -31,6 +31,7 @@ const PING_MS = 1000
  *
  * By default it has three nodes `n1`, `n2`, `n3`, and is ready when they all run. Each data type in `claims` gets a
  * client that sends `{ type: f, key, value }` and expects `{ type: f + '_ok', value, in_reply_to }`, or a `refusal`.
+ * To refuse a `cas` with `precondition-failed` is to claim that the register holds another value, which is checked.
  * @example
  * ```ts
  * import assert from 'node:assert'
@@ -112,6 +113,7 @@ const openClient: OpenClient = async ({ cluster, node, timeoutMs = PING_MS }) =>
       const answer = await connection.request(request, signal, timeoutMs)
       if (answer.type === `${f}_ok`) return answer.value === undefined ? value : answer.value
       if (answer.type !== 'error') throw new MalformedAnswer(answer.type, `${f}_ok or error`)
+      if (f === 'cas' && answer.code === errorCodes['precondition-failed'].code) throw new Refused(value)
       const text = String(answer.text ?? `error ${answer.code}`)
       throw isDefinite(Number(answer.code)) ? new DefiniteError(text) : new Error(text)
     },
