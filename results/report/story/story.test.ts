@@ -147,7 +147,7 @@ const listDiskRows = (
     { ...fault, type: 'ok', value: { phase: 'injected', episode: 0, targets: ['n0'], done } },
     ...events.slice(4),
   ])
-  const messages = toPieces(calls.map((text, nth) => [1.9 + nth / 300, `n0 : disk ${text}`]))
+  const messages = toPieces(calls.map((text, nth) => [1.9 + Math.floor(nth / 3) / 100, `n0 : disk ${text}`]))
   const input = buildReportInput(run, { ...verdict, anomalies: [{ ...anomaly, summary }] }, failed)
   const { rows } = buildStory(input, failed, { messages }, 80)!
   return rows.filter(({ kind }) => kind === 'event')
@@ -183,6 +183,11 @@ test('the story has the renaming that has put a lost write in place', () => {
   const others = [...'ghijklm'].map((name) => `write log-${name}x, 1 bytes at 0: order-7`)
   const rows = listDiskRows(['write new, 1 bytes at 0: order-7', 'rename new to log', ...others], [[0, 'lost']])
   expect(JSON.stringify(rows)).toContain('rename new to log')
+})
+
+test('disk calls with the same time keep the order of the log', () => {
+  const calls = ['create new', 'fsync new', 'write new, 1 bytes at 0: order-7']
+  expect(listDiskRows(calls, [[0, 'lost']]).map(({ text }) => text)).toEqual(calls.map((call) => `disk ${call}`))
 })
 
 test('a long statement loses its columns before its table and its condition', () => {

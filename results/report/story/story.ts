@@ -162,7 +162,7 @@ const analyze = (anomaly: FoundAnomaly, input: ReportInput, history: History, ev
   const finalNs = (proof.total > 0 && findPhaseStart(history, 'final')) || Infinity
   const isTold = ({ from, to = '', at, text }: Step): boolean =>
     ![from, to].some(isClient) && at < finalNs && !crashLines.some((line) => line.text === text)
-  const chosen = chooseSteps(needed, rankSteps(steps, focus, all).filter(isTold), frame)
+  const chosen = chooseSteps(needed, rankSteps(steps, focus, all).filter(isTold), frame, steps)
   const parting = comparison?.fault ? undefined : comparison?.extra.find((step) => chosen.includes(step))
   return {
     entries: [...frame, ...chosen.map((step) => ({ step, ...(step === parting && { comparison: comparison! }) }))],
@@ -179,9 +179,20 @@ const findWrongSource = (wrong: OperationView | undefined, extra: readonly Step[
   return extra.filter((step) => step.to === wrong.node && !isRequest(step) && isDuring(step)).slice(-1)
 }
 
-/** Adds one ranked step after the other, each with its request or answer, for as long as the rows fit. */
-const chooseSteps = (needed: readonly Step[], ranked: readonly Step[], frame: readonly Entry[]): readonly Step[] => {
-  const withPartners = (steps: readonly Step[]) => [...new Set(steps.flatMap((one) => [one, one.partner ?? one]))]
+/**
+ * Adds one ranked step after the other, each with its request or answer, for as long as the rows fit.
+ * @param logged all steps in the order of the log, which the result keeps: a sync and a rename can have the same time
+ */
+const chooseSteps = (
+  needed: readonly Step[],
+  ranked: readonly Step[],
+  frame: readonly Entry[],
+  logged: readonly Step[],
+): readonly Step[] => {
+  const positions = new Map(logged.map((step, nth) => [step, nth]))
+  const findPosition = (step: Step): number => positions.get(step) ?? logged.length
+  const withPartners = (steps: readonly Step[]) =>
+    [...new Set(steps.flatMap((one) => [one, one.partner ?? one]))].sort((a, b) => findPosition(a) - findPosition(b))
   const room = Math.max(ROWS_MAX, frame.length + STEP_ROWS_MIN)
   let chosen = withPartners(needed)
   for (const step of ranked.slice(0, 2 * room)) {
