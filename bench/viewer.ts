@@ -108,7 +108,7 @@ const generateReport = async (kind: Kind, operations: number, path: string): Pro
 }
 
 const verdict: VerdictRecord = {
-  version: 1,
+  version: 2,
   input: 'bench',
   valid: true,
   anomalies: [],

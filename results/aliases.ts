@@ -64,15 +64,3 @@ export const resolveBackendAlias = (value: unknown): unknown => {
   const resolve = (name: unknown) => findAlias(aliases.backends, name) ?? name
   return { ...rest, backend: Array.isArray(backend) ? backend.map(resolve) : resolve(backend) }
 }
-
-/**
- * Updates a stored run or finding. Runs of the former virtual machine move to `docker`, which runs the same containers.
- */
-export const upgradeStoredRun = (value: unknown): unknown => {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
-  // If somebody has added `backend` to an old file, it wins over `cluster`.
-  const { cluster, machine, ...rest } = value as Readonly<Record<string, unknown>>
-  const backend = rest.backend ?? (machine === undefined ? cluster : 'vm')
-  if (backend === undefined) return rest
-  return resolveBackendAlias({ ...rest, backend: backend === 'vm' ? 'docker' : backend })
-}

@@ -1,6 +1,8 @@
 /** The results of `schism replay --branch`, and what follows from them. */
+
 import { z } from 'zod'
 import { countRunsNeeded, ERROR_RATE } from './sequential-test.ts'
+import { storedVersions } from './versions.ts'
 
 /**
  * The file with the results of `schism replay --branch`: how many reruns that diverged at each moment showed the
@@ -9,7 +11,7 @@ import { countRunsNeeded, ERROR_RATE } from './sequential-test.ts'
 export const BRANCHES_FILE = 'branches.json'
 
 export const branchesRecord = z.object({
-  version: z.literal(1),
+  version: z.literal(storedVersions.branches),
   anomaly: z.string(),
   /** Sorted by time. */
   moments: z.array(z.object({ atS: z.number(), violations: z.int(), runs: z.int().positive() })),

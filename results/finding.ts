@@ -7,10 +7,11 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { z } from 'zod'
-import { upgradeStoredRun } from './aliases.ts'
 import { machine } from './machine.ts'
+import { withMigration } from './migrations.ts'
 import { runSpec } from './run.ts'
 import { FINDING_PLAN_FILE, files } from './store.ts'
+import { storedVersions } from './versions.ts'
 
 const count = z.number().int().nonnegative()
 
@@ -29,7 +30,7 @@ export const findingSpec = runSpec
   .extend({ backend: runSpec.shape.backend.exactOptional() })
 
 const currentPlan = z.strictObject({
-  version: z.literal(1),
+  version: z.literal(storedVersions.finding),
   /** The version of schism that produced the finding. A seed gives the same run only in the same version. */
   schism: z.string(),
   /** Why the team lives with this bug for now. With it, the bug neither fails a job nor ends a hunt. */
@@ -53,7 +54,7 @@ const currentPlan = z.strictObject({
 })
 
 /** The schema of a finding's `plan.json`: the specification of the run, and the anomaly that the run shows. */
-export const findingPlan = z.preprocess(upgradeStoredRun, currentPlan)
+export const findingPlan = withMigration('finding', currentPlan)
 export type FindingPlan = z.infer<typeof findingPlan>
 
 /** The size of a run. `operations` counts the client operations of the main phase, in which faults are injected. */
@@ -62,7 +63,7 @@ export type RunSize = z.infer<typeof size>
 
 /** The schema of `hunt.json`: how much searching the finding took, and the size of its run. */
 export const huntRecord = z.strictObject({
-  version: z.literal(1),
+  version: z.literal(storedVersions.huntRecord),
   runs: count.describe('runs until the violation'),
   seed: z.number().int().describe('seed of the run with the violation'),
   huntS: z.number().describe('duration of the search, s'),
@@ -75,7 +76,7 @@ export type HuntRecord = z.infer<typeof huntRecord>
 
 /** `containers.json`: how often the same plan led to a violation in containers. */
 export const containersRecord = z.strictObject({
-  version: z.literal(1),
+  version: z.literal(storedVersions.containers),
   violations: count,
   runs: count,
 })

@@ -1,5 +1,7 @@
 /** The schemas of `results/runs/hunts/`, where a hunt keeps what it has covered. The files may come from a cache. */
+
 import { z } from 'zod'
+import { storedVersions } from './versions.ts'
 
 const count = z.int().nonnegative()
 
@@ -19,7 +21,7 @@ export type ChooserState = z.infer<typeof chooserState>
 
 /** `NAME.json` holds for all builds. It only sets the order of a search. */
 export const huntOrder = z.object({
-  version: z.literal(1),
+  version: z.literal(storedVersions.huntOrder),
   name: z.string(),
   state: chooserState,
   generation: count.max(1e6).describe('how often the systematic search has begun'),

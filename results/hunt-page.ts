@@ -2,13 +2,17 @@
  * The record of a hunt, `results/runs/pages/ID.json`. It holds everything that the hunt's page `ID.html` shows.
  * `schism serve` renders the page from this record, because a stored page is untrusted.
  */
+
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
 import { readJson } from './archive/read-json.ts'
+import { usedExcuses } from './excuses.ts'
+import { withMigration } from './migrations.ts'
 import { outcomes } from './outcome.ts'
 import { judgedRule } from './rules.ts'
 import { storeFolders, withFileError } from './store.ts'
+import { storedVersions } from './versions.ts'
 
 const count = z.int().nonnegative()
 const runId = z.string().regex(/^[A-Za-z0-9][\w.-]*$/)
@@ -41,7 +45,7 @@ const table = z.object({
 export type MapTable = z.infer<typeof table>
 
 const huntPage = z.object({
-  version: z.literal(1),
+  version: z.literal(storedVersions.huntPage),
   system: z.string(),
   command: z.string(),
   updatedAt: z.iso.datetime(),
@@ -54,6 +58,7 @@ const huntPage = z.object({
   findings: z.array(huntFinding.extend({ summary: z.string(), replay: z.string() })),
   tables: z.array(table),
   rules: z.array(judgedRule),
+  excuses: usedExcuses.exactOptional(),
   /** The lines of the console's report on coverage. */
   coverage: z.array(z.string()),
   /** Present while a hunt with a queue runs. */
@@ -78,4 +83,4 @@ export const listHuntIds = (store: string): readonly string[] => {
 
 /** @throws StoreError if the record is damaged */
 export const readHuntPage = (store: string, id: string): HuntPage =>
-  readJson(join(locatePages(store), `${id}.json`), huntPage)
+  readJson(join(locatePages(store), `${id}.json`), withMigration('huntPage', huntPage))

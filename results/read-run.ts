@@ -2,10 +2,10 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { z } from 'zod'
-import { aliases, upgradeStoredRun } from './aliases.ts'
+import { aliases } from './aliases.ts'
 import { readJson } from './archive/read-json.ts'
 import { BRANCHES_FILE, type BranchesRecord, branchesRecord } from './branches.ts'
+import { withMigration } from './migrations.ts'
 import { formatReplayCommand } from './replay-command.ts'
 import { type RunRecord, runRecord } from './run.ts'
 import { parameterNames, toOptionName } from './run-parameters.ts'
@@ -13,7 +13,9 @@ import { files } from './store.ts'
 
 /** Reads the results of `schism replay --branch`; undefined if it has not run. @throws StoreError */
 export const readBranches = (folder: string): BranchesRecord | undefined =>
-  existsSync(join(folder, BRANCHES_FILE)) ? readJson(join(folder, BRANCHES_FILE), branchesRecord) : undefined
+  existsSync(join(folder, BRANCHES_FILE))
+    ? readJson(join(folder, BRANCHES_FILE), withMigration('branches', branchesRecord))
+    : undefined
 
 /** Matches a command with a built-in system and arguments that need no shell quoting. */
 const PLAIN_COMMAND = /^npx schism test [a-z][\w-]*( [\w,=+:.%-]+)*$/
@@ -33,7 +35,7 @@ const namesNoCode = (command: string): boolean =>
  * @throws StoreError naming the file and the first invalid field
  */
 export const readRun = (folder: string): RunRecord => {
-  const run = readJson(join(folder, files.run), z.preprocess(upgradeStoredRun, runRecord))
+  const run = readJson(join(folder, files.run), withMigration('run', runRecord))
   // The virtual machine is gone, but `schism replay` can still repeat its runs in containers.
   const isUsable = namesNoCode(run.command) && !run.command.includes(' --cluster vm')
   return isUsable ? run : { ...run, command: formatReplayCommand(folder) }

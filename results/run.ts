@@ -3,6 +3,7 @@
  * appended as it happens), `verdict.json` (the checkers' results), `executed.json` (the faults as they were injected),
  * `report.html`, and `logs/<node>.log`. The verdict can be recomputed from the first two alone.
  */
+
 import { z } from 'zod'
 import type { Witness } from '../checkers/strong-consistency/linearizable/witness.ts'
 import type { verdictRecord } from './archive/verdict.ts'
@@ -10,6 +11,7 @@ import { backendNames } from './backends.ts'
 import { parameterValues } from './parameter-values.ts'
 import { schedule } from './schedule.ts'
 import { userSystem } from './user-system.ts'
+import { storedVersions } from './versions.ts'
 
 /** Everything that determines a run, as plain data. Any process on any machine can execute it. */
 export const runSpec = z.object({
@@ -42,7 +44,7 @@ export type SystemSpec = Pick<RunSpec, 'system' | 'userSystem' | 'variables' | '
 
 /** `run.json`: a specification, the values derived from it, and when and where it was executed. */
 export const runRecord = z.object({
-  version: z.literal(1),
+  version: z.literal(storedVersions.run),
   id: z.string(),
   /** ISO 8601 wall-clock time of the start. */
   startedAt: z.string(),

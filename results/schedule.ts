@@ -3,8 +3,10 @@
  * planned episode begins at a time or on a trigger, and may target a role. The executed schedule has the actual times
  * and nodes instead, plus the evidence, so replaying it depends on no random choice or trigger.
  */
+
 import { z } from 'zod'
 import type { Evidence, Json } from '../checkers/shared/fault-events.ts'
+import { storedVersions } from './versions.ts'
 
 const json: z.ZodType<Json> = z.json()
 const count = z.number().int().positive()
@@ -244,7 +246,7 @@ export type ExecutedEpisode = z.infer<typeof executedEpisode>
 
 /** `executed.json` in a run's folder. */
 export const executedSchedule = z.object({
-  version: z.literal(1),
+  version: z.literal(storedVersions.executed),
   run: z.string(),
   system: z.string(),
   seed: z.number().int(),

@@ -4,6 +4,7 @@
  * history and the same limits give the same verdict.
  */
 
+import type { UsedExcuse } from './excuses.ts'
 import type { Call, History } from './history/history.ts'
 import type { Model } from './model.ts'
 import type { DeclaredValues, OptionDeclarations } from './options.ts'
@@ -110,6 +111,8 @@ export type Verdict = {
   readonly stats?: Stats
   /** Remarks that do not change the result, such as "12 write skews, allowed at snapshot isolation". */
   readonly notes?: readonly string[]
+  /** What has passed only with an excuse. */
+  readonly excuses?: readonly UsedExcuse[]
 } & (
   | { readonly valid: true }
   | { readonly valid: false; readonly anomalies: readonly [Anomaly, ...Anomaly[]] }

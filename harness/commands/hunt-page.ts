@@ -1,4 +1,5 @@
 /** Writes the page of a hunt: now and then while it runs, and once at its end. */
+
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
@@ -7,6 +8,7 @@ import { formatReplayCommand } from '../../results/replay-command.ts'
 import { renderHuntPage } from '../../results/report/render/hunt.ts'
 import { pluralize } from '../../results/report/text.ts'
 import { files, HUNTS_MARK, withFileError, writeAtomically } from '../../results/store.ts'
+import { storedVersions } from '../../results/versions.ts'
 import { monotonicMs, wallTime } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import { createSerialQueue } from '../base/promises.ts'
@@ -105,7 +107,7 @@ const describeHunt = (options: HuntPageOptions, end: HuntEnd | undefined): HuntP
   }
   const hasRuns = coverage.runs.length > 0
   return {
-    version: 1,
+    version: storedVersions.huntPage,
     system: hunt.system,
     command,
     updatedAt: wallTime().toISOString(),

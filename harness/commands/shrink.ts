@@ -1,8 +1,10 @@
 /** Minimizes the violation of any recorded run, and stores the smallest run as a finding. */
+
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { readJson } from '../../results/archive/read-json.ts'
 import { omitUndefined } from '../../results/defined.ts'
+import { withMigration } from '../../results/migrations.ts'
 import {
   type Conclusion,
   conclusionFromReason,
@@ -90,7 +92,7 @@ const readViolation = async (
   if (folder === undefined || isQuick(backend)) return undefined
   if (![files.run, files.history, EXECUTED_FILE].every((name) => existsSync(join(folder, name)))) return undefined
   const judged = await judgeRun({ path: folder, withActivity: true }, limits, 'report')
-  const executed = readJson(join(folder, EXECUTED_FILE), executedSchedule)
+  const executed = readJson(join(folder, EXECUTED_FILE), withMigration('executed', executedSchedule))
   // The minimizer executes variants of this run, so use the trusted spec: a finding's run.json may name unvetted code.
   const { id, startedAt, clockOrigin, environment } = readRun(folder)
   const run = { ...trusted, id, startedAt, environment, ...omitUndefined({ clockOrigin }) }

@@ -2,6 +2,7 @@
  * Combines the verdicts of several runs into the result of a test or a search, with or without an expected violation.
  */
 
+import { mergeExcuses, type UsedExcuse } from '../../checkers/core/excuses.ts'
 import {
   type Conclusion,
   deriveConclusion,
@@ -16,7 +17,7 @@ import { pluralize } from '../../results/report/text.ts'
 import type { JudgedRule } from '../../results/rules.ts'
 import type { VerdictRecord } from '../../results/run.ts'
 
-type Judged = Pick<VerdictRecord, 'outcome' | 'reasons' | 'anomalies' | 'rules'>
+type Judged = Pick<VerdictRecord, 'outcome' | 'reasons' | 'anomalies' | 'rules' | 'excuses'>
 
 /** The result of several runs. If the user expected a violation, `expected` says whether it was found. */
 export interface CombinedConclusion extends Conclusion {
@@ -78,6 +79,8 @@ export class OutcomeTally {
   readonly examples: Partial<Record<Outcome, Reason>> = {}
   /** The rules of all runs, merged. */
   rules: readonly JudgedRule[] = []
+  /** The excuses of all runs, and those of the search itself. */
+  excuses: readonly UsedExcuse[] = []
   private readonly anomalies = new Set<string>()
   private suspicion: Reason | undefined
 
@@ -91,13 +94,18 @@ export class OutcomeTally {
   }
 
   /** @param name the run, for messages, such as `seed 7` */
-  add({ outcome, reasons, anomalies, rules = [] }: Judged, name: string): void {
+  add({ outcome, reasons, anomalies, rules = [], excuses = [] }: Judged, name: string): void {
+    this.excuse(...excuses)
     this.rules = mergeRules([...this.rules, ...rules])
     this.counts[outcome]++
     const named = reasons.map((reason) => ({ ...reason, message: `${name}: ${reason.message}` }))
     if (named[0]) this.examples[outcome] ??= named[0]
     this.suspicion ??= named.find(isSuspicious)
     for (const { type } of anomalies) this.anomalies.add(type)
+  }
+
+  excuse(...used: readonly UsedExcuse[]): void {
+    if (used.length > 0) this.excuses = mergeExcuses([...this.excuses, ...used])
   }
 
   /**

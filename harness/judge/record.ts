@@ -3,12 +3,14 @@
  */
 
 import { type Checker, combineValidity } from '../../checkers/core/checker.ts'
+import { mergeExcuses, type UsedExcuse } from '../../checkers/core/excuses.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import { explainNoSuccess } from '../../checkers/run/stats.ts'
 import { findObservations } from '../../checkers/shared/fault-events.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { deriveConclusion, type Reason } from '../../results/outcome.ts'
 import type { FoundAnomaly, VerdictRecord } from '../../results/run.ts'
+import { storedVersions } from '../../results/versions.ts'
 import { mapStrings } from '../base/foreign-text.ts'
 import { maskSecrets } from '../base/secrets.ts'
 import type { RunningLimits } from './limits.ts'
@@ -70,8 +72,9 @@ export const makeVerdictRecord = (
     const code = stoppedBy[checker]?.code ?? verdict.code ?? 'undecided'
     return [{ code, message: verdict.reason, checker }]
   })
+  const excuses = mergeExcuses(entries.flatMap(([, verdict]) => verdict.excuses ?? []))
   return {
-    version: 1,
+    version: storedVersions.verdict,
     input,
     // An untested rule is often the consequence of another reason, so it comes last.
     ...deriveConclusion(
@@ -81,6 +84,7 @@ export const makeVerdictRecord = (
     valid: combineValidity(entries.map(([, { valid }]) => valid)),
     anomalies,
     rules: entries.flatMap(([checker, { rules = [] }]) => rules.map((rule) => ({ checker, ...rule }))),
+    ...(excuses.length > 0 && { excuses }),
     checkers: Object.fromEntries(
       entries.map(([name, { valid, stats }]) => [name, { valid, ...omitUndefined({ stats }) }]),
     ),
@@ -98,3 +102,7 @@ export const withNotes = (verdict: VerdictRecord, notes: readonly string[]): Ver
   ...verdict,
   notes: [...verdict.notes, ...notes],
 })
+
+/** Adds excuses that no checker has granted. */
+export const withExcuses = (verdict: VerdictRecord, used: readonly UsedExcuse[]): VerdictRecord =>
+  used.length === 0 ? verdict : { ...verdict, excuses: mergeExcuses([...(verdict.excuses ?? []), ...used]) }

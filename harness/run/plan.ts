@@ -11,6 +11,7 @@ import { parameterValues } from '../../results/parameter-values.ts'
 import type { RunRecord } from '../../results/run.ts'
 import type { RunParameters } from '../../results/run-parameters.ts'
 import type { Schedule } from '../../results/schedule.ts'
+import { storedVersions } from '../../results/versions.ts'
 import { listRequiredAbilities } from '../backends/needs.ts'
 import { formatVersions, parsePerNode, readVersions, UNKNOWN_VERSION } from '../backends/shared/versions.ts'
 import { type Catalog, requirePlugIn } from '../base/catalog.ts'
@@ -96,7 +97,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   const files = omitUndefined({ userSystem, workloadFile: workload.file, plugIns })
   const checkers = chooseUserCheckers({ ...request, ...files }, workload, catalog)
   return {
-    version: 1,
+    version: storedVersions.run,
     ...assignRunId({ system: request.system, workload: workloadName, seed: request.seed }),
     command: formatTestCommand({
       ...withoutObviousBackend(request, system),

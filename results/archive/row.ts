@@ -2,10 +2,12 @@
  * A one-line summary of a run, used by tables, the index, and the list of a configuration's past runs. It is read from
  * `run.json` and `verdict.json` only, never from the history. If either file is missing or damaged, the row says so.
  */
+
 import { lstatSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { z } from 'zod'
 import { omitUndefined } from '../defined.ts'
+import { withMigration } from '../migrations.ts'
 import { outcomes } from '../outcome.ts'
 import { knownVersion } from '../report/known-version.ts'
 import { printableLine } from '../report/text.ts'
@@ -54,7 +56,7 @@ export const runRow = z.object({
 })
 export type RunRow = z.infer<typeof runRow>
 
-/** The fields of `run.json` that a row needs. The others are not validated, so they may come from another version. */
+/** The fields of `run.json` that a row needs. The others are not validated. */
 const planPart = runRecord
   .pick({
     startedAt: true,
@@ -99,7 +101,7 @@ const refuseLink = (path: string): void => {
 }
 
 const readPlanFields = (folder: string) => {
-  const plan = readJson(join(folder, files.run), planPart)
+  const plan = readJson(join(folder, files.run), withMigration('run', planPart))
   const { claim, environment, userSystem: _, ...same } = plan
   return {
     id: basename(folder),
@@ -117,7 +119,7 @@ const readVerdictFields = (folder: string): Judgement => {
   const path = join(folder, files.verdict)
   if (statSync(path, { throwIfNoEntry: false }) === undefined)
     return { outcome: 'unfinished', says: 'no verdict yet', anomalies: [] }
-  const { outcome, reasons, anomalies, checkers } = readJson(path, verdictPart)
+  const { outcome, reasons, anomalies, checkers } = readJson(path, withMigration('verdict', verdictPart))
   const [first] = anomalies
   const found = first === undefined ? undefined : `${first.type}: ${first.summary}`
   const says = outcome === 'valid' ? '' : (found ?? reasons[0]?.message ?? '')

@@ -2,9 +2,11 @@
  * Reads as much of a stored run as possible: a killed run has no verdict, and a damaged run may lack any file.
  * Unreadable files are listed in `missing`; the other fields are still returned.
  */
+
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Witness } from '../../checkers/strong-consistency/linearizable/witness.ts'
+import { withMigration } from '../migrations.ts'
 import { readRun } from '../read-run.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { files, StoreError } from '../store.ts'
@@ -42,7 +44,7 @@ export const readStoredRun = (folder: string): LoadedRun => {
 
 /** Reads a run's verdict. @throws StoreError naming the file and the first field that is wrong */
 export const readVerdict = (folder: string): VerdictRecord => {
-  const { witness, ...verdict } = readJson(join(folder, files.verdict), verdictRecord)
+  const { witness, ...verdict } = readJson(join(folder, files.verdict), withMigration('verdict', verdictRecord))
   return witness === undefined ? verdict : { ...verdict, witness: witness as Witness }
 }
 

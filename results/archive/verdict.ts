@@ -1,11 +1,12 @@
 /**
- * The schema of a stored or printed verdict; `VerdictRecord` is derived from it. Parsing drops unknown fields, which a
- * later version may have added.
+ * The schema of a stored or printed verdict; `VerdictRecord` is derived from it. Parsing drops unknown fields.
  */
 
 import { z } from 'zod'
+import { usedExcuses } from '../excuses.ts'
 import { outcomes, reasonCodes } from '../outcome.ts'
 import { judgedRule } from '../rules.ts'
+import { storedVersions } from '../versions.ts'
 
 const index = z.number().int().nonnegative()
 const key = z.union([z.string(), z.number()])
@@ -61,7 +62,7 @@ export const reasonSchema = z.object({
 
 /** `verdict.json`, and an element of `results` wherever verdicts are printed. */
 export const verdictRecord = z.object({
-  version: z.literal(1),
+  version: z.literal(storedVersions.verdict),
   input: z.string().describe('folder of the run, or history file'),
   outcome: z.enum(outcomes),
   reasons: z.array(reasonSchema).readonly().describe('errors, and why checkers have no verdict; worst first'),
@@ -73,6 +74,7 @@ export const verdictRecord = z.object({
     }),
   ),
   rules: z.array(judgedRule).exactOptional().describe('each rule, and whether it was tested and held'),
+  excuses: usedExcuses.exactOptional(),
   checkers: z
     .record(z.string(), z.object({ valid, stats: stats.exactOptional() }))
     .describe('result of each checker, by name'),

@@ -4,13 +4,15 @@
  */
 
 import { z } from 'zod'
-import { upgradeStoredRun } from '../aliases.ts'
 import { readJson } from '../archive/read-json.ts'
 import { reasonSchema } from '../archive/verdict.ts'
 import { backendNames } from '../backends.ts'
+import { usedExcuses } from '../excuses.ts'
 import { findingStatus } from '../finding.ts'
+import { withMigration } from '../migrations.ts'
 import { type Conclusion, deriveConclusion, exitCodeOf, hasReason, outcomes, type Reason, VALID } from '../outcome.ts'
 import { judgedRule } from '../rules.ts'
+import { storedVersions } from '../versions.ts'
 import { violationRateSchema } from '../violation-share.ts'
 
 const count = z.number().int().nonnegative()
@@ -57,6 +59,7 @@ export const caseRecord = z.object({
   says: z.string().describe('verdict in one sentence, or the reason why there is none'),
   proofFaults: z.string().optional().describe('for a violation: faults that were active during its proof'),
   rules: z.array(judgedRule).readonly().optional().describe('each rule, and whether it was tested and held'),
+  excuses: usedExcuses.optional(),
   expected: z.string().optional().describe('expected violation, and whether it was found'),
   findings: z.array(findingStatus).optional().describe('the finding that was checked, or those that a hunt has made'),
   levels: z.array(z.string()).optional().describe('for a hunt: how far each level was searched'),
@@ -71,7 +74,7 @@ export const caseRecord = z.object({
 export type CaseRecord = z.infer<typeof caseRecord>
 
 export const ciRecord = z.object({
-  version: z.literal(1),
+  version: z.literal(storedVersions.ci),
   schism: z.string().describe('version of schism'),
   startedAt: z.string().describe('ISO 8601'),
   tookMs: z.number().nonnegative(),
@@ -84,7 +87,7 @@ export const ciRecord = z.object({
   neededMs: z.number().optional().describe('if the budget was too short: estimated time for all tests'),
   problems: z.array(reasonSchema).describe('errors outside of the tests, such as a missing shard'),
   code: count.describe('exit code'),
-  cases: z.array(z.preprocess(upgradeStoredRun, caseRecord)),
+  cases: z.array(caseRecord),
 })
 export type CiRecord = z.infer<typeof ciRecord>
 
@@ -115,4 +118,4 @@ export const sortWorstFirst = (cases: readonly CaseRecord[]): readonly CaseRecor
   cases.toSorted((a, b) => severity.indexOf(a.result) - severity.indexOf(b.result))
 
 /** Reads a `ci.json` file. @throws StoreError naming the file and the first field that is wrong */
-export const readCiRecord = (path: string): CiRecord => readJson(path, ciRecord)
+export const readCiRecord = (path: string): CiRecord => readJson(path, withMigration('ci', ciRecord))

@@ -7,7 +7,7 @@ import type { VerdictRecord } from '../run.ts'
 import { buildFatePlot, FATES, type FatePlot } from './fates.ts'
 
 const verdictOf = (checkers: VerdictRecord['checkers'], lost: readonly number[] = []): VerdictRecord => ({
-  version: 1,
+  version: 2,
   input: 'x',
   valid: true,
   outcome: 'valid',

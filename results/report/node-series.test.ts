@@ -4,7 +4,7 @@ import type { VerdictRecord } from '../run.ts'
 import { buildConvergenceSeries } from './node-series.ts'
 
 const verdict: VerdictRecord = {
-  version: 1,
+  version: 2,
   input: 'x',
   valid: true,
   outcome: 'valid',

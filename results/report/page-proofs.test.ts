@@ -18,7 +18,7 @@ const proofsOf = (history: History, anomaly: Partial<FoundAnomaly>, change: Part
   pageProofs(
     history,
     {
-      version: 1,
+      version: 2,
       input: 'x',
       valid: false,
       outcome: 'violation',

@@ -1,9 +1,11 @@
 /** Writes the results of `schism test`, `replay` and `hunt` as a JUnit file. */
+
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { dirname } from 'node:path'
 import { type CaseRecord, concludeMatrix } from '../../../results/ci/record.ts'
 import { withFileError } from '../../../results/store.ts'
+import { storedVersions } from '../../../results/versions.ts'
 import { wallTime } from '../../base/clock.ts'
 import { version } from '../../base/version.ts'
 
@@ -22,7 +24,7 @@ export class JUnitFile {
     const { junit } = await import('../../../results/ci/junit.ts')
     this.fill(
       junit({
-        version: 1,
+        version: storedVersions.ci,
         schism: version,
         startedAt: this.startedAt.toISOString(),
         tookMs: wallTime().getTime() - this.startedAt.getTime(),

@@ -6,6 +6,7 @@ import { omitUndefined } from '../../../results/defined.ts'
 import { INTERRUPTION, type Reason } from '../../../results/outcome.ts'
 import { pluralize } from '../../../results/report/text.ts'
 import { writeAtomically } from '../../../results/store.ts'
+import { storedVersions } from '../../../results/versions.ts'
 import { wallTime } from '../../base/clock.ts'
 import { computeDigest } from '../../base/digest.ts'
 import { version } from '../../base/version.ts'
@@ -44,7 +45,7 @@ export const runMatrix = async (options: MatrixOptions): Promise<CiRecord> => {
   const empty: Reason = { code: 'not-run', message: 'the configuration has no cases, so nothing was tested' }
   const problems = [...(all.length === 0 ? [empty] : []), ...(signal.aborted ? [INTERRUPTION] : [])]
   return {
-    version: 1,
+    version: storedVersions.ci,
     schism: version,
     startedAt,
     tookMs: Math.round(timeBudget.tookMs()),

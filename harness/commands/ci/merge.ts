@@ -2,12 +2,14 @@
  * Merges the records of several shards. A missing shard is an error: its machine may have died, and its results are
  * unknown.
  */
+
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { type CaseRecord, type CiRecord, ciFiles, concludeMatrix, readCiRecord } from '../../../results/ci/record.ts'
 import { listSubfolders } from '../../../results/finding.ts'
 import type { Reason } from '../../../results/outcome.ts'
 import { relativePath } from '../../../results/platform.ts'
+import { storedVersions } from '../../../results/versions.ts'
 import { UsageError } from '../../base/errors.ts'
 import { deriveOutcomeFields } from './case-record.ts'
 
@@ -39,7 +41,7 @@ export const mergeRecords = (all: readonly StoredCiRecord[], folder: string): Ci
   const matrix = byConfig.reduce((sum, parts) => sum + Math.max(...parts.map((one) => one.matrix)), 0)
   const needed = records.flatMap(({ neededMs }) => neededMs ?? [])
   return {
-    version: 1,
+    version: storedVersions.ci,
     schism: first.schism,
     startedAt: records.map(({ startedAt }) => startedAt).toSorted()[0]!,
     tookMs: Math.max(...records.map(({ tookMs }) => tookMs)),

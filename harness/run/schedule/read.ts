@@ -3,7 +3,9 @@
  * `executed.json` (as executed, with the actual nodes and times).
  */
 
+import { z } from 'zod'
 import { refuseDeepNesting } from '../../../results/formats/rounded-numbers.ts'
+import { withMigration } from '../../../results/migrations.ts'
 import { type FileRules, readRegularFile } from '../../../results/regular-file.ts'
 import { executedSchedule, type Schedule, schedule, toReplaySchedule } from '../../../results/schedule.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
@@ -45,12 +47,15 @@ const readContent = (file: string): Schedule => {
   const found = readJson(file)
   const wasExecuted = typeof found === 'object' && found !== null && 'executed' in found
   if (wasExecuted) {
-    const result = executedSchedule.safeParse(found)
+    const result = withMigration('executed', executedSchedule).safeParse(found)
     if (!result.success) throw new UsageError(`${file}: ${formatFirstIssue(result.error)}`)
     return toReplaySchedule(result.data)
   }
   const isWithin = typeof found === 'object' && found !== null && 'schedule' in found
-  const result = schedule.safeParse(isWithin ? found.schedule : found)
+  const format = isWithin ? ('violates' in found ? 'finding' : 'run') : 'plan'
+  const migrated = withMigration(format, z.unknown()).safeParse(found)
+  if (!migrated.success) throw new UsageError(`${file}: ${formatFirstIssue(migrated.error)}`)
+  const result = schedule.safeParse(isWithin ? (migrated.data as typeof found).schedule : migrated.data)
   if (!result.success)
     throw new UsageErrors(formatIssues(result.error).map((line) => `${file}: ${addExample(explainMissingPlan(line))}`))
   const { system, title } = isWithin

@@ -5,10 +5,12 @@
  *
  * Nothing is remembered from the first run on that shows a problem. So the next hunt meets that problem again.
  */
+
 import { existsSync, mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { omitUndefined } from '../../../results/defined.ts'
 import { type ChooserState, type HuntOrder, huntOrder } from '../../../results/hunt-memory.ts'
+import { withMigration } from '../../../results/migrations.ts'
 import { isSuspicious } from '../../../results/outcome.ts'
 import { readRegularFile } from '../../../results/regular-file.ts'
 import { pluralize } from '../../../results/report/text.ts'
@@ -78,7 +80,7 @@ export class HuntMemory {
       mkdirSync(this.folder, { recursive: true })
       writeAtomically(this.folder, HUNTS_MARK, '')
     })
-    const requireOwn = huntOrder.refine(({ name }) => name === this.name)
+    const requireOwn = withMigration('huntOrder', huntOrder).refine(({ name }) => name === this.name)
     this.order = this.read('json', (path) => requireOwn.parse(JSON.parse(`${readRegularFile(path)}`))) ?? this.order
     const hasSamples = this.createChooser(this.order).next().isSmall === true
     this.keepsSeed = hasSamples && !isReplicated(hunt, catalog.systems.get(hunt.system)!)

@@ -11,6 +11,7 @@ import { formatReplayCommand } from '../../../results/replay-command.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../../../results/run.ts'
 import { files, withFileError, writeAtomically, writeRun, writeVerdict } from '../../../results/store.ts'
 import { mapPaths } from '../../../results/user-system.ts'
+import { storedVersions } from '../../../results/versions.ts'
 import { computeDigest } from '../../base/digest.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import { version } from '../../base/version.ts'
@@ -124,7 +125,7 @@ export const makeFinding = (
   const { schedule, ...spec } = findingSpec.parse(run)
   const violates = { model: run.claim.model, checker, anomaly: type, summary }
   return {
-    version: 1,
+    version: storedVersions.finding,
     schism: version,
     ...spec,
     violates: { ...violates, ...(others.length > 0 && { others }) },

@@ -1,0 +1,16 @@
+/** The version of each stored format. Every change of a format raises it, and adds a step to `migrations.ts`. */
+export const storedVersions = {
+  run: 2,
+  verdict: 2,
+  executed: 1,
+  branches: 1,
+  finding: 2,
+  huntRecord: 1,
+  containers: 1,
+  plan: 1,
+  ci: 2,
+  huntPage: 2,
+  huntOrder: 1,
+} as const
+
+export type Format = keyof typeof storedVersions
