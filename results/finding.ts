@@ -7,6 +7,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { z } from 'zod'
+import { causeSchema } from './cause.ts'
 import { machine } from './machine.ts'
 import { withMigration } from './migrations.ts'
 import { runSpec } from './run.ts'
@@ -48,6 +49,7 @@ const currentPlan = z.strictObject({
     checker: z.string(),
     anomaly: z.string(),
     summary: z.string(),
+    cause: causeSchema.exactOptional(),
     /** The types of the run's other anomalies, if it has any. */
     others: z.array(z.string()).exactOptional(),
   }),

@@ -1,6 +1,9 @@
 /** Brings a stored file of an earlier version into today's shape. No other code knows the earlier shapes. */
+
 import { z } from 'zod'
+import { type Cause, compareAmounts, toFieldPath } from '../checkers/core/cause.ts'
 import { resolveBackendAlias } from './aliases.ts'
+import { omitUndefined } from './defined.ts'
 import { type Format, storedVersions } from './versions.ts'
 
 type Fields = Readonly<Record<string, unknown>>
@@ -19,6 +22,35 @@ const nameBackend = ({ cluster, machine, ...rest }: Fields): Fields => {
 /** The specification in a run or a finding of version 1. */
 const upgradeSpec = (spec: Fields): Fields => nameBackend(spec)
 
+const CRASH =
+  /^\S+ ended with (?:(SIG\w+)|exit code (\d+)|an exception)(?: after SIG\w+)?(?: in (.+?) \([^()]+\))?.*? at \d/
+const LOGGED = /; its log says: (.*?)(?: \(and \d+ later exits?\))?(?:; it had started after the fault .*)?$/
+const ASSERTION = /^"(.*?)" failed on \S+ (?:at|by) \d/
+const LOST_WRITE = /^(?:key \S+: )?process \d+ .*?, although process \d+ (wrote|did compare-and-set) /
+const DIFFERENCE = /\. Compared with [a-z ]+, (\S+)(?: has (\d+) items? instead of (\d+))?/
+
+/** Version 1 has the cause of a finding only in its sentence. Nodes are left out, because it lacks their services. */
+const readCause = (type: unknown, summary: string): Cause => {
+  if (type === 'assertion') return omitUndefined({ message: ASSERTION.exec(summary)?.[1] })
+  if (type === 'crash') {
+    const [, signal, code, place] = CRASH.exec(summary) ?? []
+    const exitCode = code === undefined ? undefined : Number(code)
+    return omitUndefined({ signal, exitCode, place, message: LOGGED.exec(summary)?.[1] })
+  }
+  const [, verb] = LOST_WRITE.exec(summary) ?? []
+  if (verb !== undefined) return { actions: [verb === 'wrote' ? 'write' : 'cas'] }
+  const [, path, found, expected] = DIFFERENCE.exec(summary) ?? []
+  if (path === undefined || / has the field | is .*, but | are both /.test(summary)) return {}
+  const amount = found === expected ? undefined : compareAmounts(Number(found), Number(expected))
+  return { fields: [{ path: toFieldPath(path), ...omitUndefined({ amount }) }] }
+}
+
+const upgradeFinding = (finding: Fields): Fields => {
+  const { violates } = finding
+  if (!isFields(violates) || typeof violates.summary !== 'string') return upgradeSpec(finding)
+  return upgradeSpec({ ...finding, violates: { cause: readCause(violates.anomaly, violates.summary), ...violates } })
+}
+
 const upgradeCi = ({ cases, ...record }: Fields): Fields => ({
   ...record,
   cases: Array.isArray(cases) ? cases.map((one) => (isFields(one) ? nameBackend(one) : one)) : cases,
@@ -30,7 +62,7 @@ const onlyAddsFields = (fields: Fields): Fields => fields
 const steps: Partial<Record<Format, readonly ((fields: Fields) => Fields)[]>> = {
   run: [upgradeSpec],
   verdict: [onlyAddsFields],
-  finding: [upgradeSpec],
+  finding: [upgradeFinding],
   ci: [upgradeCi],
   huntPage: [onlyAddsFields],
 }

@@ -4,6 +4,7 @@
  * history and the same limits give the same verdict.
  */
 
+import type { Cause } from './cause.ts'
 import type { UsedExcuse } from './excuses.ts'
 import type { Call, History } from './history/history.ts'
 import type { Model } from './model.ts'
@@ -34,6 +35,8 @@ export interface Anomaly {
    * The time of the anomaly, in ns since the run began. Set for anomalies that involve no operation, such as a crash.
    */
   readonly time?: number
+  /** What tells this bug from others of the same rule, as far as the checker knows it. */
+  readonly cause?: Cause
 }
 
 /** An edge of a proof: `from` must come before `to`. Operations are identified by the `index` of their invocations. */
@@ -69,6 +72,8 @@ export const suspiciousCodes = [
   /** Such a run is missing, or has not reached its end. */
   'no-reference',
   'background-work',
+  /** A process stopped in an orderly way after a clock or membership fault, and something else may be the cause. */
+  'undeclared-stop',
 ] as const
 
 /** Machine-readable reasons for an `unknown` verdict. Programs should test these codes instead of parsing `reason`. */

@@ -1,9 +1,6 @@
 /** The rules by which `atomic` compares a visit with the same calls, one at a time and without faults. */
 import { defineRules, situationFromStat } from '../core/rule.ts'
 
-/** The end of the summary of an anomaly that shows only in the answers to the steps. */
-export const READS_AGREE = '; the reads agree'
-
 const survivor = situationFromStat('survivors', 'a step that succeeded in spite of a fault')
 
 export const visitRules = defineRules(

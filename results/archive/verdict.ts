@@ -3,6 +3,7 @@
  */
 
 import { z } from 'zod'
+import { causeSchema } from '../cause.ts'
 import { usedExcuses } from '../excuses.ts'
 import { outcomes, reasonCodes } from '../outcome.ts'
 import { judgedRule } from '../rules.ts'
@@ -32,6 +33,7 @@ const anomaly = z.object({
   edges: z.array(edge).exactOptional().describe('ordering constraints that contradict each other, cycle first'),
   node: z.string().exactOptional().describe('node that misbehaved'),
   time: z.number().exactOptional().describe('when it happened, if no operation shows it; ns'),
+  cause: causeSchema.exactOptional(),
 })
 
 const order = z.object({ key: key.exactOptional(), ops: z.array(index) })

@@ -1,5 +1,6 @@
 /** The invariant that a total is conserved. It is Jepsen's bank test, so the `bank` checker judges it. */
 
+import { compareAmounts } from '../../core/cause.ts'
 import type { Checker } from '../../core/checker.ts'
 import type { Operation } from '../../core/history/history.ts'
 import { UnexpectedAnswerError } from '../../core/model.ts'
@@ -53,7 +54,8 @@ export const createConservedChecker = (context: InvariantContext, source: string
         const count = `${verdict.stats?.['wrong-total']} of ${reads.length} answers were wrong`
         const summary = `at ${formatTime(original.invoke.time)}, ${found}: ${quoteValue(original.completion!.value)} (${count})`
         const ops = proveFirstWrong(history, context, answers, original)
-        return { valid: false, anomalies: [{ type: 'wrong-total', summary, ops }], stats }
+        const cause = { fields: [{ path: 'total', amount: compareAmounts(sumBalances(result), total) }] }
+        return { valid: false, anomalies: [{ type: 'wrong-total', summary, ops, cause }], stats }
       }
       const odd = answers.find((answer) => readAmounts(answer) === undefined)
       if (odd === undefined) return { ...verdict, stats }

@@ -89,6 +89,7 @@ const explain = (
     summary: `${call} ${PROBLEMS[type]} (${all})${hint}`,
     ops: [...calls, query].map(({ invoke }) => invoke.index),
     elements,
+    cause: { fields: [{ path: 'effects', amount: type === 'lost' ? 'too-little' : 'too-much' }] },
   }
 }
 

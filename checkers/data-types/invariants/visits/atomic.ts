@@ -5,7 +5,7 @@
 import type { Anomaly, Checker, Rule, Stats, Verdict } from '../../../core/checker.ts'
 import type { History, Operation } from '../../../core/history/history.ts'
 import { situationFromStat, withRules } from '../../../core/rule.ts'
-import { READS_AGREE, visitRules } from '../../../rules/visits.ts'
+import { visitRules } from '../../../rules/visits.ts'
 import { findPhaseStart } from '../../../run/phases.ts'
 import { findObservations, readEpisodes } from '../../../shared/fault-events.ts'
 import { LISTS, listOperations, quoteValue } from '../calls.ts'
@@ -13,7 +13,7 @@ import type { View, VisitNames } from './orders.ts'
 import { endsBefore, listOrders, NO_ANSWER, NOT_SENT, readAnswer, readView, toSerialCalls } from './orders.ts'
 import { NoiseLearner } from './patterns.ts'
 import type { Fit, ReferenceResult, WithReferences } from './references.ts'
-import { countDifferences, fitViews, formatStatus } from './references.ts'
+import { countDifferences, fitViews, formatStatus, listWrongFields } from './references.ts'
 import type { Pace, Variant } from './variants.ts'
 import { isRepetition, listPaces, otherSeeds, plain, readLate, restingVariants, shifted, slow } from './variants.ts'
 
@@ -32,8 +32,6 @@ type Variants = readonly Variant[]
 const USUAL: Variants = [plain, shifted]
 /** After faults that last longer than this, the ages of things may be other words; s. */
 const BRIEF_S = 4
-/** schism cannot shift a counter in Redis or in a process, and that may skip numbers too. */
-const OTHER_ID = /([._]id|Id|ID) is "?\d+"? instead of "?\d+"?$/
 /** These faults only change the order of events. */
 const HOLDS = ['request:delay', 'request:delay-answer', 'syscall:hold']
 const MAX_ORDERS = 24
@@ -112,13 +110,12 @@ class VisitJudge {
     // An undisturbed run is itself a reference.
     const own = isUndisturbed ? [...fits[0]!.answers, ...fits[0]!.reads] : []
     const disagreements = [...new Set([...fits.flatMap(({ noise }) => noise.disagreements), ...own])]
-    const skips = fits
-      .map(({ answers, reads }) => [...answers, ...reads])
-      .find((all) => all.every((one) => OTHER_ID.test(one)))
+    // schism cannot shift a counter in Redis or in a process, and that may skip numbers too.
+    const skips = fits.find(({ hasOnlyOtherIds }) => hasOnlyOtherIds)
     if (disagreements.length === 0 && !skips) return this.fail(fits)
     const doubt = disagreements[0]
       ? `runs without faults disagree: ${listSome(disagreements)}`
-      : `a counter may have skipped a number: ${listSome(skips!)}`
+      : `a counter may have skipped a number: ${listSome([...skips!.answers, ...skips!.reads])}`
     const hasFixedId = disagreements.some((one) => /^the status .* or "4\d\d"$/.test(one))
     const advice = hasFixedId
       ? 'they have other IDs and tokens, so take each from an earlier answer'
@@ -287,7 +284,7 @@ class VisitJudge {
       const own = order.filter((call) => disturbed.includes(call))
       const said = describeCalls(own, reference.answers.slice(-own.length))
       const how = `${own[1] ? 'One after the other' : 'Undisturbed'}, ${said}. Compared with that`
-      const differences = reads.length > 0 ? listSome(reads) : `${listSome(answers)}${READS_AGREE}`
+      const differences = reads.length > 0 ? listSome(reads) : `${listSome(answers)}; the reads agree`
       return `${own[0] ? how : 'Compared with no such call'}, ${differences}`
     }
     // Only the whole effect of a call shows which part is missing.
@@ -300,7 +297,8 @@ class VisitJudge {
     if (this.settings.allow.includes(type))
       return { valid: true, notes: [`${LISTS.allowed}: ${type} of ${disturbed[0]?.invoke.f}`] }
     const proof = [...disturbed, ...listOperations(this.history, [this.settings.name]).slice(-1)]
-    const anomaly: Anomaly = { type, summary, ops: proof.map(({ invoke }) => invoke.index), reasoning: others }
+    const cause = { fields: listWrongFields(sorted[0]!) }
+    const anomaly: Anomaly = { type, summary, ops: proof.map(({ invoke }) => invoke.index), reasoning: others, cause }
     return { valid: false, anomalies: [anomaly], stats, notes }
   }
 }

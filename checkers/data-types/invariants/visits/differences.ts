@@ -1,4 +1,5 @@
 /** Compares what a run has seen with a pattern (`patterns.ts`). */
+import { type Amount, compareAmounts, type WrongField } from '../../../core/cause.ts'
 import { pluralize } from '../../../shared/format.ts'
 import { quoteValue } from '../calls.ts'
 import { isPlaceholder, listOtherEntries, type Pattern, pairUp, SPACES, typeOf } from './patterns.ts'
@@ -11,7 +12,11 @@ export interface Comparison {
 }
 
 /** Most differences are only counted, so their text is made on demand. */
-export type Difference = () => string
+export interface Difference extends WrongField {
+  readonly describe: () => string
+  /** Set if a whole number in a field that is named like an ID is another one. */
+  readonly isOtherId?: boolean
+}
 
 const MAX_QUOTE = 70
 const quote = (value: unknown): string => quoteValue(value).replace(new RegExp(`(?<=^.{${MAX_QUOTE}}).+`), '…')
@@ -33,6 +38,25 @@ const describeValues = (comparison: Comparison): string => {
   const { pattern, value, path } = comparison
   if (typeof value === 'string' && typeof pattern.example === 'string') return describeTexts(comparison)
   return value === undefined ? `${path} is missing` : `${path} is ${quote(value)} instead of ${quote(pattern.example)}`
+}
+
+const ID_NAME = /([._]id|Id|ID)$/
+
+/** Decimal numbers often come as text. */
+const toNumber = (value: unknown): number =>
+  typeof value === 'number' || (typeof value === 'string' && value !== '') ? Number(value) : Number.NaN
+
+const findAmount = (value: unknown, example: unknown): Amount | undefined => {
+  if (value === undefined) return 'too-little'
+  const [found, expected] = [toNumber(value), toNumber(example)]
+  return Number.isNaN(found - expected) || found === expected ? undefined : compareAmounts(found, expected)
+}
+
+const toDifference = (comparison: Comparison): Difference => {
+  const { pattern, value, path } = comparison
+  const amount = findAmount(value, pattern.example)
+  const isOtherId = ID_NAME.test(path) && [value, pattern.example].every((one) => Number.isInteger(toNumber(one)))
+  return { path, ...(amount && { amount }), isOtherId, describe: () => describeValues(comparison) }
 }
 
 /** Splits a comparison into those of its parts. The value must have the type of the pattern. */
@@ -59,9 +83,19 @@ const compareBag = (patterns: readonly Pattern[], items: readonly unknown[], pat
   )
   const columns = pairUp(table.map((row) => row.map(({ length }) => length)))
   const lengths = `${path} has ${pluralize(items.length, 'item')} instead of ${patterns.length}`
+  const extra = (item: unknown): Difference => ({
+    path,
+    amount: 'too-much',
+    describe: () => `${lengths}, with ${quote(item)}`,
+  })
+  const missing = (item: unknown): Difference => ({
+    path,
+    amount: 'too-little',
+    describe: () => `${lengths}, without ${quote(item)}`,
+  })
   return [
-    ...items.flatMap((item, nth) => (columns.includes(nth) ? [] : () => `${lengths}, with ${quote(item)}`)),
-    ...patterns.flatMap(({ example }, row) => (columns[row]! < 0 ? () => `${lengths}, without ${quote(example)}` : [])),
+    ...items.flatMap((item, nth) => (columns.includes(nth) ? [] : extra(item))),
+    ...patterns.flatMap(({ example }, row) => (columns[row]! < 0 ? missing(example) : [])),
     ...table.flatMap((row, nth) => row[columns[nth]!] ?? []),
   ]
 }
@@ -69,17 +103,22 @@ const compareBag = (patterns: readonly Pattern[], items: readonly unknown[], pat
 /** Lists the differences, apart from those of IDs. */
 export const compare = (comparison: Comparison): readonly Difference[] => {
   const { pattern, value, path } = comparison
-  const whole = [() => describeValues(comparison)]
-  if (typeOf(value) !== typeOf(pattern.example) || isPlaceholder(`${value}`, pattern)) return whole
-  if (pattern.kind === 'same') return value === pattern.example ? [] : whole
+  const whole = () => [toDifference(comparison)]
+  if (typeOf(value) !== typeOf(pattern.example) || isPlaceholder(`${value}`, pattern)) return whole()
+  if (pattern.kind === 'same') return value === pattern.example ? [] : whole()
   if (Array.isArray(value) && 'items' in pattern && (pattern.kind === 'bag' || value.length !== pattern.items.length))
     return compareBag(pattern.items, value, path)
   const parts = listParts(comparison)
   if (pattern.kind === 'words')
-    return splitWords(value, pattern).length === parts.length && parts.flatMap(compare).length === 0 ? [] : whole
+    return splitWords(value, pattern).length === parts.length && parts.flatMap(compare).length === 0 ? [] : whole()
   if (pattern.kind !== 'object' || Object(pattern.others.example).length > 0) return parts.flatMap(compare)
   const unexpected = Object.keys(Object(value)).filter((name) => !pattern.fields.has(name))
-  return [...unexpected.map((name) => () => `${path} has the field ${name}`), ...parts.slice(0, -1).flatMap(compare)]
+  const extra = (name: string): Difference => ({
+    path: `${path}.${name}`,
+    amount: 'too-much',
+    describe: () => `${path} has the field ${name}`,
+  })
+  return [...unexpected.map(extra), ...parts.slice(0, -1).flatMap(compare)]
 }
 
 type IdComparison = Comparison & { readonly pattern: { readonly kind: 'id' } }

@@ -7,7 +7,7 @@ import { CLOCK_SHIFT_S, NoiseLearner } from './patterns.ts'
 const judge = (plain: unknown, shifted: unknown, value: unknown): string => {
   const noise = new NoiseLearner()
   const comparison = { pattern: noise.learn([plain, shifted], 'x'), value, path: 'x' }
-  return noise.disagreements[0] ?? compare(comparison)[0]?.() ?? compareIds([comparison]) ?? ''
+  return noise.disagreements[0] ?? compare(comparison)[0]?.describe() ?? compareIds([comparison]) ?? ''
 }
 
 const pair = (a: unknown, b: unknown) => ({ a, b })

@@ -1,7 +1,8 @@
 /** Compares a run with references: the same calls, one at a time and without faults. */
+import { toFieldPath, type WrongField } from '../../../core/cause.ts'
 import type { Operation } from '../../../core/history/history.ts'
 import { isRecord } from '../../../core/js-values.ts'
-import { type Comparison, compare, compareIds, TOO_MANY_PAIRINGS } from './differences.ts'
+import { type Comparison, compare, compareIds, type Difference, TOO_MANY_PAIRINGS } from './differences.ts'
 import { type Answer, NO_ANSWER, readAnswer, type View } from './orders.ts'
 import { NoiseLearner } from './patterns.ts'
 import type { ReferenceRequest } from './variants.ts'
@@ -18,6 +19,9 @@ export interface Fit {
   /** The differences in the answers of the steps, and those in the reads and the IDs. */
   readonly answers: readonly string[]
   readonly reads: readonly string[]
+  /** Those of the reads as data; if the reads agree, those of the answers. */
+  readonly differences: readonly Difference[]
+  readonly hasOnlyOtherIds: boolean
   readonly noise: NoiseLearner
 }
 
@@ -29,6 +33,9 @@ const removeIgnored = (value: unknown, path: string, ignore: readonly string[]):
   const entries = Object.entries(value).map(([name, part]) => [name, removeIgnored(part, `${path}.${name}`, ignore)])
   return Object.fromEntries(entries.filter(([, part]) => part !== undefined))
 }
+
+/** The path of a difference in which IDs are equal, or are not, across several fields. */
+const IDS = '(IDs)'
 
 export const formatStatus = ({ status = 'an answer' }: Answer): string => `${status}`
 
@@ -45,20 +52,21 @@ export const fitViews = (
 ): Fit => {
   const reference = views[0]!
   const comparisons: Comparison[] = []
-  const compareAnswer = (path: string, answer: Answer, all: readonly Answer[]): readonly string[] => {
+  const compareAnswer = (path: string, answer: Answer, all: readonly Answer[]): readonly Difference[] => {
     const expected = noise.agree(all.map(formatStatus), `the status of ${path}`) ? all : [all[0]!, all[0]!]
     const [ours, theirs] = [answer, all[0]!].map(formatStatus)
-    if (ours !== theirs) return [`${path} gets ${ours} instead of ${theirs}`]
+    if (ours !== theirs) return [{ path, describe: () => `${path} gets ${ours} instead of ${theirs}` }]
     const [value, ...bodies] = [answer, ...expected].map(({ body }) =>
       removeIgnored(body, path.replace(/.*:/, ''), ignore),
     )
     comparisons.push({ pattern: noise.learn(bodies, path), value, path })
-    return compare(comparisons.at(-1)!).map((describe) => describe())
+    return compare(comparisons.at(-1)!)
   }
-  const answers = order.flatMap((call, nth) => {
+  const answers = order.flatMap((call, nth): readonly Difference[] => {
     const [{ f }, expected] = [call.invoke, views.map((view) => view.answers[nth]!)]
     if (call.outcome === 'ok') return compareAnswer(f, readAnswer(call), expected)
-    return call.outcome === 'fail' && expected.every(({ isOk }) => isOk) ? [`${f} is refused, but has its effect`] : []
+    const hasEffect = call.outcome === 'fail' && expected.every(({ isOk }) => isOk)
+    return hasEffect ? [{ path: f, amount: 'too-much', describe: () => `${f} is refused, but has its effect` }] : []
   })
   const reads = Object.keys(reference.reads).flatMap((name) => {
     const [own, ...expected] = [seen, ...views.map((view) => view.reads)].map(
@@ -68,7 +76,17 @@ export const fitViews = (
   })
   const conflict = answers.length + reads.length === 0 ? compareIds(comparisons) : undefined
   if (conflict === TOO_MANY_PAIRINGS) noise.disagreements.push(conflict)
-  return { order, reference, answers, reads: conflict ? [conflict] : reads, noise }
+  const state: readonly Difference[] = conflict ? [{ path: IDS, describe: () => conflict }] : reads
+  const describe = (all: readonly Difference[]) => all.map((one) => one.describe())
+  const differences = state.length > 0 ? state : answers
+  const hasOnlyOtherIds = [...answers, ...state].every(({ isOtherId }) => isOtherId)
+  return { order, reference, answers: describe(answers), reads: describe(state), differences, hasOnlyOtherIds, noise }
 }
 
 export const countDifferences = ({ answers, reads }: Fit): number => answers.length + reads.length
+
+/** Lists each wrong field once, wherever it stands in a list. */
+export const listWrongFields = ({ differences }: Fit): readonly WrongField[] => {
+  const fields = differences.map(({ path, amount }) => ({ path: toFieldPath(path), ...(amount && { amount }) }))
+  return [...new Map(fields.map((field) => [JSON.stringify(field), field])).values()]
+}

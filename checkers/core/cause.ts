@@ -1,0 +1,31 @@
+/** The facts about an anomaly by which schism tells one bug from another. A missing field is no evidence. */
+
+export type Amount = 'too-much' | 'too-little'
+
+/** A wrong part of an answer. */
+export interface WrongField {
+  /** Without the positions in lists: `orders[].state`. */
+  readonly path: string
+  /** Absent if the value is just another one. */
+  readonly amount?: Amount
+}
+
+export interface Cause {
+  /** The service or role of the node that has failed. */
+  readonly node?: string
+  readonly signal?: string
+  readonly exitCode?: number
+  /** The function in which a process has crashed. */
+  readonly place?: string
+  /** The system's own words: its last error, or the message of an assertion. */
+  readonly message?: string
+  /** The actions or kinds of operations that went wrong. */
+  readonly actions?: readonly string[]
+  readonly fields?: readonly WrongField[]
+}
+
+export const compareAmounts = (found: number, expected: number): Amount =>
+  found > expected ? 'too-much' : 'too-little'
+
+/** @example toFieldPath('orders[3].state') // 'orders[].state' */
+export const toFieldPath = (path: string): string => path.replaceAll(/\[\d+\]/g, '[]')
