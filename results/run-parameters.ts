@@ -168,6 +168,12 @@ export const runParameters = {
     summary: 'accept that your system refuses to start on files that a power failure has torn',
     usually: 'a violation',
   },
+  stopsAfter: {
+    type: 'choice',
+    choices: ['clock', 'membership', 'clock,membership'],
+    summary: 'declare that the system stops or aborts on purpose after these faults',
+    usually: 'what the system declares; otherwise a panic or a fatal signal is a crash',
+  },
   diskRules: {
     type: 'choice',
     choices: ['ext4', 'posix'],

@@ -16,11 +16,75 @@ export const excuses = {
   // Processes and assertions
   'finished-job': {
     says: 'a service ended, and counts as a job that has done its work',
-    needs: 'exit code 0, from a service that no client calls',
+    needs: 'exit code 0, and nothing in the deployment says that the service must keep running',
+  },
+  'failed-scheduled-job': {
+    says: 'a scheduled job failed',
+    needs: 'another run of the job succeeded, or each failure came with a fault',
+    isForFailure: true,
+  },
+  'exit-after-local-fault': {
+    says: 'a node stopped after a fault of its disk, memory or files',
+    needs: 'the fault hit that node in the last 30 s; no segfault; no panic unless the fault makes calls fail',
+    isForFailure: true,
+  },
+  'exit-on-damaged-data': {
+    says: 'a node stopped after its data was damaged or deleted, or after a downgrade',
+    needs: 'the fault hit that node before the exit',
+    isForFailure: true,
+  },
+  'refused-torn-files': {
+    says: 'a node refused to start on files that a fault may have torn',
+    needs: 'an orderly exit before its first answer; after a power failure of your own system, --accept-failed-restart',
+    isForFailure: true,
+  },
+  'orderly-stop': {
+    says: 'a node stopped after a change of its clock or its membership',
+    needs: 'an orderly exit within 30 s, in which the node met no other kind of fault',
+    isForFailure: true,
+  },
+  'declared-stop': {
+    says: 'a node stopped or aborted on purpose after a clock or membership fault',
+    needs: '--stops-after or the system declares that; the exit came within 30 s, and was no segfault',
+    isForFailure: true,
+  },
+  'supervised-exit': {
+    says: 'a node stopped, and its supervisor restarted it',
+    needs: 'a restart policy; exit code 0, or an orderly exit within 30 s of a fault',
+    isForFailure: true,
+  },
+  'gave-up-at-start': {
+    says: 'a node started during a fault, and gave up',
+    needs: 'it had answered nobody, and got no fatal signal; an uncaught exception needs a restart policy',
+    isForFailure: true,
+  },
+  'assertion-after-disk-fault': {
+    says: 'an assertion inside the system failed after a fault of its disk',
+    needs: 'the fault has damaged the files of that node, or the assertion is about an I/O error there',
+    isForFailure: true,
+  },
+
+  // Faults and promises
+  'idle-fault': {
+    says: 'a planned fault had no effect',
+    needs: 'a hunt or --lenient-faults, and another fault of the run took effect',
+  },
+  'tolerated-anomaly': {
+    says: 'transactions showed an anomaly that the test tolerates',
+    needs: '--tolerate names it, and the history is valid without the reads that show it',
+  },
+  'expected-violation': {
+    says: 'a run showed the violation that the test expects',
+    needs: '--expect names it, and no run shows another anomaly',
     isForFailure: true,
   },
 
   // Findings
+  'known-finding': {
+    says: 'a violation has the cause of a finding that is marked as known',
+    needs: 'the present code still shows that finding, and the symptom, the action or request, and the faults agree',
+    isForFailure: true,
+  },
 
   // Applications
 
@@ -37,13 +101,19 @@ export interface UsedExcuse {
   readonly count: number
   /** One of them, in words: "recovers after 91 s". */
   readonly detail?: string
+  /** In the sum of several runs: the folder of one that has kept its logs. */
+  readonly run?: string
 }
 
-/** Adds up the uses of each excuse, and keeps the first detail. */
+/** Adds up the uses of each excuse, and keeps the first example, if possible one with logs. */
 export const mergeExcuses = (used: readonly UsedExcuse[]): UsedExcuse[] =>
   [...Map.groupBy(used, ({ name }) => name).values()].map((uses) => ({
-    ...(uses.find(({ detail }) => detail !== undefined) ?? uses[0]!),
+    ...(uses.find(({ run }) => run) ?? uses.find(({ detail }) => detail) ?? uses[0]!),
     count: uses.reduce((sum, { count }) => sum + count, 0),
   }))
 
 export const isForFailure = ({ name }: Pick<UsedExcuse, 'name'>): boolean => 'isForFailure' in excuses[name]
+
+/** Whether a valid run must keep its logs. */
+export const hasExcusedFailure = ({ excuses: used = [] }: { readonly excuses?: readonly UsedExcuse[] }): boolean =>
+  used.some(isForFailure)

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import type { FailedAssertion } from '../shared/fault-events.ts'
+import { testExcuse } from '../testing/excuses.ts'
 import { buildRunHistory, type Events, episode, observationEvents } from '../testing/run-histories.ts'
 import { assertionChecker } from './assertions.ts'
 
@@ -41,12 +42,17 @@ test.each([
     [diskFull, ofSdk(15, 'flushed', { details: '{"err":"no space left on device"}' })],
   ],
   ['on a node with damaged files', [episode(10, 20, { harm: 'damages-data' }), ofSdk(30, 'gap')]],
-])('a failed assertion %s is only a note', (_, parts) => {
-  expect(judge(...parts)).toMatchObject({ valid: true, notes: [expect.any(String)] })
+])('a failed assertion %s is excused', (_, parts) => {
+  expect(judge(...parts)).toMatchObject({ valid: true, excuses: [{ name: 'assertion-after-disk-fault', count: 1 }] })
 })
 
+testExcuse(
+  'assertion-after-disk-fault',
+  'a server that loses commits on a full disk',
+  () => judge(diskFull, ofSdk(15, 'WAL truncate lost commits')).valid,
+)
+
 test.each([
-  ['about lost commits after a disk fault', [diskFull, ofSdk(15, 'WAL truncate lost commits')]],
   ['about a write error before the disk fault', [diskFull, ofSdk(5, 'write error')]],
   ['about a write error on another node', [diskFull, ofSdk(15, 'write error', { node: 'n2' })]],
   ['about a write error during a partition', [episode(10, 20), ofSdk(15, 'write error')]],

@@ -2,12 +2,13 @@
  * Reports an `assertion` anomaly for each assertion that failed inside the system: a false `always`, a reached
  * `unreachable`, or a broken invariant of a simulation.
  *
- * Real servers also assert that their disks work. The following failures are reported as notes, not as anomalies:
+ * Real servers also assert that their disks work. The following failures are excused:
  * - The assertion is about an I/O error, and the node has met a fault that causes such errors.
  * - A fault has damaged the node's files. The node may then even crash (`processes.ts`).
  */
 
 import type { Anomaly, Checker, Verdict } from '../core/checker.ts'
+import { mergeExcuses, type UsedExcuse } from '../core/excuses.ts'
 import { type History, NEMESIS } from '../core/history/history.ts'
 import { withRules } from '../core/rule.ts'
 import { runRules } from '../rules/run.ts'
@@ -30,7 +31,7 @@ const IO_ERROR =
   /\b(EIO|ENOSPC|EROFS|EDQUOT|EMFILE|ENOMEM)\b|no space left|input\/output error|read-only file system|too many open files|cannot allocate memory|\b(write|read|f?sync|flush|disk|i\/o) (error|fail)|\b(error|failed|unable)( to)? (writ|f?sync|flush)/i
 
 /** Details often have a whole stack trace, which is too much for a failure that needs no attention. */
-const NOTE_LENGTH = 240
+const DETAIL_LENGTH = 240
 
 const PROBE_NOTE =
   'The assertion failed at the end, while schism checked that the system still answers. The history lacks the operations of that check'
@@ -46,21 +47,20 @@ export const assertionChecker: Checker = withRules([runRules.assertion], (histor
     : { valid: true }
   if (failures.length === 0) return otherwise
   const episodes = readEpisodes(history)
-  const notes = new Map<string, string>()
+  const used: UsedExcuse[] = []
   const byMessage = new Map<string, Failure[]>()
   for (const failure of failures) {
     const { message } = failure
     const excuse = episodes.findLast((episode) => isExcusedBy(episode, failure))
     if (excuse === undefined) byMessage.set(message, [...(byMessage.get(message) ?? []), failure])
-    else if (!notes.has(message))
-      notes.set(
-        message,
-        `${describe(failure).slice(0, NOTE_LENGTH)}. The fault ${formatEpisodeName(excuse)} explains this`,
-      )
+    else {
+      const detail = `${describe(failure).slice(0, DETAIL_LENGTH)}. The fault ${formatEpisodeName(excuse)} explains this`
+      used.push({ name: 'assertion-after-disk-fault', count: 1, detail })
+    }
   }
   const [first, ...rest] = [...byMessage.values()].map(toAnomaly)
-  const found = { stats: { failures: failures.length }, notes: [...notes.values()] }
-  if (first !== undefined && isDuringProbe(history, first.time!)) found.notes.push(PROBE_NOTE)
+  const notes = first !== undefined && isDuringProbe(history, first.time!) ? [PROBE_NOTE] : []
+  const found = { stats: { failures: failures.length }, notes, excuses: mergeExcuses(used) }
   return first === undefined ? { ...otherwise, ...found } : { valid: false, anomalies: [first, ...rest], ...found }
 })
 
@@ -87,8 +87,8 @@ const toAnomaly = (failures: readonly Failure[]): Anomaly => {
   const first = failures[0]!
   const others = failures.length - 1
   const more = others === 0 ? '' : ` (and ${pluralize(others, 'later failure')})`
-  const { node, time } = first
-  return { type: 'assertion', summary: describe(first) + more, ops: [], node, time }
+  const { node, time, message } = first
+  return { type: 'assertion', summary: describe(first) + more, ops: [], node, time, cause: { message } }
 }
 
 const describe = ({ node, time, message, details, isFromSdk }: Failure): string => {

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { type Anomaly, type UnknownCode, unlimited } from '../core/checker.ts'
+import { testExcuse } from '../testing/excuses.ts'
 import { buildRunHistory, type Events, episode, observationEvents, phase, read } from '../testing/run-histories.ts'
 import { completionChecker } from './completion.ts'
 import { createFaultEffectChecker } from './faults.ts'
@@ -53,6 +54,12 @@ describe('planned faults', () => {
       createFaultEffectChecker({ planned, isLenient })(buildRunHistory(...parts), unlimited).valid
     expect([judge(false), judge(true)]).toEqual([strict, lenient])
   })
+
+  testExcuse(
+    'idle-fault',
+    'a run in which no fault had an effect',
+    () => createFaultEffectChecker({ planned: 2, isLenient: true })(buildRunHistory(ineffective), unlimited).valid,
+  )
 
   test('the verdict is unknown if the system could not have noticed any episode of a fault', () => {
     const unnoticed = (number: number) =>

@@ -25,7 +25,8 @@ export const createFaultEffectChecker =
     const stats = { planned, effective }
     if (effective >= planned) return { valid: true, stats }
     const count = `${effective} of ${pluralize(planned, 'planned fault')} took effect`
-    if (isLenient && effective > 0) return { valid: true, stats }
+    if (isLenient && effective > 0)
+      return { valid: true, stats, excuses: [{ name: 'idle-fault', count: planned - effective }] }
     const code = unnoticed.length > unfired.length ? 'fault-unnoticed' : 'fault-without-effect'
     const reason = `${count}: ${unnoticed[0] ?? explainMissing(episodes, history)}`
     return { valid: 'unknown', code, reason, stats }

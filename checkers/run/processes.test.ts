@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import type { Exit } from '../shared/fault-events.ts'
+import { testExcuse } from '../testing/excuses.ts'
 import { buildRunHistory, type Events, episode, observationEvents, read } from '../testing/run-histories.ts'
 import { createCrashChecker } from './processes.ts'
 
@@ -15,6 +16,10 @@ const judge = (...parts: readonly Events[]) => crashChecker(buildRunHistory(...p
 const diskError = episode(10, 20, { harm: 'may-end-targets' })
 const partition = episode(10, 20)
 const powerFailure = episode(10, 20, { harm: 'tears-data' })
+const skew = episode(1, 2, { fault: 'clock-jump', harm: 'may-end-any-node', episode: 1 })
+const removal = episode(1, 9, { fault: 'membership:shrink', harm: 'may-end-any-node' })
+const segfault = { signal: 'SIGSEGV' }
+const panic = { hasFatalError: true } as const
 const supervised = { isSupervised: true } as const
 
 test('the report of a crash names the node and the time, and quotes the log', () => {
@@ -25,6 +30,7 @@ test('the report of a crash names the node and the time, and quotes the log', ()
         summary: 'n1 ended with exit code 1 at 2.000 s; its log says: KeyError: 7 (and 1 later exit)',
         node: 'n1',
         time: 2e9,
+        cause: { exitCode: 1, message: 'KeyError: 7' },
       },
     ],
   })
@@ -53,7 +59,7 @@ test.each([
   ['soon after a disk error', [diskError, exit(25)]],
   ['by the kernel under a memory limit', [diskError, exit(15, { killedBy: 'lack-of-memory' })]],
   ['at startup, long after the data was corrupted,', [episode(1, 2, { harm: 'damages-data' }), exit(99, { upMs: 5 })]],
-  ['of any node during a membership change', [episode(1, 9, { harm: 'may-end-any-node' }), exit(5, { node: 'n2' })]],
+  ['of a node that is removed', [removal, exit(5)]],
   ['at startup after a power failure', [powerFailure, exit(60, { upMs: 5 })]],
   ['at startup during a partition', [partition, exit(15, { upMs: 1000 })]],
   ['of a supervised node during a partition', [partition, exit(15, supervised)]],
@@ -62,10 +68,10 @@ test.each([
     'of a supervised node with exit code 0 after it has logged an exception',
     [partition, exit(15, { ...supervised, exitCode: 0, hasFatalError: true })],
   ],
-])('an exit %s is reported as a note, not as a crash', (_, parts) => {
+])('an exit %s is excused', (_, parts) => {
   expect(judge(...parts)).toMatchObject({
     valid: true,
-    notes: [expect.stringContaining(' ended ')],
+    excuses: [{ count: 1, detail: expect.stringContaining(' ended ') }],
   })
 })
 
@@ -99,3 +105,56 @@ test.each([
 ])('an uncaught error of a supervised node in a partition that begins %s', (_, restart, upMs, valid) => {
   expect(judge(...restart, partition, exit(12, { ...supervised, hasFatalError: true, upMs })).valid).toBe(valid)
 })
+
+const fatalEndings = [segfault, panic, { signal: 'SIGABRT' }, { exitCode: 139 }, { exitCode: 134 }]
+
+test.each([skew, removal].flatMap((fault) => fatalEndings.map((ending) => [ending, fault[0]!.f, fault] as const)))(
+  'an exit with %j is a crash after %s, on any node and at any age',
+  (ending, _, fault) => {
+    for (const more of [{}, { node: 'n2' }, supervised, { ...supervised, upMs: 3500 }])
+      expect(judge(fault, exit(5, { ...ending, ...more })).valid).toBe(false)
+  },
+)
+
+const judgeDeclared = (...parts: readonly Events[]) =>
+  createCrashChecker({ mayRefuseTornFiles: true, stopsAfter: ['clock'] })(buildRunHistory(...parts), unlimited)
+
+test('a system may declare that it aborts after a clock fault, which does not cover a membership fault', () => {
+  expect(judgeDeclared(skew, exit(5, { ...panic, node: 'n2' })).excuses).toMatchObject([{ name: 'declared-stop' }])
+  expect(judgeDeclared(removal, exit(5, panic)).valid).toBe(false)
+})
+
+test('an orderly exit after the clock fault of another node is unknown, and names the declaration', () => {
+  expect(judge(skew, exit(5, { node: 'n2' }))).toMatchObject({
+    code: 'undeclared-stop',
+    reason: expect.stringContaining('--stops-after clock'),
+  })
+})
+
+test.each(['disk-slow', 'lose-unsynced'])('a panic is a crash after %s, which makes no call fail', (fault) => {
+  expect(judge(episode(10, 20, { fault, harm: 'tears-data' }), exit(21, { ...panic, upMs: 1500 })).valid).toBe(false)
+})
+
+const failedJob = observationEvents(5, { kind: 'scheduled-job', node: 'mail', ended: { hasSucceeded: false, upMs: 1 } })
+const damage = episode(1, 2, { harm: 'damages-data' })
+
+testExcuse('declared-stop', 'a segfault after a clock fault', () => judgeDeclared(skew, exit(5, segfault)).valid)
+testExcuse('orderly-stop', 'a server that gives up in a partition', () => judge(skew, partition, exit(15)).valid)
+testExcuse('exit-after-local-fault', 'a segfault on a full disk', () => judge(diskError, exit(15, segfault)).valid)
+testExcuse('exit-on-damaged-data', 'the crash of a healthy peer', () => judge(damage, exit(5, { node: 'n2' })).valid)
+testExcuse(
+  'refused-torn-files',
+  'a recovery that panics',
+  () => judge(powerFailure, exit(60, { ...panic, upMs: 5 })).valid,
+)
+testExcuse(
+  'supervised-exit',
+  'a panic in a partition',
+  () => judge(partition, exit(15, { ...supervised, ...panic })).valid,
+)
+testExcuse(
+  'gave-up-at-start',
+  'a segfault at a restart',
+  () => judge(partition, exit(15, { ...supervised, ...segfault, upMs: 9 })).valid,
+)
+testExcuse('failed-scheduled-job', 'a job that always fails', () => judge(failedJob, partition).valid)

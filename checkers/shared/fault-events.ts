@@ -24,7 +24,7 @@ export interface Evidence {
  * The harm that a fault may do even to a correct system. Process exits that this harm explains are not reported as
  * crashes.
  * - `may-end-targets`: a process on a target node may exit when it hits the fault, as many do after a disk error.
- * - `may-end-any-node`: a process on any node may exit, because faults such as clock skew affect the whole cluster.
+ * - `may-end-any-node`: a system may declare that it stops after this clock or membership fault.
  * - `tears-data`: like `may-end-targets`, and a server may later refuse to start on a torn file, as Redis does.
  * - `damages-data`, `deletes-data`: the target nodes may stay down for the rest of the run.
  */

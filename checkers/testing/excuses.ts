@@ -1,4 +1,4 @@
-/** Declares the broken system that every excuse needs. `core/excuses.test.ts` finds these calls by their names. */
+/** Declares the broken system that every excuse needs. `harness/excuses.test.ts` finds these calls by their names. */
 import { expect, test } from 'vitest'
 import type { ExcuseName } from '../core/excuses.ts'
 

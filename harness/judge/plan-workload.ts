@@ -7,6 +7,7 @@ import { assertionChecker } from '../../checkers/run/assertions.ts'
 import { completionChecker } from '../../checkers/run/completion.ts'
 import { excuseRefusedSyscalls } from '../../checkers/run/differences.ts'
 import { withDurabilityRule } from '../../checkers/run/durability.ts'
+import type { StopCause } from '../../checkers/run/exit-excuses.ts'
 import { createFaultEffectChecker } from '../../checkers/run/faults.ts'
 import { excuseOutages } from '../../checkers/run/outage.ts'
 import { createPerformanceChecker } from '../../checkers/run/performance.ts'
@@ -137,9 +138,10 @@ export const withRunCheckers = (run: RunRecord, own: Checkers): Checkers => {
   // The built-in systems document what they do about torn files. A user's system must start again, unless the user says
   // otherwise.
   const mayRefuseTornFiles = run.userSystem === undefined || run.acceptFailedRestart === true
+  const stopsAfter = (run.stopsAfter?.split(',') ?? []) as readonly StopCause[]
   const crashes = excuseOutages(
     'exits',
-    excuseRefusedSyscalls(excuseForcedDataLoss(createCrashChecker({ mayRefuseTornFiles }))),
+    excuseRefusedSyscalls(excuseForcedDataLoss(createCrashChecker({ mayRefuseTornFiles, stopsAfter }))),
   )
   const first = {
     // schism does not see the processes of servers that somebody else has started.

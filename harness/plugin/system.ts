@@ -128,6 +128,11 @@ export interface System<O extends Options = Options> {
    * unless this is positive.
    */
   readonly spareDisks?: number
+  /**
+   * The faults after which a node stops or aborts on purpose: any node after a clock fault, and a node that joins or
+   * leaves. A segmentation fault is still a crash.
+   */
+  readonly stopsAfter?: 'clock' | 'membership' | 'clock,membership'
   /** Random faults are as in Maelstrom: they leave the links of clients alone, and partitions are long. */
   readonly hasMaelstromFaults?: true
   /**

@@ -108,6 +108,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     ...files,
     ...(checkers.length > 0 && { checkers }),
     ...(Object.keys(variables).length > 0 && { variables }),
+    ...omitUndefined({ stopsAfter: system.stopsAfter }),
     ...parsed.data,
     concurrency: countClients(parsed.data.concurrency, schedule),
     assertions: request.assertions ?? 'on',

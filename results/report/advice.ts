@@ -101,6 +101,7 @@ const advice: AdviceTable = {
     'On virtual time (--backend virtual-time), schism finds out whether a fault has caused this. ' +
     'If an action may be refused for good, as when a stock sells out, give it mayRunOut: true.',
   'references-disagree': 'leave out what varies: return less from that step or read, or name it in atomic({ ignore })',
+  'undeclared-stop': 'replay the run without its clock and membership faults; if the node still stops, it has crashed',
   'background-work': "if your application may end so, say atomic({ allow: ['background-work'] })",
   'no-reference': 'the same calls must also work with another seed and a day later; repeat the run with schism replay',
   'check-cannot-fail': 'Let a check end with "return true" if it is right as it is. Let a model return a result.',

@@ -36,6 +36,8 @@ export default defineSystem({
   primaries,
   wallTime,
   membership,
+  // A member that is removed, or that the others do not expect at its start, logs a fatal error and ends.
+  stopsAfter: 'membership',
   clients: {
     register: openRegister,
     set: (context) => (context.options.set === 'keys' ? openSet : openLockedSet)(context),

@@ -3,7 +3,9 @@
  * reads of the transactions in each tolerated anomaly and check again, until the level holds or only other anomalies
  * remain.
  */
+
 import type { Anomaly, Verdict } from '../../core/checker.ts'
+import type { UsedExcuse } from '../../core/excuses.ts'
 import { History, INVOKE, NEMESIS } from '../../core/history/history.ts'
 import { pluralize } from '../../shared/format.ts'
 import { listImpliedLevels } from '../../shared/isolation-lattice.ts'
@@ -65,7 +67,7 @@ const covers = (name: string, type: string): boolean => {
 /**
  * Checks a history at `level`, ignoring the anomaly types in `names`.
  * @param check checks a history at `level`. Only the first call needs to decide the other levels too.
- * @returns a verdict with the statistics of the whole history, and a note if anything was tolerated
+ * @returns a verdict with the statistics of the whole history, and an excuse if anything was tolerated
  */
 export const checkWithToleratedAnomalies = (
   history: History,
@@ -85,7 +87,7 @@ export const checkWithToleratedAnomalies = (
     return {
       valid: true,
       stats,
-      notes: [`every anomaly is a G2-item, which is tolerated; ${levelNote}`],
+      excuses: [{ name: 'tolerated-anomaly', count: 1, detail: `every anomaly is a G2-item; ${levelNote}` }],
     }
 
   const excused = new Set<number>()
@@ -103,13 +105,14 @@ export const checkWithToleratedAnomalies = (
     verdict = check(withoutReads(history, excused), false)
   }
   const omissionNote = `the reads of ${pluralize(excused.size, 'transaction')} were left out`
-  const notes = excused.size === 0 ? [] : [`tolerated ${[...types].join(', ')}: ${omissionNote}; ${levelNote}`]
+  const detail = `${[...types].join(', ')}: ${omissionNote}; ${levelNote}`
+  const excuses: UsedExcuse[] = excused.size === 0 ? [] : [{ name: 'tolerated-anomaly', count: 1, detail }]
   if (verdict.valid === true || (verdict.valid === 'unknown' && verdict.code === 'vacuous'))
-    return { valid: true, stats, notes }
+    return { valid: true, stats, excuses }
   const [anomaly, ...others] = verdict.valid === false ? verdict.anomalies : unrelated
   return anomaly === undefined
-    ? { ...verdict, stats, notes }
-    : { valid: false, anomalies: [anomaly, ...others.slice(0, MAX_REPORTED - 1)], stats, notes }
+    ? { ...verdict, stats, excuses }
+    : { valid: false, anomalies: [anomaly, ...others.slice(0, MAX_REPORTED - 1)], stats, excuses }
 }
 
 const isRead = (step: unknown): boolean => Array.isArray(step) && ['r', 'read', 'rp'].includes(step[0])

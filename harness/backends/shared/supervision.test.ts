@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest'
+import { unlimited } from '../../../checkers/core/checker.ts'
+import { createCrashChecker } from '../../../checkers/run/processes.ts'
 import type { Observation } from '../../../checkers/shared/fault-events.ts'
+import { testExcuse } from '../../../checkers/testing/excuses.ts'
+import { buildRunHistory, observationEvents } from '../../../checkers/testing/run-histories.ts'
 import { seconds, sleep } from '../../base/clock.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
 import { Scheduler } from './simulated/scheduler.ts'
@@ -59,6 +63,13 @@ test('a heal does not run a job again', async () => {
   exit(0)
   await processes.start(['api'])
   expect([starts, reported]).toMatchObject([[], [{ hasFinished: true }]])
+})
+
+testExcuse('finished-job', 'a service that may finish, and fails', () => {
+  const { reported, exit } = supervise({ mayFinish: true })
+  exit(1)
+  const history = buildRunHistory(...reported.map((one) => observationEvents(1, one)))
+  return createCrashChecker({ mayRefuseTornFiles: true })(history, unlimited).valid
 })
 
 test("a helper's crash is reported, and the end of its work is not", () => {

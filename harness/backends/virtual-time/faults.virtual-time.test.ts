@@ -27,7 +27,7 @@ test('a program that syncs before it answers survives every fault, even if it ex
   const output = await run('correct', `--time-limit 25 --fault-interval 1 --faults ${faults.join(',')}`)
   expect(output).toMatch(/^0 VALID .* (\d+) of \1 faults installed/)
   for (const fault of faults) expect(/installed \((.*?)\)/.exec(output)![1]).toContain(fault)
-  expect(output).toContain('This is no crash')
+  expect(output).toContain('a node stopped after a fault of its disk')
 })
 
 test('a crash at an fsync exposes a program that answers before it syncs', async () => {

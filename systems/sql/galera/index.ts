@@ -70,6 +70,8 @@ export default defineSystem({
   readyMs: 180_000,
   wallTime,
   membership,
+  // A node aborts if it loses its donor while it joins.
+  stopsAfter: 'membership',
   setUp: createSetUp({
     dialect,
     open: ({ node }) => Connection.open(node),
