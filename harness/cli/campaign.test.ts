@@ -17,7 +17,7 @@ const readExample = (path: string): string => readFileSync(join(import.meta.dirn
 
 test('a campaign counts one bug as one finding, which ends no hunt once it is known', async () => {
   const play = async (...more: readonly string[]) => {
-    const options = '-w register -f partition --nodes 3 --time-limit 3 -o bug=RA4 --jobs 1 --runs 8 --json'.split(' ')
+    const options = '-w set -f partition --nodes 3 --time-limit 3 -o bug=RA4 --jobs 1 --runs 8 --json'.split(' ')
     const { exitCode, stdout } = await schism('hunt', 'raft', ...options, ...more)
     const document = JSON.parse(stdout)
     expect(jsonOutputSchemas.hunt!.parse(document)).toEqual(document)

@@ -33,6 +33,9 @@ export const loadKnownFindings = (
     if (plan?.known === undefined || plan.system !== spec.system) return []
     const { systemVersion: _, image: __, ...stored } = findingToRequest(plan, catalog)
     const options = { ...stored.options, ...present.options }
+    // Another choice is another build, whose violation of the same rule may have any cause.
+    const choices = Object.entries(target.system.options).filter(([, one]) => one.type === 'choice' && !one.drawn)
+    if (choices.some(([name]) => options[name] !== (stored.options?.[name] ?? options[name]))) return []
     const request = { ...stored, ...spec, backend, options, ...omitUndefined({ systemVersion, image }) }
     const code = listExternalCode({ workload: plan.workload, schedule: plan.schedule })
     requireTrust(path, [...code, ...listTextOptions(request, catalog, present.options)], {})

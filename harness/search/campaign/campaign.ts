@@ -108,7 +108,7 @@ export class Campaign {
 
   private async findCause(violation: Violation): Promise<CampaignFinding | undefined> {
     for (const [finding, { smallest }] of this.findings)
-      if (await this.causes.explains(smallest, violation)) return finding
+      if (await this.causes.isRepetition(smallest, violation)) return finding
     return undefined
   }
 
@@ -133,7 +133,7 @@ export class Campaign {
   /** An earlier finding may have the same cause and needless faults. The new one then takes its place. */
   private async findLarger(smaller: Violation): Promise<CampaignFinding | undefined> {
     for (const [finding, { smallest }] of this.findings)
-      if (await this.causes.explains(smaller, smallest)) return finding
+      if (await this.causes.isRepetition(smaller, smallest)) return finding
     return undefined
   }
 }

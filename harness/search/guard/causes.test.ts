@@ -1,59 +1,142 @@
 /** Which violations count as one. */
 import { expect, test } from 'vitest'
+import type { Cause } from '../../../checkers/core/cause.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import type { Violation } from '../minimize/violation.ts'
-import { Causes, nameCrash } from './causes.ts'
+import { Causes } from './causes.ts'
+import { isSameDisturbance } from './disturbance.ts'
+import { contradicts } from './symptoms.ts'
 
 const catalog = await loadCatalog()
+const causes = new Causes({ catalog, executor: { run: () => expect.unreachable() }, signal: AbortSignal.abort() })
 
-/** @param words the fault, its target, the step and the wrong field */
-const createViolation = (words: string): Violation => {
-  const [fault, target, f, field] = words.split(' ')
-  const summary = `with the fault, ${f} gets 200. Undisturbed, ${f} gets 200. Compared with that, ${field} is missing`
-  const anomaly = { checker: 'atomic', type: 'wrong-effect', summary, ops: [0] }
+const members = ['web-1', 'web-2', 'db'].map((name) => ({ name, role: 'server', service: name.split('-')[0] }))
+
+const create = (
+  faults: string,
+  anomalies: readonly object[],
+  more: { calls?: object[]; lost?: string } = {},
+  run = {},
+) => {
+  const episodes = faults.split(',').map((fault) => ({ fault, plan: {} }))
+  const changes = more.lost ? [{ action: more.lost.split(':')[0], file: more.lost.split(':')[1], fate: 'lost' }] : []
   return {
-    anomaly,
-    calls: [{ index: 0, f, choices: { id: 1 } }],
-    run: { backend: 'docker', faults: [fault], schedule: { episodes: [{ fault, plan: { targets: [target] } }] } },
-    result: { verdict: { anomalies: [anomaly] } },
+    anomaly: anomalies.at(-1),
+    calls: more.calls ?? [],
+    run: {
+      backend: 'docker',
+      workload: 'register',
+      members,
+      faults: faults.split(','),
+      schedule: { episodes },
+      ...run,
+    },
+    executed: { executed: [{ done: { losses: [{ changes }] }, evidence: {} }] },
+    result: { verdict: { anomalies } },
   } as unknown as Violation
 }
 
+/** @param words the fault, the step, and the wrong fields, each with + or - */
+const visit = (words: string): Violation => {
+  const [fault, f, ...wrong] = words.split(' ')
+  const fields = wrong.map((one) => ({ path: one.slice(1), amount: one[0] === '+' ? 'too-much' : 'too-little' }))
+  const anomaly = { checker: 'atomic', type: 'wrong-effect', summary: '', ops: [0], cause: { fields } }
+  return create(fault!, [anomaly], { calls: [{ index: 0, f, choices: { id: 1 } }] })
+}
+
 test.each([
-  ['lose-unsynced web create pages', 'lose-unsynced web upload media', true],
-  ['lose-unsynced web create pages', 'lose-unsynced db create pages', false],
-  ['kill web create changes', 'kill web upload changes', true],
-  ['kill web create pages', 'kill web upload media', false],
-])('"%s" explains "%s": %s', async (earlier, later, isSame) => {
-  const causes = new Causes({ catalog, executor: { run: () => expect.unreachable() }, signal: AbortSignal.abort() })
-  expect(await causes.explains(createViolation(earlier), createViolation(later))).toBe(isSame)
+  ['kill order +charges', 'kill order +charges', 'same'],
+  ['kill order +charges', 'kill order -charges', 'different'],
+  ['kill order +charges', 'kill order +charges +mails', 'different'],
+  ['kill order +charges +mails', 'kill order +charges', 'same'],
+  ['kill order +charges', 'partition order +charges', 'alike'],
+  ['kill create -changes', 'kill upload -changes', 'alike'],
+  ['lose-unsynced create -pages', 'lose-unsynced upload -pages -media', 'different'],
+  ['lose-unsynced create -pages', 'kill create -pages', 'different'],
+])('in a visit, "%s" and "%s" are %s', async (earlier, later, likeness) => {
+  expect(await causes.compare(visit(earlier), visit(later))).toBe(likeness)
+})
+
+const STORE = { backend: 'programs', userSystem: { program: 'store' }, nodes: 1 }
+
+/** @param words the calls of the proof, and the lost change. A final read shows the anomaly. */
+const staleRead = (words: string, faults = 'lose-unsynced', run: object = STORE): Violation => {
+  const [names, lost] = words.split(' of ')
+  const calls = names!.split(' ').flatMap((f, index) => (f ? { index, f } : []))
+  const anomaly = { checker: 'linearizable', type: 'stale-read', ops: [...calls.keys(), 9] }
+  return create(faults, [anomaly], { calls, ...(lost && { lost }) }, run)
+}
+
+test.each([
+  ['write cas', 'cas cas read', 'same'],
+  ['write cas', 'cas write', 'different'],
+  ['write of write:1.log', 'write of write:27.log', 'same'],
+  ['write of write:1.log', 'write of create:1.log', 'different'],
+  ['', 'write', 'alike'],
+])('in a store, the loss after "%s" and that after "%s" are %s', async (earlier, later, likeness) => {
+  expect(await causes.compare(staleRead(earlier), staleRead(later))).toBe(likeness)
 })
 
 test.each([
-  ['lose-unsynced', 'garbage-read G1b', true],
-  ['lose-unsynced', 'G1b', false],
-  ['lose-unsynced', 'garbage-read G1b@2', false],
-  ['kill', 'garbage-read G1b', false],
-])('in a store after %s, a garbage read explains the last of "%s": %s', async (fault, types, isSame) => {
-  const create = (words: string): Violation => {
+  ['partition,kill', 'same'],
+  ['kill', 'alike'],
+  ['clock-jump', 'different'],
+])('for replicas, a stale read in a partition and one with %s are %s', async (faults, likeness) => {
+  const [earlier, later] = ['partition', faults].map((one) => staleRead('write', one, { nodes: 3 }))
+  expect(await causes.compare(earlier!, later!)).toBe(likeness)
+})
+
+test.each([
+  ['lose-unsynced', 'garbage-read G1b', 'same'],
+  ['lose-unsynced', 'G1b', 'different'],
+  ['lose-unsynced', 'garbage-read G1b@2', 'different'],
+  ['kill', 'garbage-read G1b', 'different'],
+])('in a store after %s, a garbage read and the last of "%s" are %s', async (fault, types, likeness) => {
+  const showing = (words: string): Violation => {
     const anomalies = words.split(' ').map((word) => {
       const [type, op = 1] = word.split('@')
-      return { checker: 'list-append', type, summary: '', ops: [Number(op)] }
+      return { checker: 'list-append', type, ops: [Number(op)] }
     })
-    const schedule = { episodes: [{ fault }] }
-    const run = { backend: 'programs', userSystem: { program: 'store' }, nodes: 1, faults: [fault], schedule }
-    return { anomaly: anomalies.at(-1), calls: [], run, result: { verdict: { anomalies } } } as unknown as Violation
+    return create(fault, anomalies, { lost: 'write:data' }, STORE)
   }
-  const causes = new Causes({ catalog, executor: { run: () => expect.unreachable() }, signal: AbortSignal.abort() })
-  expect(await causes.explains(create('garbage-read'), create(types))).toBe(isSame)
+  expect(await causes.compare(showing('garbage-read'), showing(types))).toBe(likeness)
+})
+
+const REDO = { signal: 'SIGABRT', place: 'redo', message: 'stuck at 7 in /tmp/a1/log' }
+
+test.each<[Cause, string]>([
+  [{ ...REDO, node: 'web-2', message: 'stuck at 12 in /tmp/b7/log' }, 'same'],
+  [{ signal: 'SIGABRT', message: 'stuck at 9 in log' }, 'same'],
+  [{ ...REDO, node: 'db' }, 'different'],
+  [{ ...REDO, signal: 'SIGSEGV' }, 'different'],
+  [{ ...REDO, place: 'undo' }, 'different'],
+  [{ ...REDO, message: 'no leader' }, 'different'],
+  [{ signal: 'SIGABRT' }, 'alike'],
+])('a crash in the redo log of web and one with %j are %s', async (other, likeness) => {
+  const crash = ({ node = 'web-1', ...cause }: Cause) =>
+    create('kill', [{ checker: 'run-processes', type: 'crash', ops: [], node, cause }])
+  expect(await causes.compare(crash(REDO), crash(other))).toBe(likeness)
 })
 
 test.each([
-  ['SIGSEGV', 'SIGSEGV in replay_log (libstore.so)'],
-  ['SIGABRT', 'SIGABRT in <store::Log as core::ops::Drop>::drop (store)'],
-  ['exit code 139', 'exit code 139 after SIGSEGV in store+0x11af'],
-])('a crash with "%s" is the same as one with "%s"', (before, now) => {
-  const name = (ending: string) => nameCrash(`n0 ended with ${ending} at 1.200 s; its log says: stuck in redo at 7`)
-  expect(name(now)).toBe(name(before))
-  expect(name(now)).toContain('stuck in redo')
+  ['!pay +pay', '!save +pay +claim', true],
+  ['!pay +pay', '!pay -save', false],
+  ['!pay +pay', '!queue -pay', false],
+  ['!pay -save', '!queue -pay -save', false],
+  ['!queue -pay -save', '!delete -save -pay', true],
+])('the disturbances "%s" and "%s" are the same: %s', (one, other, isSame) => {
+  const parse = (words: string) => {
+    const [hit, repeated, missing] = [...'!+-'].map((sign) =>
+      words.split(' ').flatMap((word) => (word[0] === sign ? word.slice(1) : [])),
+    )
+    return { hit: hit!, repeated: repeated!, missing: missing! }
+  }
+  expect(isSameDisturbance(parse(one), parse(other), false)).toBe(isSame)
+})
+
+test('the cause in a finding rules out the opposite amount, and another action', () => {
+  const charges = (amount: 'too-much' | 'too-little'): Cause => ({ fields: [{ path: 'charges', amount }] })
+  expect(contradicts(charges('too-much'), charges('too-much'))).toBe(false)
+  expect(contradicts(charges('too-much'), charges('too-little'))).toBe(true)
+  expect(contradicts({ actions: ['cas'] }, { actions: ['write'] })).toBe(true)
 })

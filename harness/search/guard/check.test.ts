@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest'
+import { testExcuse } from '../../../checkers/testing/excuses.ts'
 import { planRun } from '../../run/plan.ts'
 import { drawRun } from '../hunt/draw.ts'
+import { applyExcuse } from '../loop/search.ts'
 import { findViolation } from '../minimize/violation.ts'
 import { CALL, type Code, describeFaults, hunt, openWorker, target } from '../testing/worker.ts'
 import { checkFinding, type PlannedFinding } from './check.ts'
@@ -68,6 +70,13 @@ const openKnown = (repeats: Record<string, string>, ...marked: readonly PlannedF
 test('a known finding explains another fault that repeats its request, but no other repeated request', async () => {
   const { excuses } = openKnown({ CHARGE: 'CHARGE', UPDATE: 'CHARGE', FEE: 'FEE' }, findAt('CHARGE'))
   expect([await excuses('UPDATE'), await excuses('FEE')]).toEqual([true, false])
+})
+
+testExcuse('known-finding', 'a request that is never sent, beside one that is sent twice', async () => {
+  const [repeats, omits] = [{ 'request:lose-answer CHARGE': 'CHARGE' }, { 'request:lose-answer FEE': 'CHARGE' }]
+  const worker = openWorker({ requests, repeats, omits })
+  const { excuse } = new KnownFindings([findAt('CHARGE')], worker)
+  return (await applyExcuse(await executeExactPlan(findAt('FEE'), worker), excuse)).verdict.outcome
 })
 
 test('a new bug does not inherit the mark of a fixed one', async () => {

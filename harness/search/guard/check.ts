@@ -6,6 +6,7 @@
  * request, each way to fail, each order. Only a search that ends clean earns the word "fixed". Where none can end,
  * variants of the plan and a short hunt give evidence instead.
  */
+import type { Cause } from '../../../checkers/core/cause.ts'
 import type { FindingPlan, FindingState } from '../../../results/finding.ts'
 import { isSuspicious, listErrorReasons, type Reason } from '../../../results/outcome.ts'
 import { pluralize } from '../../../results/report/text.ts'
@@ -26,7 +27,8 @@ import { findViolation, type Violation } from '../minimize/violation.ts'
 import type { Task } from '../sweep/agenda.ts'
 import { WATCH_S } from '../sweep/explorer.ts'
 import { Sweep } from '../sweep/sweep.ts'
-import { type BrokenRule, isSameRule, SLOWING_FAULTS } from './causes.ts'
+import { type BrokenRule, isSameRule } from './causes.ts'
+import { SLOWING_FAULTS } from './symptoms.ts'
 import { isRigid, listCallSets, listVariants, stretch, toHunt } from './variants.ts'
 
 /** A finding, planned for the present code. */
@@ -35,7 +37,7 @@ export interface PlannedFinding {
   readonly target: ResolvedSystem
   /** A known bug names no checker. */
   readonly rule: Partial<BrokenRule> & Pick<BrokenRule, 'type'>
-  readonly summary?: string
+  readonly cause?: Cause | undefined
   /** The types of the other anomalies that its run had. */
   readonly others?: readonly string[] | undefined
   /** Those of the finding. `run` lacks them if they name a node that no longer exists. */

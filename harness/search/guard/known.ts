@@ -1,11 +1,15 @@
 /**
  * The findings that a team has marked as known. Each is first shown on the present code, and then explains the
- * violations that have the cause of that run (`causes.ts`). So a finding that is fixed explains nothing.
+ * violations that have the cause of that run (`causes.ts`). So a finding that is fixed explains nothing, and neither
+ * does one that is only alike.
  */
-import type { FoundAnomaly } from '../../../results/run.ts'
+import { isDeepStrictEqual } from 'node:util'
+import type { FoundAnomaly, RunRecord } from '../../../results/run.ts'
+import { backends } from '../../backends/index.ts'
 import { makeSearchJob, type RunResult } from '../../executor/executor.ts'
+import { reduceBriefly } from '../minimize/minimize.ts'
 import { keepAnomalies, type Violation } from '../minimize/violation.ts'
-import { Causes, isSameRule, nameCrash, SLOWING_FAULTS } from './causes.ts'
+import { Causes, isSameRule, type Likeness } from './causes.ts'
 import {
   breaksRule,
   type CheckOptions,
@@ -14,19 +18,39 @@ import {
   type FindingCheck,
   type PlannedFinding,
 } from './check.ts'
+import { isSmall } from './disturbance.ts'
+import { contradicts, describeCause, hasActions, listFaultKinds } from './symptoms.ts'
 
 export const executeExactPlan = ({ run }: PlannedFinding, { executor, signal }: CheckOptions): Promise<RunResult> =>
   executor.run({ ...makeSearchJob(run), keep: 'unless-valid', startsAnew: true, command: run.command }, signal)
 
+/** How many runs may go into making a large violation small enough for an experiment. */
+const REDUCING_RUNS = 40
+
 /** Whether the finding had such an anomaly when it was marked. */
-const isAnomalyOf = ({ rule, others = [], summary = '' }: PlannedFinding, anomaly: FoundAnomaly): boolean =>
-  others.includes(anomaly.type) ||
-  (isSameRule({ ...anomaly, ...rule }, anomaly) &&
-    (rule.type !== 'crash' || nameCrash(summary) === nameCrash(anomaly.summary)))
+const isAnomalyOf = (finding: PlannedFinding, violation: Violation, anomaly: FoundAnomaly): boolean => {
+  const { rule, others = [], cause = {}, target } = finding
+  if (!isSameRule({ ...anomaly, ...rule }, anomaly)) return others.includes(anomaly.type)
+  return !contradicts(cause, describeCause(violation, anomaly, target.catalog))
+}
+
+/** Whether a run tests the finding's build. Options that a hunt draws only make a bug likelier. */
+const isOfSameBuild = ({ run, target }: PlannedFinding, other: RunRecord): boolean => {
+  const fixed = Object.entries(target.system.options).filter(([, { drawn }]) => drawn === undefined)
+  return (
+    run.system === other.system &&
+    run.systemVersion === other.systemVersion &&
+    fixed.every(([name]) => run.options[name] === other.options[name])
+  )
+}
+
+const isSameRun = (one: RunRecord, other: RunRecord): boolean =>
+  one.seed === other.seed && one.workload === other.workload && isDeepStrictEqual(one.schedule, other.schedule)
 
 export class KnownFindings {
   private readonly checks = new Map<PlannedFinding, Promise<FindingCheck>>()
   private readonly exactRuns = new Map<PlannedFinding, Promise<RunResult>>()
+  private readonly mentioned = new Set<PlannedFinding>()
   private readonly causes: Map<PlannedFinding, Causes>
 
   constructor(
@@ -56,13 +80,39 @@ export class KnownFindings {
   }
 
   private async explainAnomaly(later: Violation, anomaly: FoundAnomaly, findings: readonly PlannedFinding[]) {
-    for (const finding of findings.filter(({ run }) => run.system === later.run.system)) {
-      if (!isAnomalyOf(finding, anomaly)) continue
+    for (const finding of findings.filter((one) => isOfSameBuild(one, later.run))) {
+      if (!isAnomalyOf(finding, later, anomaly)) continue
       const { state, violation } = await this.check(finding)
-      if (state !== 'other' && violation && (await this.causes.get(finding)!.explains(violation, later, anomaly)))
+      if (state !== 'other' && violation && (await this.hasCause(finding, violation, { ...later, anomaly })))
         return true
     }
     return false
+  }
+
+  private async hasCause(finding: PlannedFinding, shown: Violation, later: Violation): Promise<boolean> {
+    if (isSameRun(shown.run, later.run)) return true
+    const likeness = await this.compare(finding, shown, later)
+    if (likeness === 'alike' && !this.mentioned.has(finding)) {
+      this.mentioned.add(finding)
+      this.options.printLine(
+        `seed ${later.run.seed} resembles a known finding, but nothing shows that it has its cause`,
+      )
+    }
+    return likeness === 'same'
+  }
+
+  private async compare(finding: PlannedFinding, shown: Violation, later: Violation): Promise<Likeness> {
+    const causes = this.causes.get(finding)!
+    const likeness = await causes.compare(shown, later)
+    if (isSmall(later.run) || !backends[later.run.backend].isDeterministic) return likeness
+    if (likeness === 'alike' && hasActions(later)) {
+      const reduced = await reduceBriefly(later, REDUCING_RUNS, { ...this.options, catalog: finding.target.catalog })
+      return causes.compare(shown, reduced)
+    }
+    // A large run has many faults. If it also fails without those of the finding, it has met another bug.
+    const kinds = listFaultKinds(shown.run.schedule.episodes)
+    const isProved = hasActions(later) || kinds.length === 0 || later.anomaly.ops.length === 0
+    return likeness === 'same' && !isProved && (await causes.showsWithout(later, kinds)) ? 'different' : likeness
   }
 
   private async search(finding: PlannedFinding): Promise<FindingCheck> {
@@ -79,7 +129,7 @@ export class KnownFindings {
     // A later call may try again after a failure of the machine.
     if (exact.verdict.outcome === 'error') for (const cache of [this.checks, this.exactRuns]) cache.delete(finding)
     if (violation === undefined || state === 'other') return check
-    const anomalies = result.verdict.anomalies.filter((one) => !isAnomalyOf(finding, one))
+    const anomalies = result.verdict.anomalies.filter((one) => !isAnomalyOf(finding, violation, one))
     const hasOthers =
       state === 'open'
         ? anomalies.length > 0 && !(await this.explain(keepAnomalies(violation, anomalies), others))
@@ -95,8 +145,8 @@ export class KnownFindings {
   }
 
   /**
-   * The new run must disturb the finding's request, or its link if that request no longer exists. Otherwise a new bug
-   * could inherit the mark.
+   * The new run must disturb the finding's request, or its link if that request no longer exists. Without requests, it
+   * must have the finding's faults in their order, and no others. Otherwise a new bug could inherit the mark.
    */
   private async isSameBug(finding: PlannedFinding, exact: RunResult, violation: Violation): Promise<boolean> {
     const wanted = finding.run.schedule.episodes.flatMap(({ plan }, nth) => {
@@ -105,9 +155,15 @@ export class KnownFindings {
       return request && from && to ? `${from} to ${to}: ` : []
     })
     const causes = this.causes.get(finding)!
-    if (finding.episodes.every(({ fault }) => SLOWING_FAULTS.includes(fault)))
-      return !(await causes.needsItsFaults(violation))
-    const disturbed = wanted.length > 0 ? await causes.listDisturbed(violation) : []
-    return disturbed.length === 0 || disturbed.some((kind) => wanted.some((words) => kind.includes(words)))
+    if (listFaultKinds(finding.episodes).length === 0) return (await causes.needsItsFaults(violation)) === false
+    const disturbance = wanted.length > 0 ? await causes.findDisturbance(violation) : undefined
+    if (disturbance === undefined) {
+      const [before, now] = [finding.episodes, violation.run.schedule.episodes].map((all) =>
+        all.flatMap((one) => listFaultKinds([one])),
+      )
+      return isDeepStrictEqual(before, now)
+    }
+    const { hit, repeated, missing } = disturbance
+    return [...hit, ...repeated, ...missing].some((kind) => wanted.some((words) => kind.includes(words)))
   }
 }

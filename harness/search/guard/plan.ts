@@ -29,7 +29,7 @@ export const toPlannedFinding = (plan: FindingPlan, run: RunRecord, target: Reso
     ...one,
     fault: resolveFaultAlias(one.fault, target.catalog.faults),
   })),
-  summary: plan.violates.summary,
+  cause: plan.violates.cause,
   others: plan.violates.others,
   hunted: plan.hunted,
 })

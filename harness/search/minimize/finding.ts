@@ -12,11 +12,14 @@ import type { FoundAnomaly, RunRecord, VerdictRecord } from '../../../results/ru
 import { files, withFileError, writeAtomically, writeRun, writeVerdict } from '../../../results/store.ts'
 import { mapPaths } from '../../../results/user-system.ts'
 import { storedVersions } from '../../../results/versions.ts'
+import type { Catalog } from '../../base/catalog.ts'
 import { computeDigest } from '../../base/digest.ts'
 import { EnvironmentError } from '../../base/errors.ts'
+import { mapStrings } from '../../base/foreign-text.ts'
 import { version } from '../../base/version.ts'
 import { describeResult, type Executor, type RunResult } from '../../executor/executor.ts'
 import { readFinding } from '../../run/request.ts'
+import { describeCause } from '../guard/symptoms.ts'
 import { measureRunSize } from './size.ts'
 import type { Violation } from './violation.ts'
 
@@ -43,6 +46,7 @@ interface Minimized {
 }
 
 interface StoreOptions {
+  readonly catalog: Catalog
   readonly executor: Executor
   readonly effort: SearchEffort
   readonly findings?: string | undefined
@@ -56,7 +60,7 @@ interface StoreOptions {
  */
 export const storeFinding = async (
   { first, smallest, shrinkMs, passingLog }: Minimized,
-  { executor, effort, findings, hunted }: StoreOptions,
+  { executor, catalog, effort, findings, hunted }: StoreOptions,
 ): Promise<Finding> => {
   const result =
     smallest.result.folder === undefined || passingLog !== undefined
@@ -65,7 +69,8 @@ export const storeFinding = async (
   const { run, verdict, folder, report } = result
   if (!run || !folder || !report || verdict.outcome !== 'violation')
     throw new EnvironmentError(`the minimized run could not be stored: ${describeResult(result)}`)
-  const plan = { ...makeFinding(run, smallest.anomaly, verdict), ...omitUndefined({ hunted }) }
+  const cause = describeCause(smallest, smallest.anomaly, catalog)
+  const plan = { ...makeFinding(run, { ...smallest.anomaly, cause }, verdict), ...omitUndefined({ hunted }) }
   const record: HuntRecord = {
     version: 1,
     runs: effort.runs,
@@ -92,7 +97,7 @@ const writeFinding = (plan: FindingPlan, path: string): void => {
   const nameRule = ({ system, violates }: FindingPlan) => `${system} ${violates.checker} ${violates.anomaly}`
   const { known, hunted } = { ...(old && nameRule(old) === nameRule(plan) && old), ...plan }
   const { userSystem, workloadFile, plugIns, violates } = plan
-  const summary = violates.summary.replaceAll(`${process.cwd()}/`, '').replaceAll(`${homedir()}/`, '~/')
+  const shorten = (text: string): string => text.replaceAll(`${process.cwd()}/`, '').replaceAll(`${homedir()}/`, '~/')
   const own = {
     userSystem: userSystem && mapPaths(userSystem, toSharedPath),
     workloadFile: workloadFile && toSharedPath(workloadFile),
@@ -102,7 +107,7 @@ const writeFinding = (plan: FindingPlan, path: string): void => {
   writeAtomically(
     dirname(path),
     basename(path),
-    formatPlan({ ...plan, ...changes, violates: { ...violates, summary } }),
+    formatPlan({ ...plan, ...changes, violates: mapStrings(violates, shorten) }),
   )
 }
 
@@ -118,12 +123,12 @@ const toSharedPath = (word: string): string => {
 /** Creates the plan that replays a run. */
 export const makeFinding = (
   run: RunRecord,
-  { checker, type, summary }: FoundAnomaly,
+  { checker, type, summary, cause = {} }: FoundAnomaly,
   { anomalies }: VerdictRecord,
 ): FindingPlan => {
   const others = [...new Set(anomalies.map((one) => one.type))].filter((one) => one !== type)
   const { schedule, ...spec } = findingSpec.parse(run)
-  const violates = { model: run.claim.model, checker, anomaly: type, summary }
+  const violates = { model: run.claim.model, checker, anomaly: type, summary, cause }
   return {
     version: storedVersions.finding,
     schism: version,

@@ -156,6 +156,23 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
   }
 }
 
+type CandidateOptions = Pick<MinimizeOptions, 'catalog' | 'excuse' | 'printLine' | 'signal'> & {
+  readonly executor: Pick<Executor, 'run' | 'backlog'>
+}
+
+/** Makes a violation on virtual time smaller within a number of runs, and keeps no files. */
+export const reduceBriefly = async (found: Violation, until: number, options: CandidateOptions): Promise<Violation> => {
+  const { executor, catalog, signal } = options
+  const candidates = new ExecutorCandidateRunner(found.anomaly.type, { executor, catalog, signal, printLine() {} })
+  const system = requirePlugIn('system', catalog.systems, found.run.system)
+  const clock = createRunClock(candidates)
+  const now = (): number => (signal.aborted || candidates.hasFailed ? Infinity : clock())
+  const settings = { system, faults: catalog.faults, candidates, now, until }
+  const smallest = await new Minimizer(withScheduleOnly(found), exactStrategy, settings).run()
+  candidates.removeFoldersExcept(undefined)
+  return smallest
+}
+
 /**
  * A clock on which each run takes 1 ms. Each reading takes a little too, or a pass without any valid candidate would
  * never end.
@@ -180,7 +197,7 @@ export class ExecutorCandidateRunner implements CandidateRunner {
 
   constructor(
     private readonly anomaly: string,
-    private readonly options: Pick<MinimizeOptions, 'executor' | 'catalog' | 'excuse' | 'printLine' | 'signal'>,
+    private readonly options: CandidateOptions,
   ) {}
 
   get hasFailed(): boolean {

@@ -26,6 +26,8 @@ export interface Code {
   readonly requests: readonly string[]
   /** For a fault such as `request:lose CHARGE`: the request that is then sent twice, which is a violation. */
   readonly repeats?: Readonly<Record<string, string>>
+  /** Like `repeats`, for a request that is then never sent. */
+  readonly omits?: Readonly<Record<string, string>>
   /** The reason why a run has no verdict, if any. */
   readonly doubt?: (run: RunRecord) => string | false
 }
@@ -46,19 +48,22 @@ const record = (run: RunRecord, sent: readonly string[], hit: readonly string[])
   }
 }
 
-const execute = (run: RunRecord, { requests, repeats = {}, doubt }: Code): RunResult => {
+const execute = (run: RunRecord, { requests, repeats = {}, omits = {}, doubt }: Code): RunResult => {
   const { episodes } = run.schedule
   const named: string[] = episodes.flatMap(({ plan }) => Object(plan).request ?? [])
   const hasHit = named.every((words) => requests.includes(words))
   const repeated = repeats[describeFaults(run)]
+  const omitted = omits[describeFaults(run)]
+  const sent = repeated ? [...requests, repeated] : requests.filter((words) => words !== omitted)
   const code = doubt?.(run) || (!hasHit && 'fault-without-effect')
-  const verdict = repeated
-    ? {
-        valid: false,
-        outcome: 'violation',
-        anomalies: [{ checker: 'once', type: 'duplicated', summary: repeated, ops: [] }],
-      }
-    : code && { valid: 'unknown', outcome: 'unknown', reasons: [{ code, message: code }] }
+  const verdict =
+    repeated || omitted
+      ? {
+          valid: false,
+          outcome: 'violation',
+          anomalies: [{ checker: 'once', type: 'duplicated', summary: repeated ?? omitted, ops: [] }],
+        }
+      : code && { valid: 'unknown', outcome: 'unknown', reasons: [{ code, message: code }] }
   const effective = hasHit ? episodes : []
   return {
     run,
@@ -69,8 +74,8 @@ const execute = (run: RunRecord, { requests, repeats = {}, doubt }: Code): RunRe
       effectiveEpisodes: [...effective.keys()],
       calls: [],
     },
-    executed: {},
-    recording: record(run, repeated ? [...requests, repeated] : requests, hasHit ? named : []),
+    executed: { executed: [] },
+    recording: record(run, sent, hasHit ? named : []),
     tookMs: 1,
   } as unknown as RunResult
 }

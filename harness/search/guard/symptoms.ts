@@ -1,0 +1,104 @@
+/** What a violation shows of its cause without another run. Each comparison is undefined if it lacks evidence. */
+import { z } from 'zod'
+import type { Cause, WrongField } from '../../../checkers/core/cause.ts'
+import type { FoundAnomaly, RunRecord } from '../../../results/run.ts'
+import type { PlannedEpisode } from '../../../results/schedule.ts'
+import type { Catalog } from '../../base/catalog.ts'
+import { maskIds } from '../../base/mask-ids.ts'
+import type { Violation } from '../minimize/violation.ts'
+
+/** These only make likelier what can always happen. */
+export const SLOWING_FAULTS = ['slow', 'disk-slow']
+
+/** Whether two lists share an item. */
+export const overlap = (some: readonly string[] = [], others: readonly string[] = []): boolean | undefined =>
+  some.length === 0 || others.length === 0 ? undefined : some.some((one) => others.includes(one))
+
+/** False if any comparison is, and otherwise true if any is. */
+export const combine = (comparisons: readonly (boolean | undefined)[]): boolean | undefined =>
+  comparisons.includes(false) ? false : comparisons.find(Boolean)
+
+const equal = <T>(one: T | undefined, other: T | undefined): boolean | undefined =>
+  one === undefined || other === undefined ? undefined : one === other
+
+/** The replicas of a service count as one node. */
+export const findGroup = ({ members }: RunRecord, node: string): string => {
+  const member = members.find(({ name }) => name === node)
+  return member?.service ?? member?.role ?? node
+}
+
+export const hasActions = ({ calls }: Violation): boolean => calls.some(({ choices }) => choices)
+
+/**
+ * For a test file, these are all actions of the proof. For a data type, it is the last write before the operation that
+ * shows the anomaly, because that write is the one which is lost or comes too early.
+ */
+const listActions = (violation: Violation, { ops }: FoundAnomaly, { workloads }: Pick<Catalog, 'workloads'>) => {
+  const calls = violation.calls.filter(({ index }) => ops.includes(index))
+  if (hasActions(violation)) return [...new Set(calls.flatMap(({ f, choices }) => (choices ? f : [])))].sort()
+  const { safe } = workloads.get(violation.run.workload)!
+  const writes = calls.filter(({ f }) => !safe.includes(f))
+  const last = writes.findLast(({ index }) => ops.some((other) => other > index)) ?? writes.at(-1)
+  return last ? [last.f] : []
+}
+
+/** Adds what only the run knows to the cause that the checker has given. */
+export const describeCause = (
+  violation: Violation,
+  anomaly: FoundAnomaly,
+  catalog: Pick<Catalog, 'workloads'>,
+): Cause => {
+  const actions = listActions(violation, anomaly, catalog)
+  const isOfProcess = anomaly.node !== undefined && anomaly.ops.length === 0
+  return {
+    ...(isOfProcess && { node: findGroup(violation.run, anomaly.node!) }),
+    ...anomaly.cause,
+    ...(actions.length > 0 && { actions }),
+  }
+}
+
+/** Numbers, IDs and folders differ from run to run. */
+const generalize = (message: string | undefined): string | undefined =>
+  (message && maskIds(message.replaceAll(/\S*\//g, '')).replaceAll(/-?#/g, '').trim()) || undefined
+
+/** Compares how two processes have failed. The same node and the same signal alone do not make the same bug. */
+export const compareFailures = (one: Cause, other: Cause): boolean | undefined => {
+  const ending = ({ signal, exitCode }: Cause) => signal ?? exitCode
+  if (combine([equal(one.node, other.node), equal(ending(one), ending(other))]) === false) return false
+  return combine([equal(one.place, other.place), equal(generalize(one.message), generalize(other.message))])
+}
+
+const nameField = ({ path, amount }: WrongField): string => `${path} ${amount ?? 'wrong'}`
+
+/** Whether each wrong field of the later cause is wrong in the earlier one too, and in the same direction. */
+export const coversFields = ({ fields: earlier = [] }: Cause, { fields: later = [] }: Cause, name = nameField) =>
+  overlap(earlier.map(name), later.map(name)) && later.every((field) => earlier.map(name).includes(name(field)))
+
+/** Whether a cause that a finding has stored, perhaps for much older code, rules out this one. */
+export const contradicts = (stored: Cause, present: Cause): boolean => {
+  const paths = ({ fields = [] }: Cause) => fields.map(({ path }) => path)
+  const agrees = ({ path, amount }: WrongField): boolean =>
+    present.fields!.some((one) => one.path === path && equal(one.amount, amount) !== false)
+  const fields = overlap(paths(stored), paths(present)) && stored.fields!.some(agrees)
+  return combine([compareFailures(stored, present), fields ?? overlap(stored.actions, present.actions)]) === false
+}
+
+const powerFailure = z.union([z.object({ keeps: z.object() }), z.object({ losesUnsynced: z.literal(true) })])
+
+/** Names the kinds of some faults, without those that only slow something down. */
+export const listFaultKinds = (episodes: readonly PlannedEpisode[]): readonly string[] => {
+  const name = ({ fault, plan }: PlannedEpisode): string =>
+    powerFailure.safeParse(plan).success ? 'lose-unsynced' : fault
+  return [...new Set(episodes.filter(({ fault }) => !SLOWING_FAULTS.includes(fault)).map(name))]
+}
+
+const change = z.object({ action: z.string(), file: z.string(), fate: z.string() })
+const powerLosses = z.object({ losses: z.array(z.object({ changes: z.array(change).default([]) })) })
+
+/** The changes of files that power failures have lost or torn, such as `write wal/#.log`. */
+export const listLostChanges = ({ executed }: Violation): readonly string[] =>
+  executed.executed
+    .flatMap((episode) => ('skipped' in episode ? [] : [episode.done, episode.evidence.details]))
+    .flatMap((record) => powerLosses.safeParse(record).data?.losses ?? [])
+    .flatMap(({ changes }) => changes.filter(({ fate }) => fate !== 'kept'))
+    .map(({ action, file }) => `${action} ${maskIds(file)}`)
