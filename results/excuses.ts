@@ -8,6 +8,7 @@ export const usedExcuses = z
       name: z.enum(Object.keys(excuses) as ExcuseName[]),
       count: z.int().positive().describe('how often it was used'),
       detail: z.string().exactOptional().describe('one of its uses'),
+      run: z.string().exactOptional().describe('folder of a run that has used it'),
     }),
   )
   .readonly()

@@ -122,6 +122,7 @@ const printDocument = ({ coverage, summary, minimized, campaign, page }: HuntRep
   printJson({
     outcome: summary.outcome,
     reasons: summary.reasons,
+    excuses: summary.excuses,
     tookMs: Math.round(coverage.tookMs),
     ...(minimized && minimizedRunToJson(minimized)),
     ...(campaign && { campaign: { findings: [...campaign.findings.keys()] } }),

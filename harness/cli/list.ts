@@ -1,6 +1,7 @@
 /** `schism list`: lists the plug-ins and what this machine cannot run; on request also rules and bugs. */
 
 import chalk from 'chalk'
+import { excuses } from '../../checkers/core/excuses.ts'
 import { describeDefault, describeValidValues, type OptionDeclarations } from '../../checkers/core/options.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
@@ -28,6 +29,9 @@ const longLists = {
       source: rule.source,
     })),
   }),
+  excuses: () => ({
+    excuses: Object.entries(excuses).map(([name, { says, needs }]) => ({ name, summary: says, needs })),
+  }),
   'known-bugs': () => ({
     knownBugs: [...listKnownBugs()].map(([name, bug]) => ({ name, summary: bug.title, group: bug.system })),
   }),
@@ -43,7 +47,7 @@ const plugInKinds = ['systems', 'workloads', 'clients', 'faults', 'templates', '
 const positional = {
   kind: {
     type: 'choice',
-    choices: [...plugInKinds, 'rules', 'known-bugs', 'seeded-bugs'],
+    choices: [...plugInKinds, 'rules', 'excuses', 'known-bugs', 'seeded-bugs'],
     summary: `list only ${plugInKinds.join(', ')}, ${Object.keys(longLists).join(', ')}`,
   },
 } as const
@@ -53,6 +57,7 @@ export const listCommand = defineCommand({
   examples: [
     ['list faults', 'only the faults'],
     ['list rules', 'the rules that each workload checks'],
+    ['list excuses', 'each way in which something may pass, and the evidence that it needs'],
     ['list known-bugs', 'published bugs that "schism replay NAME" reproduces'],
     ['list seeded-bugs', 'bugs that --option bug=ID builds into a reference system'],
     ['list --json', 'for programs'],
@@ -83,6 +88,8 @@ interface Entry {
   /** The situation that tests a rule. */
   readonly situation?: string
   readonly source?: string
+  /** The evidence that an excuse needs. */
+  readonly needs?: string
 }
 
 async function list({ kind, json }: Arguments<typeof positional>): Promise<readonly Conclusion[]> {
@@ -192,6 +199,7 @@ const describeDetails = (entry: Entry): readonly string[] => {
     ...describePromises(entry.promises),
     ...(levels.length > 0 ? [`checks: ${levels.join(', ')}`] : []),
     ...(entry.situation ? [`${entry.isMain ? 'main rule, ' : ''}tested by: ${entry.situation}`] : []),
+    ...(entry.needs ? [`needs: ${entry.needs}`] : []),
     ...(entry.source ? [`source: ${entry.source}`] : []),
     ...(nodes ? [`--nodes ${nodes.allowed.join('|')} (default: ${nodes.default})`] : []),
     ...(versions.length > 1 ? [`--version ${versions.join('|')}`] : []),

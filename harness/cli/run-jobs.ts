@@ -24,16 +24,16 @@ export const runAndReport = async (
 ): Promise<CombinedConclusion> => {
   const junit = args.junit === undefined ? undefined : new JUnitFile(args.junit)
   const { summary, results, worst, repeated, text, problems, json } = await executeBatch(batch, context)
-  await junit?.write(results.map((result) => recordRun(result, batch.run, summary)))
+  await junit?.write(results.map((result) => recordRun(result, batch.run, summary, results.length === 1)))
   for (const line of problems) warn(line)
   const verdicts = results.map(({ verdict }) => verdict)
-  if (args.json) printJson({ folder: worst?.folder, results: verdicts, repeated, ...json })
+  if (args.json) printJson({ folder: worst?.folder, results: verdicts, excuses: summary.excuses, repeated, ...json })
   else if (text !== undefined) console.log(text)
   return summary
 }
 
 /** Records one run as a JUnit case. With `--expect`, all runs pass if any of them shows the expected violation. */
-const recordRun = (result: RunResult, first: RunRecord, summary: CombinedConclusion) => {
+const recordRun = (result: RunResult, first: RunRecord, summary: CombinedConclusion, isAlone: boolean) => {
   const run = result.run ?? first
   const faults = run.faults.join(',') || 'none'
   const one = {
@@ -42,5 +42,6 @@ const recordRun = (result: RunResult, first: RunRecord, summary: CombinedConclus
     run,
     faults,
   }
-  return recordCase(one, result, undefined, summary.outcome === 'valid' ? summary : undefined)
+  const own = isAlone ? summary : { ...summary, excuses: result.verdict.excuses ?? [] }
+  return recordCase(one, result, undefined, summary.outcome === 'valid' ? own : undefined)
 }

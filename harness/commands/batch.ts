@@ -1,5 +1,7 @@
 /** Shared by `test` and `replay`: executes a batch of runs and reports the worst one. */
+
 import { outcomes, type Reason, VALID } from '../../results/outcome.ts'
+import { describeExcuses } from '../../results/report/excuses.ts'
 import { formatScreen } from '../../results/report/render/screen.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { describeViolationRate, type ViolationRate, withConfidenceInterval } from '../../results/violation-share.ts'
@@ -72,7 +74,9 @@ export const executeBatch = async (batch: Batch, context: CommandContext): Promi
   const worst = outcomes.flatMap((one) => results.filter(({ verdict }) => verdict.outcome === one))[0]
   const repeated = count > 1 && !batch.isExact ? withConfidenceInterval(share) : undefined
   const unjudged = share.unjudged > 0 ? `; ${share.unjudged} more have no verdict` : ''
-  const more = [...(repeated ? [describeViolationRate(repeated) + unjudged] : []), ...lines]
+  const excused =
+    results.length > 1 ? describeExcuses(summary.excuses).map((text) => `excused in all runs: ${text}`) : []
+  const more = [...(repeated ? [describeViolationRate(repeated) + unjudged] : []), ...excused, ...lines]
   const expected = summary.expected === undefined ? [] : [summary.expected]
   const screen = context.isBrief && !followed?.hasPassed ? worst?.report?.screen : undefined
   const text = screen

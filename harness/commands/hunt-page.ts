@@ -131,6 +131,7 @@ const describeHunt = (options: HuntPageOptions, end: HuntEnd | undefined): HuntP
     })),
     tables: buildMap([...(chooser.listCases?.() ?? []), ...listFullRunCases(options)], findLinks),
     rules: [...coverage.rules],
+    excuses: end?.summary.excuses ?? [],
     coverage: hasRuns || coverage.earlierRuns > 0 ? [...describeCoverage(coverage)] : [],
     workers: (end ? undefined : queue)?.listWorkers().map(({ name, schism, runs, running, trouble }) => ({
       name,

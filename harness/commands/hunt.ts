@@ -3,7 +3,8 @@
 import chalk from 'chalk'
 import { deriveConclusion } from '../../results/outcome.ts'
 import { shortenPath } from '../../results/replay-command.ts'
-import { label } from '../../results/report/render/lines.ts'
+import { describeExcuses } from '../../results/report/excuses.ts'
+import { label, labelled } from '../../results/report/render/lines.ts'
 import { formatScreen } from '../../results/report/render/screen.ts'
 import { foldLine } from '../../results/report/terminal.ts'
 import { classifyError } from '../base/classify-error.ts'
@@ -171,6 +172,7 @@ export const describeHuntReport = (report: HuntReport, isBrief = false): string 
     ...(summary.outcome === 'unknown' && !minimized ? [chalk.bold('no verdict; the reason is at the end')] : []),
     ...(campaign ? describeCauses(campaign) : minimized ? [describeMinimizedRun(minimized)] : []),
     ...totals.flatMap(foldLine),
+    ...labelled('excused', describeExcuses(summary.excuses)),
     ...listPage(report.page),
     ...listReasons(summary),
     ...(error === undefined ? [] : ['', error]),

@@ -69,7 +69,7 @@ export interface Job {
   readonly isPlanned?: boolean
   /**
    * Which files stay in the store. With `unless-valid`, a valid run keeps only its record, its verdict and the text of
-   * its report. With `never`, a simulation and a recorded branch stay in memory.
+   * its report, unless it has excused a failure. With `never`, a simulation and a recorded branch stay in memory.
    */
   readonly keep: 'always' | 'unless-valid' | 'never'
   /** Set if nobody will read its report. */

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { testExcuse } from '../../checkers/testing/excuses.ts'
 import { deriveConclusion, exitCodeOf, type ReasonCode } from '../../results/outcome.ts'
 import { concludeRuns, OutcomeTally } from './conclusions.ts'
 
@@ -17,7 +18,6 @@ describe('a test that expects a violation', () => {
     ['succeeds if one run shows the anomaly', [valid, showing('lost')], 'lost', 0],
     ['accepts any anomaly if none is named', [showing('lost', 'unexpected')], '', 0],
     ['accepts any one of several named anomalies', [showing('stale')], 'lost,stale', 0],
-    ['fails if the run also has another anomaly', [showing('lost', 'unexpected')], 'lost', 1],
     ['fails if another run has another anomaly', [showing('lost'), showing('stale')], 'lost', 1],
     ['succeeds even if other runs are unknown', [showing('lost'), without('vacuous')], 'lost', 0],
     ['still reports an error of another run', [showing('lost'), without('run-lost')], 'lost', 253],
@@ -27,6 +27,19 @@ describe('a test that expects a violation', () => {
   ] as const)('%s', (_, verdicts, expected, code) => {
     expect(exitCodeOf([concludeRuns(verdicts, expected)])).toBe(code)
   })
+})
+
+testExcuse('expected-violation', 'a run that also has another anomaly', () =>
+  exitCodeOf([concludeRuns([showing('lost', 'unexpected')], 'lost')]),
+)
+
+test('a test and a search add up the excuses of their runs, and name one that has logs', () => {
+  const excused = (more = {}) => ({ ...valid, excuses: [{ name: 'supervised-exit' as const, count: 2, ...more }] })
+  const runs = [excused(), valid, excused({ run: 'runs/2' })]
+  const tally = new OutcomeTally()
+  for (const run of runs) tally.add(run, 'a run')
+  for (const { excuses } of [concludeRuns(runs), tally.conclude([])])
+    expect(excuses).toEqual([{ name: 'supervised-exit', count: 4, run: 'runs/2' }])
 })
 
 describe('a search', () => {

@@ -16,12 +16,15 @@ import { mergeRules } from '../../results/report/rules.ts'
 import { pluralize } from '../../results/report/text.ts'
 import type { JudgedRule } from '../../results/rules.ts'
 import type { VerdictRecord } from '../../results/run.ts'
+import { withExcuses } from './record.ts'
 
 type Judged = Pick<VerdictRecord, 'outcome' | 'reasons' | 'anomalies' | 'rules' | 'excuses'>
 
 /** The result of several runs. If the user expected a violation, `expected` says whether it was found. */
 export interface CombinedConclusion extends Conclusion {
   readonly expected?: string
+  /** What has passed only with an excuse, in all runs together. */
+  readonly excuses?: readonly UsedExcuse[]
 }
 
 /**
@@ -38,7 +41,8 @@ export const concludeRuns = (
   const reasons = [...verdicts.flatMap((verdict) => verdict.reasons), ...more]
   if (verdicts.length === 0) reasons.push({ code: 'not-run', message: 'no run has ended' })
   const found = verdicts.flatMap(({ anomalies }) => anomalies.map(({ type }) => type))
-  return applyExpectation(deriveConclusion(reasons, found.length > 0), found, expect)
+  const used = verdicts.flatMap(({ excuses = [] }) => excuses)
+  return withExcuses(applyExpectation(deriveConclusion(reasons, found.length > 0), found, expect), used)
 }
 
 const applyExpectation = (
@@ -59,7 +63,11 @@ const applyExpectation = (
     // The expected violation was found, so unknown verdicts of other runs are ignored. Errors and interrupts still
     // count.
     const failures = plain.reasons.filter((reason) => outcomeOfReason(reason) !== 'unknown')
-    return { ...deriveConclusion(failures), expected: `${wanted}: found it` }
+    return {
+      ...deriveConclusion(failures),
+      expected: `${wanted}: found it`,
+      excuses: [{ name: 'expected-violation', count: 1 }],
+    }
   }
   const also = found.some((type) => types.includes(type)) ? 'and also ' : ''
   return { ...plain, expected: `${wanted}, ${also}found ${others.join(', ')}` }
@@ -124,6 +132,7 @@ export class OutcomeTally {
       const message = `${judged} of ${runs} runs have a verdict, which is too few${why}`
       reasons.push({ code: 'too-few-verdicts', message })
     }
-    return applyExpectation(deriveConclusion(reasons, anomalies.size > 0), [...anomalies], expect)
+    const conclusion = applyExpectation(deriveConclusion(reasons, anomalies.size > 0), [...anomalies], expect)
+    return withExcuses(conclusion, this.excuses)
   }
 }

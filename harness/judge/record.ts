@@ -104,5 +104,7 @@ export const withNotes = (verdict: VerdictRecord, notes: readonly string[]): Ver
 })
 
 /** Adds excuses that no checker has granted. */
-export const withExcuses = (verdict: VerdictRecord, used: readonly UsedExcuse[]): VerdictRecord =>
-  used.length === 0 ? verdict : { ...verdict, excuses: mergeExcuses([...(verdict.excuses ?? []), ...used]) }
+export const withExcuses = <T extends Pick<VerdictRecord, 'outcome' | 'excuses'>>(
+  result: T,
+  used: readonly UsedExcuse[],
+): T => (used.length === 0 ? result : { ...result, excuses: mergeExcuses([...(result.excuses ?? []), ...used]) })

@@ -7,6 +7,7 @@
 import { z } from 'zod'
 import { branchesRecord } from '../branches.ts'
 import { ciRecord } from '../ci/record.ts'
+import { usedExcuses } from '../excuses.ts'
 import { findingPlan, findingStatus, huntRecord } from '../finding.ts'
 import { huntFinding } from '../hunt-page.ts'
 import { outcomes } from '../outcome.ts'
@@ -93,6 +94,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
   test: versioned({
     folder: z.string().exactOptional().describe('folder of the first run with the worst outcome'),
     results: z.array(verdictRecord).describe('one verdict per run'),
+    excuses: usedExcuses.exactOptional(),
     repeated: violationRateSchema.exactOptional().describe('with --runs'),
     kept: z
       .array(z.object({ node: z.string(), address: z.string(), shell: z.string() }))
@@ -101,6 +103,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
   }),
   hunt: versioned({
     ...conclusion,
+    excuses: usedExcuses.exactOptional(),
     tookMs: z.number().describe('duration of the hunt'),
     ...minimized,
     campaign: z
@@ -275,6 +278,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
         source: z.string(),
       }),
     ),
+    excuses: z.array(z.object({ ...plugIn, needs: z.string().describe('evidence without which it does not pass') })),
     knownBugs: bugs,
     seededBugs: bugs,
   })
@@ -310,6 +314,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
   replay: versioned({
     folder: z.string().exactOptional().describe('folder of the first replay with the worst outcome'),
     results: z.array(verdictRecord).describe('one verdict per replay'),
+    excuses: usedExcuses.exactOptional(),
     repeated: violationRateSchema.exactOptional().describe('with --runs or --seeds'),
     identical: count.exactOptional().describe('replays that gave the recorded history'),
     finding: findingStatus.exactOptional().describe('if the recorded run had a violation, and its replay has none'),

@@ -8,6 +8,7 @@ import {
   describeShard,
   describeSkippedCases,
   describeUntestedRules,
+  describeUsedExcuses,
   listFindingRows,
 } from './describe.ts'
 import { type CaseRecord, type CiRecord, sortWorstFirst } from './record.ts'
@@ -25,7 +26,9 @@ export const formatConsoleReport = (record: CiRecord): string => {
   const detailed = bad.filter(({ detail }) => detail !== undefined).slice(0, MAX_DETAILED_CASES)
   const rest = bad.filter((one) => !detailed.includes(one) && one.result !== 'not-run')
   const left = rest.length - MAX_CASE_LINES
-  const untested = describeUntestedRules(record).map((text) => printableLine(text, 500))
+  const gaps = [...describeUntestedRules(record), ...describeUsedExcuses(record)].map((text) =>
+    printableLine(text, 1000),
+  )
   const findings = listFindingRows(record)
     .slice(0, MAX_CASE_LINES)
     .map(({ label, file, says }) => `${chalk.bold(label)}  ${printableLine(file, 300)}\n  ${printableLine(says, 600)}`)
@@ -39,7 +42,7 @@ export const formatConsoleReport = (record: CiRecord): string => {
     ...(rest.length === 0 ? [] : [rest.slice(0, MAX_CASE_LINES).map(formatCaseLine).join('\n')]),
     ...(left > 0 ? [`and ${left} more`] : []),
     ...describeSkippedCases(record).map((text) => chalk.yellow(printableLine(text, MAX_SKIPPED_LENGTH))),
-    ...(untested.length === 0 ? [] : [chalk.yellow(untested.join('\n'))]),
+    ...(gaps.length === 0 ? [] : [chalk.yellow(gaps.join('\n'))]),
     ...[findings, adviseOnFindings(record), levels].flatMap((lines) => (lines.length === 0 ? [] : lines.join('\n'))),
     ...record.problems.map(({ message }) => chalk.red(printableLine(message))),
     `${shard === '' ? '' : `${shard}: `}${describeCounts(record.cases)} in ${Math.round(record.tookMs / 1000)} s`,

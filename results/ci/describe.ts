@@ -1,8 +1,10 @@
 /** Text helpers that all CI report formats share. */
 
+import { mergeExcuses } from '../../checkers/core/excuses.ts'
 import { appendTo } from '../../checkers/core/maps.ts'
 import { backendTraits } from '../backends.ts'
 import type { FindingState } from '../finding.ts'
+import { describeExcuses } from '../report/excuses.ts'
 import { listRuleTexts } from '../report/rules.ts'
 import { pluralize } from '../report/text.ts'
 import { tally } from '../tally.ts'
@@ -80,6 +82,14 @@ export const describeUntestedRules = ({ cases }: CiRecord): readonly string[] =>
     const rules = cases.flatMap((one) => (one.system === system ? (one.rules ?? []) : []))
     return listRuleTexts(rules, 'not-tested').map((text) => `not tested for ${system}: ${text}`)
   })
+
+/** Adds up the excuses of all cases of each system. */
+export const describeUsedExcuses = ({ cases }: CiRecord): readonly string[] =>
+  [...Map.groupBy(cases, ({ system }) => system)].flatMap(([system, own]) =>
+    describeExcuses(mergeExcuses(own.flatMap(({ excuses = [] }) => excuses))).map(
+      (text) => `excused for ${system}: ${text}`,
+    ),
+  )
 
 const FINDING_LABELS: Readonly<Record<FindingState, string>> = {
   new: 'new',

@@ -6,6 +6,7 @@
  */
 
 import { XMLBuilder } from 'fast-xml-parser'
+import { describeExcuses } from '../report/excuses.ts'
 import { describeRule, mergeRules, ruleLabels } from '../report/rules.ts'
 import { printableLine } from '../report/text.ts'
 import { describeRepeats, describeVerdict, truncateBytes } from './describe.ts'
@@ -66,7 +67,7 @@ interface Suite {
   readonly classname: string
   readonly tookMs: number
   readonly properties: Readonly<Record<string, string>>
-  /** One line for each rule. */
+  /** One line for each excuse and each rule. */
   readonly output?: string
   /** The failure, error or skipped element; absent if the case passed. */
   readonly ended?: ResultElement
@@ -122,7 +123,10 @@ const caseOf = (one: CaseRecord, maxBytes: number): Suite => {
     classname: `${one.system}.${one.workload}`,
     tookMs: one.tookMs,
     properties: propertiesOf(one),
-    output: truncateBytes(listRuleLines(one).join('\n'), maxBytes),
+    output: truncateBytes(
+      [...describeExcuses(one.excuses).map((text) => `excused: ${text}`), ...listRuleLines(one)].join('\n'),
+      maxBytes,
+    ),
     ...(ended === undefined ? {} : { ended }),
   }
 }
@@ -159,6 +163,7 @@ const propertiesOf = (one: CaseRecord): Readonly<Record<string, string>> => ({
   place: one.place,
   ...(one.run === undefined ? {} : { run: one.run }),
   ...(one.again === undefined ? {} : { again: describeRepeats(one) }),
+  ...Object.fromEntries((one.excuses ?? []).map(({ name, count }) => [`excuse.${name}`, String(count)])),
   ...one.environment,
 })
 

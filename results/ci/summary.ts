@@ -11,6 +11,7 @@ import {
   describeShard,
   describeSkippedCases,
   describeUntestedRules,
+  describeUsedExcuses,
   describeVerdict,
   listFindingRows,
   truncateBytes,
@@ -37,7 +38,9 @@ export const formatMarkdownSummary = (record: CiRecord, bytes = MAX_SUMMARY_BYTE
     ...describeSkippedCases(record).map(
       (text) => `\n### ${resultLabels['not-run']}\n\n${escapeMarkdown(text, MAX_SKIPPED_LENGTH)}\n`,
     ),
-    ...describeUntestedRules(record).map((text, nth) => `${nth === 0 ? '\n' : ''}- ${escapeMarkdown(text, 500)}\n`),
+    ...[...describeUntestedRules(record), ...describeUsedExcuses(record)].map(
+      (text, nth) => `${nth === 0 ? '\n' : ''}- ${escapeMarkdown(text, 1000)}\n`,
+    ),
     ...(passed.length === 0 ? [] : [TABLE]),
     ...passed.map(rowOf),
   ]

@@ -7,6 +7,7 @@ import type { Stats } from '../../checkers/core/checker.ts'
 import { listErrorReasons, outcomeOfReason, type ReasonCode } from '../outcome.ts'
 import type { Placement } from '../run.ts'
 import { suggestNextSteps } from './advice.ts'
+import { describeExcuses } from './excuses.ts'
 import { describeTestSubject, findVacuousRunReason, neverStarted, type ReportInput } from './findings.ts'
 import {
   formatPromise,
@@ -60,6 +61,7 @@ export const buildVerdictOverview = (findings: ReportInput, lastLines: readonly 
     // level.
     standing: isSettled || isViolated ? summarizeLevels(findings) : {},
     found: isSettled || isViolated || !hasStarted ? listFindingSummaries(findings) : listPassedCheckers(findings),
+    excuses: describeExcuses(verdict.excuses),
     notes: someLines(collectVerdictNotes(findings)),
     /** After a harness failure: the last log lines of each node, unless a problem already quotes a log. */
     lastLines: outcome === 'error' && verdict.reasons.every(({ log }) => !log) ? lastLines : [],

@@ -33,6 +33,7 @@ export const recordCase = (
     ...omitUndefined({
       proofFaults: report?.proofFaults,
       rules: result.verdict.rules,
+      excuses: summary.excuses,
       expected: summary.expected,
       detail,
       run: result.folder && (folder === undefined ? result.folder : relativePath(folder, result.folder)),

@@ -55,7 +55,7 @@ export const recordHunt = (request: SingleHuntRequest, report: HuntReport, folde
     backend: hunt.backend,
     ...deriveOutcomeFields(summary),
     says: violation?.anomaly.summary ?? summary.reasons[0]?.message ?? describeCounts(coverage),
-    ...omitUndefined({ rules, expected: summary.expected }),
+    ...omitUndefined({ rules, excuses: summary.excuses, expected: summary.expected }),
     tookMs,
     retried: [],
     environment: {},

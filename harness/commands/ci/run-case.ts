@@ -1,10 +1,13 @@
 /** Executes one case that is no hunt: a run, or the check of a finding. */
+
 import type { FindingStatus } from '../../../results/finding.ts'
 import { deriveConclusion, VALID } from '../../../results/outcome.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import { type CombinedConclusion, concludeRuns } from '../../judge/conclusions.ts'
+import { withExcuses } from '../../judge/record.ts'
 import { type CheckOptions, checkFinding, type FindingCheck } from '../../search/guard/check.ts'
 import { executeExactPlan, type KnownFindings } from '../../search/guard/known.ts'
+import { toKnownExcuse } from '../../search/loop/search.ts'
 import { findViolation } from '../../search/minimize/violation.ts'
 import { adviseUpdate } from '../findings.ts'
 import type { Case } from './case.ts'
@@ -28,7 +31,7 @@ export const runCase = async (one: Case, known: KnownFindings, options: CheckOpt
     )
     const violation = mayBeKnown && findViolation(result)
     const isKnown = violation && (await known.excuse(violation))
-    return { result, summary: isKnown ? { ...VALID, expected: 'it shows only known findings' } : conclude(result) }
+    return { result, summary: isKnown ? passAsKnown(result, 'it shows only known findings') : conclude(result) }
   }
   if (finding.plan.known !== undefined) return describeCheck(one, await known.check(finding))
   const exact = await executeExactPlan(finding, options)
@@ -40,13 +43,16 @@ export const runCase = async (one: Case, known: KnownFindings, options: CheckOpt
   return { result, summary: concludeRuns([result.verdict], run.expect, reasons) }
 }
 
+const passAsKnown = ({ verdict }: RunResult, expected: string): CombinedConclusion =>
+  withExcuses({ ...VALID, expected }, [...(verdict.excuses ?? []), toKnownExcuse(verdict)])
+
 const describeCheck = ({ finding, place: file }: Case, check: FindingCheck): CaseOutcome => {
   const { state, result, reasons } = check
   const { known } = finding!.plan
   const update = adviseUpdate(check, file)
   if (known !== undefined && (state === 'open' || state === 'moved')) {
     const says = [known, ...(state === 'moved' ? [check.says] : []), ...update].join('; ')
-    return { result, summary: { ...VALID, expected: `known: ${known}` }, finding: { state: 'known', says, file } }
+    return { result, summary: passAsKnown(result, `known: ${known}`), finding: { state: 'known', says, file } }
   }
   const hasPassed = state === 'fixed' || state === 'gone'
   const unmark = hasPassed && known ? ['remove "known" from the file, so that the job fails if the bug returns'] : []

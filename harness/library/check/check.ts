@@ -1,6 +1,8 @@
 /** Checks a recorded history, and fails a test unless it is valid. */
+
 import type { Anomaly } from '../../../checkers/core/checker.ts'
 import type { Reason } from '../../../results/outcome.ts'
+import { describeExcuses } from '../../../results/report/excuses.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { Model, ModelCall } from '../../judge/own-model.ts'
 import {
@@ -158,6 +160,7 @@ export const toCheckResult = ({ verdict }: JudgedHistory): CheckResult => {
     ...anomalies.slice(0, MAX_ANOMALIES).flatMap(describeAnomaly),
     ...(more > 0 ? [`and ${more} more anomalies`] : []),
     ...reasons.map(({ message }) => message),
+    ...describeExcuses(verdict.excuses).map((text) => `excused: ${text}`),
     ...notes.map((note) => `note: ${note}`),
   ]
   return { outcome, anomalies: anomalies as readonly Anomaly[], reasons, message: lines.join('\n') }

@@ -2,7 +2,9 @@
  * The search loop of hunts and of the check of a finding: a chooser plans runs, the executor runs several at a time,
  * and the results are counted until the time or run budget is used up.
  */
+
 import { rmSync } from 'node:fs'
+import type { UsedExcuse } from '../../../checkers/core/excuses.ts'
 import type { BackendName } from '../../../results/backends.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import {
@@ -27,11 +29,13 @@ import {
   type RunResult,
 } from '../../executor/executor.ts'
 import { type CombinedConclusion, OutcomeTally } from '../../judge/conclusions.ts'
+import { withExcuses } from '../../judge/record.ts'
 import type { PrintLine } from '../../run/progress.ts'
 import { type Hunt, hasPerformanceGoals } from '../hunt/draw.ts'
 import type { ChosenRun, StrategyAccount } from '../hunt/scheduler.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
 import type { MapCase } from '../sweep/agenda.ts'
+import { ExcusedRuns } from './excused-runs.ts'
 import type { SweepCoverage } from './levels.ts'
 
 /** Plans the runs of a search: see `../hunt/strategies.ts`. */
@@ -63,7 +67,7 @@ export interface SearchOptions {
   readonly budgetMs: number
   /** The maximum number of runs that the chooser plans. */
   readonly maxRuns: number
-  /** Whether a known finding explains a violation. Such a run counts as valid, and leaves no files. */
+  /** Whether a known finding explains a violation. Such a run counts as valid. */
   readonly excuse?: ((violation: Violation) => Promise<boolean>) | undefined
   readonly printLine: PrintLine
   readonly signal: AbortSignal
@@ -85,15 +89,21 @@ export const toBranchJob = (run: RunRecord, isSmall: boolean): Job => ({
   isRecorded: true,
 })
 
-/** Turns a violation that a known finding explains into a valid run without files. */
+export const toKnownExcuse = ({ anomalies }: RunResult['verdict']): UsedExcuse => ({
+  name: 'known-finding',
+  count: 1,
+  detail: anomalies[0]!.summary,
+})
+
+/** Turns a violation that a known finding explains into a valid run. */
 export const applyExcuse = async (result: RunResult, excuse: SearchOptions['excuse']): Promise<RunResult> => {
   const violation = findViolation(result)
   if (violation === undefined || !(await excuse?.(violation))) return result
-  const { folder, report: _, verdict, ...rest } = result
-  if (folder !== undefined) rmSync(folder, { recursive: true, force: true })
+  const { report: _, verdict, ...rest } = result
   const conclusion = deriveConclusion(verdict.reasons.filter((one) => outcomeOfReason(one) !== 'unknown'))
   const rules = verdict.rules?.filter(({ status }) => status !== 'undecided') ?? []
-  return { ...rest, isKnown: true, verdict: { ...verdict, ...conclusion, valid: true, anomalies: [], rules } }
+  const valid = { ...verdict, ...conclusion, valid: true, anomalies: [], rules }
+  return { ...rest, isKnown: true, verdict: withExcuses(valid, [toKnownExcuse(verdict)]) }
 }
 
 /**
@@ -127,7 +137,11 @@ export class Search {
   private errors = 0
   private isStopped = false
 
-  constructor(private readonly options: SearchOptions) {}
+  private readonly logs: ExcusedRuns
+
+  constructor(private readonly options: SearchOptions) {
+    this.logs = new ExcusedRuns(options)
+  }
 
   get tookMs(): number {
     return monotonicMs() - this.begunMs
@@ -172,7 +186,7 @@ export class Search {
     )
     const { verdict } = result
     if (verdict.outcome === 'interrupted' || hasReason(verdict, 'not-run')) return undefined
-    this.count(chosen, result)
+    this.count(chosen, await this.logs.keep(run, result))
     if (isSlow) printLine(`${name}: ${describeOutcome(result)}`, 'step')
     this.errors = verdict.outcome === 'error' ? this.errors + 1 : 0
     if (this.errors === MAX_ERRORS) {

@@ -16,6 +16,7 @@ import { files } from '../../store.ts'
 import { tally } from '../../tally.ts'
 import { hasUserTestError, suggestNextSteps } from '../advice.ts'
 import { groupErrors } from '../errors.ts'
+import { describeExcuses } from '../excuses.ts'
 import { buildReportInput, describeSystem, hasFaultRecords, neverStarted, type ReportInput } from '../findings.ts'
 import { collectVerdictNotes } from '../first-screen.ts'
 import { formatPromise, headline, listFindingSummaries } from '../headline.ts'
@@ -130,6 +131,7 @@ const summaryLines = (findings: ReportInput): readonly string[] => {
     ...(verdict.valid === false || neverStarted(findings) || hasUserTestError(findings)
       ? []
       : [...listRules('held'), ...listRules('not-tested')]),
+    ...labelled('excused', describeExcuses(verdict.excuses)),
     ...labelled('level', levels === undefined ? [] : [levels]),
     ...labelled('next', suggestNextSteps(findings)),
   ]

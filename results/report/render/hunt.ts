@@ -2,8 +2,10 @@
  * Renders the page of a hunt as one HTML file. It has no script, and its Content-Security-Policy allows only its own
  * style. Every text is escaped, because it may come from the tested system.
  */
+
 import { type HuntPage, type MapCell, type MapTable, type Mark, marks, REFRESH_MS } from '../../hunt-page.ts'
 import { files } from '../../store.ts'
+import { describeExcuses } from '../excuses.ts'
 import { contentPolicy, htmlPage } from '../html-page.ts'
 import { pageFiles } from '../page-files.ts'
 import { ruleLabels } from '../rules.ts'
@@ -146,6 +148,10 @@ export const renderHuntPage = async (page: HuntPage): Promise<{ readonly html: s
     '<main>',
     ...renderHead(page),
     ...renderSection('Findings by cause', findings.map(renderFinding)),
+    ...renderSection(
+      'Excused',
+      describeExcuses(page.excuses).map((text) => tag('p', text)),
+    ),
     ...renderSection('Workers', renderWorkers(page)),
     ...renderSection('What was tried', tables.length === 0 ? [] : [renderLegend(tables), ...tables.map(renderTable)]),
     ...renderSection('Rules', renderRules(page)),

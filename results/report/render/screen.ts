@@ -2,11 +2,14 @@
  * A violation on one terminal screen: the broken rule, the few rows that cause it, the command that repeats it, and the
  * report. `console.ts` has the long form, for `--verbose` and for verdicts without a violation.
  */
+
 import chalk from 'chalk'
+import { isForFailure } from '../../../checkers/core/excuses.ts'
 import { backendTraits } from '../../backends.ts'
 import { listErrorReasons } from '../../outcome.ts'
 import { formatReplayCommand, shortenPath } from '../../replay-command.ts'
 import type { RunRecord } from '../../run.ts'
+import { describeExcuses } from '../excuses.ts'
 import { buildReportInput, describeSystem, hasFaultRecords, type ReportInput } from '../findings.ts'
 import { collectVerdictNotes } from '../first-screen.ts'
 import { listFindingSummaries } from '../headline.ts'
@@ -101,6 +104,7 @@ const causeLines = (report: ConsoleReport, findings: ReportInput, room: number):
 }
 
 const noteLines = (findings: ReportInput): readonly (readonly string[])[] => [
+  ...describeExcuses(findings.verdict.excuses?.filter(isForFailure)).map((text) => formatFact('excused', text, 2)),
   ...collectVerdictNotes(findings).map((text) => formatFact('note', text, 2)),
   formatFact('level', describeLevels(findings), 2),
 ]

@@ -15,7 +15,7 @@ import { LogRow } from './log-row.tsx'
 import { StoryDiagram } from './story.tsx'
 
 export const Verdict = ({ data: { page }, view }: PanelProps) => {
-  const { headline, standing, figures, notes } = page
+  const { headline, standing, figures, excuses, notes } = page
   const [proof, ...others] = page.proofs
   const drawn = proof?.drawing === undefined ? undefined : proof
   const isSettled = page.outcome === 'valid' || page.outcome === 'violation'
@@ -91,6 +91,9 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
       {isStoryFirst ? null : cause}
       <FactList class="figures" facts={figures} />
       {isSettled ? reasons : null}
+      {excuses.length === 0 ? null : (
+        <FactList class="claims" facts={[{ name: 'Excused', text: <LineList texts={excuses} /> }]} />
+      )}
       {notes.length === 0 ? null : (
         <FactList class="claims" facts={[{ name: 'Notes', text: <LineList texts={notes} /> }]} />
       )}
