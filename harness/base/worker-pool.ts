@@ -1,7 +1,7 @@
 /** Worker threads that run one task at a time. Used by `schism hunt`, `ci`, `check` and `serve`. */
 import { createRequire } from 'node:module'
 import { fileURLToPath } from 'node:url'
-import type { MessagePort } from 'node:worker_threads'
+import type { MessagePort, Worker } from 'node:worker_threads'
 import { isIsolated } from './isolation.ts'
 
 export interface WorkerPoolOptions {
@@ -28,6 +28,34 @@ const createInlinePool = <Task, Result>(file: URL): WorkerPool<Task, Result> => 
   destroy: async () => {},
 })
 
+/**
+ * V8's own limit is no way to stop a thread: if one large allocation passes it, V8 aborts the whole process. So that
+ * limit lies this far beyond twice the thread's, and the pool measures its threads instead.
+ */
+const HEADROOM_BYTES = 2 ** 31
+const MEASURE_MS = 20
+
+const isBeyond = async (thread: Worker, memoryBytes: number): Promise<boolean> => {
+  const isFull = async (): Promise<boolean> => (await thread.getHeapStatistics()).used_heap_size > memoryBytes
+  if (!(await isFull())) return false
+  // Garbage does not count. A profile is the only request that makes a busy thread collect it.
+  await (await thread.startHeapProfile({ forceGC: true })).stop()
+  return isFull()
+}
+
+/** Returns a function that fails the thread, as Node would, if it uses too much memory. */
+const createMemoryGuard = (memoryBytes: number): ((thread: Worker) => Promise<void>) => {
+  const measuring = new WeakSet<Worker>()
+  return async (thread) => {
+    if (measuring.has(thread)) return
+    measuring.add(thread)
+    // A thread that is starting or has ended cannot be measured.
+    const isTooLarge = await isBeyond(thread, memoryBytes).catch(() => false)
+    if (!isTooLarge) measuring.delete(thread)
+    else thread.emit('error', Object.assign(new Error('out of memory'), { code: 'ERR_WORKER_OUT_OF_MEMORY' }))
+  }
+}
+
 /** @param file the module whose default export runs a task: `new URL('./worker.js', import.meta.url)` */
 export const workerPool = <Task, Result>(
   file: URL,
@@ -45,22 +73,27 @@ export const workerPool = <Task, Result>(
     atomics: 'disabled',
     ...(memoryBytes === undefined
       ? {}
-      : { resourceLimits: { maxOldGenerationSizeMb: Math.ceil(memoryBytes / 2 ** 20) } }),
+      : { resourceLimits: { maxOldGenerationSizeMb: Math.ceil((2 * memoryBytes + HEADROOM_BYTES) / 2 ** 20) } }),
   })
   // Piscina reports a thread that fails to start only by this event, and would keep the tasks waiting for ever.
   const rejecters = new Set<(error: Error) => void>()
   pool.on('error', (error: Error) => {
     for (const reject of rejecters) reject(error)
   })
+  const guard = memoryBytes === undefined ? undefined : createMemoryGuard(memoryBytes)
   return {
     run: (task, options) =>
       new Promise((resolve, reject) => {
         rejecters.add(reject)
+        const measuring = guard && setInterval(() => pool.threads.forEach(guard), MEASURE_MS).unref()
         pool
           // Piscina derives the type of `transferList` from the wrong overload of `postMessage`.
           .run(task, options as Parameters<typeof pool.run>[1])
           .then(resolve, reject)
-          .finally(() => rejecters.delete(reject))
+          .finally(() => {
+            rejecters.delete(reject)
+            clearInterval(measuring)
+          })
       }),
     destroy: () => pool.destroy(),
   }
