@@ -12,6 +12,7 @@ import { omitUndefined } from './defined.ts'
 import { parameterValues } from './parameter-values.ts'
 import type { RunParameters } from './run-parameters.ts'
 import { schedule } from './schedule.ts'
+import { decodeText } from './utf8.ts'
 
 /** The results of several runs against one version. */
 export const versionResult = z.strictObject({
@@ -116,6 +117,6 @@ export const readKnownBugs = (folder: string): ReadonlyMap<string, KnownBug> =>
       .toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }))
       .map((file) => [
         file.slice(0, -SUFFIX.length),
-        knownBug.parse(JSON.parse(readFileSync(join(folder, file), 'utf8'))),
+        knownBug.parse(JSON.parse(decodeText(readFileSync(join(folder, file))))),
       ]),
   )

@@ -2,6 +2,7 @@
  * Opens untrusted files. A run's folder can come from a bug report: a symbolic link in it could copy a private file
  * into a report, and a named pipe or a device would block its reader for ever.
  */
+
 import {
   closeSync,
   constants,
@@ -14,6 +15,7 @@ import {
   statSync,
 } from 'node:fs'
 import { dirname } from 'node:path'
+import { decodeText } from './utf8.ts'
 
 export interface FileRules {
   /** Whether to follow symbolic links. Set it only for a path that the user has named. */
@@ -71,6 +73,9 @@ export const readRegularFile = (path: string, rules: FileRules = {}): Buffer => 
     closeSync(descriptor)
   }
 }
+
+/** The text of a regular file. @throws like `readRegularFile`, and for text that is not UTF-8 */
+export const readTextFile = (path: string, rules: FileRules = {}): string => decodeText(readRegularFile(path, rules))
 
 /** The sorted names of the regular files in a folder; none if the folder is missing or is a link. */
 export const listRegularFiles = (folder: string): readonly string[] =>

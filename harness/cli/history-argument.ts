@@ -1,7 +1,9 @@
 /** The argument of the commands that read a history: a file, standard input, or any run. */
+
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { basename } from 'node:path'
 import { FINDING_PLAN_FILE, files, isFileOfRun, LATEST } from '../../results/store.ts'
+import { decodeText } from '../../results/utf8.ts'
 import { UsageError } from '../base/errors.ts'
 import type { ParsedOptionValues } from './command.ts'
 import { resolveStore, type storeOption } from './shared-options.ts'
@@ -37,7 +39,7 @@ const isPlanOfFinding = (path: string): boolean => {
   try {
     const stats = statSync(path)
     const isSmall = path.endsWith('.json') && stats.isFile() && stats.size <= MAX_PLAN_BYTES
-    return isSmall && 'violates' in JSON.parse(readFileSync(path, 'utf8'))
+    return isSmall && 'violates' in JSON.parse(decodeText(readFileSync(path)))
   } catch {
     // The reader of histories says what is wrong with the file.
     return false

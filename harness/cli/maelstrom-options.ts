@@ -2,10 +2,12 @@
  * Translates Maelstrom's options to schism's, so that a Maelstrom command line runs unchanged. A test with `--bin` also
  * gets Maelstrom's defaults (jepsen-io/maelstrom, src/maelstrom/core.clj).
  */
+
 import { existsSync, readFileSync } from 'node:fs'
 import { isolationLevels, listImpliedLevels, resolveIsolationLevel } from '../../checkers/shared/isolation-lattice.ts'
 import { consistencyModels } from '../../checkers/shared/promises.ts'
 import { quote } from '../../results/command-line.ts'
+import { decodeText } from '../../results/utf8.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
 import { formatDidYouMean } from '../base/suggestion.ts'
 
@@ -123,7 +125,7 @@ const splitWords = (words: readonly string[]): SplitArguments => {
 
 const readNodesFile = (file: string): string => {
   try {
-    return readFileSync(file, 'utf8')
+    return decodeText(readFileSync(file))
   } catch (error) {
     throw new UsageError(`--nodes-file ${file}: ${messageOf(error)}`)
   }

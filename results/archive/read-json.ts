@@ -2,12 +2,12 @@
 
 import type { z } from 'zod'
 import { refuseDeepNesting } from '../formats/rounded-numbers.ts'
-import { readRegularFile } from '../regular-file.ts'
+import { readTextFile } from '../regular-file.ts'
 import { StoreError, withFileError } from '../store.ts'
 
 /** @throws StoreError naming the file and the first field that is wrong */
 export const readJson = <T>(path: string, shape: z.ZodType<T>): T => {
-  const text = withFileError(path, 'cannot be read', () => readRegularFile(path).toString())
+  const text = withFileError(path, 'cannot be read', () => readTextFile(path))
   const json: unknown = withFileError(path, 'is not JSON', () => JSON.parse(text))
   const parsed = shape.safeParse(withFileError(path, 'is damaged', () => refuseDeepNesting(json)))
   if (parsed.success) return parsed.data

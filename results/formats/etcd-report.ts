@@ -3,8 +3,11 @@
  * with `operations.json` and `watch.json`. Each file is a sequence of JSON objects. Requests and responses become the
  * values of events as they are, without their empty fields. The checker `etcd-report` knows what they mean.
  */
+
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { withFileError } from '../store.ts'
+import { decodeText } from '../utf8.ts'
 import { type FolderFormat, readWholeFile } from './folder-format.ts'
 import { type RawEvent, truncate } from './format.ts'
 import { FormatError } from './format-error.ts'
@@ -57,10 +60,10 @@ interface Operation {
  */
 const readObjects = (path: string): Found[] => {
   if (!existsSync(path)) return []
+  const bytes = readWholeFile(path)
   let line = 1
   // Split at each `{` in the first column. Only top-level objects begin there, whether or not the file is indented.
-  return readWholeFile(path)
-    .toString()
+  return withFileError(path, 'cannot be read', () => decodeText(bytes))
     .split(/^(?=\{)/m)
     .flatMap((text) => {
       const place = `${path}:${line}`

@@ -122,7 +122,7 @@ const readFrom = (fill: FillBuffer, name: string, options: ReadOptions) => {
   if (isEmpty && !options.isGrowing)
     throw new FormatError(`${name}: the file is empty: expected a history, one event a line`)
   // A growing file may still be empty. Read it as EDN, which accepts every option.
-  const format = isEmpty ? edn : formatOf(head, name, options.format)
+  const format = isEmpty ? edn : formatOf(source, head, options.format)
   if (options.isGrowing && format === json)
     throw new FormatError(`${name}: found one JSON array: expected one event a line in a growing history`)
   if (options.independent !== undefined && !format.jepsen)
@@ -135,13 +135,15 @@ const readFrom = (fill: FillBuffer, name: string, options: ReadOptions) => {
   throw new FormatError(`${name}: no event in ${source.line} lines: expected a history in the format ${format.name}`)
 }
 
-const formatOf = (head: string, name: string, wanted: FormatName | undefined): HistoryFormat => {
+const formatOf = (source: ByteSource, head: string, wanted: FormatName | undefined): HistoryFormat => {
+  const { name } = source
   const ofFolders = folderFormats.find((format) =>
     wanted === undefined ? format.recognisesFile(head) : format.name === wanted,
   )
   if (ofFolders !== undefined)
     throw new FormatError(`${name}: found one file: expected the folder with ${ofFolders.summary}`)
   const found = formats.find((format) => (wanted === undefined ? format.recognises(head) : format.name === wanted))
+  if (found !== dbcop) source.requireText()
   if (found !== undefined) return found
   const first = head.split('\n').find((line) => line.trim() !== '') ?? ''
   const expected = formats

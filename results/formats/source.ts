@@ -2,6 +2,8 @@
  * A buffer over a file that is read in chunks. It holds the unconsumed bytes and tracks the line number. A zero
  * sentinel always follows the last byte, so scanners need no bounds checks.
  */
+import { isUtf8 } from 'node:buffer'
+import { createDecoder, NOT_UTF8 } from '../utf8.ts'
 import { FormatError } from './format-error.ts'
 
 /**
@@ -26,6 +28,7 @@ export class ByteSource {
   /** The offset at which the current line begins; negative if its beginning has left the buffer. */
   private lineStart = 0
   private filled = false
+  private decoder: ReturnType<typeof createDecoder> | undefined
 
   /**
    * @param name the file name for error messages
@@ -60,7 +63,18 @@ export class ByteSource {
     this.filled = length === maxBytes
     this.end += length
     this.bytes[this.end] = 0
+    this.validate(this.end - length)
     return length > 0
+  }
+
+  /**
+   * Refuses bytes that are not UTF-8, from now on. The file may end inside a character, because its writer may have
+   * been killed.
+   * @throws FormatError
+   */
+  requireText(): void {
+    this.decoder = createDecoder()
+    this.validate(this.at)
   }
 
   /** Returns the rest of the file, for formats that cannot be parsed in chunks. */
@@ -101,6 +115,20 @@ export class ByteSource {
   error(offset: number, message: string): FormatError {
     this.advance(offset)
     return new FormatError(`${this.name}:${this.line}:${offset - this.lineStart + 1}: ${message}`, this.line)
+  }
+
+  private validate(from: number): void {
+    try {
+      this.decoder?.decode(this.bytes.subarray(from, this.end), { stream: true })
+    } catch {
+      // The decoder does not say where it has failed.
+      for (;;) {
+        const newline = this.bytes.indexOf(NEWLINE, this.at)
+        if (newline < 0 || newline >= this.end || !isUtf8(this.bytes.subarray(this.at, newline))) break
+        this.newline(newline)
+      }
+      throw new FormatError(`${this.name}:${this.line}: ${NOT_UTF8}`, this.line)
+    }
   }
 
   private grow(): void {

@@ -6,7 +6,7 @@
 import { z } from 'zod'
 import { refuseDeepNesting } from '../../../results/formats/rounded-numbers.ts'
 import { withMigration } from '../../../results/migrations.ts'
-import { type FileRules, readRegularFile } from '../../../results/regular-file.ts'
+import { type FileRules, readTextFile } from '../../../results/regular-file.ts'
 import { executedSchedule, type Schedule, schedule, toReplaySchedule } from '../../../results/schedule.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import { describeUnreadable, UsageErrors } from '../../base/input-errors.ts'
@@ -72,7 +72,7 @@ const readContent = (file: string): Schedule => {
 export const readJson = (file: string, rules: FileRules = { followsLinks: true }): unknown => {
   let text: string
   try {
-    text = readRegularFile(file, rules).toString()
+    text = readTextFile(file, rules)
   } catch (error) {
     throw new UsageError(describeUnreadable(file, error))
   }

@@ -21,7 +21,6 @@ describe('an env file', () => {
     ['A=pa$!s%w $1 $- $(date) end$', { A: 'pa$!s%w $1 $- $(date) end$' }],
     ['SHELL_VAR\nNONE\nA=1', { SHELL_VAR: 'shell', A: '1' }],
     ['A=1\r\nB=2\r\n', { A: '1', B: '2' }],
-    ['\uFEFFA=1', { A: '1' }],
   ])('%j is parsed as %j', (text, values) => {
     expect(read(text)).toEqual(values)
   })

@@ -17,7 +17,7 @@ export const readVariables = (text: string, lookUp: LookUp, earlier: EnvValues =
   const found = new Map<string, string>()
   const value = (name: string): string | undefined => lookUp(name) ?? found.get(name) ?? getOwnValue(earlier, name)
   const fill = (raw: string): string => interpolate(raw, { value, unset: () => {} })
-  let rest = text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n')
+  let rest = text.replaceAll('\r\n', '\n')
   const lineOf = (end: string): number => text.split('\n').length - end.split('\n').length + 1
   for (;;) {
     rest = rest.replace(/^(\s+|#[^\n]*)+/, '')

@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs'
 import { devNull } from 'node:os'
 import { dirname, join } from 'node:path'
 import { getOwnValue } from '../../../checkers/core/maps.ts'
-import { readRegularFile } from '../../../results/regular-file.ts'
+import { readTextFile } from '../../../results/regular-file.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import { describeUnreadable } from '../../base/input-errors.ts'
 import { addSecretVariables } from '../../base/secrets.ts'
@@ -88,7 +88,7 @@ export const readProjectFile = (path: string, need: Need): string | undefined =>
   if (path === devNull) return ''
   pathsRead?.add(path)
   try {
-    return readRegularFile(path, { followsLinks: true, maxBytes: MAX_BYTES }).toString()
+    return readTextFile(path, { followsLinks: true, maxBytes: MAX_BYTES })
   } catch (error) {
     if (need === 'optional' && (error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     const other = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml']

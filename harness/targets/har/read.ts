@@ -1,6 +1,8 @@
 /** Reads the requests of one site from an HTTP Archive (HAR 1.2), as browsers export it. */
+
 import { readFileSync } from 'node:fs'
 import { z } from 'zod'
+import { decodeText } from '../../../results/utf8.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import { quoteUnsafeIntegers } from '../../base/long-integers.ts'
 
@@ -77,7 +79,7 @@ const toExchange = ({ request, response: { status, headers, content } }: z.infer
 const load = (file: string) => {
   let json: string
   try {
-    json = readFileSync(file, 'utf8').trim()
+    json = decodeText(readFileSync(file))
   } catch (error) {
     throw new UsageError(`--har: ${messageOf(error)}; expected a file that a browser has exported`)
   }

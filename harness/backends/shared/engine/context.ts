@@ -2,10 +2,12 @@
  * Packs a folder as a build context. Skips the files in `.dockerignore`, and schism's own results, which would change
  * the image after every run. The archive is reproducible: names are sorted and root owns everything.
  */
+
 import { lstat, readdir, readFile } from 'node:fs/promises'
 import { join, posix } from 'node:path'
 import untypedIgnore from '@balena/dockerignore'
 import { isSchismOutput } from '../../../../results/store.ts'
+import { decodeText } from '../../../../results/utf8.ts'
 import { type ArchiveEntry, describeFile, packEntries } from './archive.ts'
 
 interface ContextOptions {
@@ -50,7 +52,7 @@ const listPaths = async (root: string, below: string): Promise<readonly string[]
 /** Reads `<Dockerfile>.dockerignore`, or else the folder's `.dockerignore`. */
 const readIgnored = async (folder: string, dockerfile: string): Promise<(path: string) => boolean> => {
   for (const name of [`${dockerfile}.dockerignore`, '.dockerignore']) {
-    const text = await readFile(join(folder, name), 'utf8').catch(() => undefined)
+    const text = await readFile(join(folder, name)).then(decodeText, () => undefined)
     if (text === undefined) continue
     const rules = dockerIgnore({ ignorecase: false }).add(text)
     return (path) => rules.ignores(path)

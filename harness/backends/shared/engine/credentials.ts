@@ -1,8 +1,10 @@
 /** Finds the `docker login` credentials for a registry. The engine stores none, so each pull must send them. */
+
 import { readFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
+import { decodeText } from '../../../../results/utf8.ts'
 import { addSecret } from '../../../base/secrets.ts'
 import { callEngine, type Engine } from './engine.ts'
 
@@ -34,7 +36,8 @@ export const findCredentials = async (
   registry: string | undefined,
   folder = process.env.DOCKER_CONFIG || join(homedir(), '.docker'),
 ): Promise<Credentials | undefined> => {
-  const config: DockerConfig | undefined = await readFile(join(folder, 'config.json'), 'utf8')
+  const config: DockerConfig | undefined = await readFile(join(folder, 'config.json'))
+    .then(decodeText)
     .then(JSON.parse)
     .catch(() => undefined)
   if (!config) return undefined

@@ -3,9 +3,11 @@
  * to be pulled from a registry. To avoid that, we first try the built-in parser, then the built-in parser with newer
  * syntax translated (dialect.ts), and only then the named parser.
  */
+
 import { readFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { isAbsolute, relative, resolve, sep } from 'node:path'
+import { decodeText } from '../../../../results/utf8.ts'
 import { EnvironmentError, messageOf } from '../../../base/errors.ts'
 import type { ImageBuild } from '../../../plugin/container.ts'
 import { ensureBaseImage } from './base-image.ts'
@@ -46,7 +48,7 @@ const buildIn = async (
   const path = relative(folder, resolve(folder, dockerfile))
   const isInside = text === undefined && !path.startsWith('..') && !isAbsolute(path)
   const dockerfilePath = isInside ? path.replaceAll(sep, '/') : OWN_DOCKERFILE
-  const written = text ?? (await readFile(resolve(folder, dockerfile), 'utf8'))
+  const written = text ?? decodeText(await readFile(resolve(folder, dockerfile)))
   for (const release of listBaseReleases(written))
     await ensureBaseImage(engine, release, naming.progress ?? (() => {}), naming.signal)
   const buildWith = (content: string, more: Readonly<Record<string, string>> = {}) =>

@@ -2,10 +2,12 @@
  * Chooses the container engine, with the same precedence as `docker`: DOCKER_HOST, DOCKER_CONTEXT, then the current
  * context. Podman's CONTAINER_HOST comes next. The well-known sockets are tried only if none of these is set.
  */
+
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { decodeText } from '../../../../../results/utf8.ts'
 import { messageOf } from '../../../../base/errors.ts'
 import { formatDidYouMean } from '../../../../base/suggestion.ts'
 import {
@@ -119,7 +121,7 @@ const configFolder = ({ env, home }: ControllerHost): string => env.DOCKER_CONFI
 /** Ignores an unreadable file, as `docker` does. */
 const readJson = (file: string) => {
   try {
-    return JSON.parse(readFileSync(file, 'utf8').replace(/^\uFEFF/, ''))
+    return JSON.parse(decodeText(readFileSync(file)))
   } catch {
     return undefined
   }
