@@ -2,8 +2,10 @@
  * Writes the first test of a project with a compose file, for `schism init`. It runs as it is, and says what to fill
  * in.
  */
+
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
+import { withFileError } from '../../results/store.ts'
 import { UsageError } from '../base/errors.ts'
 import { ComposeProject } from './compose/read.ts'
 import { findEntryService, guessJobs, listByRole, type ServiceRole } from './compose/roles.ts'
@@ -45,7 +47,7 @@ const findUnusualFile = (folder: string): string | undefined => {
     if (entry.isDirectory())
       return COMPOSE_FILES.map((file) => `${name}/${file}`).filter((file) => existsSync(join(folder, file)))
     const isYaml = entry.isFile() && /(?<!\.override)\.ya?ml$/.test(name)
-    return isYaml && /^services:/m.test(readFileSync(join(folder, name), 'utf8')) ? [name] : []
+    return isYaml && /^\uFEFF?services:/m.test(readFileSync(join(folder, name), 'utf8')) ? [name] : []
   })
   if (found.length > 1)
     throw new UsageError(`found the compose files ${found.join(', ')}; expected --compose with one of them`)
@@ -138,6 +140,7 @@ export const scaffoldTest = (folder: string, files: readonly string[], har?: str
     )
   const front = { service: project.groupOf(service), port: listTcpPorts(project, service)[0]! }
   const visit = har === undefined ? EXAMPLE : writeVisit(readArchive(har))
-  writeFileSync(join(folder, TEST_FILE), formatTest(files, envFiles, { applications, databases, jobs }, front, visit))
+  const test = formatTest(files, envFiles, { applications, databases, jobs }, front, visit)
+  withFileError(TEST_FILE, 'cannot be written', () => writeFileSync(join(folder, TEST_FILE), test))
   return { file: TEST_FILE, applications, databases, jobs, variables: visit.variables }
 }

@@ -1,6 +1,8 @@
 /** Starter templates for `schism init`. They are folders in `examples/`, which the tests also run. */
+
 import { cpSync, existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { withFileError } from '../../results/store.ts'
 import { UsageError } from '../base/errors.ts'
 
 export const starterTemplates = {
@@ -73,6 +75,7 @@ export const writeTemplate = (start: TemplateName, folder: string, only?: readon
   const names = only ?? readdirSync(from)
   const taken = names.filter((name) => existsSync(join(folder, name)))
   if (taken.length > 0) throw new UsageError(`already in this folder: ${taken.join(', ')}; nothing was written`)
-  for (const name of names) cpSync(join(from, name), join(folder, name), { recursive: true })
+  for (const name of names)
+    withFileError(name, 'cannot be written', () => cpSync(join(from, name), join(folder, name), { recursive: true }))
   return names
 }
