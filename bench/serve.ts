@@ -9,9 +9,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { serve } from '../harness/commands/serve/server.ts'
-import { INDEX_FILE, RunIndex } from '../results/archive/index.ts'
+import { RunIndex } from '../results/archive/index.ts'
 import { readRunRow } from '../results/archive/row.ts'
-import { files, listRuns } from '../results/store.ts'
+import { files, INDEX_FILE, listRuns } from '../results/store.ts'
 import { formatTable, median, startCpuClock } from './measure.ts'
 
 const ROUNDS = 5

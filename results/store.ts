@@ -6,6 +6,7 @@
  * All I/O is synchronous on purpose. The folder and the verdict are written once per run, and the history is flushed
  * every few milliseconds, so asynchronous writes would only queue up.
  */
+
 import {
   accessSync,
   closeSync,
@@ -22,8 +23,10 @@ import {
 } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import type { HistoryEvent } from '../checkers/core/history/history.ts'
-import { linkFolder, replaceFile, replaceLink } from './platform.ts'
+import { linkFolder, replaceLink } from './platform.ts'
+import { readTextFile } from './regular-file.ts'
 import type { RunRecord, VerdictRecord } from './run.ts'
+import { replaceContent } from './write-file.ts'
 
 /** The store cannot be used as asked. `message` is one line that names the file and, if any, the field. */
 export class StoreError extends Error {
@@ -47,8 +50,17 @@ export const storeFolders = {
   checks: 'checks',
 } as const
 
-/** Marks the folders in which hunts keep their state and their pages. */
-export const HUNTS_MARK = '.schism-hunts'
+/** Marks a folder that has nothing but schism's output. */
+const OUTPUT_MARK = '.schism-output'
+
+/** The marks in stores of version 1: of the state and the pages of hunts, and of a folder to which `ci` has written. */
+const EARLIER_MARKS = { hunts: '.schism-hunts', ci: '.schism-ci' } as const
+
+/** The cache of `schism runs`. */
+export const INDEX_FILE = '.index.json'
+
+/** Findings are meant to be committed, also if the user saves them in the store. */
+const GITIGNORE = '# Written by schism.\n/*\n!/findings/\n'
 
 /** The names of a run's files. */
 export const files = {
@@ -94,7 +106,7 @@ export const runFolder = (store: string, id: string): string => {
 /** Makes the store if it is missing. @throws StoreError if runs cannot be written there */
 export const openStore = (store: string): void =>
   withFileError(store, 'cannot be used as a store', () => {
-    mkdirSync(store, { recursive: true })
+    claimFolder(store)
     accessSync(store, constants.W_OK)
   })
 
@@ -106,7 +118,10 @@ export const createRunFolder = (store: string, id: string): string => {
   const folder = runFolder(store, id)
   openStore(store)
   withFileError(folder, 'cannot be made', () => mkdirSync(folder))
-  withFileError(folder, 'cannot be written to', () => mkdirSync(join(folder, files.logs)))
+  withFileError(folder, 'cannot be written to', () => {
+    if (!isSchismOutput(store)) claimFolder(folder)
+    mkdirSync(join(folder, files.logs))
+  })
   updateLatestLink(store, id)
   return folder
 }
@@ -120,14 +135,47 @@ export const listRuns = (store: string): readonly StoredRun[] => {
     .sort((a, b) => (a.id < b.id ? 1 : -1))
 }
 
+/** Whether a folder has schism's mark. Images of tested systems are built without such folders. */
+export const isSchismOutput = (path: string): boolean =>
+  [OUTPUT_MARK, EARLIER_MARKS.hunts].some((mark) => existsSync(join(path, mark)))
+
 /**
- * Whether a path is something that schism wrote: a run, the output of CI, the state of hunts, or the link to a run.
- * Images of tested systems are built without it.
+ * Makes a folder for output, marks it, and hides it from git. A folder that has files of the user gets neither, because
+ * these would then be missing from images and commits.
  */
-export const isSchismOutput = (path: string): boolean => {
-  const has = (name: string): boolean => existsSync(join(path, name))
-  const isRun = has(files.run) && (has(files.history) || has(files.logs))
-  return isRun || [HUNTS_MARK, '.schism-ci', 'ci.json'].some(has)
+export const claimFolder = (folder: string): void => {
+  mkdirSync(folder, { recursive: true })
+  if (existsSync(join(folder, OUTPUT_MARK)) || resolve(folder) === process.cwd() || !hasOnlyOutput(folder)) return
+  writeFileSync(join(folder, OUTPUT_MARK), '')
+  writeFileSync(join(folder, '.gitignore'), GITIGNORE)
+}
+
+/** Whether a folder is empty, or has only what schism wrote, also before it marked all its output. */
+const hasOnlyOutput = (folder: string): boolean => {
+  if (isSchismOutput(folder) || isRunFolder(folder)) return true
+  const wasOfCi = existsSync(join(folder, EARLIER_MARKS.ci))
+  const own = [INDEX_FILE, ...(wasOfCi ? [EARLIER_MARKS.ci, 'ci.json', 'junit.xml', 'summary.md', 'new-findings'] : [])]
+  return readdirSync(folder, { withFileTypes: true }).every((entry) => {
+    const path = join(folder, entry.name)
+    if (own.includes(entry.name) || (entry.name === LATEST && entry.isSymbolicLink())) return true
+    return entry.isDirectory() && isProven(() => hasOnlyOutput(path))
+  })
+}
+
+/** A run's record names its own folder. */
+const isRunFolder = (folder: string): boolean =>
+  isProven(() => {
+    const { id, command } = JSON.parse(readTextFile(join(folder, files.run))) as Partial<RunRecord>
+    return id === basename(folder) && command!.includes('schism ')
+  })
+
+/** What cannot be read may be the user's. */
+const isProven = (test: () => boolean): boolean => {
+  try {
+    return test()
+  } catch {
+    return false
+  }
 }
 
 export const writeRun = (folder: string, run: RunRecord): void => writeJson(folder, files.run, run)
@@ -137,18 +185,7 @@ export const writeVerdict = (folder: string, verdict: VerdictRecord): void => wr
 /** Writes a file atomically. */
 export const writeAtomically = (folder: string, name: string, text: string): void => {
   const path = join(folder, name)
-  const temporary = join(folder, `.${name}.${process.pid}.tmp`)
-  withFileError(path, 'cannot be written', () => {
-    try {
-      // Remove the temporary path first. An untrusted folder may have a symbolic link there, and writing would follow
-      // it.
-      rmSync(temporary, { force: true })
-      writeFileSync(temporary, text, { flag: 'wx', flush: true })
-      replaceFile(temporary, path)
-    } finally {
-      rmSync(temporary, { force: true })
-    }
-  })
+  withFileError(path, 'cannot be written', () => replaceContent(path, [text]))
 }
 
 /**

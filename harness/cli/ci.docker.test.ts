@@ -17,7 +17,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 /** Waits until the first run has recorded some operations, and returns its id. */
 const begun = async (store: string): Promise<string> => {
   for (;;) {
-    const [id] = existsSync(store) ? readdirSync(store).filter((name) => name !== 'latest') : []
+    const [id] = existsSync(store) ? readdirSync(store).filter((name) => /^\d/.test(name)) : []
     const history = join(store, id ?? '', 'history.jsonl')
     if (id !== undefined && existsSync(history) && statSync(history).size > 2000) return id
     await sleep(200)

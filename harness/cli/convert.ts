@@ -1,10 +1,10 @@
 /** `schism convert`: converts a history to another format, for other tools. */
 
-import { createWriteStream } from 'node:fs'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { historyWriters, type WriterName } from '../../results/formats/write.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
+import { writeUserFile } from '../../results/write-file.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
 import { loadHistory } from '../judge/input.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
@@ -54,7 +54,7 @@ async function convert(args: Arguments<typeof positional & typeof options>): Pro
   const text = historyWriters[to](history)
   try {
     if (output === undefined) await pipeline(Readable.from(text), process.stdout, { end: false })
-    else await pipeline(Readable.from(text), createWriteStream(output))
+    else writeUserFile(output, text)
   } catch (error) {
     // The reader, such as `head`, has closed the pipe.
     if ((error as NodeJS.ErrnoException).code === 'EPIPE') return [VALID]

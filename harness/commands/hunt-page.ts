@@ -1,13 +1,13 @@
 /** Writes the page of a hunt: now and then while it runs, and once at its end. */
 
 import { randomBytes } from 'node:crypto'
-import { existsSync, mkdirSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { type HuntPage, locatePages, type MapCell, REFRESH_MS } from '../../results/hunt-page.ts'
 import { formatReplayCommand } from '../../results/replay-command.ts'
 import { renderHuntPage } from '../../results/report/render/hunt.ts'
 import { pluralize } from '../../results/report/text.ts'
-import { files, HUNTS_MARK, withFileError, writeAtomically } from '../../results/store.ts'
+import { claimFolder, files, withFileError, writeAtomically } from '../../results/store.ts'
 import { storedVersions } from '../../results/versions.ts'
 import { monotonicMs, wallTime } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
@@ -79,8 +79,7 @@ export class HuntPageWriter {
       const mask = (_: string, value: unknown) => (typeof value === 'string' ? maskSecrets(value) : value)
       const record = JSON.stringify(describeHunt(this.options, end), mask)
       const { html } = await renderHuntPage(JSON.parse(record))
-      withFileError(folder, 'cannot be made', () => mkdirSync(folder, { recursive: true }))
-      if (!existsSync(join(folder, HUNTS_MARK))) writeAtomically(folder, HUNTS_MARK, '')
+      withFileError(folder, 'cannot be made', () => claimFolder(folder))
       writeAtomically(folder, `${this.id}.json`, record)
       writeAtomically(folder, `${this.id}.html`, html)
       return join(folder, `${this.id}.html`)

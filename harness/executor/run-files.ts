@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { isInside, relativePath } from '../../results/platform.ts'
-import { updateLatestLink, withFileError } from '../../results/store.ts'
+import { claimFolder, isSchismOutput, updateLatestLink, withFileError } from '../../results/store.ts'
 import { EnvironmentError } from '../base/errors.ts'
 import type { RunResult } from './executor.ts'
 
@@ -70,6 +70,7 @@ export const writeFiles = (files: Readonly<Record<string, string>>, store: strin
     const path = resolve(store, name)
     if (!isInside(store, path)) throw new EnvironmentError(`a worker sent the file ${name}, which is outside its run`)
     withFileError(path, 'cannot be written', () => {
+      if (!isSchismOutput(store) && name.includes('/')) claimFolder(resolve(store, name.split('/')[0]!))
       mkdirSync(dirname(path), { recursive: true })
       writeFileSync(path, Buffer.from(content, 'base64'))
     })

@@ -12,9 +12,9 @@ import {
 import { join } from 'node:path'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { sampleRun } from '../report/sample.test-helper.ts'
-import { createRunFolder, StoreError, writeAtomically, writeRun, writeVerdict } from '../store.ts'
+import { createRunFolder, INDEX_FILE, StoreError, writeAtomically, writeRun, writeVerdict } from '../store.ts'
 import { createTestFolder } from '../testing/folders.ts'
-import { INDEX_FILE, RunIndex } from './index.ts'
+import { RunIndex } from './index.ts'
 import { resolveRun } from './resolve.ts'
 
 let store = ''

@@ -9,11 +9,10 @@ import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { readRegularFile } from '../regular-file.ts'
-import { files, StoreError, storeFolders, withFileError, writeAtomically } from '../store.ts'
+import { files, INDEX_FILE, StoreError, storeFolders, withFileError, writeAtomically } from '../store.ts'
 import { type RunRow, readRunRow } from './row.ts'
 
 /** The name of the index file in the store. */
-export const INDEX_FILE = '.index.json'
 
 /** A run's row with the mtime of its folder. */
 interface IndexEntry {

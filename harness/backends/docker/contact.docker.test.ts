@@ -35,7 +35,7 @@ test.concurrent.for(['always', 'auto'])(
     const { address, stop } = await forwardEngine(engineAddress().slice('unix://'.length))
     onTestFinished(async () => {
       stop()
-      for (const id of readdirSync(store)) await removeRun(openEngine(), id)
+      for (const id of readdirSync(store).filter((name) => /^\d/.test(name))) await removeRun(openEngine(), id)
       rmSync(store, { recursive: true })
     })
     const args = ['test', 'etcd', '--nodes', '1', '--faults', 'pause', '--time-limit', '600']

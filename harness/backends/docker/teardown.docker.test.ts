@@ -25,7 +25,7 @@ const runForgetful = async (store: string, close: string, ...more: readonly stri
   )
   const argv = [bin, 'test', `./${store}.mjs`, '-w', 'set', '--store', store, ...more]
   const { exitCode, all } = await execa('node', argv, { cwd, reject: false, all: true })
-  const id = readdirSync(join(cwd, store)).find((name) => name !== 'latest')!
+  const id = readdirSync(join(cwd, store)).find((name) => /^\d/.test(name))!
   return { exitCode, all, left: await listLeftovers(id) }
 }
 

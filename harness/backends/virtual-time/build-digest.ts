@@ -3,9 +3,9 @@
  * change without need. It is undefined if the files cannot all be read.
  */
 import { createHash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs'
+import { readdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs'
 import { delimiter, dirname, isAbsolute, join } from 'node:path'
-import { HUNTS_MARK, storeFolders } from '../../../results/store.ts'
+import { isSchismOutput } from '../../../results/store.ts'
 import { computeDigest } from '../../base/digest.ts'
 import { collectErrorMessages } from '../../base/errors.ts'
 import { PROJECT_FOLDER, type ProgramSandbox } from './program-sandbox.ts'
@@ -17,9 +17,6 @@ const MAX_READ_BYTES = 64e6
 const PACKAGE_DEPTH = 3
 /** A variable may name a whole runtime, as in `$PYENV_ROOT/versions/3.11/lib/python3.11/site-packages`. */
 const GIVEN_DEPTH = 5
-
-const isStore = (folder: string): boolean =>
-  [HUNTS_MARK, '.schism-ci', join(storeFolders.hunts, HUNTS_MARK)].some((mark) => existsSync(join(folder, mark)))
 
 /** Whether a file only has what a command has printed. Saving the output of a hunt must not make a new build. */
 const isOutput = (path: string, { mode, size }: Stats): boolean => {
@@ -52,7 +49,7 @@ const digestTrees = (roots: readonly string[], { packages, maxDepth }: Walk = {}
       hash.update(isRead && status.isFile() && status.size <= MAX_READ_BYTES ? readFileSync(path) : `${status.ctimeMs}`)
       return
     }
-    if (folders.has(realpathSync.native(path)) || (depth > 0 && isStore(path))) return
+    if (folders.has(realpathSync.native(path)) || (depth > 0 && isSchismOutput(path))) return
     folders.add(realpathSync.native(path))
     for (const name of readdirSync(path).toSorted()) {
       const way = name === 'node_modules' ? packages : undefined

@@ -2,11 +2,11 @@
  * Writes the report of a check. This is the only part of `schism/check` that needs Node: the browser's bundle leaves it
  * out.
  */
-import { mkdir, mkdtemp, writeFile } from 'node:fs/promises'
+import { mkdtemp, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { historyWriters } from '../../../results/formats/write.ts'
 import { htmlReport } from '../../../results/report/render/html.ts'
-import { DEFAULT_STORE, files, storeFolders } from '../../../results/store.ts'
+import { claimFolder, DEFAULT_STORE, files, storeFolders } from '../../../results/store.ts'
 import { wallTime } from '../../base/clock.ts'
 import type { JudgedHistory } from './prepare.ts'
 
@@ -16,7 +16,7 @@ export const saveReport = async (
   store = DEFAULT_STORE,
 ): Promise<string | undefined> => {
   const checks = resolve(store, storeFolders.checks)
-  await mkdir(checks, { recursive: true })
+  claimFolder(checks)
   const time = wallTime()
     .toISOString()
     .replaceAll(/[-:]|\..*/g, '')

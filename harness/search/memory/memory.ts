@@ -6,7 +6,7 @@
  * Nothing is remembered from the first run on that shows a problem. So the next hunt meets that problem again.
  */
 
-import { existsSync, mkdirSync, rmSync } from 'node:fs'
+import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { omitUndefined } from '../../../results/defined.ts'
 import { type ChooserState, type HuntOrder, huntOrder } from '../../../results/hunt-memory.ts'
@@ -14,7 +14,7 @@ import { withMigration } from '../../../results/migrations.ts'
 import { isSuspicious } from '../../../results/outcome.ts'
 import { readRegularFile } from '../../../results/regular-file.ts'
 import { pluralize } from '../../../results/report/text.ts'
-import { HUNTS_MARK, storeFolders, writeAtomically } from '../../../results/store.ts'
+import { claimFolder, storeFolders, writeAtomically } from '../../../results/store.ts'
 import { isQuick } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { monotonicMs } from '../../base/clock.ts'
@@ -76,10 +76,7 @@ export class HuntMemory {
   /** Returns the chooser of the hunt. It never throws because of the remembered files. */
   async open(): Promise<RunChooser> {
     const { hunt, catalog } = this.options
-    this.write(() => {
-      mkdirSync(this.folder, { recursive: true })
-      writeAtomically(this.folder, HUNTS_MARK, '')
-    })
+    this.write(() => claimFolder(this.folder))
     const requireOwn = withMigration('huntOrder', huntOrder).refine(({ name }) => name === this.name)
     this.order = this.read('json', (path) => requireOwn.parse(JSON.parse(`${readRegularFile(path)}`))) ?? this.order
     const hasSamples = this.createChooser(this.order).next().isSmall === true
