@@ -2,7 +2,7 @@
  * `schism ci`: runs the matrix of a configuration file within a time budget, and writes reports for users and CI
  * services.
  */
-import { existsSync, rmSync } from 'node:fs'
+
 import { join, resolve } from 'node:path'
 import { ciFiles } from '../../results/ci/record.ts'
 import { omitUndefined } from '../../results/defined.ts'
@@ -14,6 +14,7 @@ import { loadConfig } from '../commands/ci/file.ts'
 import { type MatrixOptions, runMatrix } from '../commands/ci/matrix.ts'
 import { publishReports } from '../commands/ci/reports.ts'
 import { parseShard, selectShard } from '../commands/ci/shard.ts'
+import { UnfinishedReports } from '../commands/ci/unfinished.ts'
 import { hasContainerEngine, withExecutors } from '../commands/execution.ts'
 import { executeHunt } from '../commands/hunt.ts'
 import { Progress } from '../run/progress.ts'
@@ -57,6 +58,8 @@ export const ciCommand = defineCommand({
     ['ci --queue redis://queue.internal', 'on all machines that run "schism worker"'],
   ],
   async run(args, signal) {
+    const folder = resolve(args.output)
+    const reports = new UnfinishedReports(folder, args.config ?? '')
     const { path: source, config: written, ...places } = await loadConfig(args.config)
     const { budget, jobs, seed, backend } = args
     const config = { ...withHuntLimit(written, args.hunt), ...omitUndefined({ budget, jobs, seed, backend }) }
@@ -65,20 +68,17 @@ export const ciCommand = defineCommand({
     const hasEngine = await hasContainerEngine(resolveQueueAddress(args))
     const all = await makeCases({ source, config, catalog, hasEngine, ...places, shards: shard?.of, warn, signal })
     const cases = shard === undefined ? all : selectShard(all, shard)
-    const folder = resolve(args.output)
     const progress = new Progress(args.quiet || args.json ? 'quiet' : 'loud')
     const store = join(folder, ciFiles.runs)
     const context = createContext({ ...args, jobs: config.jobs }, store, signal, progress)
     const session = { title: `schism ci ${source}`, runs: cases.map(({ run }) => run) }
     const keep = join(folder, ciFiles.findings)
-    // The findings of an earlier job must not pass for new ones.
-    if (existsSync(join(folder, ciFiles.mark))) rmSync(keep, { recursive: true, force: true })
     // The status line belongs to the whole matrix.
     const { progress: _, ...shared } = context
     const hunt: MatrixOptions['hunt'] = (request, end) =>
       executeHunt({ ...request, ...(request.all && { keep }) }, { ...shared, signal: end })
     const record = await withExecutors(context, session, ({ executor }) =>
-      runMatrix({ source, config, all, cases, shard, folder, executor, hunt, progress, signal }),
+      runMatrix({ source, config, all, cases, shard, folder, reports, executor, hunt, progress, signal }),
     )
     return publishReports(record, folder, args.json === true, process.env)
   },

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path'
 import { DEFAULT_STORE, storeFolders } from '../../results/store.ts'
 import { mergeRecords, readRecords } from '../commands/ci/merge.ts'
-import { makeFolder, publishReports } from '../commands/ci/reports.ts'
+import { openOutputFolder, publishReports } from '../commands/ci/reports.ts'
 import { type CommandOptions, defineCommand } from './command.ts'
 
 export const reportOptions = {
@@ -27,7 +27,7 @@ export const mergeCommand = defineCommand({
   async run(args) {
     const folder = resolve(args.output)
     const record = mergeRecords(readRecords(args.folder), folder)
-    makeFolder(folder)
+    openOutputFolder(folder)
     return publishReports(record, folder, args.json === true, process.env)
   },
 })

@@ -20,8 +20,6 @@ const count = z.number().int().nonnegative()
 /** The names of the files in the output folder. */
 export const ciFiles = {
   record: 'ci.json',
-  /** Tells from the start that the folder is schism's output, so that no image includes it. */
-  mark: '.schism-ci',
   junit: 'junit.xml',
   summary: 'summary.md',
   /** The subfolder in which the runs are stored. */

@@ -1,11 +1,10 @@
 /** Runs a matrix of cases and creates its record. */
 
 import { hostname } from 'node:os'
-import { type CiRecord, ciFiles, concludeMatrix } from '../../../results/ci/record.ts'
+import { type CaseRecord, type CiRecord, concludeMatrix } from '../../../results/ci/record.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { INTERRUPTION, type Reason } from '../../../results/outcome.ts'
 import { pluralize } from '../../../results/report/text.ts'
-import { writeAtomically } from '../../../results/store.ts'
 import { storedVersions } from '../../../results/versions.ts'
 import { wallTime } from '../../base/clock.ts'
 import { computeDigest } from '../../base/digest.ts'
@@ -14,9 +13,11 @@ import type { Executor } from '../../executor/executor.ts'
 import type { Progress } from '../../run/progress.ts'
 import type { Shard } from '../../search/memory/order.ts'
 import type { Case } from './case.ts'
+import { recordCaseNotRun } from './case-record.ts'
 import type { CiConfig } from './config.ts'
 import { type RunnerOptions, runCases } from './runner.ts'
 import { TimeBudget } from './time-budget.ts'
+import { UNFINISHED, type UnfinishedReports } from './unfinished.ts'
 
 export interface MatrixOptions extends Pick<RunnerOptions, 'hunt' | 'folder' | 'signal'> {
   /** The configuration file and its content. */
@@ -28,32 +29,43 @@ export interface MatrixOptions extends Pick<RunnerOptions, 'hunt' | 'folder' | '
   readonly shard: Shard | undefined
   readonly executor: Executor
   readonly progress: Progress
+  readonly reports: UnfinishedReports
 }
 
 export const runMatrix = async (options: MatrixOptions): Promise<CiRecord> => {
-  const { source, config, all, cases, shard, folder, executor, signal } = options
+  const { source, config, all, cases, shard, reports, executor, signal } = options
   const { budget: budgetMs } = config
   const startedAt = wallTime().toISOString()
   const timeBudget = new TimeBudget(budgetMs)
   const concurrency = executor.concurrency.bind(executor)
   const printLine = (line: string): void => options.progress.printLine(line)
-  writeAtomically(folder, ciFiles.mark, '')
-  printLine(`${cases.length === all.length ? '' : `${cases.length} of `}${pluralize(all.length, 'case')}`)
-  const records = await runCases({ ...options, timeBudget, printLine })
-  timeBudget.close()
-  const left = signal.aborted ? [] : cases.filter((_, at) => records[at]!.result === 'not-run')
-  const empty: Reason = { code: 'not-run', message: 'the configuration has no cases, so nothing was tested' }
-  const problems = [...(all.length === 0 ? [empty] : []), ...(signal.aborted ? [INTERRUPTION] : [])]
-  return {
+  const matrixDigest = computeDigest(...all.map(({ name }) => `${name}\n`)).slice(0, 16)
+  const createRecord = (records: readonly CaseRecord[], problems: readonly Reason[]): CiRecord => ({
     version: storedVersions.ci,
     schism: version,
     startedAt,
     tookMs: Math.round(timeBudget.tookMs()),
     host: hostname(),
     config: source,
-    matrixDigest: computeDigest(...all.map(({ name }) => `${name}\n`)).slice(0, 16),
+    matrixDigest,
     ...omitUndefined({ shard, budgetMs }),
-    ...(left.length > 0 && { neededMs: Math.round(timeBudget.neededMs(left, concurrency)) }),
     ...concludeMatrix(all.length, records, problems),
+  })
+  const soFar = new Map(cases.map((one) => [one, recordCaseNotRun(one, 'not run before the job was stopped')]))
+  const createUnfinished = (): CiRecord => createRecord([...soFar.values()], [UNFINISHED])
+  const onRecord = (one: Case, record: CaseRecord): void => {
+    soFar.set(one, record)
+    reports.update(createUnfinished, record.outcome === 'violation')
+  }
+  reports.update(createUnfinished)
+  printLine(`${cases.length === all.length ? '' : `${cases.length} of `}${pluralize(all.length, 'case')}`)
+  const records = await runCases({ ...options, timeBudget, printLine, onRecord }).finally(() => reports.stop())
+  timeBudget.close()
+  const left = signal.aborted ? [] : cases.filter((_, at) => records[at]!.result === 'not-run')
+  const empty: Reason = { code: 'not-run', message: 'the configuration has no cases, so nothing was tested' }
+  const problems = [...(all.length === 0 ? [empty] : []), ...(signal.aborted ? [INTERRUPTION] : [])]
+  return {
+    ...createRecord(records, problems),
+    ...(left.length > 0 && { neededMs: Math.round(timeBudget.neededMs(left, concurrency)) }),
   }
 }

@@ -2,19 +2,59 @@
  * Writes the reports of a CI run: files in its folder, the job summary and annotations on GitHub, and the requested
  * output.
  */
-import { appendFileSync, existsSync, mkdirSync, statSync } from 'node:fs'
+
+import { appendFileSync, existsSync, rmSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { z } from 'zod'
+import { readJson } from '../../../results/archive/read-json.ts'
 import { formatAnnotations } from '../../../results/ci/annotations.ts'
 import { formatConsoleReport } from '../../../results/ci/console.ts'
 import { junit } from '../../../results/ci/junit.ts'
 import { type CiRecord, ciFiles, listConclusions } from '../../../results/ci/record.ts'
 import { formatMarkdownSummary, MAX_SUMMARY_BYTES } from '../../../results/ci/summary.ts'
 import { type Conclusion, deriveConclusion, type Reason } from '../../../results/outcome.ts'
-import { withFileError, writeAtomically } from '../../../results/store.ts'
+import { claimFolder, isSchismOutput, withFileError, writeAtomically } from '../../../results/store.ts'
 import { classifyError } from '../../base/classify-error.ts'
+import { collectErrorMessages, UsageError } from '../../base/errors.ts'
 
-/** @throws StoreError if the folder cannot be created */
-export const makeFolder = (folder: string): void => {
-  withFileError(folder, 'cannot be made', () => mkdirSync(folder, { recursive: true }))
+/** @throws StoreError if the folder cannot be created; UsageError if its record would replace a file of the user */
+export const openOutputFolder = (folder: string): void => {
+  withFileError(folder, 'cannot be made', () => claimFolder(folder))
+  const path = join(folder, ciFiles.record)
+  if (isSchismOutput(folder) || !existsSync(path)) return
+  if (collectErrorMessages(() => readJson(path, z.object({ schism: z.string(), cases: z.array(z.unknown()) })))[0])
+    throw new UsageError(`${path}: found a file that schism did not write; expected another folder for --output`)
+}
+
+const collectFailures = (steps: readonly (() => void)[]): readonly Reason[] =>
+  steps.flatMap((step): readonly Reason[] => {
+    try {
+      step()
+      return []
+    } catch (error) {
+      return [classifyError(error, 'infrastructure')]
+    }
+  })
+
+/**
+ * Replaces each report in the folder atomically. One that cannot be written is removed, so that an earlier result does
+ * not pass for this one.
+ * @returns the failures
+ */
+export const writeReports = (record: CiRecord, folder: string): readonly Reason[] => {
+  const write = (name: string, textOf: () => string) => () => {
+    try {
+      writeAtomically(folder, name, textOf())
+    } catch (error) {
+      collectErrorMessages(() => rmSync(join(folder, name), { force: true }))
+      throw error
+    }
+  }
+  return collectFailures([
+    write(ciFiles.record, () => `${JSON.stringify(record, null, 2)}\n`),
+    write(ciFiles.junit, () => junit(record)),
+    write(ciFiles.summary, () => formatMarkdownSummary(record)),
+  ])
 }
 
 /**
@@ -27,20 +67,10 @@ export const publishReports = (
   isJson: boolean,
   env: Readonly<Record<string, string | undefined>>,
 ): readonly Conclusion[] => {
-  const write = (name: string, textOf: () => string) => () => writeAtomically(folder, name, textOf())
   const failures = [
-    write(ciFiles.record, () => `${JSON.stringify(record, null, 2)}\n`),
-    write(ciFiles.junit, () => junit(record)),
-    write(ciFiles.summary, () => formatMarkdownSummary(record)),
-    () => stepSummary(record, env.GITHUB_STEP_SUMMARY),
-  ].flatMap((publish): readonly Reason[] => {
-    try {
-      publish()
-      return []
-    } catch (error) {
-      return [classifyError(error, 'infrastructure')]
-    }
-  })
+    ...writeReports(record, folder),
+    ...collectFailures([() => stepSummary(record, env.GITHUB_STEP_SUMMARY)]),
+  ]
   // GitHub also reads annotations from standard error; standard output is reserved for results.
   if (env.GITHUB_ACTIONS === 'true') for (const one of formatAnnotations(record)) console.error(one)
   if (isJson) console.log(JSON.stringify(record, null, 2))

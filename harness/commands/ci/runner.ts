@@ -37,6 +37,8 @@ export interface RunnerOptions {
   /** Folder of the record. */
   readonly folder: string
   readonly printLine: (line: string) => void
+  /** Gets the record of each case before its line is printed. */
+  readonly onRecord?: (one: Case, record: CaseRecord) => void
 }
 
 /** Returns one record per case, in the order of the cases. */
@@ -97,6 +99,7 @@ class Attempts {
   async run(): Promise<void> {
     this.record =
       this.recordIfRefused() ?? (await (this.one.hunt ? this.runHunt(this.one.hunt) : this.runWithRetries()))
+    this.running.onRecord?.(this.one, this.record)
     // There may be thousands of skipped cases, and the final report summarizes them.
     if (this.record.result !== 'not-run') this.running.printLine(formatCaseLine(this.record))
   }
