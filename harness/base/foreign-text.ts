@@ -1,5 +1,5 @@
 /** Makes text from a tested system or a received file safe to store and to show: no secrets, no terminal escapes. */
-import { maskSecrets } from './secrets.ts'
+import { addTokensIn, maskOutput } from './secrets.ts'
 
 /**
  * What may follow ESC: CSI sequences (colours, cursor movements), control strings (titles, links), and short sequences.
@@ -19,19 +19,24 @@ const ESCAPES = new RegExp(String.raw`\x1b(?:${SEQUENCES})|${CONTROLS}`, 'g')
  * Masks secrets both before and after it strips the escapes. Stripping can join a secret that a colour code had split.
  * It can also remove a secret's first letter as part of a broken escape sequence.
  */
-const clean = (text: string, upperControls: RegExp): string => {
-  const masked = maskSecrets(text)
+const clean = (text: string, upperControls: RegExp, mask: (text: string) => string): string => {
+  const masked = mask(text)
   const stripped = masked.replace(ESCAPES, '').replace(upperControls, '?')
-  return stripped === masked ? masked : maskSecrets(stripped)
+  return stripped === masked ? masked : mask(stripped)
+}
+
+const maskWithOwnTokens = (text: string): string => {
+  addTokensIn(text)
+  return maskOutput(text)
 }
 
 /** Masks secrets and removes terminal escapes. */
-export const sanitizeText = (text: string): string => clean(text, /[\x80-\x9f]/g)
+export const sanitizeText = (text: string): string => sanitizeWith(maskWithOwnTokens, text)
 
-/**
- * Like `sanitizeText`, for bytes that were read as Latin-1 and may be UTF-8. The result is never longer than the input.
- */
-export const sanitizeBytes = (bytes: string): string => clean(bytes, /\xc2[\x80-\x9f]/g)
+export const sanitizeWith = (mask: (text: string) => string, text: string): string => clean(text, /[\x80-\x9f]/g, mask)
+
+/** Like `sanitizeText`, for bytes that were read as Latin-1 and may be UTF-8. It masks only the known tokens. */
+export const sanitizeBytes = (bytes: string): string => clean(bytes, /\xc2[\x80-\x9f]/g, maskOutput)
 
 /** `mapStrings` leaves more deeply nested data unchanged, to avoid a stack overflow. */
 const MAX_DEPTH = 200

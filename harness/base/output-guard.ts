@@ -4,7 +4,7 @@
  */
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import chalk, { type ColorSupportLevel } from 'chalk'
-import { maskSecrets } from './secrets.ts'
+import { maskOutput } from './secrets.ts'
 
 /** Bold, dim and foreground colours are safe: they cannot hide text or move the cursor. */
 const COLOUR = String.raw`\x1b\[(?:1|2|22|3[1-69])m`
@@ -45,7 +45,7 @@ export const guardOutput = (): void => {
     const write = stream.write.bind(stream) as Write
     const guarded: Write = (chunk, ...rest) => {
       const text = typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString()
-      return write(escapeControls(maskSecrets(text)), ...rest)
+      return write(escapeControls(maskOutput(text)), ...rest)
     }
     unguarded.set(guarded, write)
     stream.write = guarded

@@ -2,9 +2,11 @@
  * Run specifications contain `{env:NAME}` in place of each secret. So `run.json`, findings, queue jobs and repeat
  * commands store only the name, and the process that executes the run reads the value from its own environment.
  */
+
 import { getOwnValue } from '../../checkers/core/maps.ts'
 import { UsageError } from './errors.ts'
-import { addPasswordsIn, addSecret, isCommonText, isKnownSecret, isSecretName, replacePasswords } from './secrets.ts'
+import { holdsKey, isCommonText, isSecretName, mayBeSecret, replacePasswords } from './secret-rule.ts'
+import { addPasswordsIn, addSecret, FORWARDED_PREFIX, isKnownSecret, isMasked } from './secrets.ts'
 
 const REFERENCE = /\{env:([A-Za-z_]\w*)\}/g
 
@@ -41,15 +43,19 @@ const createVariable = (secret: string): string => {
 /** Returns the `{env:NAME}` reference for a secret, and creates the variable if necessary. */
 export const toSecretReference = (secret: string): string => {
   if (secret === '' || hasReference(secret)) return secret
-  addSecret(secret)
-  return `{env:${findVariable(secret) ?? createVariable(secret)}}`
+  const name = findVariable(secret) ?? createVariable(secret)
+  addSecret(secret, name)
+  return `{env:${name}}`
 }
 
 /** Replaces the secrets in an address or a command by references. */
 export const hideSecrets = (text: string): string => {
   // Reading the environment is slow, and a search hides the options of each run.
   const secrets = (isCommonText(text) ? [] : listVariables())
-    .filter(([name, value]) => isSecretName(name) || addPasswordsIn(value))
+    .filter(
+      ([name, value]) =>
+        isSecretName(name) || addPasswordsIn(value, name) || (isMasked(value) && holdsKey(name, value)),
+    )
     .filter(([, value]) => !isCommonText(value))
     .sort(([, a], [, b]) => b.length - a.length)
   const hidden = secrets.reduce(
@@ -72,8 +78,7 @@ export const explainVariable = (name: string): string =>
     ? `variable ${name} (for a password that was written in the command or the configuration)`
     : `variable ${name}`
 
-/** Another machine gets a variable such as PWD or PATH under this name, because it has a value of its own. */
-export const toForwardedName = (name: string): string => `SCHISM_FORWARDED_${name}`
+export const toForwardedName = (name: string): string => FORWARDED_PREFIX + name
 
 /** The value of a variable that a run needs. @throws UsageError if it is not set */
 export const requireVariable = (name: string): string => {
@@ -88,21 +93,16 @@ export const requireVariable = (name: string): string => {
 export const revealSecrets = (text: string): string =>
   text.replaceAll(REFERENCE, (_, name: string) => {
     const secret = requireVariable(name)
-    addSecret(secret)
-    addPasswordsIn(secret)
+    addSecret(secret, name)
+    addPasswordsIn(secret, name)
     return secret
   })
-
-/**
- * Matches values that are clearly not secret, such as `yes`, `1000` or `7.2-alpine`. Any other value may be a password.
- */
-const PLAIN_VALUE = /^(.{0,7}|v?\d{1,4}(\.\d{1,4}){1,3}(-[a-z]+)?)$/
 
 /** Prepares variables for storage: replaces each value that may be secret with null. */
 export const hideVariables = (variables: Readonly<Record<string, string>>): Record<string, string | null> =>
   Object.fromEntries(
     Object.entries(variables).map(([name, value]) => {
-      const isPlain = PLAIN_VALUE.test(value) && !isSecretName(name) && !isKnownSecret(value)
+      const isPlain = !mayBeSecret(name, value) && !isKnownSecret(value)
       return [name, isPlain || value === '' ? value : null]
     }),
   )

@@ -1,7 +1,8 @@
 /** Which texts are secrets, and how they are masked and replaced. `cli/secrets.test.ts` tests whole commands. */
 import { readFileSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { afterEach, expect, test } from 'vitest'
 import { createTestFolder } from '../../results/testing/folders.ts'
 import { hidePassword } from '../executor/queue/redis.ts'
 import type { Protocol } from '../plugin/protocol.ts'
@@ -11,18 +12,30 @@ import type { Catalog } from './catalog.ts'
 import { MalformedAnswer } from './errors.ts'
 import { sanitizeText } from './foreign-text.ts'
 import { hideSecrets, hideVariables, revealSecrets } from './secret-references.ts'
-import { addSecret, addSecretVariables, maskSecrets } from './secrets.ts'
+import {
+  addGivenVariables,
+  addSecret,
+  addSecretVariables,
+  addShellVariables,
+  findSecretInWords,
+  forgetSecrets,
+  maskSecrets,
+  maskVariables,
+  unmaskVariables,
+} from './secrets.ts'
 
 const folder = createTestFolder()
+
+afterEach(forgetSecrets)
 
 test('a variable is masked if its name suggests a secret, or if its value contains a password', () => {
   const secret = ['PGPASSWORD', 'MYSQL_PWD', 'API_KEY', 'GH_TOKEN', 'SCHISM_QUEUE_SECRET']
   const plain = ['PWD', 'OLDPWD', 'PASSWORD_FILE', 'SSH_AUTH_SOCK', 'KEYSPACE']
   const names = [...secret, ...plain]
   addSecretVariables(Object.fromEntries(names.map((name) => [name, `<${name}-value>`])))
-  expect(names.filter((name) => maskSecrets(`<${name}-value>`) === '***')).toEqual(secret)
+  expect(names.filter((name) => maskSecrets(`<${name}-value>`) === `{env:${name}}`)).toEqual(secret)
   addSecretVariables({ DATABASE_URL: 'postgres://app:in%2Fa%2Furl@db/app' })
-  expect(maskSecrets('app in/a/url db')).toBe('app *** db')
+  expect(maskSecrets('app in/a/url db')).toBe('app {env:DATABASE_URL:password:decoded} db')
 })
 
 test('a secret is masked however it is escaped, also when colours interrupt it', () => {
@@ -72,16 +85,17 @@ test('a run stores the value of a variable only if it is a plain setting', () =>
 
 test('every secret of a compose project is masked', async () => {
   const files = {
-    '.env': 'FROM_DOTENV=canary-1\nUNUSED_TOKEN=canary-2',
-    'service.env': 'API_KEY=canary-3',
+    '.env': 'FROM_DOTENV=canary-1\nUNUSED_TOKEN=canary-2\nTAG=3f2a9c1d77e0\nHOST=orders-service-primary',
+    'service.env': 'API_KEY=canary-3\nHOOK=http://chat/hooks/c4nary8Xq2',
     'key.pem': 'canary-4\ncanary-5\n',
     'compose.yml': `
       services:
         a:
-          image: a
+          image: shop:$TAG
+          hostname: $HOST
           command: redis-server --requirepass canary-6
           env_file: service.env
-          environment: { REDIS_PASSWORD: $FROM_DOTENV, URL: "amqp://a:canary-7@b", DB_PASS: $SHORT }
+          environment: { REDIS_PASSWORD: $FROM_DOTENV, URL: "amqp://a:canary-7@b", DB_PASS: $SHORT, A: $GIVEN }
           secrets: [key]
       secrets: { key: { file: key.pem } }`,
   }
@@ -95,11 +109,14 @@ test('every secret of a compose project is masked', async () => {
   }
   const { spec } = await resolveSystem(
     { compose: ['compose.yml'], services: ['a'], client: 'redis' },
-    { catalog: catalog as unknown as Catalog, folder, variables: { SHORT: 'ab1' } },
+    { catalog: catalog as unknown as Catalog, folder, variables: { SHORT: 'ab1', GIVEN: 'w9canary7Zp' } },
   )
-  expect(spec.variables).toEqual({ SHORT: null })
+  expect(spec.variables).toEqual({ SHORT: null, GIVEN: null })
   const printed = [1, 2, 3, 4, 5, 6, 7].map((nth) => `canary-${nth}`)
-  expect(printed.map(maskSecrets)).toEqual(Array(7).fill('***'))
+  const names = ['REDIS_PASSWORD', 'UNUSED_TOKEN', 'API_KEY', '', '', '', 'URL:password']
+  expect(printed.map(maskSecrets)).toEqual(names.map((name) => (name ? `{env:${name}}` : '***')))
+  const open = 'shop:3f2a9c1d77e0 for orders-service-primary'
+  expect(maskSecrets(`${open} /hooks/c4nary8Xq2 w9canary7Zp`)).toBe(`${open} {env:HOOK:path} {env:GIVEN}`)
 })
 
 test.each(['redis://pw1@h', 'redis://:pw1@h', 'redis://u:a@pw1@h', ':pw1@h', 'redis://h?password=pw1'])(
@@ -119,4 +136,69 @@ test('cleaning a log removes secrets and escapes, even across chunks, and keeps 
   await sanitizeLogs(logs)
   expect(readFileSync(join(logs, 'a.log')).equals(write(filler, '***', other, filler, 'red?'))).toBe(true)
   expect(readFileSync(join(logs, 'b.log')).equals(write(filler, other, filler))).toBe(true)
+})
+
+test.each([
+  'sk_test_4eC39HqLyjWDarjt',
+  'correct horse battery staple',
+  'aé"b&c d/e+f=long-enough',
+  '0b9e6f0a-1c2d-4e5f-8a9b-0c1d2e3f4a5b',
+  '/Zx81Kq0pLm+4Rt6Yh2w==',
+  'https://hooks.example.test/services/T01/Xq7Lm2Zp9Rw4?room=Kd83Jf02Ms',
+])('the value %s is masked under any name, in any encoding', (value) => {
+  addGivenVariables({ THING: value })
+  const json = JSON.stringify(value).slice(1, -1)
+  const form = new URLSearchParams({ a: value }).toString().slice(2)
+  const php = json.replaceAll('/', '\\/').replace('é', '\\u00e9')
+  for (const text of [value, json, php, form, encodeURIComponent(value), Buffer.from(value).toString('base64')])
+    expect(maskSecrets(text)).toMatch(/^\{env:THING[:\w]*\}$/)
+  expect(maskSecrets(maskSecrets(value))).toBe('{env:THING}')
+})
+
+test.each([
+  `${tmpdir()}/test-a8Xk2Lp0/bin:/usr/bin`,
+  '/app/data/orders.sqlite',
+  'ghcr.io/acme/shop:3f2a9c1d77e0',
+  'http://billing-service:3000',
+  'snapshot-isolation',
+  'Europe/Berlin',
+])('the value %s stays readable', (value) => {
+  addGivenVariables({ THING: value })
+  expect(maskSecrets(value)).toBe(value)
+})
+
+test('a key in the shell is masked and stored by its name, but a title or a commit is not', () => {
+  const shell = { STRIPE_SK: 'q8Zr2LmX0pW4', TITLE: 'the nightly fault tests', GITHUB_SHA: '3f2a9c1d77e0ab' }
+  Object.assign(process.env, shell)
+  addShellVariables(shell)
+  const text = Object.values(shell).join(', ')
+  const hidden = '{env:STRIPE_SK}, the nightly fault tests, 3f2a9c1d77e0ab'
+  expect([maskSecrets(text), hideSecrets(text)]).toEqual([hidden, hidden])
+})
+
+test('the words of a request end before a secret, and keep the ordinary words of an address', () => {
+  addGivenVariables({ HOOK: 'http://chat/services/qWxZrTyUpLmN', PHRASE: 'correct horse battery staple' })
+  const cut = (words: string): string => words.slice(0, findSecretInWords(words)).trimEnd()
+  expect(cut('POST services qWxZrTyUpLmN HTTP')).toBe('POST services')
+  expect(cut('AUTH correct horse battery staple')).toBe('AUTH')
+  expect(cut('GET Bearer aBcDeFgHiJkL Host')).toBe('GET Bearer')
+  expect(cut('POST services horse Host chat')).toBe('POST services horse Host chat')
+})
+
+test('a plan gets back the value of a variable, but never one with a secret name', () => {
+  addGivenVariables({ TENANT: 'tenant-7f3a9c21', DB_PASSWORD: 'canary-7341' })
+  expect(maskVariables('for tenant-7f3a9c21')).toBe('for {env:TENANT}')
+  expect(unmaskVariables('{env:TENANT} {env:DB_PASSWORD}')).toBe('tenant-7f3a9c21 {env:DB_PASSWORD}')
+})
+
+test('a log grows by a mask that is longer than its secret, and loses the token that another log names', async () => {
+  addGivenVariables({ A_VARIABLE_WITH_A_LONG_NAME: 'q8Zr2LmX' })
+  const logs = createTestFolder({
+    'a.log': `${'q8Zr2LmX\n'.repeat(250_000)}for k3Jd92Lq0x`,
+    'b.log': 'sent {"token":"k3Jd92Lq0x"}, token=17',
+  })
+  await sanitizeLogs(logs)
+  const expected = `${'{env:A_VARIABLE_WITH_A_LONG_NAME}\n'.repeat(250_000)}for ***`
+  expect(readFileSync(join(logs, 'a.log'), 'utf8') === expected).toBe(true)
+  expect(readFileSync(join(logs, 'b.log'), 'utf8')).toBe('sent {"token":"***"}, token=17')
 })

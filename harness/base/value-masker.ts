@@ -1,22 +1,21 @@
 /**
- * Masks the secrets in the inputs and answers of one run. Equal secrets get equal masks, so checkers can still compare
- * them.
+ * Masks the secrets in the inputs and answers of one run. Two texts are equal after masking if and only if they were
+ * before, so checkers can still compare them.
  */
 import { mapStrings } from './foreign-text.ts'
-import { MASK, replaceSecrets, SECRET_FIELD } from './secrets.ts'
+import { findTokens, isToken } from './secret-rule.ts'
+import { addToken, isMasked, MASK, replaceSecrets } from './secrets.ts'
+import { MIN_TEXT_LENGTH, TextSet } from './text-set.ts'
 
-const SECRET_NAME = new RegExp(`${SECRET_FIELD}$|^token$`, 'i')
-
-/** A shorter value may be a name or a number that also occurs inside other values. */
-const MIN_LENGTH = 16
 const MAX_DEPTH = 20
 
 export class ValueMasker {
   private readonly masks = new Map<string, string>()
-  /** The values of fields such as `access_token`, by their first characters. */
-  private readonly learned = new Map<string, string[]>()
-  /** The long texts so far. One that has occurred in the open stays so, or it would no longer equal itself. */
-  private readonly seen = new Set<string>()
+  /** How many secrets have wanted each mask. */
+  private readonly counts = new Map<string, number>()
+  /** The texts so far. A text stays as it was first stored, or it would no longer equal itself. */
+  private readonly texts = new Map<string, string>()
+  private readonly tokens = new TextSet()
 
   /** Returns the value itself if it has no secret. */
   mask<T>(value: T): T {
@@ -24,20 +23,34 @@ export class ValueMasker {
     return mapStrings(value, this.maskText)
   }
 
-  /** Masks the known secrets, and those of the values so far. */
+  /** Masks the known secrets, and the tokens so far. */
   readonly maskText = (text: string): string => {
-    let masked = replaceSecrets(text, this.findMask)
-    for (let at = 0; this.learned.size > 0 && at + MIN_LENGTH <= masked.length; at++)
-      for (const secret of this.learned.get(masked.slice(at, at + MIN_LENGTH)) ?? [])
-        if (masked.startsWith(secret, at)) masked = masked.replaceAll(secret, this.findMask(secret))
+    if (text.length < MIN_TEXT_LENGTH) return text
+    const stored = this.texts.get(text)
+    if (stored !== undefined) return stored
+    for (const token of findTokens(text)) this.addToken(token)
+    const withoutTokens = this.tokens.replace(text, (token) => this.findMask(token, MASK))
+    const masked = replaceSecrets(withoutTokens, this.findMask)
+    this.texts.set(text, masked)
     return masked
   }
 
-  /** The first secret becomes `***`, the second `***2***`, and so on. */
-  private readonly findMask = (secret: string): string => {
-    const { masks } = this
-    if (!masks.has(secret)) masks.set(secret, masks.size === 0 ? MASK : `${MASK}${masks.size + 1}${MASK}`)
-    return masks.get(secret)!
+  /**
+   * Secrets without a name become `***1***`, `***2***` and so on, because applications write a plain `***` themselves.
+   * Two files may give one variable different values, and the second then gets a number too.
+   */
+  private readonly findMask = (secret: string, wanted: string): string =>
+    this.masks.getOrInsertComputed(secret, () => {
+      const nth = (this.counts.get(wanted) ?? 0) + 1
+      this.counts.set(wanted, nth)
+      if (wanted === MASK) return `${MASK}${nth}${MASK}`
+      return nth === 1 ? wanted : `${wanted}${MASK}${nth}${MASK}`
+    })
+
+  private addToken(token: string): void {
+    addToken(token)
+    // A token that has occurred in the open must stay so within longer texts too.
+    if (!isMasked(token) && !this.texts.has(token)) this.tokens.add(token)
   }
 
   private learn(value: unknown, field: string, depth: number): void {
@@ -46,10 +59,7 @@ export class ValueMasker {
       for (const item of value) if (typeof item !== 'number') this.learn(item, field, depth + 1)
     } else if (typeof value === 'object' && value !== null)
       for (const [name, part] of Object.entries(value)) this.learn(part, name, depth + 1)
-    else if (typeof value === 'string' && value.length >= MIN_LENGTH && !this.seen.has(value)) {
-      this.seen.add(value)
-      const start = value.slice(0, MIN_LENGTH)
-      if (SECRET_NAME.test(field)) this.learned.set(start, [value, ...(this.learned.get(start) ?? [])])
-    }
+    else if (typeof value === 'string' && value.length >= MIN_TEXT_LENGTH && !this.texts.has(value))
+      for (const token of isToken(field, value) ? [value] : findTokens(value)) this.addToken(token)
   }
 }

@@ -15,7 +15,7 @@ import {
 import { classifyError } from '../base/classify-error.ts'
 import { Interrupted } from '../base/errors.ts'
 import { UsageErrors } from '../base/input-errors.ts'
-import { addPasswordsIn, addSecretVariables } from '../base/secrets.ts'
+import { addPasswordsIn, addShellVariables } from '../base/secrets.ts'
 import { chooseForceColor } from './colours.ts'
 import { loadCommands } from './commands.ts'
 import { parsePlainArguments } from './plain-arguments.ts'
@@ -59,7 +59,7 @@ const carryOut = async (argv: readonly string[], interrupts: Interrupts): Promis
   const force = chooseForceColor(argv, process.env)
   if (force !== undefined) process.env.FORCE_COLOR = force
   if (process.stdout.isTTY) process.env.COLUMNS = String(process.stdout.columns)
-  addSecretVariables(process.env)
+  addShellVariables(process.env)
   for (const word of argv) addPasswordsIn(word)
   // This import comes after the colour settings, because chalk reads FORCE_COLOR once, when it is loaded.
   const { guardOutput } = await import('../base/output-guard.ts')

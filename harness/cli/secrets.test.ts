@@ -65,7 +65,7 @@ test('a run stores only the name of a secret variable, and replays only where th
   const words = '-w lin-kv --nodes 1 --time-limit 1 --junit results/junit.xml'.split(' ')
   const first = await run(env, 'test', '--program', program, ...words)
   expect(first.exitCode, first.output).toBe(0)
-  expect(read('runs/latest/logs/n0.log')).toContain('login postgres://app:***@db')
+  expect(read('runs/latest/logs/n0.log')).toContain('login postgres://app:{env:DB_PASSWORD}@db')
   const { command } = JSON.parse(read('runs/latest/run.json'))
   expect(command).toContain('postgres://app:{env:DB_PASSWORD}@db')
   expect(await run(env, ...split(command).slice(2))).toMatchObject({ exitCode: 0 })
@@ -101,7 +101,7 @@ test('a hunt, its child processes and its finding show no secret, and neither do
     `--rate 20 --shrink-runs 3 --jobs 1 --keep results/findings`
   const { exitCode, stdout, stderr } = await startSchism(words.split(' '), { cwd }).child
   expect(exitCode, stderr).toBe(1)
-  expect(stderr).toContain('\\u001b[2J connecting with ***')
+  expect(stderr).toContain('\\u001b[2J connecting with {env:SCHISM_PASSWORD}')
   expect(stdout + stderr).not.toContain(SECRET)
   expect(listLeaks(join(cwd, 'results'))).toEqual([])
 
@@ -116,7 +116,7 @@ test('a hunt, its child processes and its finding show no secret, and neither do
     const welcome = await fetch(url, { redirect: 'manual' })
     const headers = { cookie: welcome.headers.get('set-cookie')!.split(';')[0]! }
     const pages = await Promise.all(paths.map(async (path) => (await fetch(new URL(path, url), { headers })).text()))
-    expect(pages.at(-1)).toContain('"error":"refused ***"')
+    expect(pages.at(-1)).toMatch(/"error":"refused \{env:\w+\}"/)
     expect(pages.filter(isLeak)).toEqual([])
   } finally {
     server.child.kill()

@@ -1,7 +1,10 @@
 /** Collects the recording of one run (`plugin/recording.ts`). */
+
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { CallChoices, Json, Observation } from '../../checkers/shared/fault-events.ts'
 import { omitUndefined } from '../../results/defined.ts'
+import { mapStrings } from '../base/foreign-text.ts'
+import { maskVariables } from '../base/secrets.ts'
 import { ValueMasker } from '../base/value-masker.ts'
 import type { RecordedEvent, RecordedOperation, Recording } from '../plugin/recording.ts'
 import type { RunProgress } from '../run/progress.ts'
@@ -80,9 +83,9 @@ export class RunRecorder {
       at: this.toSeconds(time),
       thread: process % this.threads,
       f,
-      ...omitUndefined({ key: key as string | number | undefined }),
+      ...omitUndefined({ key: mapStrings(key, maskVariables) as string | number | undefined }),
       // A plan is stored, and needs no true value beside the choices.
-      value: ((choices ? this.masker.mask(value) : value) ?? null) as Json,
+      value: ((choices ? this.masker.mask(value) : mapStrings(value, maskVariables)) ?? null) as Json,
       ...omitUndefined({ choices }),
       endS: this.toSeconds(event.time),
       outcome: event.type,

@@ -1,10 +1,13 @@
 /** Keeps secrets and terminal escapes out of the history and the logs of a run, on every backend. */
+
 import { constants, type FileHandle, open, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import { PCAP_FILE } from '../../results/report/message-lines.ts'
-import { mapStrings, sanitizeBytes, sanitizeText } from '../base/foreign-text.ts'
+import { mapStrings, sanitizeBytes, sanitizeWith } from '../base/foreign-text.ts'
 import type { EventLog } from '../base/recorder.ts'
+import { addTokensIn } from '../base/secrets.ts'
 import { ValueMasker } from '../base/value-masker.ts'
 
 /**
@@ -12,9 +15,10 @@ import { ValueMasker } from '../base/value-masker.ts'
  * because stripping them could turn a wrong answer into the right one.
  */
 const cleanEvent = (event: HistoryEvent, masker: ValueMasker): HistoryEvent => {
-  const clean = (text: string): string => masker.maskText(sanitizeText(text))
+  const clean = (text: string): string => sanitizeWith(masker.maskText, text)
   const value = event.process === 'nemesis' ? mapStrings(event.value, clean) : masker.mask(event.value)
-  const cleaned = value === event.value ? event : { ...event, value }
+  const key = masker.mask(event.key)
+  const cleaned = value === event.value && key === event.key ? event : { ...event, value, ...omitUndefined({ key }) }
   return event.error === undefined ? cleaned : { ...cleaned, error: clean(event.error) }
 }
 
@@ -37,39 +41,57 @@ const OVERLAP_BYTES = 2 ** 16
 /** Cleans the logs in a folder. A log that cannot be cleaned is removed. @throws the first such error */
 export const sanitizeLogs = async (folder: string): Promise<void> => {
   const failures: unknown[] = []
-  for (const entry of await readdir(folder, { withFileTypes: true })) {
-    // A capture of packets is binary, and was masked when it was written.
-    if (!entry.isFile() || entry.name === PCAP_FILE) continue
-    const path = join(folder, entry.name)
-    try {
-      const file = await open(path, constants.O_RDWR | constants.O_NOFOLLOW)
-      await cleanInPlace(file).finally(() => file.close())
-    } catch (error) {
-      failures.push(error)
-      await rm(path, { force: true })
+  // A token that one node names as such may stand in the log of another without that name.
+  for (const step of [learnTokens, cleanInPlace])
+    for (const entry of await readdir(folder, { withFileTypes: true })) {
+      // A capture of packets is binary, and was masked when it was written.
+      if (!entry.isFile() || entry.name === PCAP_FILE) continue
+      const path = join(folder, entry.name)
+      try {
+        const file = await open(path, constants.O_RDWR | constants.O_NOFOLLOW)
+        await step(file).finally(() => file.close())
+      } catch (error) {
+        failures.push(error)
+        await rm(path, { force: true })
+      }
     }
-  }
   if (failures.length > 0) throw failures[0]
 }
 
-/**
- * Cleans a log file in place, without extra disk space. Cleaning only shortens the text, so the write position never
- * passes the read position.
- */
-const cleanInPlace = async (file: FileHandle): Promise<void> => {
+/** Yields the content as Latin-1, and at last an empty text. */
+async function* readChunks(file: FileHandle): AsyncGenerator<string> {
   const chunk = Buffer.allocUnsafe(CHUNK_BYTES)
-  let read = 0
-  let written = 0
-  let held = ''
-  for (let isEnd = false; !isEnd;) {
+  for (let read = 0, isEnd = false; !isEnd;) {
     const { bytesRead } = await file.read(chunk, 0, CHUNK_BYTES, read)
     read += bytesRead
     isEnd = bytesRead === 0
-    const text = sanitizeBytes(held + chunk.toString('latin1', 0, bytesRead))
-    const done = isEnd ? text : text.slice(0, -OVERLAP_BYTES)
-    held = text.slice(done.length)
-    // Write only if something has changed. Every change shortens the text, so comparing lengths is enough.
-    if (written + text.length < read) await writeAll(file, Buffer.from(done, 'latin1'), written)
+    yield chunk.toString('latin1', 0, bytesRead)
+  }
+}
+
+const learnTokens = async (file: FileHandle): Promise<void> => {
+  let held = ''
+  for await (const chunk of readChunks(file)) {
+    if (chunk !== '') addTokensIn(held + chunk)
+    held = chunk.slice(-OVERLAP_BYTES)
+  }
+}
+
+/** Cleans a log file in place, without extra disk space. A mask may be longer than its secret. */
+const cleanInPlace = async (file: FileHandle): Promise<void> => {
+  let [read, written] = [0, 0]
+  /** The end that is cleaned again, and before it what cannot be written yet, because it would pass the reader. */
+  let [held, waiting] = ['', '']
+  let hasChanged = false
+  for await (const chunk of readChunks(file)) {
+    read += chunk.length
+    const text = sanitizeBytes(held + chunk)
+    hasChanged ||= text !== held + chunk
+    held = chunk === '' ? '' : text.slice(-OVERLAP_BYTES)
+    waiting += text.slice(0, text.length - held.length)
+    const done = chunk === '' ? waiting : waiting.slice(0, read - written)
+    waiting = waiting.slice(done.length)
+    if (hasChanged) await writeAll(file, Buffer.from(done, 'latin1'), written)
     written += done.length
   }
   if (written < read) await file.truncate(written)

@@ -2,10 +2,13 @@
  * The options of a user's system or workload may hold secrets. Options of built-in systems and workloads never expand
  * variables, because a run from someone else can set them without the user's consent.
  */
+
 import type { RunSpec } from '../../results/run.ts'
 import type { Catalog } from '../base/catalog.ts'
+import { mapStrings } from '../base/foreign-text.ts'
 import { hideSecrets, revealSecrets, toSecretReference } from '../base/secret-references.ts'
-import { isSecretName } from '../base/secrets.ts'
+import { isSecretName } from '../base/secret-rule.ts'
+import { unmaskVariables } from '../base/secrets.ts'
 import type { Workload } from '../plugin/workload.ts'
 
 type WithOptions = Pick<RunSpec, 'system' | 'userSystem' | 'options'> & {
@@ -42,8 +45,11 @@ export const hideOptions = <T extends WithOptions>(run: T, catalog: Catalog): T 
   mapTextOptions(run, catalog, (text, isSecret) => (isSecret ? toSecretReference : hideSecrets)(text))
 
 /**
- * Replaces the references in the options by their secrets, for execution.
+ * Replaces the references in the options by their secrets, for execution. The plan of a user's own system or workload
+ * also gets back the values of the variables that its run has masked.
  * @throws UsageError if a variable is not set
  */
-export const revealOptions = <T extends WithOptions>(run: T, catalog: Catalog): T =>
-  mapTextOptions(run, catalog, (text) => revealSecrets(text))
+export const revealOptions = <T extends RunSpec>(run: T, catalog: Catalog): T => ({
+  ...mapTextOptions(run, catalog, (text) => revealSecrets(text)),
+  ...((run.userSystem ?? run.workloadFile) !== undefined && { schedule: mapStrings(run.schedule, unmaskVariables) }),
+})

@@ -2,11 +2,13 @@
  * Turns running servers into a system: `schism test --hosts a:5432,b:5432 --client postgres`. schism only connects
  * clients to them.
  */
+
 import type { RunningHosts } from '../backends/backend.ts'
 import type { RunningCluster } from '../backends/cluster.ts'
 import { UNKNOWN_VERSION } from '../backends/shared/versions.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { BrokenClient, messageOf, UsageError } from '../base/errors.ts'
+import { addPublicText } from '../base/secrets.ts'
 import type { ClientContext } from '../plugin/client.ts'
 import type { ClusterNode } from '../plugin/members.ts'
 import type { Target } from '../plugin/protocol.ts'
@@ -27,6 +29,7 @@ export interface HostsSystem extends ClientChoice, FaultCommands {
 export const createHostsSystem = (given: HostsSystem, catalog: Catalog) => {
   const { protocol, argument, describeSystem } = chooseClient(given, catalog)
   const nodes = parseHosts(given.hosts, protocol.port)
+  addPublicText(given.hosts.join(' '))
   const targetOf = (context: ClientContext): Target => ({
     ...context,
     argument,

@@ -4,9 +4,11 @@
  * program gets only the variables that it may need. The same seed then gives the same bytes in another folder, for
  * another user and in another shell.
  */
+
 import { existsSync, readdirSync, realpathSync } from 'node:fs'
 import { basename, delimiter, dirname, isAbsolute, join, relative, resolve } from 'node:path'
 import { isFile } from '../../base/platform.ts'
+import { addGivenVariables } from '../../base/secrets.ts'
 import type { Journal } from './journal.ts'
 import { chooseProgramVariables, type ProgramVariables } from './variables.ts'
 
@@ -99,7 +101,9 @@ export const recallProgramSandbox = (
   shell = process.env,
 ): ProgramSandbox => {
   const plan = () => planProgramSandbox(argv, process.cwd(), shell)
-  return journal?.recall(JSON.stringify([argv, shell]), plan) ?? plan()
+  const sandbox = journal?.recall(JSON.stringify([argv, shell]), plan) ?? plan()
+  addGivenVariables(Object.fromEntries(sandbox.variables.passed.map((name) => [name, shell[name]])))
+  return sandbox
 }
 
 /** Whether the command starts with the path of a runtime, as in `/usr/bin/python3.11 -m node`. */

@@ -113,7 +113,8 @@ export class Journal {
     return Object.entries(this.test.invariants ?? {}).flatMap(([name, invariant]) => {
       const { condition, computeUnmasked, actions: sources } = invariant
       const checked = { kind: 'checked', invariant: name, right: [], wrong: [] } as const
-      if (computeUnmasked && sources.some((f) => withSecrets.has(f))) {
+      // A key function may add a secret to an input that has none.
+      if (computeUnmasked && [...sources, name].some((f) => withSecrets.has(f))) {
         const calls = actions.filter(({ invoke }) => sources.includes(invoke.f))
         const computed: Observation[] = []
         // The checker meets the same error again, and reports it.

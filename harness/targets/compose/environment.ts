@@ -10,7 +10,7 @@ import { getOwnValue } from '../../../checkers/core/maps.ts'
 import { readTextFile } from '../../../results/regular-file.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import { describeUnreadable } from '../../base/input-errors.ts'
-import { addSecretVariables } from '../../base/secrets.ts'
+import { addGivenVariables } from '../../base/secrets.ts'
 import { type EnvValues, readVariables } from './dotenv.ts'
 
 type Shell = Readonly<Record<string, string | undefined>>
@@ -32,6 +32,7 @@ export class ComposeEnvironment {
     const value = getOwnValue(this.shell, name)
     if (value === undefined) return getOwnValue(this.files, name)
     this.taken.set(name, value)
+    addGivenVariables({ [name]: value })
     return value
   }
 
@@ -62,7 +63,7 @@ export class ComposeEnvironment {
         throw new UsageError(`${path}: ${messageOf(error)}`)
       }
     }
-    addSecretVariables(found)
+    addGivenVariables(found)
     return found
   }
 }

@@ -6,7 +6,7 @@ import { isRecord } from '../../../checkers/core/js-values.ts'
 import { getOwnValue } from '../../../checkers/core/maps.ts'
 import { splitAtColons } from '../../../results/platform.ts'
 import { UsageError } from '../../base/errors.ts'
-import { addPasswordsIn, addSecretVariables } from '../../base/secrets.ts'
+import { addPasswordsIn, addPublicText, addSecretVariables } from '../../base/secrets.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'
 import { findBestIssue } from '../../run/schedule/check.ts'
 import { whyNameInvalid } from '../container-rules.ts'
@@ -73,6 +73,9 @@ export class ComposeProject {
         unset: (one) => unset.add(one),
         within: [],
       })
+    addPublicText(`${folder} ${this.name}`)
+    for (const [service, { image, container_name, hostname }] of Object.entries(this.sections.services))
+      addPublicText([service, image, container_name, hostname].join(' '))
     if (this.names.length === 0) throw this.errorAt(['services'], 'expected at least one service')
     const unknown = jobs.find((job) => !this.names.includes(job))
     if (unknown !== undefined)

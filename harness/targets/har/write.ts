@@ -1,5 +1,5 @@
 /** Writes the steps and the reads of a visit from what a browser has recorded. */
-import { SECRET_FIELD } from '../../base/secrets.ts'
+import { containsSecret, isSecretField } from '../../base/secret-rule.ts'
 import { findOrigin, isDistinctive, isIdentifier, type Place, quote } from './origins.ts'
 import { type Exchange, type Fields, isWrite, parseJson } from './read.ts'
 
@@ -12,14 +12,6 @@ export interface VisitCode {
 }
 
 const MAX_READS = 8
-const SECRET_NAME = new RegExp(
-  `${SECRET_FIELD}|token(?!s)|[cx]srf|credential|session|signature|(\\b|_)(pass(phrase|code)?|pwd?|t?otp|pin|cv[cv])(\\b|_|\\d)`,
-  'i',
-)
-const isSecretField = (name: string): boolean => SECRET_NAME.test(name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, '_'))
-/** A JWT, a key with a well-known beginning, a URL with a password, and a password inside a query. */
-const SECRET_TEXT =
-  /^eyJ.*\..*\.|^([rs]k|gh[ops]|glpat|xox\w|whsec)[_-]\S{8}|:\/\/[^/\s]*:[^/\s]+@|(password|secret|token)\W{0,2}[:=]\s*["'][^"']/i
 /** A shorter secret may equal a harmless value. */
 const MIN_SECRET_LENGTH = 6
 /** `fetch`, the cookies and the test's own `headers` stand in for these. */
@@ -186,7 +178,7 @@ class VisitWriter {
     const isNamed = place.prefix === undefined && isSecretField(place.name) && text !== ''
     const isKey =
       (mayBeKey && isDistinctive(text) && !/idempotency|request-id|version/.test(place.name)) ||
-      SECRET_TEXT.test(text) ||
+      containsSecret(text) ||
       hasSecret(text)
     if (!this.secrets.has(text) && (isNamed || isKey)) {
       const stem = `VISIT_${place.name.match(/[a-z]+/gi)?.at(-1) ?? ''}_SECRET`

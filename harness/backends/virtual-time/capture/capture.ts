@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { MESSAGE_LOG, PCAP_FILE } from '../../../../results/report/message-lines.ts'
-import { listSecrets } from '../../../base/secrets.ts'
+import { addToken, listSecrets } from '../../../base/secrets.ts'
 import { workerPool } from '../../../base/worker-pool.ts'
 import type { RunningCluster } from '../../cluster.ts'
 import { formatMessageLine } from '../../shared/message-log.ts'
@@ -70,7 +70,8 @@ export class Capture {
 
   private async save(folder: string, names: readonly string[], visible?: readonly string[]): Promise<void> {
     await mkdir(folder, { recursive: true })
-    const { described = [], pcap, failure } = await this.decode(visible)
+    const { described = [], pcap, failure, tokens = [] } = await this.decode(visible)
+    for (const token of tokens) addToken(token)
     const path = join(folder, MESSAGE_LOG)
     // schism routes the messages of a Maelstrom program itself, and has already logged them.
     const routed = existsSync(path) ? (await readFile(path, 'utf8')).split(/(?<=\n)/) : []

@@ -2,10 +2,12 @@
  * The messages of gRPC, as in `{1: "price", 2: {1: 20}}`. Without a schema, a field has only its number, and its type
  * is a guess: https://protobuf.dev/programming-guides/encoding/
  */
+
 import { isUtf8 } from 'node:buffer'
 import { Status } from '@grpc/grpc-js/build/src/constants.js'
 import protobuf from 'protobufjs/minimal.js'
-import { MASK, SECRET_FIELD } from '../../../base/secrets.ts'
+import { SECRET_FIELD } from '../../../base/secret-rule.ts'
+import { MASK } from '../../../base/secrets.ts'
 import { decompress } from './compression.ts'
 import { findHeader, type Header } from './headers.ts'
 import { createSplitter, type Output } from './packet.ts'

@@ -1,9 +1,19 @@
 /** Masks the secrets in captured bytes. Each keeps its length, so that the messages around it can still be parsed. */
-import { SECRET_FIELD as NAME, replaceSecrets } from '../../../base/secrets.ts'
+
+import { findTokens, SECRET_FIELD as NAME } from '../../../base/secret-rule.ts'
+import { listEncodings } from '../../../base/secret-spellings.ts'
+import { replaceSecrets, replaceTokens } from '../../../base/secrets.ts'
+import { MIN_TEXT_LENGTH, TextSet } from '../../../base/text-set.ts'
 import type { Packet } from './packet.ts'
 import { unscrambleFrames } from './websocket.ts'
 
 const toStars = (text: string): string => '*'.repeat(text.length)
+
+/** The mask of a variable if it fits, or else its name. */
+const fitMask = (secret: string, mask: string): string =>
+  [mask, `*${mask.split(/[:}]/)[1] ?? ''}`, '']
+    .find(({ length }) => length <= secret.length)!
+    .padEnd(secret.length, '*')
 
 /**
  * Secrets that schism cannot know, such as the token of a login. Group 1 is the text before the secret, and group 2 the
@@ -33,29 +43,32 @@ const TOKEN = /[\w-]{20,}/g
 /** @param tokens gets the random words of the masked secrets */
 export const maskBytes = (bytes: Buffer, tokens?: Set<string>): Buffer => {
   const mask = (_: string, before: string, secret: string): string => {
+    if (/^(Bearer )?\{env:[\w:]+\}\**$/.test(secret)) return before + secret
     for (const word of secret.match(TOKEN) ?? []) if (/\d|[a-z][A-Z]/.test(word)) tokens?.add(word)
     return before + toStars(secret)
   }
   const text = bytes.toString('latin1')
-  const masked = PLACES.reduce((done, place) => done.replace(place, mask), replaceSecrets(text, toStars))
+  const named = replaceTokens(replaceSecrets(text, fitMask), toStars)
+  const found = new TextSet()
+  for (const token of findTokens(named))
+    for (const [, spelling] of listEncodings(token)) {
+      found.add(spelling)
+      tokens?.add(spelling)
+    }
+  const masked = found.replace(
+    PLACES.reduce((done, place) => done.replace(place, mask), named),
+    toStars,
+  )
   return masked === text ? bytes : Buffer.from(masked, 'latin1')
 }
 
-/** A shorter value would also occur by chance, as in the length of a message. */
-const MIN_SECRET = 6
-
 /** Masks in place, in O(bytes), however many secrets there are. @param secrets in latin1 */
 export const createMasker = (secrets: readonly string[]): ((bytes: Buffer) => Buffer) => {
-  const byStart = new Map<string, string[]>()
-  for (const secret of secrets.filter(({ length }) => length >= MIN_SECRET)) {
-    const start = secret.slice(0, MIN_SECRET)
-    byStart.set(start, [secret, ...(byStart.get(start) ?? [])])
-  }
+  const all = new TextSet()
+  // A shorter value would also occur by chance, as in the length of a message.
+  for (const secret of secrets) if (secret.length >= MIN_TEXT_LENGTH) all.add(secret)
   return (bytes) => {
-    const text = byStart.size === 0 ? '' : bytes.toString('latin1')
-    for (let at = 0; at < text.length; at++)
-      for (const secret of byStart.get(text.slice(at, at + MIN_SECRET)) ?? [])
-        if (text.startsWith(secret, at)) bytes.fill('*', at, at + secret.length)
+    if (all.texts.size > 0) bytes.write(all.replace(bytes.toString('latin1'), toStars), 'latin1')
     return bytes
   }
 }

@@ -150,5 +150,5 @@ export const decodePackets = (captured: readonly Packet[], visible?: readonly st
     // A packet without bytes would be a reset.
     return bytes === undefined ? packet : bytes.length === 0 ? [] : { ...packet, bytes }
   })
-  return { packets, described: decoding.lines.filter(({ text }) => text !== '') }
+  return { packets, described: decoding.lines.filter(({ text }) => text !== ''), secrets }
 }

@@ -2,7 +2,7 @@
 
 import { omitUndefined } from '../../../../results/defined.ts'
 import { type Clock, milliseconds } from '../../../base/clock.ts'
-import { isPartOfSecret } from '../../../base/secrets.ts'
+import { findSecretInWords } from '../../../base/secrets.ts'
 import type { Requests, RequestTrap, SentRequest } from '../../../plugin/capabilities/requests.ts'
 import { CLIENTS } from '../../../plugin/capabilities/traffic.ts'
 import type { World } from '../environment.ts'
@@ -32,11 +32,7 @@ const findProtocol = (start: Buffer, isToOutside: boolean): SentRequest['protoco
  * Words go into plans and reports. A plan needs only the first ones of its request, so this drops all from the first
  * secret on.
  */
-const withoutSecrets = (words: string): string => {
-  const all = words.split(' ')
-  const first = all.findIndex(isPartOfSecret)
-  return first === -1 ? words : all.slice(0, first).join(' ')
-}
+const withoutSecrets = (words: string): string => words.slice(0, findSecretInWords(words)).trimEnd()
 
 export class SupervisedRequests implements Requests {
   private lastId = 0
