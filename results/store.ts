@@ -53,8 +53,11 @@ export const storeFolders = {
 /** Marks a folder that has nothing but schism's output. */
 const OUTPUT_MARK = '.schism-output'
 
-/** The marks in stores of version 1: of the state and the pages of hunts, and of a folder to which `ci` has written. */
-const EARLIER_MARKS = { hunts: '.schism-hunts', ci: '.schism-ci' } as const
+/** The mark of the state and the pages of hunts in stores of version 1. */
+export const HUNTS_MARK = '.schism-hunts'
+
+/** What version 1 wrote into the output folder of `ci`, which may also have had files of the user. */
+const CI_MARK = '.schism-ci'
 
 /** The cache of `schism runs`. */
 export const INDEX_FILE = '.index.json'
@@ -137,7 +140,7 @@ export const listRuns = (store: string): readonly StoredRun[] => {
 
 /** Whether a folder has schism's mark. Images of tested systems are built without such folders. */
 export const isSchismOutput = (path: string): boolean =>
-  [OUTPUT_MARK, EARLIER_MARKS.hunts].some((mark) => existsSync(join(path, mark)))
+  [OUTPUT_MARK, HUNTS_MARK].some((mark) => existsSync(join(path, mark)))
 
 /**
  * Makes a folder for output, marks it, and hides it from git. A folder that has files of the user gets neither, because
@@ -153,8 +156,8 @@ export const claimFolder = (folder: string): void => {
 /** Whether a folder is empty, or has only what schism wrote, also before it marked all its output. */
 const hasOnlyOutput = (folder: string): boolean => {
   if (isSchismOutput(folder) || isRunFolder(folder)) return true
-  const wasOfCi = existsSync(join(folder, EARLIER_MARKS.ci))
-  const own = [INDEX_FILE, ...(wasOfCi ? [EARLIER_MARKS.ci, 'ci.json', 'junit.xml', 'summary.md', 'new-findings'] : [])]
+  const wasOfCi = existsSync(join(folder, CI_MARK))
+  const own = [INDEX_FILE, ...(wasOfCi ? [CI_MARK, 'ci.json', 'junit.xml', 'summary.md', 'new-findings'] : [])]
   return readdirSync(folder, { withFileTypes: true }).every((entry) => {
     const path = join(folder, entry.name)
     if (own.includes(entry.name) || (entry.name === LATEST && entry.isSymbolicLink())) return true

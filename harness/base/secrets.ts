@@ -201,13 +201,14 @@ export const replaceSecrets = (text: string, replace: (secret: string, mask: str
     return masking === undefined ? found : replace(found, masking.mask)
   })
 
+/** Use it before `replaceSecrets`, because a token may share a part with a secret, such as the header of a JWT. */
 export const replaceTokens = (text: string, replace: (token: string) => string): string =>
-  state.tokens.replace(text, replace)
+  state.tokens.replace(text, (token) => (isMasked(token) ? token : replace(token)))
 
 export const maskSecrets = (text: string): string => replaceSecrets(text, (_, mask) => mask)
 
 /** Also masks the tokens of answers. Different tokens become equal, so this is only for text that people read. */
-export const maskOutput = (text: string): string => replaceTokens(maskSecrets(text), () => MASK)
+export const maskOutput = (text: string): string => maskSecrets(replaceTokens(text, () => MASK))
 
 /**
  * Masks the values that `unmaskVariables` can restore. A plan may need them, as for the ID of a tenant or the name of a

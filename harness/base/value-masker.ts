@@ -9,6 +9,22 @@ import { MIN_TEXT_LENGTH, TextSet } from './text-set.ts'
 
 const MAX_DEPTH = 20
 
+/** Lists the tokens in an input or an answer. @param known texts that need no second look */
+export const listTokens = (value: unknown, known?: ReadonlyMap<string, string>): readonly string[] => {
+  const tokens: string[] = []
+  const visit = (part: unknown, field: string, depth: number): void => {
+    if (depth > MAX_DEPTH) return
+    if (Array.isArray(part)) {
+      for (const item of part) if (typeof item !== 'number') visit(item, field, depth + 1)
+    } else if (typeof part === 'object' && part !== null)
+      for (const [name, inner] of Object.entries(part)) visit(inner, name, depth + 1)
+    else if (typeof part === 'string' && part.length >= MIN_TEXT_LENGTH && !known?.has(part))
+      for (const token of isToken(field, part) ? [part] : findTokens(part)) tokens.push(token)
+  }
+  visit(value, '', 0)
+  return tokens
+}
+
 export class ValueMasker {
   private readonly masks = new Map<string, string>()
   /** How many secrets have wanted each mask. */
@@ -19,7 +35,7 @@ export class ValueMasker {
 
   /** Returns the value itself if it has no secret. */
   mask<T>(value: T): T {
-    this.learn(value, '', 0)
+    for (const token of listTokens(value, this.texts)) this.addToken(token)
     return mapStrings(value, this.maskText)
   }
 
@@ -48,18 +64,9 @@ export class ValueMasker {
     })
 
   private addToken(token: string): void {
+    if (this.tokens.texts.has(token)) return
     addToken(token)
     // A token that has occurred in the open must stay so within longer texts too.
     if (!isMasked(token) && !this.texts.has(token)) this.tokens.add(token)
-  }
-
-  private learn(value: unknown, field: string, depth: number): void {
-    if (depth > MAX_DEPTH) return
-    if (Array.isArray(value)) {
-      for (const item of value) if (typeof item !== 'number') this.learn(item, field, depth + 1)
-    } else if (typeof value === 'object' && value !== null)
-      for (const [name, part] of Object.entries(value)) this.learn(part, name, depth + 1)
-    else if (typeof value === 'string' && value.length >= MIN_TEXT_LENGTH && !this.texts.has(value))
-      for (const token of isToken(field, value) ? [value] : findTokens(value)) this.addToken(token)
   }
 }

@@ -38,11 +38,12 @@ write(
     if (context.options.mode !== 'correct') console.error('\\u001b[2J connecting with', password)
     const client = await store.clients['read-write'](context)
     let calls = 0
-    const fail = () => Promise.reject(new Error(${JSON.stringify(ESCAPE)} + 'refused ' + password))
+    const fail = () => Promise.reject(new Error(${JSON.stringify(ESCAPE)} + 'refused ' + password + ' for ' + context.setup.token))
     return { ...client, invoke: (...args) => (++calls === 3 ? fail() : client.invoke(...args)) }
   }
   export default {
     ...store,
+    setUp: async () => ({ definitions: {}, state: { token: 'k3Jd92Lq0x' } }),
     options: { ...store.options, password: { type: 'text', default: 'none', summary: 'for clients' } },
     clients: { 'read-write': open },
   }`,
@@ -116,7 +117,7 @@ test('a hunt, its child processes and its finding show no secret, and neither do
     const welcome = await fetch(url, { redirect: 'manual' })
     const headers = { cookie: welcome.headers.get('set-cookie')!.split(';')[0]! }
     const pages = await Promise.all(paths.map(async (path) => (await fetch(new URL(path, url), { headers })).text()))
-    expect(pages.at(-1)).toMatch(/"error":"refused \{env:\w+\}"/)
+    expect(pages.at(-1)).toMatch(/"error":"refused \{env:\w+\} for \*{3}1\*{3}"/)
     expect(pages.filter(isLeak)).toEqual([])
   } finally {
     server.child.kill()

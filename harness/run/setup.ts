@@ -8,6 +8,8 @@ import { EnvironmentError, messageOf, UsageError } from '../base/errors.ts'
 import { readDeclaredOptions } from '../base/options.ts'
 import { random } from '../base/random.ts'
 import type { Recorder } from '../base/recorder.ts'
+import { addSecret } from '../base/secrets.ts'
+import { listTokens } from '../base/value-masker.ts'
 import type { Setup } from '../plugin/client.ts'
 import type { DataType } from '../plugin/data-types.ts'
 import type { Fault } from '../plugin/fault.ts'
@@ -57,7 +59,10 @@ export const setUpSystem = async (
   const request = { contexts, dataType, seed: random(run.seed).fork('setup').seed }
   try {
     if (system.runsTestTemplate) await awaitSetupRecord(cluster, signal)
-    return await (cluster.setUp ?? system.setUp)(request, signal)
+    const setup = await (cluster.setUp ?? system.setUp)(request, signal)
+    // The answer to a login is not in the history, but later answers and the logs may repeat its token.
+    for (const token of listTokens(setup?.state)) addSecret(token)
+    return setup
   } catch (error) {
     signal.throwIfAborted()
     if (error instanceof UsageError) throw error

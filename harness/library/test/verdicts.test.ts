@@ -1,4 +1,5 @@
 /** What a test may not take for valid, and what it may not blame on the application: whole runs on virtual time. */
+
 import assert from 'node:assert'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../../checkers/core/checker.ts'
@@ -11,6 +12,7 @@ import type { World } from '../../../workloads/testing/mutants/store.ts'
 import { runStore } from '../../../workloads/testing/whole-run.ts'
 import { Refused } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
+import { addGivenVariables } from '../../base/secrets.ts'
 import { OutcomeTally } from '../../judge/conclusions.ts'
 import type { ModelCall } from '../../judge/own-model.ts'
 import { withSanitizedEvents } from '../../run/clean-records.ts'
@@ -257,6 +259,19 @@ test('a key function gets the true value of a field whose name sounds secret', a
   const answer: Answer = (f) => (f === NAME ? [...effects] : effects.push(`marker-0123456789-${effects.length + 1}`))
   const { events, check } = await play(fields, answer)
   expect(JSON.stringify(events)).not.toContain('MARKER')
+  expect(check().valid).toBe(true)
+})
+
+test('a key function may add the value of a variable to an input that has none', async () => {
+  const tenant = 'tenant-7f3a9c21'
+  addGivenVariables({ TENANT: tenant })
+  const effects: string[] = []
+  const once = exactlyOnce('put', failIfCalled, (id: number) => `${tenant}/${id}`)
+  const input = ({ id }: InputContext) => id
+  const fields = { actions: { put: { input, run: failIfCalled } }, invariants: { [NAME]: once } }
+  const answer: Answer = (f) => (f === NAME ? [...effects] : effects.push(`${tenant}/${effects.length + 1}`))
+  const { events, check } = await play(fields, answer)
+  expect(JSON.stringify(events)).not.toContain(tenant)
   expect(check().valid).toBe(true)
 })
 

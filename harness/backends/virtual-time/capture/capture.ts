@@ -13,7 +13,7 @@ import { formatMessageLine } from '../../shared/message-log.ts'
 import type { EventFields } from '../protocol.ts'
 import type { Supervisor } from '../supervisor.ts'
 import type { DecodedTraffic, DecodingTask } from './decode-worker.ts'
-import { createTextFilter, maskBytes } from './masking.ts'
+import { createTextFilter, maskBytes, trimMasks } from './masking.ts'
 import type { Packet } from './packet.ts'
 import { toPrintableText } from './readable.ts'
 
@@ -89,7 +89,7 @@ export class Capture {
     ]
     const timed = lines.map((line) => ({ line, seconds: Number.parseFloat(line) }))
     timed.sort((a, b) => a.seconds - b.seconds)
-    await writeFile(path, timed.map(({ line }) => line).join(''))
+    await writeFile(path, trimMasks(timed.map(({ line }) => line).join('')))
     if (pcap !== undefined) await writeFile(join(folder, PCAP_FILE), pcap)
   }
 

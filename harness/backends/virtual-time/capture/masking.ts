@@ -2,7 +2,7 @@
 
 import { findTokens, SECRET_FIELD as NAME } from '../../../base/secret-rule.ts'
 import { listEncodings } from '../../../base/secret-spellings.ts'
-import { replaceSecrets, replaceTokens } from '../../../base/secrets.ts'
+import { isMasked, replaceSecrets, replaceTokens } from '../../../base/secrets.ts'
 import { MIN_TEXT_LENGTH, TextSet } from '../../../base/text-set.ts'
 import type { Packet } from './packet.ts'
 import { unscrambleFrames } from './websocket.ts'
@@ -14,6 +14,9 @@ const fitMask = (secret: string, mask: string): string =>
   [mask, `*${mask.split(/[:}]/)[1] ?? ''}`, '']
     .find(({ length }) => length <= secret.length)!
     .padEnd(secret.length, '*')
+
+/** Removes the stars that fill up the mask of a variable. */
+export const trimMasks = (text: string): string => text.replaceAll(/(\{env:[\w:]+\})\*+/g, '$1')
 
 /**
  * Secrets that schism cannot know, such as the token of a login. Group 1 is the text before the secret, and group 2 the
@@ -48,17 +51,14 @@ export const maskBytes = (bytes: Buffer, tokens?: Set<string>): Buffer => {
     return before + toStars(secret)
   }
   const text = bytes.toString('latin1')
-  const named = replaceTokens(replaceSecrets(text, fitMask), toStars)
   const found = new TextSet()
-  for (const token of findTokens(named))
+  for (const token of findTokens(text).filter((one) => !isMasked(one)))
     for (const [, spelling] of listEncodings(token)) {
       found.add(spelling)
       tokens?.add(spelling)
     }
-  const masked = found.replace(
-    PLACES.reduce((done, place) => done.replace(place, mask), named),
-    toStars,
-  )
+  const named = replaceSecrets(replaceTokens(found.replace(text, toStars), toStars), fitMask)
+  const masked = PLACES.reduce((done, place) => done.replace(place, mask), named)
   return masked === text ? bytes : Buffer.from(masked, 'latin1')
 }
 

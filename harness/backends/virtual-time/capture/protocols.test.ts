@@ -6,12 +6,12 @@ import { serialize } from 'pg-protocol'
 import { describe, expect, test } from 'vitest'
 import { propertyRuns } from '../../../../checkers/testing/runs.ts'
 import { MESSAGE_LOG, PCAP_FILE } from '../../../../results/report/message-lines.ts'
-import { addSecret } from '../../../base/secrets.ts'
+import { addGivenVariables, addSecret } from '../../../base/secrets.ts'
 import { withTempFolder } from '../../../base/temp-folder.ts'
 import { importBuilt } from '../../../testing/built.ts'
 import { mutatedText } from '../../../testing/mutations.ts'
 import { type Part, read, readOrGiveUp, readStored, toPacket } from '../testing/traffic.ts'
-import { maskBytes, maskPackets } from './masking.ts'
+import { maskBytes, maskPackets, trimMasks } from './masking.ts'
 import type { Packet } from './packet.ts'
 import { formatPcap } from './pcap.ts'
 import { decodePackets } from './protocols.ts'
@@ -287,4 +287,18 @@ test('the token of a cookie is also masked where it has no name, even before it 
     ['<', `HTTP/1.1 200 OK\r\nset-cookie: sessions_of_all_the_users=${token}.signature\r\n\r\n`],
   ]
   expect(`${maskPackets(parts.map(toPacket))[0]!.bytes}`).toMatch(/^store \*{24} in sessions_of_all_the_users$/)
+})
+
+test('a variable is masked by its name, and a short token of a login wherever it travels', () => {
+  addGivenVariables({ HOOK: 'http://chat/services/T01/q8Zr2LmX0pW4', STRIPE_SK: 'w9Qr7ZpK31aB' })
+  const parts: readonly Part[] = [
+    ['>', 'POST /services/T01/q8Zr2LmX0pW4 HTTP/1.1\r\nx-account: w9Qr7ZpK31aB\r\n\r\n'],
+    ['<', 'HTTP/1.1 200 OK\r\nContent-Length: 22\r\n\r\n{"token":"k3Jd92Lq0x"}'],
+    ['>', 'GET /users/k3Jd92Lq0x HTTP/1.1\r\n\r\n'],
+  ]
+  expect(read(...parts).map(trimMasks)).toEqual([
+    'POST {env:HOOK:path} x-account: *STRIPE_SK**',
+    '200 OK {"token":"**********"}',
+    'GET /users/**********',
+  ])
 })
