@@ -46,7 +46,7 @@ export const writeUserFile = (path: string, chunks: Iterable<string>): void => {
   if (found === undefined) replaceContent(path, chunks)
   else if (found.isFile()) {
     accessSync(path, constants.W_OK)
-    replaceContent(realpathSync(path), chunks, found.mode & 0o777)
+    replaceContent(realpathSync.native(path), chunks, found.mode & 0o777)
   } else
     withOpenFile(path, 'w', (file) => {
       for (const chunk of chunks) writeFileSync(file, chunk)
