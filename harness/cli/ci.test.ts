@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { beforeAll, describe, expect, test, vi } from 'vitest'
 import { type CaseRecord, type CiRecord, ciRecord } from '../../results/ci/record.ts'
-import { createTestFolder } from '../../results/testing/folders.ts'
+import { writerIn, createTestFolder } from '../../results/testing/folders.ts'
 import { commandIn } from '../testing/command.ts'
 
 /** The timeouts are long because these tests run whole matrices, possibly on a busy machine. */
@@ -155,7 +155,10 @@ test('an entry may be a hunt, which fails with its minimized run', async () => {
     { ...store, hunt: '1s' },
   ]
   const config = configOf('hunts.json', { runs: hunts })
+  await start(['ci', 'nowhere.json', '--output', 'hunts'])
+  const earlier = writerIn(folder)('hunts/new-findings/earlier.json', '{}')
   const { exitCode, stdout } = await start(['ci', config, '--output', 'hunts', '--jobs', '1'])
+  expect(existsSync(earlier)).toBe(true)
   const [broken, valid] = recordIn('hunts').cases
   expect(valid).toMatchObject({ name: 'hunt simulated-store no faults', place: 'runs.1', result: 'passed' })
   expect(broken).toMatchObject({ place: 'runs.0', result: 'violation' })
