@@ -72,7 +72,7 @@ describe('a store', () => {
     expect(written(JSON.stringify({ ...run, claim: { model: 7, says: '' } }))).toThrow(
       /run\.json: claim\.model: .*expected string/,
     )
-    expect(written(JSON.stringify({ ...run, version: 2 }))).toThrow(/run\.json: version: /)
+    expect(written(JSON.stringify({ ...run, version: 99 }))).toThrow(/run\.json.*newer schism/)
     expect(written('{"version": 1')).toThrow(/run\.json is not JSON: /)
     expect(written('[]')).toThrow(/run\.json: the document: /)
     rmSync(join(folder, 'run.json'))

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { beforeAll, describe, expect, test, vi } from 'vitest'
 import { type CaseRecord, type CiRecord, ciRecord } from '../../results/ci/record.ts'
-import { writerIn, createTestFolder } from '../../results/testing/folders.ts'
+import { createTestFolder, writerIn } from '../../results/testing/folders.ts'
 import { commandIn } from '../testing/command.ts'
 
 /** The timeouts are long because these tests run whole matrices, possibly on a busy machine. */
@@ -74,7 +74,7 @@ describe('a matrix with one case of each outcome', () => {
 
   test('exits with 1, because a violation outranks everything, and records every case', () => {
     expect(ended.exitCode).toBe(1)
-    expect(recordIn('all')).toMatchObject({ version: 1, code: 1, matrix: 8, problems: [] })
+    expect(recordIn('all')).toMatchObject({ version: 2, code: 1, matrix: 8, problems: [] })
     expect(cases.map(({ result, reasons, code }) => [result, reasons?.[0]?.code, code])).toEqual([
       ['passed', undefined, 0],
       ['violation', undefined, 1],
