@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { History } from '../checkers/core/history/history.ts'
+import { type EventInput, History } from '../checkers/core/history/history.ts'
 import type { Exit } from '../checkers/shared/fault-events.ts'
 import { episode, observationEvents } from '../checkers/testing/run-histories.ts'
 import { findingFiles, listFindings } from '../results/finding.ts'
@@ -47,17 +47,17 @@ const faults = fc.array(
 /** Judges the events again, with further episodes. The system's behaviour stays as it was, and so does its bug. */
 const judgeWith = (
   { run }: Stored,
-  events: readonly object[],
-  more: typeof faults extends fc.Arbitrary<infer T> ? T : never,
+  events: readonly EventInput[],
+  more: readonly { fault: string; node: number; from: number; length: number }[],
 ) => {
-  const endS = (events.at(-1) as { time: number }).time / 1e9
+  const endS = events.at(-1)!.time! / 1e9
   const added = more.flatMap(({ fault, node, from, length }, nth) => {
     const { harm } = catalog.faults.get(fault)!
     const targets = [run.members[node % run.members.length]!.name]
     const [start, end] = [from, Math.min(1, from + length)].map((part) => Math.floor(part * endS * 1e3) / 1e3)
     return episode(start!, end!, { fault, episode: 1000 + nth, targets, ...(harm && { harm }) })
   })
-  const all = [...events, ...added].map((one) => ({ ...one, time: Math.round(one.time), index: undefined }))
+  const all = [...events, ...added].map(({ index: _, ...one }) => ({ ...one, time: Math.round(one.time!) }))
   const history = History.from(all.toSorted((a, b) => a.time - b.time))
   const { checkers } = planWorkload(run, catalog.workloads.get(run.workload)!)
   return exitCodeOf([judgeHistory('', history, checkers, startLimits({ timeoutMs: 60_000, memoryBytes: 2 ** 31 }))])
