@@ -81,7 +81,7 @@ const makeBranch = (nth: number): RunSpec =>
   toSpec({
     system: 'dbos',
     concurrency: 1,
-    options: { 'grace-ms': '5000' },
+    options: { settle: '5s' },
     timeLimitS: 1,
     schedule: {
       calls: [{ at: 0.1 + nth / 1000, thread: 0, f: 'start', key: 0, value: { stages: ['queued'] } }],

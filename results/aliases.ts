@@ -56,6 +56,23 @@ export const findAlias = <T>(table: Readonly<Record<string, T>>, name: unknown):
 export const resolveFaultAlias = (text: string, faults: ReadonlyMap<string, unknown>): string =>
   text.replace(/^[^:]*/, (name) => (faults.has(name) ? name : (findAlias(aliases.faults, name) ?? name)))
 
+/**
+ * Replaces `settle-ms` and `grace-ms` by `settle`. A later option wins, as the user's does over a stored one. A run of
+ * `broadcast` had both, and its `settle-ms` counts.
+ * @param declared the options of the run, whose names win over an alias
+ */
+export const resolveOptionAliases = (
+  given: Readonly<Record<string, string>>,
+  declared: object,
+): Readonly<Record<string, string>> => {
+  const entries = Object.entries(given).flatMap(([name, text]): [string, string][] => {
+    const isAlias = ['settle-ms', 'grace-ms'].includes(name) && 'settle' in declared && !(name in declared)
+    if (!isAlias) return [[name, text]]
+    return name === 'grace-ms' && 'settle-ms' in given ? [] : [['settle', `${text}ms`]]
+  })
+  return Object.fromEntries(entries)
+}
+
 /** Updates the backend of settings, whose field was once called `cluster`. Returns any other value unchanged. */
 export const resolveBackendAlias = (value: unknown): unknown => {
   if (typeof value !== 'object' || value === null) return value

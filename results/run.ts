@@ -31,6 +31,7 @@ export const runSpec = z.object({
   checkers: z.array(z.string()).exactOptional().describe('your own checkers that judge the run'),
   nodes: parameterValues.shape.nodes.unwrap(),
   options: z.record(z.string(), z.string()).describe('options of the system and the workload, defaults included'),
+  hasOwnSettle: z.literal(true).exactOptional().describe('the option settle differs from that of the test file'),
   schedule,
   title: z
     .object({ text: z.string(), anomaly: z.string().exactOptional() })

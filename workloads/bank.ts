@@ -52,7 +52,7 @@ export default defineWorkload({
       max: 1_000_000_000,
       default: 5,
     },
-    'settle-ms': settleTimeOption,
+    settle: settleTimeOption,
   },
   plan({ random, options, level }) {
     const accounts = Array.from({ length: options.accounts }, (_, n) => `a${n + 1}`)
@@ -64,7 +64,7 @@ export default defineWorkload({
     const maxTransfer = options['max-transfer']
     const staleReads = level !== 'strong-snapshot-isolation'
     const wrongTotals = level === 'read-uncommitted'
-    const settleMs = staleReads && !wrongTotals ? options['settle-ms'] : undefined
+    const settleMs = staleReads && !wrongTotals ? options.settle : undefined
     return {
       generator: phases(untilOk(repeat(open)), generateCalls(stream(random.fork('bank').seed), accounts, maxTransfer)),
       ...(settleMs === undefined ? { final: readByAll([read]) } : readUntilUpToDate(settleMs)),

@@ -39,27 +39,19 @@ export default defineWorkload({
       choices: ['all', ...broadcastPromises],
       default: 'all',
     },
-    'settle-ms': {
-      type: 'integer',
-      summary: 'pause before the final reads',
+    settle: {
+      type: 'duration',
+      summary: 'pause before the final reads; nodes get half of it to deliver a message that another has shown',
       unit: 'ms',
       min: 0,
       max: 600_000,
       default: 2000,
     },
-    'grace-ms': {
-      type: 'integer',
-      summary: 'time for nodes to deliver a message after another node has shown it',
-      unit: 'ms',
-      min: 0,
-      max: 600_000,
-      default: 1000,
-    },
   },
   plan({ random, options }) {
     const channels = broadcastPromises.filter((one) => options.promise === 'all' || options.promise === one)
-    const graceMs = options['grace-ms']
-    const settleNs = milliseconds(options['settle-ms'])
+    const graceMs = options.settle / 2
+    const settleNs = milliseconds(options.settle)
     const read = (channel: BroadcastPromise): BroadcastCall => ({
       f: 'read',
       key: channel,

@@ -25,7 +25,7 @@ export default defineWorkload({
       max: 1000,
       default: 10,
     },
-    'settle-ms': settleTimeOption,
+    settle: settleTimeOption,
   },
   plan(context) {
     const { random, options } = context

@@ -15,9 +15,9 @@ export default defineWorkload({
   client: 'delivery',
   safe: ['read'],
   promises: promiseLevelsByWorkload.deliveries,
-  options: { 'threads-per-key': threadsPerKeyOption, 'grace-ms': gracePeriodOption },
+  options: { 'threads-per-key': threadsPerKeyOption, settle: gracePeriodOption },
   plan({ random, options, level }) {
-    const graceMs = options['grace-ms']
+    const graceMs = options.settle
     return {
       generator: generateCallsPerKey<DeliveryCall>(
         random,

@@ -26,7 +26,7 @@ export default defineWorkload({
       max: 1000,
       default: 4,
     },
-    'settle-ms': settleTimeOption,
+    settle: settleTimeOption,
   },
   plan(context) {
     const { random, options } = context

@@ -24,12 +24,12 @@ export default defineWorkload({
   safe: ['leader'],
   promises: promiseLevelsByWorkload.invariant,
   options: {
-    'settle-ms': {
+    settle: {
       ...settleTimeOption,
       summary: 'time for all nodes to agree on a leader at the end',
     },
   },
-  plan: ({ options: { 'settle-ms': settleMs } }) => ({
+  plan: ({ options: { settle: settleMs } }) => ({
     generator: repeat(ask),
     final: untilAgreed({ reads: [ask], seen: nameLeader, withinNs: milliseconds(settleMs) }),
     checkers: {

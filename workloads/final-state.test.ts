@@ -26,7 +26,7 @@ const run = async (workload: Workload, claimed: string, invoke: InMemoryStore) =
   const plan = workload.plan({
     random: random(1),
     threads: 3,
-    options: { ...collectDefaults(workload.options), 'settle-ms': SETTLE_MS },
+    options: { ...collectDefaults(workload.options), settle: SETTLE_MS },
     claimed,
     level: findLevel(workload, claimed)!,
   })

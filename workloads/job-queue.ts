@@ -30,10 +30,10 @@ export default defineWorkload({
     throwing: percentage('share of the jobs whose first attempt throws', 10),
     'delay-ms': duration('longest delay of a job', 200),
     'work-ms': duration('longest time that a job works', 60),
-    'grace-ms': { ...gracePeriodOption, default: JOB_GRACE_MS },
+    settle: { ...gracePeriodOption, default: JOB_GRACE_MS },
   },
   plan({ random, options }) {
-    const graceMs = options['grace-ms']
+    const graceMs = options.settle
     const group = { threads: options['threads-per-key'], calls: CALLS_PER_GROUP }
     return {
       generator: generateCallsPerKey<JobQueueCall>(random, group, (rng, nth) => {

@@ -28,10 +28,10 @@ export default defineWorkload({
       max: 10_000,
       default: 15,
     },
-    'grace-ms': gracePeriodOption,
+    settle: gracePeriodOption,
   },
   plan({ random, options }) {
-    const graceMs = options['grace-ms']
+    const graceMs = options.settle
     return {
       generator: generateCallsPerKey<JobCall>(
         random,

@@ -17,7 +17,7 @@ export default defineWorkload({
   client: 'list-append',
   safe: [],
   promises: promiseLevelsByWorkload.transactions,
-  options: { ...transactionOptions, 'settle-ms': settleTimeOption },
+  options: { ...transactionOptions, settle: settleTimeOption },
   plan(context) {
     const { random, options, level } = context
     return withFinalReads(context, {

@@ -27,7 +27,7 @@ export default defineWorkload({
       default: 2,
       drawn: [2, 3],
     },
-    'settle-ms': settleTimeOption,
+    settle: settleTimeOption,
   },
   plan(context) {
     const { random, options } = context

@@ -38,7 +38,7 @@ export default defineWorkload({
       max: 1_000_000,
       default: 50,
     },
-    'settle-ms': settleTimeOption,
+    settle: settleTimeOption,
   },
   plan(context) {
     const { random, options } = context

@@ -10,7 +10,7 @@ const runAndCheck = async (fault: 'none' | 'loses' | 'repeats' | 'hangs', level 
   const plan = queue.plan({
     random: random(1),
     threads: 3,
-    options: { backlog: 10, 'drain-ms': 5000, 'settle-ms': 1000 },
+    options: { backlog: 10, 'drain-ms': 5000, settle: 1000 },
     claimed: level,
     level,
   })

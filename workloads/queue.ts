@@ -39,7 +39,7 @@ export default defineWorkload({
       max: 600_000,
       default: 90_000,
     },
-    'settle-ms': {
+    settle: {
       ...settleTimeOption,
       summary: 'below linearizable: time for late messages to arrive after the queue was found empty',
     },
@@ -47,7 +47,7 @@ export default defineWorkload({
   plan({ random, options, level }) {
     const [acknowledged, dequeued] = [new Set<number>(), new Set<number | null>()]
     const drainOptions = {
-      settleNs: level === 'linearizable' ? 0 : milliseconds(options['settle-ms']),
+      settleNs: level === 'linearizable' ? 0 : milliseconds(options.settle),
       isAnyMissing: () => [...acknowledged].some((element) => !dequeued.has(element)),
     }
     return {

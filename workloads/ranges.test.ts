@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { loadCatalog } from '../harness/base/catalog.ts'
 import { planRun } from '../harness/run/plan.ts'
 import { simulateRun } from '../harness/testing/trials.ts'
+import { formatOption } from '../checkers/core/options.ts'
 import { listErrorReasons } from '../results/outcome.ts'
 
 const catalog = await loadCatalog()
@@ -21,14 +22,14 @@ const extremes = [...catalog.workloads].flatMap(([workload, { client, options }]
 test.each(extremes)(
   'the workload $workload runs without errors with its option $name at the extreme value $value',
   async ({ workload, name, value, system }) => {
-    const options = { [name]: String(value) }
+    const options = { [name]: formatOption(catalog.workloads.get(workload)!.options[name]!, value) }
     // The options of a workload do not depend on the size of the cluster.
     const nodes = catalog.systems.get(system)!.sizes.allowed.find((size) => size > 1) ?? 1
     const request = { system, workload, options, nodes, seed: 1, timeLimitS: 1, rate: 50 }
     const { simulated, proofs } = await simulateRun(planRun({ ...request, backend: 'sim' }, catalog))
     expect(listErrorReasons(simulated.verdict)).toEqual([])
     // Without time for replicas to catch up, these two workloads demand more than their systems promise.
-    const isTooStrict = ['files stale-ms', 'sessions grace-ms'].includes(`${workload} ${name}`) && value === 0
+    const isTooStrict = ['files stale-ms', 'sessions settle'].includes(`${workload} ${name}`) && value === 0
     if (!isTooStrict) expect(proofs).toEqual([])
   },
 )

@@ -28,7 +28,7 @@ export default defineWorkload({
       max: 1_000_000_000,
       default: 150,
     },
-    'settle-ms': settleTimeOption,
+    settle: settleTimeOption,
   },
   plan({ random, options, level }) {
     const operations = (key: number) =>
@@ -41,7 +41,7 @@ export default defineWorkload({
       generator: perKey<ReadWriteCall>(options['threads-per-key'], (key) =>
         limit(options['ops-per-key'], operations(key)),
       ),
-      ...planFinalReads<ReadWriteCall>(level, options['settle-ms']),
+      ...planFinalReads<ReadWriteCall>(level, options.settle),
       checkers: {
         ...selectRegisterCheckers(level, register as Model),
         stats: createStatsChecker({ needs: ['read', 'write'] }),

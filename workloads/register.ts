@@ -47,7 +47,7 @@ export const registerOptions = {
     max: 1_000_000_000,
     default: 1,
   },
-  'settle-ms': settleTimeOption,
+  settle: settleTimeOption,
   'stale-ms': {
     type: 'integer',
     summary:
@@ -84,7 +84,7 @@ const planRegisters = ({ random, options, level }: Context): Plan<RegisterCall> 
   )
   return {
     generator,
-    ...planFinalReads<RegisterCall>(level, options['settle-ms']),
+    ...planFinalReads<RegisterCall>(level, options.settle),
     checkers: {
       ...selectRegisterCheckers(level, casRegister as Model),
       ...(milliseconds > 0 && { 'bounded-staleness': boundedStaleness({ milliseconds }) }),

@@ -24,8 +24,8 @@ export default defineWorkload({
   safe: ['read'],
   promises: promiseLevelsByWorkload.finalState,
   options: {
-    'settle-ms': {
-      type: 'integer',
+    settle: {
+      type: 'duration',
       summary: 'pause before the final reads, and then the time for replicas to converge',
       unit: 'ms',
       min: 0,
@@ -35,7 +35,7 @@ export default defineWorkload({
   },
   plan({ random, options }) {
     const randomStream = stream(random.fork('removable-set').seed)
-    const settleNs = milliseconds(options['settle-ms'])
+    const settleNs = milliseconds(options.settle)
     const [present, removed] = [new Set<number>(), new Set<number>()]
     return {
       observe: ({ type, f, value }) => {

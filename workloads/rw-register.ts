@@ -26,7 +26,7 @@ export default defineWorkload({
       default: 'reads',
     },
     ...transactionOptions,
-    'settle-ms': settleTimeOption,
+    settle: settleTimeOption,
   },
   plan(context) {
     const { random, options, level } = context

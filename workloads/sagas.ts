@@ -24,10 +24,10 @@ export default defineWorkload({
       max: 100,
       default: 3,
     },
-    'grace-ms': gracePeriodOption,
+    settle: gracePeriodOption,
   },
   plan({ random, options }) {
-    const graceMs = options['grace-ms']
+    const graceMs = options.settle
     return {
       generator: generateCallsPerKey<SagaCall>(random, { threads: 1, calls: 4 }, (rng, nth) => {
         if (nth > 1) return { f: 'read', value: null }

@@ -47,14 +47,14 @@ export default defineWorkload({
       max: 1_000_000_000,
       default: 100,
     },
-    'grace-ms': gracePeriodOption,
+    settle: gracePeriodOption,
   },
   plan: ({ random, options, level }) => ({
     generator: iterateRandomly<number, ReadWriteCall>(stream(random.seed), 1, (rng, nth) => {
       const key = Math.floor(nth / options['ops-per-key']) + rng.int(1, options.keys)
       return [rng.int(0, 2) === 0 ? { f: 'write', key, value: nth } : { f: 'read', key, value: null }, nth + 1]
     }),
-    ...planFinalReads<ReadWriteCall>(level, options['grace-ms']),
+    ...planFinalReads<ReadWriteCall>(level, options.settle),
     checkers: {
       ...sessionCheckers(level),
       ...selectRegisterCheckers(level, register as Model),

@@ -27,7 +27,7 @@ export default defineWorkload({
       default: 200,
       drawn: [10, 200],
     },
-    'settle-ms': settleTimeOption,
+    settle: settleTimeOption,
   },
   plan({ options, level, claimed }) {
     const period = options['adds-per-read'] + 1
@@ -36,7 +36,7 @@ export default defineWorkload({
     )
     return {
       generator,
-      ...planFinalReads(level, options['settle-ms']),
+      ...planFinalReads(level, options.settle),
       checkers: {
         set: selectSetChecker(level, claimed),
         stats: createStatsChecker({ needs: ['add', 'read'] }),

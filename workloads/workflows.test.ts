@@ -12,7 +12,7 @@ const GRACE_MS = 1000
 
 /** The workflow with key N completes at `endsMs[N]`. */
 const judge = async (endsMs: readonly number[]) => {
-  const options = { stages: 1, children: 'off', 'grace-ms': GRACE_MS }
+  const options = { stages: 1, children: 'off', settle: GRACE_MS }
   const plan = (workflows as Workload).plan({
     random: random(1),
     threads: 2,

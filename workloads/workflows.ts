@@ -39,10 +39,10 @@ export default defineWorkload({
     },
     // Engines wait for leases of 30 s, and back off for about as long after an outage.
     // After a long outage of its database, DBOS waits up to 90 s before it tries again.
-    'grace-ms': { ...gracePeriodOption, default: 100_000 },
+    settle: { ...gracePeriodOption, default: 100_000 },
   },
   plan({ random, options }) {
-    const graceMs = options['grace-ms']
+    const graceMs = options.settle
     const kinds = stageKinds.filter((kind) => options.children === 'on' || (kind !== 'child' && kind !== 'queued'))
     const drawStages = (key: number): readonly StageKind[] => {
       const own = random.fork(`stages ${key}`)

@@ -18,7 +18,7 @@ export default defineWorkload({
   client: 'rw-register',
   safe: [],
   promises: promiseLevelsByWorkload['write-skew'],
-  options: { 'settle-ms': settleTimeOption },
+  options: { settle: settleTimeOption },
   plan: (context) =>
     withFinalReads(context, {
       generator: iterate<number, RwRegisterCall>(0, (key) => {

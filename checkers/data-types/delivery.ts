@@ -181,7 +181,7 @@ export default {
     (given) =>
       createDeliveryChecker({
         delivery: given.delivery,
-        graceMs: given['grace-ms'],
+        graceMs: given.settle,
       }),
   ),
 } satisfies CheckerPlugin

@@ -74,5 +74,5 @@ export const createJobOutputChecker = (graceMs: number): Checker =>
 export default {
   summary: 'every accepted job finishes, with the output of a sequential run',
   check: createJobOutputChecker(GRACE_MS),
-  configurable: defineOptions(graceOption, (given) => createJobOutputChecker(given['grace-ms'])),
+  configurable: defineOptions(graceOption, (given) => createJobOutputChecker(given.settle)),
 } satisfies CheckerPlugin

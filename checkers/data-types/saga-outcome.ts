@@ -116,5 +116,5 @@ const checkSteps = ({ updates, report, name, meter }: RuleContext<SagaCall>, rea
 export default {
   summary: 'every saga ends with all its steps done, or with all of them compensated',
   check: createSagaOutcomeChecker(GRACE_MS),
-  configurable: defineOptions(graceOption, (given) => createSagaOutcomeChecker(given['grace-ms'])),
+  configurable: defineOptions(graceOption, (given) => createSagaOutcomeChecker(given.settle)),
 } satisfies CheckerPlugin

@@ -284,5 +284,5 @@ export const createWorkflowStepsChecker = (graceMs: number): Checker =>
 export default {
   summary: 'every workflow completes, and each step keeps the one result that the engine recorded',
   check: createWorkflowStepsChecker(GRACE_MS),
-  configurable: defineOptions(graceOption, (given) => createWorkflowStepsChecker(given['grace-ms'])),
+  configurable: defineOptions(graceOption, (given) => createWorkflowStepsChecker(given.settle)),
 } satisfies CheckerPlugin

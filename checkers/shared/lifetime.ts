@@ -6,8 +6,8 @@ import type { Call } from '../core/history/history.ts'
 import { GRACE_MS, type KeyOperation, type RuleContext } from './rules.ts'
 
 export const graceOption = {
-  'grace-ms': {
-    type: 'integer',
+  settle: {
+    type: 'duration',
     summary: 'how long work may go on after the last fault',
     unit: 'ms',
     min: 0,

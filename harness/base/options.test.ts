@@ -95,9 +95,9 @@ describe('the options of a run', () => {
 })
 
 test.each<[OptionTexts, string]>([
-  [{ grace: '1' }, '--option grace: unknown; did you mean "grace-ms"?'],
-  [{ constructor: '1' }, '--option constructor: unknown; known: grace-ms, order'],
-  [{ 'grace-ms': '-1' }, '--option grace-ms=-1: expected an integer from 0 to 86400000 (ms)'],
+  [{ setle: '1' }, '--option setle: unknown; did you mean "settle"?'],
+  [{ constructor: '1' }, '--option constructor: unknown; known: settle, order'],
+  [{ settle: '-1' }, '--option settle=-1: expected a duration from 0ms to 1d, such as 30s or 5m'],
   [{ order: 'none' }, '--option order=none: expected realtime or any'],
 ])('a checker rejects the options %j', async (options, message) => {
   const input = { path: 'history.jsonl', choice: { model: 'eventual', options } }

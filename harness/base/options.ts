@@ -8,6 +8,7 @@ import {
   type OptionDeclarations,
   parseOption,
 } from '../../checkers/core/options.ts'
+import { resolveOptionAliases } from '../../results/aliases.ts'
 import { parameterNames, toOptionName } from '../../results/run-parameters.ts'
 import type { Options, OptionTexts, OptionValues } from '../plugin/options.ts'
 import { UsageError } from './errors.ts'
@@ -21,7 +22,8 @@ import { formatDidYouMean } from './suggestion.ts'
  */
 export function parseOptions(declared: Options, given: OptionTexts, place?: string): OptionValues
 export function parseOptions(declared: OptionDeclarations, given: OptionTexts, place?: string): DeclaredValues
-export function parseOptions(declared: OptionDeclarations, given: OptionTexts, place = '--option'): DeclaredValues {
+export function parseOptions(declared: OptionDeclarations, texts: OptionTexts, place = '--option'): DeclaredValues {
+  const given = resolveOptionAliases(texts, declared)
   const names = Object.keys(declared)
   const unknown = Object.keys(given).find((name) => !names.includes(name))
   if (unknown !== undefined) {
@@ -44,7 +46,7 @@ export function parseOptions(declared: OptionDeclarations, given: OptionTexts, p
  * @throws UsageError for a value that is not allowed, which an edited `run.json` may contain
  */
 export const readDeclaredOptions = ({ options }: { readonly options: Options }, texts: OptionTexts): OptionValues => {
-  const own = Object.entries(texts).filter(([name]) => Object.hasOwn(options, name))
+  const own = Object.entries(resolveOptionAliases(texts, options)).filter(([name]) => Object.hasOwn(options, name))
   return parseOptions(options, Object.fromEntries(own))
 }
 

@@ -21,7 +21,7 @@ test.skipIf(!hasNamespaces)(
     const hide = ['-rm', 'sh', '-c', 'mount -t tmpfs none /proc && PATH= exec "$@"', 'sh']
     const schism = [process.execPath, pretend('darwin'), join(root, 'bin/schism.mjs')]
     const program = ['--program', join(root, 'examples/program/node.mjs')]
-    const rest = '-w broadcast --nodes 1 --time-limit 1 --faults none -o settle-ms=1'.split(' ')
+    const rest = '-w broadcast --nodes 1 --time-limit 1 --faults none -o settle=1ms'.split(' ')
     const argv = [...hide, ...schism, 'test', ...program, ...rest]
     expect((await execa('unshare', argv, { cwd, env: WITHOUT_ISOLATION })).stdout).toMatch(/^VALID/m)
   },

@@ -36,7 +36,7 @@ test('the stored finding of a program runs only if the user names the program, a
 
 test("CI replays a finding on virtual time, and runs entries on the configuration's backend", async () => {
   const system = { program: './once.mjs', workload: 'broadcast' }
-  const entry = { system, nodes: 1, timeLimit: 1, options: { 'settle-ms': 1 } }
+  const entry = { system, nodes: 1, timeLimit: 1, options: { settle: '1ms' } }
   const config = { backend: 'programs', findings: 'findings', again: 0, jobs: 1, runs: [entry] }
   writeFileSync(join(cwd, 'schism.config.json'), JSON.stringify(config))
   const { stdout, stderr } = await schism('ci', '--json')
@@ -148,7 +148,7 @@ test('a run of a search starts again by itself if its remembered beginning does 
 })
 
 test('a branch repeats the run up to its moment, and then gives messages other delays', async () => {
-  const words = '-w broadcast --nodes 2 --time-limit 1 -o settle-ms=99 --latency 9 --latency-dist uniform'
+  const words = '-w broadcast --nodes 2 --time-limit 1 -o settle=99ms --latency 9 --latency-dist uniform'
   await schism('test', '--program', join(cwd, 'once.mjs'), '--backend=virtual-time', ...words.split(' '))
   const spec = JSON.parse(read('results/runs/latest/run.json'))
   const job = { spec, keep: 'always', branch: { atNs: 6e8, seed: 2 } } as const

@@ -26,7 +26,7 @@ import type { Topology } from '../plugin/topology.ts'
 import { checkCalls } from './call-shapes.ts'
 import { findClaim, findDefaultWorkload, requireWorkload } from './choose-workload.ts'
 import { formatTestCommand } from './repeat-command.ts'
-import { listFaultChoices, type RunRequest } from './request.ts'
+import { listFaultChoices, overridesSettle, type RunRequest } from './request.ts'
 import { checkSchedule, formatFirstIssue } from './schedule/check.ts'
 import { generateSchedule } from './schedule/generate.ts'
 import { readSchedule } from './schedule/read.ts'
@@ -115,6 +115,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     backend,
     systemVersion: describeVersions(request, system, members, listRequiredAbilities(schedule, catalog.faults)),
     options,
+    ...(overridesSettle(workload, options) && { hasOwnSettle: true }),
     workload: workloadName,
     faults,
     schedule,

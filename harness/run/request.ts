@@ -5,6 +5,7 @@
 
 import { randomInt } from 'node:crypto'
 import { describeDefault } from '../../checkers/core/options.ts'
+import { resolveOptionAliases } from '../../results/aliases.ts'
 import type { BackendName } from '../../results/backends.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { type FindingPlan, findingPlan, findingSpec } from '../../results/finding.ts'
@@ -16,6 +17,7 @@ import { backends } from '../backends/index.ts'
 import { type Catalog, requirePlugIn } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
 import { version } from '../base/version.ts'
+import type { Workload } from '../plugin/workload.ts'
 import { resolveFileNames } from './own-files.ts'
 import { formatFirstIssue } from './schedule/check.ts'
 import { readJson } from './schedule/read.ts'
@@ -150,8 +152,9 @@ export const readFinding = (file: string, rules?: FileRules): FindingPlan | unde
  */
 export const listChangesSinceFinding = (plan: FindingPlan, catalog: Catalog): readonly string[] => {
   const known = findOptions(plan, catalog)
-  const gone = Object.keys(plan.options).filter((name) => !Object.hasOwn(known, name))
-  const fresh = Object.keys(known).filter((name) => !Object.hasOwn(plan.options, name))
+  const options = resolveOptionAliases(plan.options, known)
+  const gone = Object.keys(options).filter((name) => !Object.hasOwn(known, name))
+  const fresh = Object.keys(known).filter((name) => !Object.hasOwn(options, name))
   return [
     ...(plan.schism === version
       ? []
@@ -164,8 +167,24 @@ export const listChangesSinceFinding = (plan: FindingPlan, catalog: Catalog): re
 /** The options of a finding that still exist. */
 const selectKnownOptions = (plan: FindingPlan, catalog: Catalog): RunSpec['options'] => {
   const known = findOptions(plan, catalog)
-  return Object.fromEntries(Object.entries(plan.options).filter(([name]) => Object.hasOwn(known, name)))
+  const options = resolveOptionAliases(selectReplayedOptions(plan, catalog), known)
+  return Object.fromEntries(Object.entries(options).filter(([name]) => Object.hasOwn(known, name)))
 }
+
+/** Whether a run of a test file has another `settle` time than the file. Only the user's option can cause that. */
+export const overridesSettle = (workload: Workload, options: RunSpec['options']): boolean =>
+  isTest(workload) && options.settle !== describeDefault(workload.options.settle!)
+
+/** The options with which a run is repeated. A user who has changed `settle` in the test file expects it to count. */
+export const selectReplayedOptions = (
+  { workload, options, hasOwnSettle }: Pick<RunSpec, 'workload' | 'options' | 'hasOwnSettle'>,
+  { workloads }: Catalog,
+): RunSpec['options'] => {
+  const { settle: _, ...others } = options
+  return isTest(workloads.get(workload)) && !hasOwnSettle ? others : options
+}
+
+const isTest = (workload: Workload | undefined): boolean => workload !== undefined && 'hasOwnSettleTime' in workload
 
 const findOptions = ({ system, workload }: FindingPlan, catalog: Catalog) => ({
   ...requirePlugIn('system', catalog.systems, system).options,

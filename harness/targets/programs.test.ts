@@ -65,13 +65,13 @@ const run = async (program: string, words: string) => {
 
 test.each([
   ['unique-ids', '', 'duplicated'],
-  ['g-set -o settle-ms=1', '', 'divergence|lost'],
-  ['g-counter -o settle-ms=1', '', 'too-low'],
-  ['pn-counter -o settle-ms=1', '', 'too-low|too-high'],
+  ['g-set -o settle=1ms', '', 'divergence|lost'],
+  ['g-counter -o settle=1ms', '', 'too-low'],
+  ['pn-counter -o settle=1ms', '', 'too-low|too-high'],
   ['lin-kv', '', 'stale-read|nonlinearizable'],
   ['txn-list-append', '', 'found by list-append'],
   ['txn-rw-register', '', 'found by rw-register'],
-  ['kafka -o settle-ms=1', ' -o read-ms=300', 'inconsistent-offsets'],
+  ['kafka -o settle=1ms', ' -o read-ms=300', 'inconsistent-offsets'],
 ])(
   'the %s workload passes with one node, and fails with two nodes that do not replicate',
   async (workload, hurry, anomaly) => {
@@ -133,7 +133,7 @@ test('a run in real time is valid, and its command asks for real time again', as
 })
 
 test('kafka: messages that no poll ever returns are a violation', async () => {
-  expect(await run(writeNode('answer.msgs = {}'), '-w kafka --nodes 1 -o settle-ms=1 -o read-ms=2000')).toMatch(
+  expect(await run(writeNode('answer.msgs = {}'), '-w kafka --nodes 1 -o settle=1ms -o read-ms=2000')).toMatch(
     /^1 VIOLATION .*unseen/,
   )
 })
@@ -147,7 +147,7 @@ test.each([
     /^0 VALID/,
   ],
 ])('the kafka workload correctly judges a program that %s', async (_, mistake, expected) => {
-  const words = '-w kafka --nodes 1 --max-writes-per-key 3 -o settle-ms=1 -o read-ms=1000'
+  const words = '-w kafka --nodes 1 --max-writes-per-key 3 -o settle=1ms -o read-ms=1000'
   expect(await run(writeNode(mistake), words)).toMatch(expected)
 })
 
@@ -155,7 +155,7 @@ test('messages sent before the final reads are counted, and a service ignores un
   const late = `if (requests === 1) setTimeout(() => {
     for (let nth = 0; nth < 100; nth++) console.log(JSON.stringify({ src: dest, dest: 'lin-kv', body: { type: 'error' } }))
   }, 2000)`
-  const words = 'test -w g-set --nodes n1 --time-limit 1 -o settle-ms=3000 --json --bin'.split(' ')
+  const words = 'test -w g-set --nodes n1 --time-limit 1 -o settle=3s --json --bin'.split(' ')
   await schism(...words, writeNode(late), 'g-set')
   const read = (name: string) => readFileSync(join(cwd, 'results/runs/latest', name), 'utf8')
   const operations = read('history.jsonl').match(/"invoke"/g)!.length

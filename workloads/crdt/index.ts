@@ -49,8 +49,8 @@ export default defineWorkload({
       default: 'all',
     },
     objects: { type: 'integer', summary: 'objects of each type', min: 1, max: 100, default: 3 },
-    'settle-ms': {
-      type: 'integer',
+    settle: {
+      type: 'duration',
       summary: 'pause before the final reads, and then the time for replicas to converge',
       unit: 'ms',
       min: 0,
@@ -68,7 +68,7 @@ export default defineWorkload({
       if (rng.int(1, CALLS_PER_READ) === 1) return [read(key), id]
       return [{ ...generateUpdate(key.split('/')[0]!, id, rng), key }, id + 1]
     })
-    const settleNs = milliseconds(options['settle-ms'])
+    const settleNs = milliseconds(options.settle)
     const checkers = chosen.map((crdt): [string, Checker<CrdtCall>] => [
       `strong-eventual ${crdt.name}`,
       restrictToType(crdt.name, createStrongEventualChecker({ crdt, timestampOrder })),

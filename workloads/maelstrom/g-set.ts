@@ -44,7 +44,7 @@ export default defineProgramWorkload<SetCall, typeof settleOptions, keyof typeof
   promises: promiseLevelsByWorkload.set,
   options: settleOptions,
   plan({ random, options, level, claimed }) {
-    const withinMs = options['read-early'] ? options['settle-ms'] : 0
+    const withinMs = options['read-early'] ? options.settle : 0
     const { observe, final } = planFinalReads(level, withinMs)
     return {
       generator: iterateRandomly<number, SetCall>(stream(random.seed), 0, (rng, next) =>

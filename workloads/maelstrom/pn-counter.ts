@@ -33,7 +33,7 @@ import {
 const read: Call = { f: 'read', value: null }
 const readReply = z.object({ value: z.int() })
 const MAX_DELTA = 4
-const options = { 'settle-ms': settleOptions['settle-ms'] }
+const options = { settle: settleOptions.settle }
 
 /**
  * Returns the counter checker, modified to omit the adds from the proof of a wrong final sum. Every add contributes to
@@ -76,7 +76,7 @@ export const defineCounterWorkload = (summary: string, minDelta: number): Progra
           false,
         ]),
         // Wait the full settling time: a correct sum can still become wrong if a late retry is counted twice.
-        final: later(milliseconds(options['settle-ms']), timeLimit(FINAL_READ_RETRY_NS, readByAll([read]))),
+        final: later(milliseconds(options.settle), timeLimit(FINAL_READ_RETRY_NS, readByAll([read]))),
         checkers: {
           counter: withHints(
             unknownUnlessSettled(checkCounter(level === 'linearizable' ? 'all' : 'final')),

@@ -111,8 +111,8 @@ export const defineProgramWorkload = <C extends Call, const O extends Options, L
 export const FINAL_READ_RETRY_NS = 4e9
 
 export const settleOptions = {
-  'settle-ms': {
-    type: 'integer',
+  settle: {
+    type: 'duration',
     summary: 'time for the nodes to converge before the final reads',
     unit: 'ms',
     min: 0,
@@ -134,7 +134,7 @@ export const settleOptions = {
  * Maelstrom.
  */
 export const finalReadDelayNs = (options: OptionValues<typeof settleOptions>): number =>
-  options['read-early'] ? 0 : milliseconds(options['settle-ms'])
+  options['read-early'] ? 0 : milliseconds(options.settle)
 
 /**
  * Wraps a convergence checker. If the run ended early or the host was too slow, the nodes had no time to converge, so

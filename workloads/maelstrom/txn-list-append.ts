@@ -91,7 +91,7 @@ export const defineTransactionWorkload = (
   )
   const answer = z.object({ txn: z.array(step) })
   const outline = (steps: readonly (readonly unknown[])[]): string => steps.map(([f, key]) => `${f} ${key}`).join()
-  const { 'settle-ms': _, ...options } = workload.options
+  const { settle: _, ...options } = workload.options
   return defineProgramWorkload({
     ...workload,
     options: { ...options, also },

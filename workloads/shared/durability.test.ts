@@ -19,7 +19,7 @@ const append = (element: number, type?: EventInput['type']) => transact(['append
 const read = (...elements: readonly number[]) => transact(['r', 0, elements])
 
 const judge = (claimed: string, ...transactions: readonly (readonly EventInput[])[]) => {
-  const { checkers } = withFinalReads({ claimed, options: { 'settle-ms': 0 } }, { generator: done, checkers: {} })
+  const { checkers } = withFinalReads({ claimed, options: { settle: 0 } }, { generator: done, checkers: {} })
   return (checkers.durability as Checker)(History.from(transactions.flat()), unlimited).valid
 }
 

@@ -40,7 +40,7 @@ const RETRY_NS = milliseconds(250)
  * Adds final reads of all written keys to a plan and, if the promise allows stale snapshots, the `durability` checker.
  */
 export const withFinalReads = <C extends Transaction>(
-  context: { readonly claimed: string; readonly options: { readonly 'settle-ms': number } },
+  context: { readonly claimed: string; readonly options: { readonly settle: number } },
   plan: Plan<C>,
 ): Plan<C> => {
   const { claimed, options } = context
@@ -55,11 +55,11 @@ export const withFinalReads = <C extends Transaction>(
       // Replicas may differ by writes of unknown outcome.
       seen: () => '',
       countMissing: (steps) => steps.flatMap((step) => writes.listMissing(step)).length,
-      withinNs: milliseconds(options['settle-ms']),
+      withinNs: milliseconds(options.settle),
       readRound,
     })
   }
-  const durability = createDurabilityChecker(keepsAppends, options['settle-ms'])
+  const durability = createDurabilityChecker(keepsAppends, options.settle)
   return {
     ...plan,
     observe: (event) => writes.observe(event),

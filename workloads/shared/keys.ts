@@ -20,7 +20,7 @@ export const threadsPerKeyOption = {
   drawn: [2, 5, 12],
 } as const
 export const settleTimeOption = {
-  type: 'integer',
+  type: 'duration',
   summary: 'time for late writes to reach every replica at the end',
   unit: 'ms',
   min: 0,
@@ -28,7 +28,7 @@ export const settleTimeOption = {
   default: 10_000,
 } as const
 export const gracePeriodOption = {
-  type: 'integer',
+  type: 'duration',
   summary: 'how long work may go on after the last fault',
   unit: 'ms',
   min: 0,

@@ -56,8 +56,7 @@ const findStores = (name: string): StoresByPromise | undefined =>
 const OPTIONS = {
   'threads-per-key': 2,
   'adds-per-read': 2,
-  'settle-ms': 600,
-  'grace-ms': 600,
+  settle: 600,
   'watch-ms': 20,
   'load-ms': 0,
   compact: 2,

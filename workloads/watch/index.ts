@@ -75,8 +75,8 @@ export default defineWorkload({
       max: 1000,
       default: 500,
     },
-    'grace-ms': {
-      type: 'integer',
+    settle: {
+      type: 'duration',
       summary: 'time for watches to report the last changes',
       unit: 'ms',
       min: 0,
@@ -86,7 +86,7 @@ export default defineWorkload({
   },
   plan({ random, threads, options, level }) {
     const forMs = options['watch-ms']
-    const graceMs = options['grace-ms']
+    const graceMs = options.settle
     const writers = Math.max(1, Math.floor(threads * WRITER_FRACTION))
     const writer = WriterGenerator.start(stream(random.fork('writer').seed), {
       keys: options.keys,

@@ -159,8 +159,8 @@ export default {
         choices: broadcastPromises,
         default: 'reliable',
       },
-      'grace-ms': {
-        type: 'integer',
+      settle: {
+        type: 'duration',
         summary: 'time for nodes to deliver a message after another node has shown it',
         unit: 'ms',
         min: 0,
@@ -168,6 +168,6 @@ export default {
         default: 0,
       },
     },
-    ({ promise, 'grace-ms': graceMs }) => createBroadcastChecker({ promise, graceMs }),
+    ({ promise, settle: graceMs }) => createBroadcastChecker({ promise, graceMs }),
   ),
 } satisfies CheckerPlugin

@@ -101,8 +101,8 @@ const judgeGroup = (context: RuleContext<JobQueueCall>, around: Surroundings): s
   const unended = `no read shows how job ${job.id} ended`
   if (report.states[job.id] !== 'pending' && report.rules.merges === undefined) return unended
   return heldMs > graceMs
-    ? `${unended}; delays, leases and clock faults may hold it for ${Math.ceil(heldMs / 1000)} s; raise grace-ms, or shorten them`
-    : `${unended}; lower the rate, or raise grace-ms`
+    ? `${unended}; delays, leases and clock faults may hold it for ${Math.ceil(heldMs / 1000)} s; raise settle, or shorten them`
+    : `${unended}; lower the rate, or raise settle`
 }
 
 /** Names what at-least-once delivery allows, but a reader of a valid verdict would not expect. */
@@ -144,7 +144,7 @@ export const createJobQueueChecker = (graceMs: number): Checker =>
 export default {
   summary: 'every accepted job succeeds, final states are final, and groups keep their limits and order',
   check: createJobQueueChecker(JOB_GRACE_MS),
-  configurable: defineOptions({ 'grace-ms': { ...graceOption['grace-ms'], default: JOB_GRACE_MS } }, (given) =>
-    createJobQueueChecker(given['grace-ms']),
+  configurable: defineOptions({ settle: { ...graceOption.settle, default: JOB_GRACE_MS } }, (given) =>
+    createJobQueueChecker(given.settle),
   ),
 } satisfies CheckerPlugin

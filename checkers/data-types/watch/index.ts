@@ -124,8 +124,8 @@ export default {
         choices: watchPromises,
         default: 'complete',
       },
-      'grace-ms': {
-        type: 'integer',
+      settle: {
+        type: 'duration',
         summary: 'time for a watch to report a change without faults',
         unit: 'ms',
         min: 0,
@@ -133,6 +133,6 @@ export default {
         default: 10_000,
       },
     },
-    ({ promise, 'grace-ms': graceMs }) => createWatchChecker({ promise, graceMs }),
+    ({ promise, settle: graceMs }) => createWatchChecker({ promise, graceMs }),
   ),
 } satisfies CheckerPlugin

@@ -207,8 +207,8 @@ export default {
   check: eventualChecker,
   configurable: defineOptions(
     {
-      'grace-ms': {
-        type: 'integer',
+      settle: {
+        type: 'duration',
         summary: 'time for replicas to converge after the last update and fault',
         unit: 'ms',
         min: 0,
@@ -222,7 +222,7 @@ export default {
         default: 'realtime',
       },
     },
-    ({ 'grace-ms': graceMs, order }) => createEventualChecker({ graceMs, order }),
+    ({ settle: graceMs, order }) => createEventualChecker({ graceMs, order }),
   ),
 } satisfies CheckerPlugin
 

@@ -17,7 +17,7 @@ import { chooseBackend, requireCompatibleBackend, toRunRequirements } from '../.
 import { UsageError } from '../../base/errors.ts'
 import { looksLikeFile } from '../../judge/user-file.ts'
 import { resolveWorkloadName } from '../../run/plan.ts'
-import { findingToRequest, listChangesSinceFinding, type RunRequest, readFinding } from '../../run/request.ts'
+import { findingToRequest, listChangesSinceFinding, type RunRequest, readFinding, selectReplayedOptions } from '../../run/request.ts'
 import { type CodeSpec, hasTrustedVariables, listExternalCode, listTextOptions, requireTrust } from '../../run/trust.ts'
 import { loadSystem, type ResolvedSystem } from '../../targets/resolve.ts'
 import type { PlannedFinding } from '../guard/check.ts'
@@ -128,6 +128,11 @@ export const loadRecordedRun = async (
   const bare =
     anomaly === undefined || isControl ? undefined : { run, target: found, rule: { type: anomaly }, episodes }
   const file = plan && basename(source.place) !== findingFiles.plan ? source.place : undefined
+  const isSettleNew = source.settle !== undefined && recorded.options.settle === undefined && !('settle' in options)
+  const settleChanges =
+    isSettleNew && run.options.settle !== undefined && run.options.settle !== source.settle
+      ? [`settle is ${run.options.settle}, as in the test file; the recorded run had ${source.settle}`]
+      : []
   return {
     found,
     run,
@@ -135,11 +140,12 @@ export const loadRecordedRun = async (
     backend,
     isChanged:
       run.backend !== backend ||
+      settleChanges.length > 0 ||
       !isDeepStrictEqual(listExternalCode(run), listExternalCode({ ...recorded, ...source.code })) ||
       Object.keys({ ...omitUndefined(parameters), ...options }).length > 0,
     ...('folder' in stored && { folder: stored.folder }),
     ...omitUndefined({ anomaly, machine: source.machine }),
-    differences: [...(source.findDifferences?.(found) ?? []), ...noteIgnoredVariables(source.code, chosen)],
+    differences: [...(source.findDifferences?.(found) ?? []), ...settleChanges, ...noteIgnoredVariables(source.code, chosen)],
   }
 }
 
@@ -177,6 +183,8 @@ interface Source {
   readonly anomaly: string | undefined
   readonly plan?: FindingPlan
   readonly machine: Machine | undefined
+  /** The option with which the run was recorded. */
+  readonly settle?: string | undefined
   specify(found: ResolvedSystem): RunRequest
   findDifferences?(found: ResolvedSystem): readonly string[]
 }
@@ -199,7 +207,8 @@ const readFolder = ({ folder, planFile }: Extract<FoundRun, { folder: string }>)
       anomaly: readStoredRun(folder).verdict?.anomalies[0]?.type,
       machine: run.environment,
       // Treat run.json as a plan file, so that its calls are validated.
-      specify: () => ({ ...run, planFile: runFile }),
+      specify: ({ catalog }) => ({ ...run, options: selectReplayedOptions(run, catalog), planFile: runFile }),
+      settle: run.options.settle,
     }
   const plan = planFile === undefined ? undefined : readFinding(planFile, { followsLinks: false })
   if (plan === undefined) throw new UsageError(`${planFile ?? folder}: expected a run (${files.run}) or a finding`)
@@ -212,6 +221,7 @@ const readFolder = ({ folder, planFile }: Extract<FoundRun, { folder: string }>)
     code: { ...plan, ...omitUndefined({ variables }) },
     anomaly: plan.violates.anomaly,
     plan,
+    settle: plan.options.settle,
     machine: plan.exactOn ?? environment ?? {},
     specify: (found) => ({
       ...findingToRequest(planFor(found), found.catalog),

@@ -18,7 +18,7 @@ import { BUILD_TOOLS, ensureJobImage } from './image.ts'
 const root = join(import.meta.dirname, '../../../..')
 const [cwd, tools] = ['project-', 'tools-'].map((name) => mkdtempSync(join(tmpdir(), name))) as [string, string]
 const command = [process.execPath, join(root, 'bin/schism.mjs')] as const
-const PROGRAM = '--program ./once.mjs -w broadcast --nodes 3 -o settle-ms=1000'.split(' ')
+const PROGRAM = '--program ./once.mjs -w broadcast --nodes 3 -o settle=1s'.split(' ')
 const building = { progress: () => {}, signal: new AbortController().signal }
 let engineVariables = {}
 
