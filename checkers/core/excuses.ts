@@ -87,6 +87,36 @@ export const excuses = {
   },
 
   // Applications
+  'late-recovery': {
+    says: 'an effect came after the settling time',
+    needs: 'later reads that show it, and nothing wrong after that',
+    isForFailure: true,
+  },
+  'masked-field': {
+    says: 'a field of a visit was compared only by its type',
+    needs: 'runs without faults in which its value varies',
+  },
+  'ignored-field': {
+    says: 'a field of a visit was not compared',
+    needs: 'its name in atomic({ ignore })',
+  },
+  'allowed-rule': {
+    says: 'a visit broke a rule that the test allows',
+    needs: 'that rule in atomic({ allow })',
+    isForFailure: true,
+  },
+  'run-out': {
+    says: 'an action was refused at the end of a run',
+    needs: 'mayRunOut in the action, and refusals that are no errors',
+  },
+  'refusing-replica': {
+    says: 'some replicas did not serve an action at the end of a run',
+    needs: 'another replica that serves it, and a run without faults in which not all do',
+  },
+  'planned-calls': {
+    says: 'a kind of call never succeeded in a run of planned calls',
+    needs: 'a plan with calls, no broken rule, and a system that serves at the end',
+  },
 
   // Deployments
 
