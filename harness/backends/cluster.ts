@@ -112,6 +112,8 @@ export interface LinkUse {
 export interface RunningCluster extends Cluster {
   /** On virtual time: waits briefly for a moment at which all nodes are idle. Later runs may continue from there. */
   awaitIdle?(): Promise<void>
+  /** On virtual time: raises the limit of system calls, because the final reads go on beyond the settling time. */
+  allowLongerRun?(): void
   /** For programs on virtual time: prepares a second process for each node, which makes its restart cheap. */
   parkSpares?(): Promise<void>
   /** The assertions that the run was expected to reach. */

@@ -118,6 +118,8 @@ export const supervisedEnvironment = async (
 
 /** Faults restart nodes, so a run may also repeat the work of its start this often. */
 const MAX_STARTS = 10
+/** Ten more minutes of quiet are twenty times the usual settling time. */
+const LONGER_RUN_FACTOR = 20
 
 /** Call this once the cluster has started. The history up to the limit is still judged. */
 const limitWork = ({ supervisor, giveUp }: World, maxSystemCalls: number): void => {
@@ -148,6 +150,7 @@ const followPhases = (
     return cluster.down()
   },
   awaitIdle: () => awaitIdle(world),
+  allowLongerRun: () => maxSystemCalls !== undefined && limitWork(world, LONGER_RUN_FACTOR * maxSystemCalls),
   // A run begins to watch its nodes when the cluster is set up.
   watchNodes: (observe) => {
     world.supervisor.markReady()
