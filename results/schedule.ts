@@ -190,6 +190,8 @@ export const schedule = z.strictObject({
   makesAllCalls: z.literal(true).exactOptional(),
   /** On virtual time, the run ends after this many system calls, beyond those that ten starts of its cluster take. */
   maxSystemCalls: count.exactOptional(),
+  /** On virtual time, final reads wait ten more minutes if an effect is missing, unless this says otherwise. */
+  extraWait: z.enum(['never', 'always']).exactOptional(),
   episodes: z.array(plannedEpisode),
   /** Explicit client calls, which replace those that the workload would generate. */
   calls: z.array(plannedCall).exactOptional(),

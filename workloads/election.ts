@@ -31,7 +31,8 @@ export default defineWorkload({
   },
   plan: ({ options: { settle: settleMs } }) => ({
     generator: repeat(ask),
-    final: untilAgreed({ reads: [ask], seen: nameLeader, withinNs: milliseconds(settleMs) }),
+    // Ever new terms are no progress.
+    final: untilAgreed({ reads: [ask], seen: nameLeader, withinNs: milliseconds(settleMs), isLateWrong: true }),
     checkers: {
       'election-safety': electionSafetyChecker,
       'leader-agreement': createAgreementChecker(settleMs),

@@ -1,10 +1,10 @@
 /** Every numeric workload option must give a working run at both its minimum and its maximum. */
 
 import { expect, test } from 'vitest'
+import { formatOption } from '../checkers/core/options.ts'
 import { loadCatalog } from '../harness/base/catalog.ts'
 import { planRun } from '../harness/run/plan.ts'
 import { simulateRun } from '../harness/testing/trials.ts'
-import { formatOption } from '../checkers/core/options.ts'
 import { listErrorReasons } from '../results/outcome.ts'
 
 const catalog = await loadCatalog()

@@ -19,7 +19,7 @@ import { findObservations, formatEpisodeName, readEpisodes, type TimedObservatio
 import { formatTime, pluralize } from '../shared/format.ts'
 import { findPhaseStart } from './phases.ts'
 import { MIN_FAILED_ATTEMPTS } from './progress.ts'
-import { listStoppedActions } from './stopped-actions.ts'
+import { excuseStoppedActions, listStoppedActions } from './stopped-actions.ts'
 import { findTornWriteFault, isForced, isHarmfulToData, makeBeyondToleranceVerdict } from './tolerance.ts'
 
 type Probe = TimedObservation<'probe'>
@@ -49,7 +49,8 @@ export const createRecoveryChecker = ({ isVirtualTime }: RecoveryOptions): Check
     const last = findLastAnswer(history)
     if (probe !== undefined) {
       const whole = (isVirtualTime ? judgeGap(history, probe) : undefined) ?? judgeProbe(history, probe, last)
-      if (whole.valid !== false) return judgeActions(history) ?? whole
+      const excuses = whole.valid === true ? excuseStoppedActions(history) : []
+      if (whole.valid !== false) return judgeActions(history) ?? { ...whole, ...(excuses[0] && { excuses }) }
       return hasOnlyWorkingQueries(history)
         ? (judgeActions(history) ?? notRecovered('no action has ever been answered'))
         : whole
@@ -112,8 +113,8 @@ const judgeGap = (history: History, probe: Probe): Verdict | undefined => {
 }
 
 /**
- * Judges the actions and queries of a test that no longer work. Undefined if all do, or if the system refuses them
- * without faults too.
+ * Judges the actions and queries of a test that no longer work. Undefined if all do, or if a correct system may
+ * stop them, and does so without faults too.
  */
 const judgeActions = (history: History): Verdict | undefined => {
   const stopped = listStoppedActions(history)

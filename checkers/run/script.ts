@@ -18,12 +18,15 @@ export const relaxForScript = (check: Checker, reads: readonly string[]): Checke
   Object.assign<Checker, Checker>((history, limits) => {
     const verdict = check(history, limits)
     if (verdict.valid !== 'unknown') return verdict
-    const { code, reason: _, ...rest } = verdict
+    const { code, reason, ...rest } = verdict
     const isEnough =
       code === 'too-few-operations' ||
       code === 'check-cannot-fail' ||
       (code === 'vacuous' && (hasRead(history, reads) || readActionProbe(history) !== undefined))
-    return isEnough && !refusesWrites(history, reads) ? { ...rest, valid: true } : verdict
+    if (!isEnough || refusesWrites(history, reads)) return verdict
+    if (code !== 'too-few-operations') return { ...rest, valid: true }
+    const excuse = { name: 'planned-calls', count: 1, detail: reason } as const
+    return { ...rest, valid: true, excuses: [...(rest.excuses ?? []), excuse] }
   }, check)
 
 /** Whether the system answered none of the attempted writes, in a run without faults. */

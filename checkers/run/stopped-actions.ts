@@ -1,11 +1,13 @@
 /**
  * Finds the actions and queries of a test that no longer work at the end of a run. A leaked lock and a stock that has
- * sold out look the same there. The same run without its faults tells them apart, so `recovery.ts` reports only what
- * still works in that one.
+ * sold out look the same there. `recovery.ts` reports a violation if the same run without its faults still works.
+ * Otherwise the verdict is unknown, unless the test says that the action may run out.
  */
+import type { UsedExcuse } from '../core/excuses.ts'
 import type { History, Operation } from '../core/history/history.ts'
 import { appendTo } from '../core/maps.ts'
-import { findObservations, type ProbedAction } from '../shared/fault-events.ts'
+import { findObservations } from '../shared/fault-events.ts'
+import type { ProbedAction } from '../shared/final-events.ts'
 import { findPhaseStart } from './phases.ts'
 import { MIN_FAILED_ATTEMPTS } from './progress.ts'
 
@@ -19,8 +21,9 @@ export interface StoppedAction {
   /** What must work in the run without faults, as `listWorkingActions` names it. */
   readonly name: string
   readonly description: string
-  /** Whether a correct system may do this for good: it refuses the action, or only some replicas fail it. */
+  /** Whether a correct system may do this for good: the action has no input left, or only some replicas fail it. */
   readonly mayBeIntended: boolean
+  readonly isPartial?: boolean
   /** Set if the test's own inputs may be to blame. */
   readonly isDoubtful?: boolean
 }
@@ -42,6 +45,19 @@ export const readActionProbe = (history: History): readonly ProbedAction[] | und
   return Array.isArray(probe?.actions) ? probe.actions.filter((one) => one instanceof Object) : undefined
 }
 
+const listRunOut = (history: History): readonly string[] => {
+  const runOut = findObservations(history, 'action-probe')[0]?.runOut
+  return Array.isArray(runOut) ? runOut : []
+}
+
+/** The excuses of a run whose actions have passed, although some no longer work everywhere. */
+export const excuseStoppedActions = (history: History): readonly UsedExcuse[] => [
+  ...listRunOut(history).map((detail): UsedExcuse => ({ name: 'run-out', count: 1, detail })),
+  ...listStoppedActions(history)
+    .filter(({ isPartial }) => isPartial)
+    .map(({ description }): UsedExcuse => ({ name: 'refusing-replica', count: 1, detail: description })),
+]
+
 const groupByAction = (probed: readonly ProbedAction[]) => {
   const groups = new Map<string, ProbedAction[]>()
   for (const one of probed) appendTo(groups, one.action, one)
@@ -54,10 +70,10 @@ const groupByAction = (probed: readonly ProbedAction[]) => {
  */
 const nameAtEachReplica = (action: string): string => `${action} at each replica`
 
-const findStop = (action: string, replicas: readonly ProbedAction[]): StoppedAction | undefined => {
+const findStop = (action: string, replicas: readonly ProbedAction[], hasRunOut: boolean): StoppedAction | undefined => {
   const stopped = replicas.filter((one) => one.attempts >= MIN_FAILED_ATTEMPTS && one.successes === 0)
   if (stopped.length === 0) return undefined
-  const { replica, attempts, failure, isRefused = false, hasOldInputs } = stopped[0]!
+  const { replica, attempts, failure, isRefused = false, hasOldInputs, isUnsent = false } = stopped[0]!
   const isPartial = stopped.length < replicas.length
   const isDoubtful = isRefused && hasOldInputs === true
   const calls = `${attempts} calls${replicas.length > 1 ? ` of ${replica}` : ''}`
@@ -66,7 +82,8 @@ const findStop = (action: string, replicas: readonly ProbedAction[]): StoppedAct
     f: action,
     name: isPartial ? nameAtEachReplica(action) : action,
     description: `the action ${action} ${isRefused ? 'was refused' : 'failed'} in all ${calls} at the end of the run (${failure})${doubt}`,
-    mayBeIntended: isRefused || isPartial,
+    mayBeIntended: isPartial || isUnsent || (isDoubtful && hasRunOut),
+    isPartial,
     isDoubtful,
   }
 }
@@ -74,7 +91,7 @@ const findStop = (action: string, replicas: readonly ProbedAction[]): StoppedAct
 export const listStoppedActions = (history: History): readonly StoppedAction[] => {
   const probed = readActionProbe(history)
   if (probed === undefined) return []
-  const actions = groupByAction(probed).flatMap((group) => findStop(...group) ?? [])
+  const actions = groupByAction(probed).flatMap((group) => findStop(...group, listRunOut(history).length > 0) ?? [])
   const queries = listFinalQueries(history)
     .filter((calls) => calls.length > 1 && !isAnswered(calls))
     .map((calls) => {

@@ -6,6 +6,7 @@
 
 import type { History } from '../core/history/history.ts'
 import type { CrashSite } from './crash-site.ts'
+import type { ProbedAction, Settling } from './final-events.ts'
 
 export type Json = string | number | boolean | null | readonly Json[] | { readonly [k: string]: Json }
 
@@ -141,24 +142,6 @@ export type FaultRecord =
       readonly reason: string
     }
 
-/** The calls of one action at one replica. */
-export interface ProbedAction {
-  readonly action: string
-  readonly replica: string
-  readonly attempts: number
-  readonly successes: number
-  /** The last error or refusal. */
-  readonly failure?: string
-  /** Whether that was a refusal. */
-  readonly isRefused?: boolean
-  /**
-   * Set if all its inputs have come from calls before the probe. A call with an unknown outcome may have outdated them.
-   */
-  readonly hasOldInputs?: boolean
-  /** The message of an assertion that the action has failed. */
-  readonly assertion?: string
-}
-
 /** All that decides the input of a call, beside the results of earlier calls. */
 export type CallChoices = {
   /** The call's number. A retry has that of the call which it repeats. */
@@ -256,8 +239,11 @@ export type Observation =
       readonly keys?: readonly (readonly [operation: number, key: string])[]
       readonly verdict?: Json
     }
-  /** At the end of a test, clients have called each action until it succeeded. */
-  | { readonly kind: 'action-probe'; readonly actions: readonly ProbedAction[] }
+  | ({ readonly kind: 'settling' } & Settling)
+  /** Each call of this query or action has made only requests such as this one, and has got 404 for all. */
+  | { readonly kind: 'not-found'; readonly f: string; readonly request: string }
+  /** At the end of a test, clients have called each action until it succeeded, or was refused and may run out. */
+  | { readonly kind: 'action-probe'; readonly actions: readonly ProbedAction[]; readonly runOut?: readonly string[] }
   /** The same run without its faults has ended, and these actions and queries worked then. `finished` are its jobs. */
   | {
       readonly kind: 'control'

@@ -1,15 +1,17 @@
 /** Executes the references of a visit (`checkers/data-types/invariants/visits/`), and keeps them for later runs. */
 import type { History } from '../../checkers/core/history/history.ts'
 import { type AtomicSettings, judgeVisit } from '../../checkers/data-types/invariants/visits/atomic.ts'
-import { readView } from '../../checkers/data-types/invariants/visits/orders.ts'
+import { readLateReads, readView } from '../../checkers/data-types/invariants/visits/orders.ts'
 import { CLOCK_SHIFT_S } from '../../checkers/data-types/invariants/visits/patterns.ts'
-import type { ReferenceResult } from '../../checkers/data-types/invariants/visits/references.ts'
+import { NOT_RUN, type ReferenceResult } from '../../checkers/data-types/invariants/visits/references.ts'
 import { type ReferenceRequest, SHIFTED_SEED } from '../../checkers/data-types/invariants/visits/variants.ts'
 import type { Observation } from '../../checkers/shared/fault-events.ts'
 import type { Reason } from '../../results/outcome.ts'
+import { parameterValues } from '../../results/parameter-values.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { MAX_SEED } from '../../results/run-parameters.ts'
 import { SHIFT_COUNTERS } from '../plugin/test.ts'
+import { allowsExtraWait } from '../run/generators/patience.ts'
 
 const SLOW_LINKS = { links: { of: 'all', with: 'all' }, ms: 5, jitterMs: 2 }
 /** A reference must not time out. */
@@ -55,8 +57,15 @@ export class References {
     const judging = judgeVisit(history, visit)
     for (let next = judging.next(); !next.done;) {
       const request = next.value
-      const key = JSON.stringify([userSystem, variables, seed, startDate, nodes, options, image, request])
-      const result = this.known.get(key) ?? readResult(await execute(planReference(run, request)), visit)
+      const isOwn = request.watch === 'own-run'
+      const own = isOwn && [parameterValues.parse(run), run.schedule]
+      const key = JSON.stringify([userSystem, variables, seed, startDate, nodes, options, image, request, own])
+      const fetch = async (): Promise<ReferenceResult> => {
+        if (isOwn && !allowsExtraWait(run)) return NOT_RUN
+        const planned = isOwn ? run : planReference(run, request)
+        return readResult(await execute(request.watch ? withExtraWait(planned) : planned), visit, request)
+      }
+      const result = this.known.get(key) ?? (await fetch())
       // A failure may be an interruption, so the next run tries again.
       if (typeof result !== 'string') this.known.set(key, result)
       used.set(key, { kind: 'reference', request, result })
@@ -66,7 +75,14 @@ export class References {
   }
 }
 
-const readResult = ({ history, reasons }: Awaited<ReturnType<Execute>>, visit: AtomicSettings): ReferenceResult => {
+const withExtraWait = (run: RunRecord): RunRecord => ({ ...run, schedule: { ...run.schedule, extraWait: 'always' } })
+
+const readResult = (
+  { history, reasons }: Awaited<ReturnType<Execute>>,
+  visit: AtomicSettings,
+  { watch }: ReferenceRequest,
+): ReferenceResult => {
   const view = readView(history, visit)
+  if (watch && view && reasons.length === 0) return { answers: [], reads: {}, ...readLateReads(history, visit) }
   return reasons[0]?.message ?? (view && Object.keys(view.reads).length > 0 ? view : 'its reads got no answer')
 }

@@ -1,6 +1,7 @@
 /** Derives the generators and checkers of a run from its record. */
 
 import type { Checker } from '../../checkers/core/checker.ts'
+import { formatOption } from '../../checkers/core/options.ts'
 import { withRules } from '../../checkers/core/rule.ts'
 import { malformedResponseChecker } from '../../checkers/run/answers.ts'
 import { assertionChecker } from '../../checkers/run/assertions.ts'
@@ -16,6 +17,7 @@ import { createProgressChecker } from '../../checkers/run/progress.ts'
 import { createRecoveryChecker } from '../../checkers/run/recovery.ts'
 import { excuseRepeatedJobs } from '../../checkers/run/repeated-jobs.ts'
 import { relaxForScript } from '../../checkers/run/script.ts'
+import { withLateRecovery, withSettlingLimit } from '../../checkers/run/settling.ts'
 import type { RequestedLoad } from '../../checkers/run/slow-host.ts'
 import { excuseForcedDataLoss } from '../../checkers/run/tolerance.ts'
 import { backendTraits, testsHosts, testsProgram } from '../../results/backends.ts'
@@ -115,15 +117,15 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
   const stats = run.rate === 0 ? withoutClients : undefined
   const checkers = { ...addDurability(run, plan), ...omitUndefined({ progress, performance, stats }) }
   const isScripted = run.schedule.calls !== undefined
-  const wrapped = Object.entries<Checker>(checkers).map(([name, check]) => [
-    name,
-    excuseOutages(
-      check === progress || check === performance ? 'liveness' : 'final reads',
-      excuseForcedDataLoss(
-        isScripted ? relaxForScript(check, workload.safe) : requireMainRules(check, run.concurrency),
-      ),
-    ),
-  ])
+  const { settle: limit } = workload.options
+  const settle = limit && formatOption(limit, readDeclaredOptions(workload, run.options).settle!)
+  const mayBeLate = !plan.visit && !/^(linearizable|strict-serializable)$/.test(run.claim.model)
+  const wrapped = Object.entries<Checker>(checkers).map(([name, check]) => {
+    const isLiveness = check === progress || check === performance
+    const complete = isScripted ? relaxForScript(check, workload.safe) : requireMainRules(check, run.concurrency)
+    const settled = isLiveness || settle === undefined ? complete : withSettlingLimit(complete, settle, mayBeLate)
+    return [name, excuseOutages(isLiveness ? 'liveness' : 'final reads', excuseForcedDataLoss(settled))]
+  })
   return { ...plan, checkers: withRunCheckers(run, Object.fromEntries(wrapped)) }
 }
 
@@ -153,7 +155,7 @@ export const withRunCheckers = (run: RunRecord, own: Checkers): Checkers => {
       'liveness',
       excuseRefusedSyscalls(createRecoveryChecker({ isVirtualTime: backendTraits[backend].isDeterministic })),
     ),
-    'run-completion': completionChecker,
+    'run-completion': withLateRecovery(completionChecker),
     'run-faults': createFaultEffectChecker({
       planned: schedule.episodes.length,
       isLenient: lenientFaults,

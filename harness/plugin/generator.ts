@@ -6,6 +6,7 @@
  * always gives the same sequence.
  */
 import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
+import type { Settling } from '../../checkers/shared/final-events.ts'
 
 /**
  * State of the run when a generator is asked. Thread numbers are stable; process numbers change after an
@@ -21,6 +22,18 @@ export interface Context {
   /** All threads available to this generator. */
   readonly threads: readonly number[]
   readonly threadOf: (process: number) => number
+  /** Present during the final reads. */
+  readonly patience?: Patience
+}
+
+/** Lets final reads tell an effect that is late from one that is lost. */
+export interface Patience {
+  /** How long they may wait for a missing effect beyond the settling time, ns. Only virtual time makes that cheap. */
+  readonly extraNs: number
+  /** Set if they should go on for that long even if nothing seems to be missing. */
+  readonly isForced: boolean
+  /** Says how they stand, once they go on beyond the settling time. The history records the last report. */
+  report(settling: Settling): void
 }
 
 export type Step<C extends Call = Call> =

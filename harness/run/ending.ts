@@ -4,6 +4,7 @@
  */
 import type { Call, HistoryEvent, Key } from '../../checkers/core/history/history.ts'
 import { MIN_FAILED_ATTEMPTS } from '../../checkers/run/progress.ts'
+import type { Settling } from '../../checkers/shared/final-events.ts'
 import { findLoggedError } from '../../checkers/shared/log-patterns.ts'
 import type { RunRecord } from '../../results/run.ts'
 import type { Environment, RunningCluster } from '../backends/cluster.ts'
@@ -11,10 +12,11 @@ import { milliseconds, sleep } from '../base/clock.ts'
 import { NotReady } from '../base/errors.ts'
 import type { Recorder } from '../base/recorder.ts'
 import { isStore } from '../judge/plan-workload.ts'
-import type { Generator } from '../plugin/generator.ts'
+import type { Generator, Patience } from '../plugin/generator.ts'
 import type { Plan } from '../plugin/workload.ts'
 import type { AnswerTracker } from './answers.ts'
 import { PollingGate, withIdleThreads } from './gate.ts'
+import { allowsExtraWait, EXTRA_WAIT_MS, withPatience } from './generators/patience.ts'
 import { addDockerHostLoad, measureHostLoad } from './host-load.ts'
 import type { Interpreter, RunSettings } from './interpreter.ts'
 import { type ProbeRequest, probe } from './probe.ts'
@@ -170,11 +172,27 @@ export class FinalPhase {
     // A store has no election to wait for, and hundreds of its crash states may be unreadable.
     const growth = isStore(run, plan) ? 8 : 1
     for (let pauseNs = milliseconds(REPEAT_MS); !signal.aborted; pauseNs *= growth) {
-      await interpreter.run(withIdleThreads(final, new PollingGate()), signal)
+      await this.readPatiently(interpreter, final, signal)
       if (answers.calls === before.calls || answers.answers > before.answers) return
       if (!this.shouldWaitForRecovery || clock.now() >= deadline) return
       await sleep(clock, Math.min(pauseNs, Math.max(milliseconds(REPEAT_MS), deadline - clock.now())), signal)
     }
+  }
+
+  /** Makes the final reads, and records how they have ended if they went on beyond the settling time. */
+  private async readPatiently(interpreter: Interpreter<Call>, final: Generator, signal: AbortSignal): Promise<void> {
+    const { run, cluster, recorder } = this.context
+    let settling: Settling | undefined
+    const patience: Patience = {
+      extraNs: allowsExtraWait(run) ? milliseconds(EXTRA_WAIT_MS) : 0,
+      isForced: run.schedule.extraWait === 'always',
+      report: (latest) => {
+        if (settling === undefined) cluster.allowLongerRun?.()
+        settling = latest
+      },
+    }
+    await interpreter.run(withIdleThreads(withPatience(final, patience), new PollingGate()), signal)
+    if (settling !== undefined) recorder.recordObservation({ kind: 'settling', ...settling })
   }
 
   /** Sends more calls to find out whether the system still serves requests. @returns whether it does */

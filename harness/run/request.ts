@@ -17,6 +17,7 @@ import { backends } from '../backends/index.ts'
 import { type Catalog, requirePlugIn } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
 import { version } from '../base/version.ts'
+import { isTest } from '../judge/own-plug-ins.ts'
 import type { Workload } from '../plugin/workload.ts'
 import { resolveFileNames } from './own-files.ts'
 import { formatFirstIssue } from './schedule/check.ts'
@@ -183,8 +184,6 @@ export const selectReplayedOptions = (
   const { settle: _, ...others } = options
   return isTest(workloads.get(workload)) && !hasOwnSettle ? others : options
 }
-
-const isTest = (workload: Workload | undefined): boolean => workload !== undefined && 'hasOwnSettleTime' in workload
 
 const findOptions = ({ system, workload }: FindingPlan, catalog: Catalog) => ({
   ...requirePlugIn('system', catalog.systems, system).options,

@@ -5,16 +5,16 @@
 import { z } from 'zod'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
 import type { OpenClient, SetCall } from '../../harness/index.ts'
-import { iterateRandomly, later, milliseconds, stream, timeLimit } from '../../harness/run/generators/index.ts'
+import { iterateRandomly, later, stream } from '../../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
 import { planFinalReads, selectSetChecker } from '../shared/sets.ts'
 import {
   createMaelstromClaim,
   defineProgramClient,
   defineProgramWorkload,
-  FINAL_READ_RETRY_NS,
   finalReadDelayNs,
   nullableListSchema,
+  readRound,
   settleOptions,
   unknownUnlessSettled,
 } from './shared.ts'
@@ -44,15 +44,14 @@ export default defineProgramWorkload<SetCall, typeof settleOptions, keyof typeof
   promises: promiseLevelsByWorkload.set,
   options: settleOptions,
   plan({ random, options, level, claimed }) {
-    const withinMs = options['read-early'] ? options.settle : 0
-    const { observe, final } = planFinalReads(level, withinMs)
+    const { observe, final } = planFinalReads(level, options.settle, readRound)
     return {
       generator: iterateRandomly<number, SetCall>(stream(random.seed), 0, (rng, next) =>
         // Start with an add, so that even the shortest run has one.
         rng.int(0, 1) === 0 && next > 0 ? [read, next] : [{ f: 'add', value: next }, next + 1],
       ),
       observe,
-      final: later(finalReadDelayNs(options), timeLimit(milliseconds(withinMs) + FINAL_READ_RETRY_NS, final)),
+      final: later(finalReadDelayNs(options), final),
       checkers: {
         set: unknownUnlessSettled(selectSetChecker(level, claimed)),
         stats: createStatsChecker({ needs: ['add', 'read'] }),

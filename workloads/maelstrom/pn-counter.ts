@@ -11,20 +11,13 @@ import { createCounterChecker } from '../../checkers/data-types/counter/index.ts
 import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { findObservations } from '../../checkers/shared/fault-events.ts'
 import type { Call, Checker, ProgramWorkload } from '../../harness/index.ts'
-import {
-  iterateRandomly,
-  later,
-  milliseconds,
-  readByAll,
-  stream,
-  timeLimit,
-} from '../../harness/run/generators/index.ts'
+import { iterateRandomly, later, milliseconds, stream, untilAgreed } from '../../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
 import {
   createMaelstromClaim,
   defineProgramClient,
   defineProgramWorkload,
-  FINAL_READ_RETRY_NS,
+  readRound,
   settleOptions,
   unknownUnlessSettled,
   withHints,
@@ -69,14 +62,27 @@ export const defineCounterWorkload = (summary: string, minDelta: number): Progra
     promises: promiseLevelsByWorkload.counter,
     options,
     plan({ random, options, level }) {
+      /** The bounds of the final sum. An add with an unknown outcome may count or not. */
+      const sum = { min: 0, max: 0 }
+      const final = untilAgreed<Call>({
+        reads: [read],
+        seen: (value) => (sum.min <= Number(value) && Number(value) <= sum.max ? '' : undefined),
+        withinNs: level === 'linearizable' ? 0 : milliseconds(options.settle),
+        readRound,
+      })
       return {
+        observe: ({ type, f, value }) => {
+          if (f !== 'add' || type === 'invoke' || type === 'fail') return
+          sum.min += type === 'ok' ? Number(value) : Math.min(0, Number(value))
+          sum.max += type === 'ok' ? Number(value) : Math.max(0, Number(value))
+        },
         // Start with an add, so that even the shortest run has one.
         generator: iterateRandomly(stream(random.seed), true, (rng, isFirst) => [
           rng.int(0, 1) === 0 && !isFirst ? read : { f: 'add', value: rng.int(minDelta, MAX_DELTA) },
           false,
         ]),
         // Wait the full settling time: a correct sum can still become wrong if a late retry is counted twice.
-        final: later(milliseconds(options.settle), timeLimit(FINAL_READ_RETRY_NS, readByAll([read]))),
+        final: later(milliseconds(options.settle), final),
         checkers: {
           counter: withHints(
             unknownUnlessSettled(checkCounter(level === 'linearizable' ? 'all' : 'final')),

@@ -13,6 +13,7 @@ import {
   type Claim,
   type Client,
   DefiniteError,
+  type Generator,
   isDefinite,
   MalformedAnswer,
   type OpenClient,
@@ -21,7 +22,7 @@ import {
   type ProgramWorkload,
   type Workload,
 } from '../../harness/index.ts'
-import { milliseconds } from '../../harness/run/generators/index.ts'
+import { milliseconds, readByAll, timeLimit } from '../../harness/run/generators/index.ts'
 
 /** An `error` reply with a definite code: the operation did not take effect. */
 export class DefiniteErrorReply extends DefiniteError {
@@ -108,7 +109,10 @@ export const defineProgramWorkload = <C extends Call, const O extends Options, L
 ): ProgramWorkload => ({ ...workload, answerFields, client: 'program' }) as unknown as ProgramWorkload
 
 /** How long failed final reads are retried. */
-export const FINAL_READ_RETRY_NS = 4e9
+const FINAL_READ_RETRY_NS = 4e9
+
+export const readRound = <C extends Call>(reads: readonly C[]): Generator<C> =>
+  timeLimit(FINAL_READ_RETRY_NS, readByAll(reads))
 
 export const settleOptions = {
   settle: {

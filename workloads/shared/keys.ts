@@ -1,6 +1,6 @@
 /** Shared options and generators for workloads with many short-lived keys. */
 import { GRACE_MS } from '../../checkers/shared/rules.ts'
-import type { Call, Generator, Key, Random } from '../../harness/index.ts'
+import type { Call, Context, Generator, Key, Random } from '../../harness/index.ts'
 import {
   type Draws,
   iterateRandomly,
@@ -56,15 +56,16 @@ export const listReadCalls = (keys: readonly Key[]) => keys.map((key) => ({ f: '
 
 /**
  * Repeats the final read of each key until `isSettled` accepts its value. Stops after about twice the grace period,
- * when unfinished work is clearly a violation.
+ * when unfinished work is clearly a violation, and on virtual time ten minutes later.
  */
 export const readUntilSettled =
-  <C extends Call>(graceMs: number, isSettled: (value: never) => boolean) =>
+  <C extends Call>(graceMs: number, isSettled: (value: never) => boolean, withinMs = 2 * graceMs + 1000) =>
   (keys: readonly Key[]): Generator<C> =>
     untilSettled(
       listReadCalls(keys) as Call[] as C[],
       (value) => isSettled(value as never),
-      milliseconds(2 * graceMs + 1000),
+      milliseconds(withinMs),
+      milliseconds(graceMs),
     )
 
 /** The final reads end after this many grace periods, even if work still makes progress. */
@@ -80,10 +81,11 @@ const LAST_READS_MS = 2000
 export const readUntilStuck =
   <C extends Call>(graceMs: number, isSettled: (value: never) => boolean, countProgress: (value: never) => number) =>
   (keys: readonly Key[]): Generator<C> => {
-    const patienceNs = milliseconds(graceMs + LAST_READS_MS)
+    const findEnd = ({ time, patience }: Context): number =>
+      time + milliseconds(graceMs + LAST_READS_MS) + (patience?.extraNs ?? 0)
     const from = (reads: Generator<C>, counts: ReadonlyMap<unknown, number>, until?: number): Generator<C> => ({
       step(context) {
-        const end = until ?? context.time + patienceNs
+        const end = until ?? findEnd(context)
         const step = context.time < end ? reads.step(context) : { kind: 'done' as const }
         return step.kind === 'done' ? step : { ...step, next: from(step.next, counts, end) }
       },
@@ -92,8 +94,8 @@ export const readUntilStuck =
         const count = event.type === 'ok' ? countProgress(event.value as never) : -1
         // The first answer counts as progress. If a start has timed out, only that answer shows that the work exists.
         if (count <= (counts.get(event.key) ?? -1)) return from(next, counts, until)
-        return from(next, new Map(counts).set(event.key, count), context.time + patienceNs)
+        return from(next, new Map(counts).set(event.key, count), findEnd(context))
       },
     })
-    return from(readUntilSettled<C>((MAX_GRACE_PERIODS * graceMs) / 2, isSettled)(keys), new Map())
+    return from(readUntilSettled<C>(graceMs, isSettled, MAX_GRACE_PERIODS * graceMs + 1000)(keys), new Map())
   }

@@ -4,7 +4,7 @@ import { createSetChecker } from '../../checkers/data-types/set/index.ts'
 import { type OrderRule, orderRules } from '../../checkers/data-types/set/order.ts'
 import { type ConsistencyModel, implies } from '../../checkers/shared/promises.ts'
 import type { Checker, Generator, Plan, SetCall } from '../../harness/index.ts'
-import { milliseconds, unorderedKey, untilAgreed } from '../../harness/run/generators/index.ts'
+import { milliseconds, readByAll, unorderedKey, untilAgreed } from '../../harness/run/generators/index.ts'
 import type { promiseLevelsByWorkload } from './promise-table.ts'
 
 type SetLevel = keyof typeof promiseLevelsByWorkload.set
@@ -35,11 +35,12 @@ export const selectSetChecker = (level: SetLevel, claimed: string): Checker =>
   })
 
 /**
- * Every thread rereads the set until all reads agree and contain every acknowledged element, or `settleMs` has passed.
+ * Every thread rereads the set until all reads agree and contain every acknowledged element, or cease to change.
  */
 export const planFinalReads = (
   level: SetLevel,
   settleMs: number,
+  readRound: (reads: readonly SetCall[]) => Generator<SetCall> = readByAll,
 ): Required<Pick<Plan<SetCall>, 'observe'>> & { readonly final: Generator<SetCall> } => {
   const acknowledged = new Set<number>()
   return {
@@ -51,6 +52,7 @@ export const planFinalReads = (
       seen: (elements) => unorderedKey(elements as readonly number[]),
       countMissing: (elements) => countMissing(acknowledged, elements as readonly number[]),
       withinNs: milliseconds(settleMs),
+      readRound,
       isLateWrong: level === 'linearizable' || level === 'read-after-write',
     }),
   }

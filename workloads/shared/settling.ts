@@ -1,5 +1,6 @@
 /** Finds the final reads of a history, for promises that let a replica lag for a while. */
 import type { Call, History, Operation } from '../../checkers/core/history/history.ts'
+import { findObservations } from '../../checkers/shared/fault-events.ts'
 import { explainMissingQuiescence, findLastFault } from '../../checkers/shared/quiescence.ts'
 import { milliseconds } from '../../harness/run/generators/index.ts'
 
@@ -26,7 +27,8 @@ export const listFinalReads = <C extends Call>(
     const last = outcome === 'ok' ? completion! : invoke
     if (!isRead(invoke) && last.index > rest.index) rest = last
   }
-  const settledAt = rest.time + milliseconds(settleMs)
+  // If the reads have gone on beyond the settling time, only their last round counts.
+  const settledAt = Math.max(rest.time + milliseconds(settleMs), findObservations(history, 'settling')[0]?.at ?? 0)
   return operations.flatMap(({ invoke, completion, outcome }) =>
     outcome === 'ok' && invoke.index > rest.index
       ? [{ invoke, value: completion!.value, isSettled: invoke.time >= settledAt }]

@@ -44,6 +44,8 @@ export interface InvariantContext {
   readonly writers: readonly string[]
   /** How long a wrong answer must stay the same at the end of a run before it is a violation, ms. */
   readonly settleMs: number
+  /** A wrong answer this long after the last fault is a violation even if it still changes, ms. */
+  readonly deadlineMs?: number | undefined
 }
 
 export const judgeAnswer = (

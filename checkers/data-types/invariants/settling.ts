@@ -47,6 +47,7 @@ export interface FinalAnswers {
 interface Settling {
   readonly name: string
   readonly settleMs: number
+  readonly deadlineMs?: number | undefined
 }
 
 /**
@@ -73,7 +74,7 @@ const explainMissingPart = (history: History, from: number, to: number): string 
 
 const judgeQueries = (
   history: History,
-  { name, settleMs }: Settling,
+  { name, settleMs, deadlineMs = Infinity }: Settling,
   queries: readonly Operation[],
   judge: (final: FinalAnswers) => Verdict,
 ): Verdict => {
@@ -88,8 +89,8 @@ const judgeQueries = (
   const measure: FinalAnswers['measure'] = (progress) => {
     const unchangedMs = measureUnchangedMs(answers, progress)
     const doubt =
-      unchangedMs < settleMs
-        ? 'the system had not settled; allow a longer "settle" time'
+      unchangedMs < settleMs && last.invoke.time - queries[0]!.invoke.time < deadlineMs * 1e6
+        ? `the system had not settled; allow a longer "settle" time than ${formatTime(settleMs * 1e6)}`
         : explainMissingPart(history, last.invoke.time - unchangedMs * 1e6, last.invoke.time)
     return { unchangedMs, reason: doubt && `${waited}, but ${doubt}` }
   }

@@ -7,7 +7,8 @@ import type { Call, HistoryEvent } from '../../../checkers/core/history/history.
 import { findFailedAssertion } from '../../../checkers/data-types/invariants/calls.ts'
 import { MIN_FAILED_ATTEMPTS } from '../../../checkers/run/progress.ts'
 import { SUCCESSES_TO_WORK } from '../../../checkers/run/stopped-actions.ts'
-import type { Observation, ProbedAction } from '../../../checkers/shared/fault-events.ts'
+import type { Observation } from '../../../checkers/shared/fault-events.ts'
+import type { ProbedAction } from '../../../checkers/shared/final-events.ts'
 import { milliseconds } from '../../base/clock.ts'
 import type { Context, Generator, Step } from '../../plugin/generator.ts'
 import type { Random } from '../../plugin/random.ts'
@@ -35,8 +36,8 @@ interface Target {
 }
 
 /**
- * How often an action may be refused. After faults, one that succeeds in 2 % of its calls almost surely does so within
- * these.
+ * How often an action may be refused. One that succeeds in 2 % of its calls almost surely does so within the first
+ * number. Without faults, one that has succeeded gets only the second.
  */
 const ATTEMPTS = { withFaults: 250, without: 30 }
 /** The first calls follow each other at once. The others are spread over the time that the system has to recover. */
@@ -66,7 +67,7 @@ export class ActionProbe implements Generator {
       settings.sources.map((source) => ({
         source,
         thread,
-        counts: { action: source.f, replica, attempts: 0, successes: 0, hasOldInputs: true },
+        counts: { action: source.f, replica, attempts: 0, successes: 0, hasOldInputs: true, isUnsent: true },
       })),
     )
   }
@@ -74,7 +75,8 @@ export class ActionProbe implements Generator {
   /** Undefined if the probe was cut short. */
   get result(): Observation | undefined {
     const actions = this.targets.flatMap((target) => (hasRunOut(target) ? [] : [target.counts]))
-    return this.hasEnded ? { kind: 'action-probe', actions } : undefined
+    const runOut = [...new Set(this.targets.filter(hasRunOut).map(({ source }) => source.f))]
+    return this.hasEnded ? { kind: 'action-probe', actions, ...(runOut[0] && { runOut }) } : undefined
   }
 
   step({ free, threads, time }: Context): Step {
@@ -106,6 +108,7 @@ export class ActionProbe implements Generator {
     if (type === 'invoke') {
       const { id, after = 0 } = this.journal.begin(call, event)!
       this.ids.add(id)
+      target.counts = { ...target.counts, isUnsent: false }
       if (this.ids.has(after) || !this.journal.inputs.hasReadCalls(call))
         target.counts = { ...target.counts, hasOldInputs: false }
       return this
@@ -126,12 +129,12 @@ export class ActionProbe implements Generator {
   }
 
   private isOpen(target: Target, waitedMs: number): boolean {
-    const { attempts, successes, isRefused } = target.counts
+    const { attempts, successes, isRefused, isUnsent } = target.counts
     const { timeoutMs } = this.settings
     const hasFaults = timeoutMs > 0
     if (hasRunOut(target) || successes >= (hasFaults ? 1 : SUCCESSES_TO_WORK)) return false
     if (waitedMs >= timeoutMs + OVERTIME_MS) return false
-    const refusals = hasFaults ? ATTEMPTS.withFaults : ATTEMPTS.without
+    const refusals = hasFaults || (successes === 0 && !isUnsent) ? ATTEMPTS.withFaults : ATTEMPTS.without
     const enough = isRefused ? refusals : successes + MIN_FAILED_ATTEMPTS
     return waitedMs < timeoutMs || attempts < enough
   }

@@ -21,6 +21,8 @@ export interface CallContext extends Pick<App, 'signal' | 'setup' | 'client'> {
   readonly outside?: Pick<OutsideHosts, 'listReceived'>
   /** In a visit, a redirect after a write is an answer like any other, because the references show what it means. */
   readonly isVisit?: boolean
+  /** The URLs that a GET or a DELETE has found in this run. A later 404 for one of them says something. */
+  readonly foundUrls?: Set<string>
   /** Called when the test asks for an address, which only a driver needs. */
   onAddress(): void
 }
@@ -76,10 +78,17 @@ export class AppCall {
   mayHaveFailed = false
   /** The last refusal that is the application's own answer, and no error of transport. */
   objection: Refused | undefined
+  private requests = 0
+  private readonly unknownUrls: string[] = []
   private readonly methods = new WeakMap<Response, string>()
 
   constructor(private readonly context: CallContext) {
     this.app = this.createApp('')
+  }
+
+  /** One of its requests, if it has done nothing but get 404 for URLs that may not exist at all. */
+  get notFound(): string | undefined {
+    return this.writes === 0 && this.unknownUrls.length === this.requests ? this.unknownUrls[0] : undefined
   }
 
   private createApp(user: string): App {
@@ -102,7 +111,10 @@ export class AppCall {
         const { cookies = [] } = context.findJar?.(user).serializeSync() ?? {}
         return decodeURIComponent(cookies.findLast(({ key }) => key === name)?.value ?? '')
       },
-      received: (host) => context.outside!.listReceived(host),
+      received: (host) => {
+        this.requests++
+        return context.outside!.listReceived(host)
+      },
       get: (url, headers) => send('GET')(url, undefined, headers),
       post: send('POST'),
       put: send('PUT'),
@@ -180,6 +192,7 @@ export class AppCall {
     const method = (init.method ?? 'GET').toUpperCase()
     const { parsed, endpoint } = this.resolve(url)
     if (!isSafe(method)) this.writes++
+    this.requests++
     const setsStatus = !isSafe(method) || this.httpWrites === 0
     this.httpWrites += Number(!isSafe(method))
     if (setsStatus) this.status = undefined
@@ -200,6 +213,10 @@ export class AppCall {
     const response = await fetch(parsed, { redirect, ...init, headers, signal, dispatcher })
     this.methods.set(response, method)
     if (setsStatus) this.status = response.status
+    const { foundUrls } = this.context
+    const place = parsed.hostname + parsed.pathname
+    if (response.ok && /^(GET|HEAD|DELETE)$/.test(method)) foundUrls?.add(place)
+    if (response.status === 404 && !foundUrls?.has(place)) this.unknownUrls.push(`${method} ${parsed.pathname}`)
     this.mayHaveFailed ||= response.status >= 500 || INDEFINITE_STATUS.includes(response.status)
     return response
   }

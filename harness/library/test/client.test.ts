@@ -21,6 +21,7 @@ const server = createServer(async (request, response) => {
     const cookie = `${request.url!.slice(7)}=1; Path=/`
     return void response.writeHead(303, { location: '/cookies', 'set-cookie': cookie }).end()
   }
+  if (request.url === '/item') return void response.writeHead(method === 'GET' ? 404 : 204).end()
   if (request.url === '/cookies') return void response.end(headers.cookie ?? 'none')
   if (request.url!.startsWith('/to/')) return void response.writeHead(307, { location: request.url!.slice(4) }).end()
   if (request.url === '/echo') {
@@ -66,7 +67,7 @@ const classify = (act: (app: App) => unknown) =>
 test('a request has its body as JSON and its own headers, and returns the parsed answer', async () => {
   const sent = await call((app) => app.post('/201', { a: 1 }, { key: Object(app.setup).token }))
   expect(sent).toEqual({ method: 'POST', body: '{"a":1}', key: 'abc' })
-  expect(await call((app) => app.get(`http://api:${port}/404`))).toBe(null)
+  expect(await call((app) => app.get(`http://api:${port}/404`))).toMatchObject({ $answer: null })
   expect(await call((app) => app.fetch('http://api/200', { method: 'PUT' }))).toEqual({
     method: 'PUT',
     body: '',
@@ -293,4 +294,30 @@ test('a 64-bit ID keeps its digits', async () => {
 test('the random values of an action depend only on the seed', async () => {
   const draw = () => call(({ random }) => [random.float(), random.float()])
   expect(await draw()).toEqual(await draw())
+})
+
+describe('a query that gets 404', () => {
+  const judgeQuery = async (query: (app: App) => Promise<unknown>, act: (app: App) => unknown = () => null) => {
+    const { invoke } = await open(act, { invariants: { it: always(query, (value) => value !== 'wrong') } })
+    const { signal } = new AbortController()
+    await invoke({ f: 'act', value: 1 }, signal)
+    const answer = await invoke({ f: 'it', value: null }, signal)
+    const { outcome, reasons } = await run(
+      always(query, (value) => value !== 'wrong'),
+      () => ({ act: () => 1, query: () => answer }),
+    )
+    return [outcome, ...reasons.map(({ message }) => message)].join(': ')
+  }
+  const list = (path: string) => async (app: App) => (await app.get(path)) ?? []
+
+  test('has tested nothing, even if a write has that route', async () => {
+    expect(await judgeQuery(list('/item'), (app) => app.post('/item'))).toMatch(
+      /^unknown: .*has only ever got 404, as for GET \/item/,
+    )
+  })
+
+  test('counts if its URL was deleted, or if another of its requests succeeds', async () => {
+    expect(await judgeQuery(list('/item'), (app) => app.delete('/item'))).toBe('valid')
+    expect(await judgeQuery(async (app) => [await app.get('/item'), await app.get('/200')])).toBe('valid')
+  })
 })

@@ -34,6 +34,8 @@ export type CheckedAnswer = {
   readonly $answer: Json
   readonly verdicts: Record<string, boolean>
   readonly silent?: SilentCall
+  /** A request of the call, if all have got 404. */
+  readonly notFound?: string
 }
 
 /**
@@ -82,6 +84,7 @@ class TestClients {
   }
 
   private readonly outside: OutsideHosts
+  private readonly foundUrls = new Set<string>()
   private steps: VisitSteps | undefined
 
   constructor(private readonly test: TestWithActions) {
@@ -99,6 +102,7 @@ class TestClients {
   async setUp(target: Target, seed: number, signal: AbortSignal): Promise<RunState> {
     this.opened = 0
     this.explicit.clear()
+    this.foundUrls.clear()
     const either = AbortSignal.any([signal, AbortSignal.timeout(SETUP_MS)])
     const jars = await this.openJars()
     const context = { ...this.describeHook(target, either, seed), findJar: jars?.find }
@@ -124,6 +128,7 @@ class TestClients {
       headers,
       findJar: (await this.openJars(cookies))?.find,
       outside: this.outside,
+      foundUrls: this.foundUrls,
       target,
       clientNumber,
       random: stream,
@@ -184,13 +189,18 @@ class TestClients {
       const steady = this.steps && { ...aimed, clientNumber: 0, random: random(0).fork(name) }
       if (steady && isAction) return (await this.steps!.callStep(name, input as StepInput, steady)) as Json
       if (steady && invariants[name]!.comparison) return (await this.steps!.readAll(steady)) as Json
-      const answer = await perform(`"${name}"`, aimed, isAction ? work : ask)
+      let made!: AppCall
+      const answer = await perform(`"${name}"`, aimed, (app, call) => {
+        made = call
+        return isAction ? work(app) : ask(app, call)
+      })
+      const missed = made.notFound === undefined ? undefined : { notFound: made.notFound }
       if (Object(answer).$thrown !== undefined) return answer as DoubtfulError
-      if (silent) return { $answer: true, verdicts: {}, silent }
+      if (silent) return { $answer: true, verdicts: {}, silent, ...missed }
       // A read that only asserts must not look like one that gets 404.
       const isJudged = Object.values(invariants).some((one) => one.actions.includes(name))
       const isSilent = answer === undefined && Object(action).readOnly === true && !isJudged
-      return this.check(name, input, requireJson(`"${name}"`, isSilent || answer))
+      return this.check(name, input, requireJson(`"${name}"`, isSilent || answer), missed)
     } catch (error) {
       if (!isAssertionError(error)) throw error
       return { [FAILED_ASSERTION]: describeAssertion(error) }
@@ -201,7 +211,7 @@ class TestClients {
    * Runs the checks of an answer here, where they see the variables of the actions. A check that reads `calls` cannot
    * run here.
    */
-  private check(source: string, input: unknown, answer: Json): Json | CheckedAnswer {
+  private check(source: string, input: unknown, answer: Json, missed?: { notFound: string }): Json | CheckedAnswer {
     const verdicts: CheckedAnswer['verdicts'] = {}
     for (const [name, { condition, actions }] of Object.entries(this.test.invariants ?? {})) {
       if (condition === undefined || (actions[0] ?? name) !== source) continue
@@ -218,7 +228,7 @@ class TestClients {
         if (!hasReadCalls) verdicts[name] = holds
       })
     }
-    return Object.keys(verdicts).length > 0 ? { $answer: answer, verdicts } : answer
+    return missed || Object.keys(verdicts).length > 0 ? { $answer: answer, verdicts, ...missed } : answer
   }
 
   /** @param saved the cookies that each user begins with */
@@ -233,6 +243,7 @@ class TestClients {
       target,
       signal,
       outside: this.outside,
+      foundUrls: this.foundUrls,
       isVisit: this.test.visit !== undefined,
       clientNumber: 0,
       random: random(seed),

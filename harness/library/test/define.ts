@@ -4,7 +4,7 @@
  */
 
 import { isRecord } from '../../../checkers/core/js-values.ts'
-import { type OptionDeclaration, parseOption } from '../../../checkers/core/options.ts'
+import { parseOption } from '../../../checkers/core/options.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { parseParameter, type RunParameters } from '../../../results/run-parameters.ts'
 import { asDefinition } from '../../base/define.ts'
@@ -12,6 +12,7 @@ import { UsageError } from '../../base/errors.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'
 import type { Test } from '../../plugin/test.ts'
 import { ACTIONS, createTestProtocol } from './client.ts'
+import { settleOption } from './final-queries.ts'
 import type { TestDefinition, TestWithActions } from './types.ts'
 import { listWriters, planTest } from './workload.ts'
 
@@ -26,19 +27,11 @@ const PARAMETERS = {
 } as const
 const FIELDS = [
   ...['compose', 'name', 'visit', 'reads', 'outside', 'actions', 'invariants', 'headers', 'cookies', 'settle'],
+  'deadline',
   ...LISTS,
   ...HOOKS,
   ...Object.keys(PARAMETERS),
 ]
-
-const settleOption = {
-  type: 'duration',
-  summary: 'how long the application may go without progress after the last fault',
-  unit: 'ms',
-  min: 100,
-  max: 3_600_000,
-  default: 30_000,
-} as const satisfies OptionDeclaration
 
 const describe = (found: unknown): string =>
   typeof found === 'function' ? 'a function' : (JSON.stringify(found) ?? 'nothing')
@@ -160,8 +153,10 @@ export const defineTest = <Inputs, Setup = unknown, Client = unknown>(
   checkFields(definition as unknown as TestDefinition)
   const test = withActions(definition as unknown as TestDefinition)
   for (const check of [checkActions, checkInvariants]) check(test)
-  const { compose, name, actions, invariants = {}, settle } = test
+  const { compose, name, actions, invariants = {}, settle, deadline } = test
   const settleMs = settle && requireValue('settle', parseOption(settleOption, String(settle)))
+  const deadlineMs =
+    deadline === undefined ? undefined : requireValue('deadline', parseOption(settleOption, String(deadline)))
   const writers = listWriters(test)
   const lists = Object.fromEntries(LISTS.map((field) => [field, test[field]]))
   return asDefinition<Test>('test', {
@@ -173,7 +168,13 @@ export const defineTest = <Inputs, Setup = unknown, Client = unknown>(
     ...(test.visit && { isVisit: true }),
     outsideHosts: Object.keys(test.outside ?? {}),
     hasOwnSettleTime: settle !== undefined,
-    plan: ({ random, options, servers = [] }) => planTest(test, random, Number(options.settle), servers),
+    plan: ({ random, options, servers = [] }) =>
+      planTest(
+        test,
+        random,
+        { settleMs: Math.min(Number(options.settle), deadlineMs ?? Infinity), deadlineMs },
+        servers,
+      ),
     services: { compose: [compose].flat(), ...omitUndefined({ ...lists, name }) },
     parameters: readParameters(test),
     protocol: createTestProtocol(test),

@@ -1,15 +1,32 @@
 /** The final phase of a test: it asks the queries until the system has settled. */
 import type { Call, Operation } from '../../../checkers/core/history/history.ts'
 import { UnsupportedOperationError } from '../../../checkers/core/model.ts'
+import { formatOption, type OptionDeclaration } from '../../../checkers/core/options.ts'
 import { measureHeldMs, measureUnchangedMs, STABLE_MS } from '../../../checkers/data-types/invariants/settling.ts'
 import { milliseconds } from '../../base/clock.ts'
 import type { Generator } from '../../plugin/generator.ts'
 import { later, once, sequence } from '../../run/generators/index.ts'
+import { chooseLatePauseNs, MAX_SETTLING_TIMES } from '../../run/generators/patience.ts'
 import type { Journal } from './journal.ts'
 import type { Invariant, TestWithActions } from './types.ts'
 
-/** A system that still makes progress gets this many settling times. */
-const MAX_SETTLING_TIMES = 10
+export const settleOption = {
+  type: 'duration',
+  summary: 'how long the application may go without progress after the last fault',
+  unit: 'ms',
+  min: 100,
+  max: 3_600_000,
+  default: 30_000,
+} as const satisfies OptionDeclaration
+
+export const formatSettle = (ms: number): string => formatOption(settleOption, ms)
+
+export interface Waits {
+  readonly settleMs: number
+  /** The test's promise: an effect that is missing for this long is a violation. */
+  readonly deadlineMs?: number | undefined
+}
+
 /**
  * The pause between two rounds of final queries. It grows while no answer changes, because a hunt pays for each round
  * in each run.
@@ -47,19 +64,20 @@ const measureLatencyMs = (answer: Operation | undefined): number =>
 
 /** Whether more answers could change an invariant's verdict. */
 const needsAnswer = (
-  { invariant: { settling, actions: judged }, answers }: Asked,
+  { invariant: { settling, actions: sources }, answers }: Asked,
   actions: readonly Operation[],
   waitedMs: number,
   settleMs: number,
+  extraMs: number,
 ): boolean => {
   const last = answers.at(-1)
   if (last === undefined) return waitedMs < settleMs
-  if (settling === undefined || waitedMs >= MAX_SETTLING_TIMES * settleMs) return false
+  if (settling === undefined || waitedMs >= MAX_SETTLING_TIMES * settleMs + extraMs) return false
   try {
     if (settling.isDecided?.(last, actions)) return false
     const heldMs = measureHeldMs(answers, (one) => settling.holds(one, actions))
     // Only a call that was made can take effect late.
-    const mayBreakLate = actions.some(({ invoke }) => judged.length === 0 || judged.includes(invoke.f))
+    const mayBreakLate = actions.some(({ invoke }) => sources.length === 0 || sources.includes(invoke.f))
     if (heldMs !== undefined)
       return heldMs < Math.min(STABLE_MS, settleMs) || (mayBreakLate && measureWatchedMs(answers) < settleMs)
     const { progress = (value) => value } = settling
@@ -86,26 +104,70 @@ const choosePauseMs = (asked: readonly Asked[], settleMs: number): number => {
   return Math.ceil(Math.max(POLL_MS.shortest, restMs, Math.min(POLL_MS.longest, ...pauses)))
 }
 
-/** Asks the queries in rounds. A round begins when the one before has ended. */
+/** Whether each final answer holds. No action follows it, so that does not change. */
+const judged = new WeakMap<Operation, boolean>()
+
+/** Undefined also if the answers cannot be judged. The checker reports why. */
+const findLastWrong = ({ invariant: { settling }, answers }: Asked, actions: readonly Operation[]) => {
+  try {
+    return settling && answers.findLast((one) => !judged.getOrInsertComputed(one, () => settling.holds(one, actions)))
+  } catch (error) {
+    if (error instanceof UnsupportedOperationError) return undefined
+    throw error
+  }
+}
+
+/** How the queries stand, if one was still wrong after the settling time. */
+const describeSettling = (all: readonly Asked[], actions: readonly Operation[], settleMs: number) => {
+  const late = all.flatMap((asked) => {
+    const { answers } = asked
+    const wrong = findLastWrong(asked, actions)
+    if (wrong === undefined || wrong.invoke.time - answers[0]!.invoke.time < milliseconds(settleMs)) return []
+    const right = answers[answers.indexOf(wrong) + 1]
+    return { isWrong: right === undefined, at: (right ?? wrong).invoke.time }
+  })
+  if (late.length === 0) return undefined
+  const at = Math.max(...late.map((one) => one.at))
+  return { outcome: late.some(({ isWrong }) => isWrong) ? 'stuck' : 'recovered', at } as const
+}
+
+/**
+ * Asks the queries in rounds. A round begins when the one before has ended. If an answer is wrong when they would end,
+ * they go on for the whole extra time of the run, because an effect that comes late may also come twice.
+ */
 export const generateFinalQueries = (
   test: TestWithActions,
   journal: Journal,
-  settleMs: number,
+  { settleMs, deadlineMs }: Waits,
   servers: readonly string[],
 ): Generator => {
   const earlier = journal.answers.length
-  const round = (begun?: number): Generator => ({
+  /** @param extraUntilMs the end of the extra time, once that has begun */
+  const round = (begun?: number, extraUntilMs?: number): Generator => ({
     step(context) {
-      if (context.free.length < context.threads.length) return { kind: 'pending', next: this }
-      const waitedMs = (context.time - (begun ?? context.time)) / 1e6
+      const { time, free, threads, patience } = context
+      if (free.length < threads.length) return { kind: 'pending', next: this }
+      const waitedMs = (time - (begun ?? time)) / 1e6
       const all = listQueries(test, journal.answers.slice(earlier), servers)
-      const open = all.filter((one) => needsAnswer(one, journal.actions, waitedMs, settleMs))
-      if (open.length === 0) return { kind: 'done' }
+      const settling = waitedMs >= settleMs ? describeSettling(all, journal.actions, settleMs) : undefined
+      if (settling) patience?.report(settling)
+      const isStuck = settling?.outcome === 'stuck'
+      const watchedMs = Math.min(...all.map(({ answers }) => (answers[1] ? measureWatchedMs(answers) : Infinity)))
+      const untilDeadlineMs = (deadlineMs ?? Infinity) - watchedMs
+      if (isStuck && untilDeadlineMs <= 0) return { kind: 'done' }
+      const open = all.filter((one) => needsAnswer(one, journal.actions, waitedMs, settleMs, extraUntilMs ?? 0))
+      const extraMs = deadlineMs === undefined ? (patience?.extraNs ?? 0) / 1e6 : untilDeadlineMs
+      const untilMs = extraUntilMs ?? (open.length === 0 && isStuck ? waitedMs + extraMs : undefined)
+      const isExtra = waitedMs < (untilMs ?? 0)
+      if (open.length === 0 && !isExtra) return { kind: 'done' }
       // An invariant that holds is asked again while others do not, because the system has not settled yet.
       const asked = all.filter((one) => open.includes(one) || one.invariant.settling)
       const calls = sequence(...asked.map(({ call }) => once(call)))
-      const paced = begun === undefined ? calls : later(milliseconds(choosePauseMs(asked, settleMs)), calls)
-      return sequence(paced, round(begun ?? context.time)).step(context)
+      const lateMs = chooseLatePauseNs(milliseconds(waitedMs), asked.length) / 1e6
+      const usualMs = isExtra ? lateMs : choosePauseMs(asked, settleMs)
+      const pauseMs = untilDeadlineMs > 0 ? Math.min(usualMs, Math.ceil(untilDeadlineMs)) : usualMs
+      const paced = begun === undefined ? calls : later(milliseconds(pauseMs), calls)
+      return sequence(paced, round(begun ?? time, untilMs)).step(context)
     },
     update() {
       return this

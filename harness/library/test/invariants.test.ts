@@ -84,8 +84,8 @@ describe('exactlyOnce', () => {
     expect(await judge(once, createBacklog(100))).toBe('valid')
   })
 
-  test('is unknown if the queue is still not done after ten settling times', async () => {
-    expect(await judge(once, createBacklog(1000))).toMatch(/^unknown: .*had not settled/)
+  test('is unknown if the queue is still not done after ten settling times and the extra wait', async () => {
+    expect(await judge(once, createBacklog(4500))).toMatch(/^unknown: .*had not settled/)
   })
 
   test('is unknown if the query returns another kind of key, or no list', async () => {
@@ -280,7 +280,7 @@ describe('eventually and agree', () => {
       query: () => world.now() > ms,
     })
     expect(await judge(eventually(failIfCalled), rightFrom(8000))).toBe('valid')
-    expect(await judge(eventually(failIfCalled), rightFrom(10_000))).toBe('violation: invariant')
+    expect(await judge(eventually(failIfCalled), rightFrom(Infinity))).toBe('violation: invariant')
   })
 
   test('are unknown for an answer that flaps, or that is null as for 404', async () => {

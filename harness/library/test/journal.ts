@@ -47,6 +47,9 @@ export class Journal {
   /** For each query: the first and the latest call in which it has returned nothing. */
   private readonly silences = new Map<string, readonly SilentCall[]>()
 
+  /** For each query or action that has answered: one of its requests, as long as all have got 404. */
+  private readonly notFound = new Map<string, string | undefined>()
+
   constructor(private readonly test: TestWithActions) {}
 
   /** Notes that a call begins, and returns its choices. */
@@ -76,7 +79,8 @@ export class Journal {
     const invoke: Client['invoke'] = async (call, signal) => {
       const answer = await client.invoke(call, signal)
       if (Object(answer).$thrown !== undefined) return judgeError(answer as DoubtfulError)
-      const { $answer, verdicts, silent } = Object(answer) as Partial<CheckedAnswer>
+      const { $answer, verdicts, silent, notFound } = Object(answer) as Partial<CheckedAnswer>
+      if (!this.notFound.has(call.f) || !notFound) this.notFound.set(call.f, notFound)
       if ($answer === undefined || verdicts === undefined) return answer
       this.received.set(call, verdicts)
       if (silent) this.silences.set(call.f, [this.silences.get(call.f)?.[0] ?? silent, silent])
@@ -97,6 +101,7 @@ export class Journal {
   /** Returns what the checks and the queries say where they see more than the history shows. */
   async conclude(): Promise<readonly Observation[]> {
     const observations = [...this.describeChecks()]
+    for (const [f, request] of this.notFound) if (request) observations.push({ kind: 'not-found', f, request })
     for (const [invariant, calls] of this.silences)
       if (!(await canFail(this.test.invariants![invariant]!.query!, calls)))
         observations.push({ kind: 'checked', invariant, right: [], wrong: [], cannotFail: true })

@@ -237,10 +237,12 @@ export interface TestDefinition<Inputs = Record<string, unknown>, Setup = unknow
    */
   readonly operationTimeout?: Duration
   /**
-   * How long the application may go without progress after the last fault. Allow more than its slowest retry. Default:
-   * 30 s.
+   * How long the application may go without progress after the last fault. Default: 30 s. On virtual time, an effect
+   * that is still missing then gets ten more minutes.
    */
   readonly settle?: Duration
+  /** Promises that every effect is there this long after the last fault. A later one is then a violation. */
+  readonly deadline?: Duration
 }
 
 /** The steps of a visit have become its actions. */

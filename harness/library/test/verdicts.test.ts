@@ -8,6 +8,7 @@ import { createActionsChecker } from '../../../checkers/data-types/invariants/ac
 import { FAILED_ASSERTION } from '../../../checkers/data-types/invariants/calls.ts'
 import { createRecoveryChecker } from '../../../checkers/run/recovery.ts'
 import { listWorkingActions } from '../../../checkers/run/stopped-actions.ts'
+import { testExcuse } from '../../../checkers/testing/excuses.ts'
 import type { World } from '../../../workloads/testing/mutants/store.ts'
 import { runStore } from '../../../workloads/testing/whole-run.ts'
 import { Refused } from '../../base/errors.ts'
@@ -173,7 +174,7 @@ describe('an action or a query that stops working', () => {
     ['a query that never works again', stopping(NAME, new Error('500')), works, false],
     ['a lock that one replica has leaked', refusesAt('n2'), works, false],
     ['a new leader', refusesAt('n2'), refusesAt('n1'), true],
-    ['a stock that sells out', refuses, refuses, true],
+    ['a lock that leaks without any fault', refuses, refuses, 'stopped-working'],
     ['an action that seldom succeeds', seldom, seldom, true],
     ['a lock that expires', (f, ms, node) => ms > 40_000 || refuses(f, ms, node), undefined, true],
     ['an error that needs no fault', fails, fails, 'stopped-working'],
@@ -186,6 +187,35 @@ describe('an action or a query that stops working', () => {
     const input = ({ calls }: InputContext) => calls[0]?.result ?? null
     const actions = { put: { input, run: failIfCalled } }
     expect(await judgeRecovery(refuses, works, { actions })).toBe('stopped-working')
+  })
+
+  test('is not valid if it is refused for good in a run without faults', async () => {
+    const { events } = await play({ invariants }, refuses)
+    expect(createRecoveryChecker({ isVirtualTime: true })(History.from(events), unlimited)).toMatchObject({
+      code: 'stopped-working',
+    })
+  })
+
+  const runningOut = { put: { run: failIfCalled, mayRunOut: true }, like: failIfCalled }
+  const toResult = (judged: unknown) => judged === true
+  testExcuse('run-out', 'an action that fails with errors', async () =>
+    toResult(await judgeRecovery(fails, works, { actions: runningOut })),
+  )
+  testExcuse('refusing-replica', 'a lock that a fault has leaked at one replica', async () =>
+    toResult(await judgeRecovery(refusesAt('n2'), works)),
+  )
+
+  test('may lack its input once the action that it follows has run out', async () => {
+    const input = ({ calls }: InputContext) => calls[0]?.result ?? null
+    const soldOut: Answer = (f, ms) => f === NAME || ms < 500 || Promise.reject(new Refused('409'))
+    const { events } = await play(
+      { invariants, actions: { ...runningOut, like: { input, run: failIfCalled } } },
+      soldOut,
+    )
+    expect(createRecoveryChecker({ isVirtualTime: true })(History.from(events), unlimited)).toMatchObject({
+      valid: true,
+      excuses: [{ name: 'run-out', detail: 'put' }],
+    })
   })
 
   test('fails the test by its assertions', async () => {
@@ -215,6 +245,34 @@ test("the search's run without calls has a verdict", async () => {
   expect(verdict.outcome).toBe('valid')
 })
 
+describe('a run of planned calls', () => {
+  const runPlan = (answer: (f: string, nowMs: number) => unknown) =>
+    runStore({
+      catalog,
+      workload: defineTest({ compose: 'compose.yaml', actions: { put: failIfCalled, like: failIfCalled } }),
+      promise: 'invariants' as never,
+      time: 'virtual',
+      request: {
+        timeLimitS: 1,
+        schedule: { episodes: [], calls: ['put', 'like'].map((f) => ({ at: 0, thread: 0, f, value: 1 })) },
+      },
+      open:
+        ({ now }) =>
+        async ({ f }) =>
+          (await answer(f, now())) ?? null,
+    })
+
+  test('is valid with an excuse if its only call of an action is refused', async () => {
+    const verdict = await runPlan((f, nowMs) => f === 'put' || nowMs > 1 || Promise.reject(new Refused('409')))
+    expect(verdict).toMatchObject({ outcome: 'valid', excuses: [{ name: 'planned-calls' }] })
+  })
+
+  testExcuse('planned-calls', 'an action that is always refused', async () => {
+    const verdict = await runPlan((f) => f === 'put' || Promise.reject(new Refused('409')))
+    return verdict.outcome
+  })
+})
+
 test('an effect that never comes proves nothing unless the whole deployment, with each scheduled job, has run', async () => {
   const { events, check } = await play({ invariants: { [NAME]: eventually(failIfCalled) } }, () => false)
   expect(check().valid).toBe(false)
@@ -232,7 +290,7 @@ test('an effect that never comes proves nothing unless the whole deployment, wit
   const unknown = { valid: 'unknown', reason: expect.stringContaining('mailer had not run') }
   expect(judgeWith()).toMatchObject(unknown)
   expect(judgeWith({ hasSucceeded: false, upMs: 10 })).toMatchObject(unknown)
-  expect(judgeWith({ hasSucceeded: true, upMs: 60_000 })).toMatchObject(unknown)
+  expect(judgeWith({ hasSucceeded: true, upMs: 6_000_000 })).toMatchObject(unknown)
   expect(judgeWith({ hasSucceeded: true, upMs: 10 }).valid).toBe(false)
   const other = { ...events[last]!, value: { ...Object(events[last]!.value), node: 'export' } }
   events.splice(last + 1, 0, other)

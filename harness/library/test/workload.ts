@@ -1,6 +1,7 @@
 /** The workload of a test: it draws calls of the actions and queries, and puts the phases of a run together. */
 import type { Call } from '../../../checkers/core/history/history.ts'
 import { createActionsChecker } from '../../../checkers/data-types/invariants/actions.ts'
+import { requireFound } from '../../../checkers/data-types/invariants/not-found.ts'
 import { createStatsChecker } from '../../../checkers/run/stats.ts'
 import { INVARIANT_PREFIX } from '../../../results/outcome.ts'
 import type { Generator } from '../../plugin/generator.ts'
@@ -8,7 +9,7 @@ import type { Random } from '../../plugin/random.ts'
 import type { Plan } from '../../plugin/workload.ts'
 import { ActionProbe, type ProbedSource } from './action-probe.ts'
 import { Checkpoints } from './checkpoints.ts'
-import { generateFinalQueries } from './final-queries.ts'
+import { generateFinalQueries, type Waits } from './final-queries.ts'
 import { Journal } from './journal.ts'
 import type { Action, InputContext, TestWithActions } from './types.ts'
 import { planVisit } from './visit/atomic.ts'
@@ -92,13 +93,14 @@ const generateCalls = (sources: readonly Source[], seed: Random, journal: Journa
 }
 
 /** @param servers the names of the replicas that clients call */
-export const planTest = (test: TestWithActions, random: Random, settleMs: number, servers: readonly string[]): Plan => {
+export const planTest = (test: TestWithActions, random: Random, waits: Waits, servers: readonly string[]): Plan => {
+  const { settleMs } = waits
   const journal = new Journal(test)
   const sources = listSources(test)
   const names = { actions: Object.keys(test.actions), writers: listWriters(test) }
   const invariants = Object.entries(test.invariants ?? {}).map(([name, invariant]) => [
     INVARIANT_PREFIX + name,
-    invariant.createChecker({ ...names, name, settleMs }),
+    requireFound(invariant.query ? [name] : invariant.actions, invariant.createChecker({ ...names, name, ...waits })),
   ])
   const actions = sources.filter(({ isQuery }) => !isQuery)
   const checkpoints = new Checkpoints(journal, { test, actions, servers, settleMs, random: random.fork('checkpoints') })
@@ -117,7 +119,7 @@ export const planTest = (test: TestWithActions, random: Random, settleMs: number
       },
     },
     checkpoint: (_, mustSettle) => checkpoints.next(mustSettle),
-    final: () => generateFinalQueries(test, journal, settleMs, servers),
+    final: () => generateFinalQueries(test, journal, waits, servers),
     probe: (timeoutMs) => {
       probe = new ActionProbe(journal, {
         sources: actions,
@@ -131,9 +133,9 @@ export const planTest = (test: TestWithActions, random: Random, settleMs: number
     conclude: async () => [...(probe?.result ? [probe.result] : []), ...(await journal.conclude())],
     checkers: {
       ...Object.fromEntries(invariants),
-      actions: createActionsChecker(names),
+      actions: requireFound(names.actions, createActionsChecker(names)),
       stats: createStatsChecker({ needs: [] }),
     },
   }
-  return test.visit ? planVisit(plan, test, settleMs, servers) : plan
+  return test.visit ? planVisit(plan, test, waits, servers) : plan
 }

@@ -22,5 +22,5 @@ export {
   unorderedKey,
   untilAgreed,
   untilOk,
-  untilSettled,
 } from './until-agreed.ts'
+export { untilSettled } from './until-settled.ts'

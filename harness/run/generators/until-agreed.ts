@@ -6,6 +6,7 @@ import { milliseconds } from '../../base/clock.ts'
 import type { Context, Generator, Step } from '../../plugin/generator.ts'
 import { done, repeat, sequence } from './basic.ts'
 import { later, limit, timeLimit } from './limits.ts'
+import { chooseLatePauseNs, MAX_SETTLING_TIMES } from './patience.ts'
 import { eachThread } from './threads.ts'
 
 /**
@@ -75,7 +76,7 @@ export interface Agreement<C extends Call> {
   readonly seen: (value: C['value']) => string | undefined
   /** Counts the acknowledged updates missing from a read. They may only be late, so such a read is repeated. */
   readonly countMissing?: (value: C['value'], key: Key | undefined) => number
-  /** The settling time: how long the threads may disagree or miss updates, in nanoseconds. */
+  /** The settling time: how long the threads may disagree or miss updates without progress, in nanoseconds. */
   readonly withinNs: number
   /**
    * Whether the consistency model forbids an update to become visible late. If so, a missing update is already a
@@ -91,8 +92,8 @@ export const unorderedKey = (numbers: readonly number[]): string => Float64Array
 
 /**
  * Reads in rounds until the threads agree on every key and no update is missing. After the first round, only the keys
- * with conflicting or incomplete results are read again. If they never converge, the last round is the first one that
- * begins after the settling time.
+ * with conflicting or incomplete results are read again. The rounds end once no replica has made progress for the
+ * settling time, and on virtual time for ten more minutes. Progress ends them after ten settling times.
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
@@ -109,10 +110,14 @@ export const untilAgreed = <C extends Call>(agreement: Agreement<C>): Generator<
   new Rounds(agreement, {
     reads: (agreement.readRound ?? readByAll)(agreement.reads),
     answers: new Map(),
+    states: [],
+    statesBefore: new Set(),
     missingBefore: Number.POSITIVE_INFINITY,
-    isLast: agreement.withinNs <= 0,
-    end: undefined,
+    times: undefined,
   })
+
+/** Replicas that make progress get at least this long, however short the settling time is. */
+const MIN_PROGRESS_NS = milliseconds(60_000)
 
 /** The combined results for one key in one round. */
 interface Answers {
@@ -125,11 +130,13 @@ interface Answers {
 interface Round<C extends Call> {
   readonly reads: Generator<C>
   readonly answers: ReadonlyMap<Key | undefined, Answers>
+  /** What each node has shown in this round, and in the earlier ones. A return to an earlier state is no progress. */
+  readonly states: readonly string[]
+  readonly statesBefore: ReadonlySet<string>
   /** How many updates were missing in the previous round. */
   readonly missingBefore: number
-  readonly isLast: boolean
-  /** When the settling time is over; unknown until the first step. */
-  readonly end: number | undefined
+  /** The starts of the first round, of this one, and of the last with progress; unknown until the first step. */
+  readonly times: { readonly first: number; readonly round: number; readonly progress: number } | undefined
 }
 
 class Rounds<C extends Call> implements Generator<C> {
@@ -140,25 +147,45 @@ class Rounds<C extends Call> implements Generator<C> {
 
   step(context: Context): Step<C> {
     const { agreement, round } = this
-    const end = round.end ?? context.time + agreement.withinNs
+    const { time, free, threads } = context
+    const times = round.times ?? { first: time, round: time, progress: time }
     const step = round.reads.step(context)
-    if (step.kind !== 'done') return { ...step, next: new Rounds(agreement, { ...round, reads: step.next, end }) }
-    if (context.free.length < context.threads.length)
-      return { kind: 'pending', next: new Rounds(agreement, { ...round, end }) }
+    if (step.kind !== 'done') return { ...step, next: new Rounds(agreement, { ...round, reads: step.next, times }) }
+    if (free.length < threads.length) return { kind: 'pending', next: new Rounds(agreement, { ...round, times }) }
+    return this.beginNextRound(context, times)?.step(context) ?? { kind: 'done' }
+  }
+
+  private beginNextRound({ time, patience }: Context, times: NonNullable<Round<C>['times']>) {
+    const { agreement, round } = this
+    const { withinNs, isLateWrong, readRound = readByAll } = agreement
     const missing = [...round.answers.values()].reduce((sum, one) => sum + one.missing, 0)
-    const mayArrive = !agreement.isLateWrong || missing < round.missingBefore
+    const mayArrive = !isLateWrong || missing < round.missingBefore
     const open = agreement.reads.filter(({ key }) => {
       const answers = round.answers.get(key)
       return answers && (answers.state === undefined || (mayArrive && answers.missing > 0))
     })
-    if (round.isLast || open.length === 0) return { kind: 'done' }
+    const mayBeLate = !isLateWrong && withinNs > 0
+    const extraNs = mayBeLate ? (patience?.extraNs ?? 0) : 0
+    const isNew = (state: string): boolean => !round.statesBefore.has(state)
+    const hasProgress = mayBeLate && round.states.some(isNew)
+    const progress = hasProgress ? times.round : times.progress
+    const waitedNs = times.round - times.first
+    const isOverBound = hasProgress && waitedNs >= Math.max(MAX_SETTLING_TIMES * withinNs, MIN_PROGRESS_NS) + extraNs
+    const isLate = mayBeLate && waitedNs >= withinNs
+    if (isLate && round.answers.size > 0) {
+      const outcome = open.length === 0 ? 'recovered' : times.round < progress + withinNs ? 'progressing' : 'stuck'
+      patience?.report({ outcome, at: times.round })
+    }
+    if (open.length === 0 || isOverBound || times.round >= progress + withinNs + extraNs) return undefined
+    const pauseNs = isLate ? chooseLatePauseNs(waitedNs, open.length) : PAUSE_NS
     return new Rounds(agreement, {
-      reads: later(PAUSE_NS, (agreement.readRound ?? readByAll)(open)),
+      reads: later(pauseNs, readRound(open)),
       answers: new Map(),
+      states: [],
+      statesBefore: new Set([...round.statesBefore, ...round.states]),
       missingBefore: missing,
-      isLast: context.time + PAUSE_NS >= end,
-      end,
-    }).step(context)
+      times: { ...times, round: time + pauseNs, progress },
+    })
   }
 
   update(context: Context, event: HistoryEvent<C>): Generator<C> {
@@ -166,41 +193,15 @@ class Rounds<C extends Call> implements Generator<C> {
     const reads = round.reads.update(context, event)
     if (event.type !== 'ok' || event.process === 'nemesis')
       return reads === round.reads ? this : new Rounds(agreement, { ...round, reads })
-    const { key, value } = event
+    const { node, key, value } = event
     const state = agreement.seen(value)
+    const missing = agreement.countMissing?.(value, key) ?? 0
     const known = round.answers.get(key)
     const answers = new Map(round.answers).set(key, {
       state: known === undefined || known.state === state ? state : undefined,
-      missing: Math.max(known?.missing ?? 0, agreement.countMissing?.(value, key) ?? 0),
+      missing: Math.max(known?.missing ?? 0, missing),
     })
-    return new Rounds(agreement, { ...round, reads, answers })
+    const states = [...round.states, `${node} ${key} ${missing} ${state ?? JSON.stringify(value)}`]
+    return new Rounds(agreement, { ...round, reads, answers, states })
   }
-}
-
-/** Reads each key, on any thread, until `isSettled` accepts its value or `withinNs` has passed. */
-export const untilSettled = <C extends Call>(
-  reads: readonly C[],
-  isSettled: (value: C['value']) => boolean,
-  withinNs: number,
-): Generator<C> => {
-  const from = (due: readonly { readonly call: C; readonly at: number }[]): Generator<C> => ({
-    step({ free, threads, time }): Step<C> {
-      const [first, ...rest] = due
-      if (first !== undefined && free.length > 0)
-        return {
-          kind: 'call',
-          call: first.call,
-          at: Math.max(time, first.at),
-          thread: free[0]!,
-          next: from(rest),
-        }
-      return free.length === threads.length ? { kind: 'done' } : { kind: 'pending', next: this }
-    },
-    update({ time }, { type, key, value }) {
-      const call = reads.find((read) => read.key === key)
-      if (call === undefined || type === 'invoke' || (type === 'ok' && isSettled(value))) return this
-      return from([...due, { call, at: time + PAUSE_NS }])
-    },
-  })
-  return timeLimit(withinNs, from(reads.map((call) => ({ call, at: 0 }))))
 }

@@ -17,7 +17,13 @@ import { chooseBackend, requireCompatibleBackend, toRunRequirements } from '../.
 import { UsageError } from '../../base/errors.ts'
 import { looksLikeFile } from '../../judge/user-file.ts'
 import { resolveWorkloadName } from '../../run/plan.ts'
-import { findingToRequest, listChangesSinceFinding, type RunRequest, readFinding, selectReplayedOptions } from '../../run/request.ts'
+import {
+  findingToRequest,
+  listChangesSinceFinding,
+  type RunRequest,
+  readFinding,
+  selectReplayedOptions,
+} from '../../run/request.ts'
 import { type CodeSpec, hasTrustedVariables, listExternalCode, listTextOptions, requireTrust } from '../../run/trust.ts'
 import { loadSystem, type ResolvedSystem } from '../../targets/resolve.ts'
 import type { PlannedFinding } from '../guard/check.ts'
@@ -145,7 +151,11 @@ export const loadRecordedRun = async (
       Object.keys({ ...omitUndefined(parameters), ...options }).length > 0,
     ...('folder' in stored && { folder: stored.folder }),
     ...omitUndefined({ anomaly, machine: source.machine }),
-    differences: [...(source.findDifferences?.(found) ?? []), ...settleChanges, ...noteIgnoredVariables(source.code, chosen)],
+    differences: [
+      ...(source.findDifferences?.(found) ?? []),
+      ...settleChanges,
+      ...noteIgnoredVariables(source.code, chosen),
+    ],
   }
 }
 

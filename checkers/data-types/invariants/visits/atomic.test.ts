@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { unlimited } from '../../../core/checker.ts'
 import { History, type HistoryEvent } from '../../../core/history/history.ts'
+import { testExcuse } from '../../../testing/excuses.ts'
 import { type AtomicSettings, createAtomicChecker, judgeVisit } from './atomic.ts'
 import { listOrders, toSerialCalls, type View } from './orders.ts'
 import type { ReferenceResult } from './references.ts'
@@ -123,6 +124,86 @@ test.each([
   ['wner', false],
 ])('ignoring %s: %s', (field, valid) =>
   expect(judge('fault, 0 create, 0 500', [team(1, null)], { ignore: [field] })).toMatchObject({ valid }),
+)
+
+const HALF_MADE = 'fault, 0 create, 0 500'
+
+test('ignored, masked and allowed parts are recorded as excuses', () => {
+  expect(judge(HALF_MADE, [team(1, null)], { ignore: ['owner', 'absent'] }).excuses).toEqual([
+    { name: 'ignored-field', count: 1, detail: 'owner' },
+  ])
+  expect(judge(HALF_MADE, [team(1, null)], { allow: ['partial-effect'] }).excuses).toMatchObject([
+    { name: 'allowed-rule' },
+  ])
+  expect(judge(HALF_MADE, [{ ...team(1), made: 0.75 }], {}, withTimes).excuses).toMatchObject([
+    { name: 'masked-field' },
+  ])
+})
+
+const withTimes = (request: ReferenceRequest): View => {
+  const { answers, reads } = runInTurn(request)
+  const body = (reads.teams!.body as object[]).map((one) => ({ ...one, made: request.seedOffset + 0.5 }))
+  return { answers, reads: { teams: { status: 200, body } } }
+}
+
+testExcuse(
+  'ignored-field',
+  'a team that is made twice',
+  () => judge(RACE, [team(1), team(2)], { ignore: ['owner'] }).valid,
+)
+testExcuse(
+  'allowed-rule',
+  'a lost team',
+  () => judge('fault, 0 create, 0 201 1', [], { allow: ['partial-effect', 'race', 'background-work'] }).valid,
+)
+testExcuse(
+  'masked-field',
+  'a team that lacks its time',
+  () => judge(HALF_MADE, [{ ...team(1), made: null }], {}, withTimes).valid,
+)
+
+type Timeline = Readonly<Record<number, readonly object[]>>
+
+/** Judges an acknowledged call. A timeline has the teams from each second after the first reads on. */
+const judgeLate = (own: Timeline, reference: Timeline = { 0: [team(1)] }) =>
+  judge('fault, 0 create, 0 201 1', own[0]!, { settle: '30s' }, (request) => {
+    if (request.watch === undefined) return runInTurn(request)
+    const late = Object.entries(request.watch === 'own-run' ? own : reference).map(([afterS, body]) => ({
+      afterS: Number(afterS),
+      reads: { teams: { status: 200, body } },
+    }))
+    return { answers: [], reads: {}, late, watchedS: 600 }
+  })
+
+test.each<[string, Timeline, Timeline?]>([
+  ['comes late', { 0: [], 91: [team(1)] }],
+  ['comes in parts', { 0: [], 40: [team(1, null)], 91: [team(1)] }],
+  ['expires, as it does without faults', { 0: [], 91: [team(1)], 300: [] }, { 0: [team(1)], 301: [] }],
+  ['ages', { 0: [], 91: [team(1)], 200: [team(1, 'bob')] }, { 0: [team(1)], 120: [team(1, 'bob')] }],
+])('an effect that %s has recovered', (_, own, reference) =>
+  expect(judgeLate(own, reference)).toMatchObject({
+    valid: true,
+    excuses: [{ name: 'late-recovery', detail: 'recovers after 91 s' }],
+  }),
+)
+
+test.each<[string, Timeline, Timeline?]>([
+  ['never comes', { 0: [] }],
+  ['comes only in part', { 0: [], 91: [team(1, null)] }],
+  ['is repeated for a while', { 0: [], 60: [team(1)], 120: [team(1), team(2)], 200: [team(1)] }],
+  ['is lost, and would have expired', { 0: [], 5: [] }, { 0: [team(1)], 300: [] }],
+  ['is there twice until one expires', { 0: [team(1), team(2)], 299: [team(1)] }, { 0: [team(1)], 300: [] }],
+])('an effect that %s is a violation that names the limit', (_, own, reference) =>
+  expect(judgeLate(own, reference)).toMatchObject({
+    valid: false,
+    notes: expect.arrayContaining([expect.stringContaining('settle=30s')]),
+  }),
+)
+
+testExcuse(
+  'late-recovery',
+  'a visit whose late effect comes twice',
+  () => judgeLate({ 0: [], 60: [team(1)], 120: [team(1), team(2)] }).valid,
 )
 
 const VISIT = '0 create, 0 201 1, 0 ping, 0 200'

@@ -9,11 +9,21 @@ import { visitRules } from '../../../rules/visits.ts'
 import { findPhaseStart } from '../../../run/phases.ts'
 import { findObservations, readEpisodes } from '../../../shared/fault-events.ts'
 import { LISTS, listOperations, quoteValue } from '../calls.ts'
-import type { View, VisitNames } from './orders.ts'
+import { excuseAllowed, excuseMasked, withIgnoredFields } from './excuses.ts'
+import type { View, VisitSettings } from './orders.ts'
 import { endsBefore, listOrders, NO_ANSWER, NOT_SENT, readAnswer, readView, toSerialCalls } from './orders.ts'
 import { NoiseLearner } from './patterns.ts'
+import { judgeLateReads } from './recovery.ts'
 import type { Fit, ReferenceResult, WithReferences } from './references.ts'
-import { countDifferences, fitViews, formatStatus, listWrongFields } from './references.ts'
+import {
+  countDifferences,
+  fetchReference,
+  fitViews,
+  formatStatus,
+  listWrongFields,
+  MissingReference,
+  NOT_RUN,
+} from './references.ts'
 import type { Pace, Variant } from './variants.ts'
 import { isRepetition, listPaces, otherSeeds, plain, readLate, restingVariants, shifted, slow } from './variants.ts'
 
@@ -22,8 +32,7 @@ export const BACKGROUND_WORK = 'background-work'
 /** What a test can accept. */
 export type VisitAllowance = VisitRule | typeof BACKGROUND_WORK
 
-export interface AtomicSettings extends VisitNames {
-  readonly ignore: readonly string[]
+export interface AtomicSettings extends VisitSettings {
   readonly allow: readonly VisitAllowance[]
 }
 
@@ -36,8 +45,6 @@ const BRIEF_S = 4
 const HOLDS = ['request:delay', 'request:delay-answer', 'syscall:hold']
 const MAX_ORDERS = 24
 const SHOWN_DIFFERENCES = 3
-
-class MissingReference extends Error {}
 
 const describeCalls = (calls: readonly Operation[], answers: View['answers']): string =>
   calls.map(({ invoke }, nth) => `${invoke.f} gets ${formatStatus(answers[nth]!)}`).join(' and ')
@@ -99,7 +106,7 @@ class VisitJudge {
     const step = this.calls.at(-1)!.invoke.f
     if (this.settings.allow.includes(BACKGROUND_WORK)) {
       const verdict = yield* this.pass(calm, isUndisturbed)
-      return { ...verdict, notes: [...(verdict.notes ?? []), `${LISTS.allowed}: ${BACKGROUND_WORK} before ${step}`] }
+      return excuseAllowed(verdict, `${BACKGROUND_WORK} before ${step}`)
     }
     const found = listSome([...calm.reads, ...calm.answers])
     const reason = `${step} or a step before it came during background work, and then ${found}. That may be a race`
@@ -202,11 +209,7 @@ class VisitJudge {
   private *fetchViews(order: readonly Operation[], variants: Variants): WithReferences<readonly View[]> {
     const calls = toSerialCalls(order, this.settings.steps)
     const views: View[] = []
-    for (const variant of variants) {
-      const view = yield variant(calls)
-      if (typeof view === 'string') throw new MissingReference(view)
-      views.push(view)
-    }
+    for (const variant of variants) views.push(yield* fetchReference(variant(calls)))
     return views
   }
 
@@ -248,7 +251,8 @@ class VisitJudge {
     const notes = [...describeNoise(noise), ...(isBlind ? [`${LISTS.blind}: ${unseen[0]}`] : [])]
     if (isUndisturbed && firsts.length === settings.steps.length && refused[0])
       return { valid: 'unknown', code: 'unexpected-error', reason: `the read ${refused[0]} is refused after each step` }
-    if (!isUndisturbed || unseen.length < settings.steps.length) return { valid: true, stats, notes }
+    if (!isUndisturbed || unseen.length < settings.steps.length)
+      return excuseMasked({ valid: true, stats, notes }, noise.masked)
     const reason = 'no read sees the effect of any step; expected reads that return what the steps have changed'
     return { valid: 'unknown', code: 'unexpected-answer', reason, stats, notes }
   }
@@ -295,7 +299,7 @@ class VisitJudge {
     const summary = `${this.racing.length > 0 ? 'together' : 'with the fault'}, ${what}. ${nearest}`
     const [stats, notes] = [this.countSituations(), describeNoise(sorted[0]!.noise)]
     if (this.settings.allow.includes(type))
-      return { valid: true, notes: [`${LISTS.allowed}: ${type} of ${disturbed[0]?.invoke.f}`] }
+      return excuseAllowed({ valid: true }, `${type} of ${disturbed[0]?.invoke.f}`)
     const proof = [...disturbed, ...listOperations(this.history, [this.settings.name]).slice(-1)]
     const cause = { fields: listWrongFields(sorted[0]!) }
     const anomaly: Anomaly = { type, summary, ops: proof.map(({ invoke }) => invoke.index), reasoning: others, cause }
@@ -318,7 +322,11 @@ export function* judgeVisit(history: History, settings: AtomicSettings): WithRef
   const seen = readView(history, settings)
   if (seen === undefined) return { valid: 'unknown', code: 'no-final-reads', reason: 'the run ended before its reads' }
   try {
-    return yield* new VisitJudge(history, seen, settings).judge()
+    const judge = (reads: View['reads']) => new VisitJudge(history, { ...seen, reads }, settings).judge()
+    const first = yield* judge(seen.reads)
+    // More time cannot change an answer that a client has got.
+    const mayHeal = first.valid === false && first.anomalies[0].type !== 'wrong-answer'
+    return withIgnoredFields(mayHeal ? yield* judgeLateReads(history, settings, first, judge) : first, seen, settings)
   } catch (error) {
     if (!(error instanceof MissingReference)) throw error
     return { valid: 'unknown', code: 'no-reference', reason: `a run without faults is missing: ${error.message}` }
@@ -342,8 +350,7 @@ export const createAtomicChecker = (settings: AtomicSettings): Checker => {
     )
     const judging = judgeVisit(history, settings)
     let next = judging.next()
-    while (!next.done)
-      next = judging.next((stored.get(JSON.stringify(next.value)) as ReferenceResult) ?? 'it was not run')
+    while (!next.done) next = judging.next((stored.get(JSON.stringify(next.value)) as ReferenceResult) ?? NOT_RUN)
     return next.value
   })
 }

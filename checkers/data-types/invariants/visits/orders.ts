@@ -1,5 +1,6 @@
 /** Reads a visit from a history, and lists the orders of its calls that could explain it. */
 import type { History, Operation } from '../../../core/history/history.ts'
+import { formatValue } from '../../../core/js-values.ts'
 import { findPhaseStart } from '../../../run/phases.ts'
 import { listOperations } from '../calls.ts'
 
@@ -39,12 +40,27 @@ export interface View {
   readonly answers: readonly (Answer & { readonly isOk: boolean })[]
   /** The final reads by their names. */
   readonly reads: Readonly<Record<string, Answer>>
+  /** For a run that has gone on reading: the first reads and each change of them, and how long that was; s. */
+  readonly late?: readonly LateReads[]
+  readonly watchedS?: number
+}
+
+export interface LateReads {
+  /** The time since the first reads. */
+  readonly afterS: number
+  readonly reads: View['reads']
 }
 
 export interface VisitNames {
   /** The operation that makes all reads. */
   readonly name: string
   readonly steps: readonly string[]
+}
+
+export interface VisitSettings extends VisitNames {
+  readonly ignore: readonly string[]
+  /** The text of the option `settle`, for reports. */
+  readonly settle?: string
 }
 
 export const readAnswer = ({ outcome, completion }: Operation): View['answers'][number] => {
@@ -62,10 +78,29 @@ export const readView = (history: History, { name, steps }: VisitNames): View | 
   const final = listOperations(history, [name]).filter(
     ({ invoke, outcome }) => invoke.time >= begun && outcome === 'ok',
   )
-  const reads = final.flatMap(({ invoke: { value: replica }, completion }) =>
+  return { answers: listOperations(history, steps).map(readAnswer), reads: mergeReads(final) }
+}
+
+const mergeReads = (calls: readonly Operation[]): View['reads'] => {
+  const reads = calls.flatMap(({ invoke: { value: replica }, completion }) =>
     Object.entries(Object(completion!.value)).map(([read, answer]) => [replica ? `${replica}:${read}` : read, answer]),
   )
-  return { answers: listOperations(history, steps).map(readAnswer), reads: Object.fromEntries(reads) }
+  return Object.fromEntries(reads)
+}
+
+/** For a run that has read in rounds, once at each replica. */
+export const readLateReads = (history: History, { name }: VisitNames): Pick<View, 'late' | 'watchedS'> => {
+  const begun = findPhaseStart(history, 'final')!
+  const calls = listOperations(history, [name]).filter(({ invoke }) => invoke.time >= begun)
+  const replicas = new Set(calls.map(({ invoke }) => invoke.value)).size
+  const late: LateReads[] = []
+  let afterS = 0
+  for (let from = 0; from < calls.length; from += replicas) {
+    const reads = mergeReads(calls.slice(from, from + replicas).filter(({ outcome }) => outcome === 'ok'))
+    afterS = (calls[from]!.invoke.time - calls[0]!.invoke.time) / 1e9
+    if (formatValue(reads) !== formatValue(late.at(-1)?.reads)) late.push({ afterS, reads })
+  }
+  return { late, watchedS: afterS }
 }
 
 export const endsBefore = (one: Operation, other: Operation): boolean =>

@@ -13,6 +13,18 @@ export type ReferenceResult = View | string
 /** Yields each reference that it needs. The executor runs them, and a later check finds them in the history. */
 export type WithReferences<T> = Generator<ReferenceRequest, T, ReferenceResult>
 
+/** The result of a reference that nobody has executed. */
+export const NOT_RUN = 'it was not run'
+
+export class MissingReference extends Error {}
+
+/** @throws MissingReference */
+export function* fetchReference(request: ReferenceRequest): WithReferences<View> {
+  const view = yield request
+  if (typeof view === 'string') throw new MissingReference(view)
+  return view
+}
+
 export interface Fit {
   readonly order: readonly Operation[]
   readonly reference: View
@@ -26,7 +38,7 @@ export interface Fit {
 }
 
 /** Removes each field whose path ends with one of the names, such as `views` or `teams.owner.seen`. */
-const removeIgnored = (value: unknown, path: string, ignore: readonly string[]): unknown => {
+export const removeIgnored = (value: unknown, path: string, ignore: readonly string[]): unknown => {
   if (ignore.some((name) => `.${path}`.endsWith(`.${name}`))) return undefined
   if (Array.isArray(value)) return value.map((item) => removeIgnored(item, path, ignore))
   if (!isRecord(value)) return value

@@ -8,7 +8,11 @@ export interface ReferenceRequest {
   readonly pausesS: readonly number[]
   /** What is added to the seed of the run. */
   readonly seedOffset: number
+  /** Set if the reads go on for ten minutes. `own-run` repeats the judged run itself, with its faults. */
+  readonly watch?: 'reference' | 'own-run'
 }
+
+export const OWN_RUN: ReferenceRequest = { calls: [], pausesS: [], seedOffset: 0, watch: 'own-run' }
 
 export type Variant = (calls: readonly SerialCall[]) => ReferenceRequest
 

@@ -4,7 +4,7 @@ import type { Call } from '../../../../checkers/core/history/history.ts'
 import type { World } from '../../../../workloads/testing/mutants/store.ts'
 import { runStore } from '../../../../workloads/testing/whole-run.ts'
 import { loadCatalog } from '../../../base/catalog.ts'
-import { defineTest, type Invariant } from '../index.ts'
+import { defineTest, type Invariant, type TestDefinition } from '../index.ts'
 
 export const catalog = await loadCatalog(undefined, ['checkers', 'models', 'systems', 'protocols'])
 export const NAME = 'it holds'
@@ -20,7 +20,12 @@ export interface Application {
   query?(replica?: unknown): unknown
 }
 
-export const run = (invariant: Invariant, create: (world: World) => Application, actions = ['put']) =>
+export const run = (
+  invariant: Invariant,
+  create: (world: World) => Application,
+  actions = ['put'],
+  fields: Partial<TestDefinition> = {},
+) =>
   runStore({
     catalog,
     workload: defineTest({
@@ -28,6 +33,7 @@ export const run = (invariant: Invariant, create: (world: World) => Application,
       settle: 5,
       actions: Object.fromEntries(actions.map((name) => [name, failIfCalled])),
       invariants: { [NAME]: invariant },
+      ...fields,
     }),
     promise: 'invariants' as never,
     time: 'virtual',

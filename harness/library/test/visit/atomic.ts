@@ -1,4 +1,5 @@
 /** The invariant of a visit, and the parts of a plan in which a visit differs from other tests. */
+import type { Key } from '../../../../checkers/core/history/history.ts'
 import { quoteValue } from '../../../../checkers/data-types/invariants/calls.ts'
 import {
   BACKGROUND_WORK,
@@ -11,7 +12,8 @@ import { UsageError } from '../../../base/errors.ts'
 import type { Generator } from '../../../plugin/generator.ts'
 import type { Plan } from '../../../plugin/workload.ts'
 import { later, once, sequence } from '../../../run/generators/index.ts'
-import { listQueries } from '../final-queries.ts'
+import { chooseLatePauseNs } from '../../../run/generators/patience.ts'
+import { formatSettle, listQueries, type Waits } from '../final-queries.ts'
 import type { Invariant, TestWithActions } from '../types.ts'
 
 export interface AtomicOptions {
@@ -57,7 +59,8 @@ export const atomic = ({ ignore = [], allow = [], ...rest }: AtomicOptions = {})
     // The client makes the reads of the test in its place.
     query: () => null,
     comparison: { ignore, allow },
-    createChecker: ({ name, actions }) => createAtomicChecker({ name, steps: actions, ignore, allow }),
+    createChecker: ({ name, actions, settleMs }) =>
+      createAtomicChecker({ name, steps: actions, ignore, allow, settle: formatSettle(settleMs) }),
   }
 }
 
@@ -77,17 +80,44 @@ const generateSteps = (plan: Plan, steps: readonly string[], done = 0, dueAt = 0
   },
 })
 
-export const planVisit = (plan: Plan, test: TestWithActions, settleMs: number, servers: readonly string[]): Plan => {
+/** Reads in rounds, from now until the extra time of the run or the deadline of the test is over. */
+const watchReads = (round: Generator, { settleMs, deadlineMs = Infinity }: Waits, begun?: number): Generator => ({
+  step(context) {
+    const { time, free, threads, patience } = context
+    if (free.length < threads.length) return { kind: 'pending', next: this }
+    const waitedNs = time - (begun ?? time)
+    const leftNs = Math.min(patience!.extraNs, (deadlineMs - settleMs) * 1e6) - waitedNs
+    if (begun !== undefined && leftNs <= 0) return { kind: 'done' }
+    const pauseNs = Math.min(leftNs, chooseLatePauseNs(waitedNs + milliseconds(settleMs)))
+    const rest = watchReads(round, { settleMs, deadlineMs }, begun ?? time)
+    return sequence(begun === undefined ? round : later(pauseNs, round), rest).step(context)
+  },
+  update() {
+    return this
+  },
+})
+
+export const planVisit = (plan: Plan, test: TestWithActions, waits: Waits, servers: readonly string[]): Plan => {
   const steps = Object.keys(test.actions)
   const [name, { comparison }] = Object.entries(test.invariants!).find(([, one]) => one.comparison)!
   const reads = listQueries(test, [], servers).filter(({ invariant }) => invariant.comparison)
+  const round = sequence(...reads.map(({ call }) => once(call)))
+  const chooseFinal = (keys: readonly Key[]): Generator => ({
+    step(context) {
+      const usual = typeof plan.final === 'function' ? plan.final(keys) : plan.final!
+      return (context.patience?.isForced ? watchReads(round, waits) : usual).step(context)
+    },
+    update() {
+      return this
+    },
+  })
   return {
     ...plan,
     visit: { name, steps, ...comparison! },
     generator: generateSteps(plan, steps),
-    checkpoint: () => ({ calls: sequence(...reads.map(({ call }) => once(call))) }),
+    checkpoint: () => ({ calls: round }),
     // A read may count its visitors, so each run makes it equally often: once, when late effects have had their time.
-    final: (keys) => later(milliseconds(settleMs), typeof plan.final === 'function' ? plan.final(keys) : plan.final!),
+    final: (keys) => later(milliseconds(waits.settleMs), chooseFinal(keys)),
     slowReads: new Set([...plan.slowReads!, name]),
     endsWithFinalCalls: true,
   }
