@@ -27,6 +27,7 @@ import { type Confirmation, confirmFinding } from './confirmation.ts'
 import { exactStrategy } from './exact-passes.ts'
 import { checkReplayDeterminism, type DeterminismResult } from './exactness.ts'
 import { type Finding, type SearchEffort, storeFinding } from './finding.ts'
+import { minimizeHastily } from './hasty.ts'
 import { type CandidateRunner, Minimizer } from './minimizer.ts'
 import { findPassingLog } from './passing-run.ts'
 import { realTimeStrategy } from './real-time-passes.ts'
@@ -115,8 +116,10 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
   const isTooShort = !isCheap && maxRuns === undefined && limitMs < found.result.tookMs
   const reducingMs = isTooShort ? 0 : limitMs * (isDeterministic ? 1 : 1 - REPETITIONS.share)
   if (!isCheap) announce(found)
-  const minimizer = start(found, begun + reducingMs)
-  const { first, smallest } = isCheap
+  const minimizer = isCheap
+    ? undefined
+    : await minimizeHastily(found, (violation, until = begun + reducingMs) => start(violation, until))
+  const { first, smallest } = !minimizer
     ? await minimizeSeveralRuns(found, {
         now,
         limitMs,
@@ -124,7 +127,7 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
         findNext: (until) => start(found, until).find(similarRuns ?? []),
         progress: announce,
       })
-    : { first: found, smallest: await minimizer.run() }
+    : { first: found, smallest: minimizer.best }
   const isLate = clock() >= begun + reducingMs
   printLine(`minimized to ${describeSize(measureRunSize(smallest))}`)
   const repeated = isDeterministic
@@ -149,7 +152,7 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
     ...finding,
     smallest,
     candidates: candidates.count,
-    mayHaveNeedlessFaults: !isCheap && !minimizer.needsAllFaults && smallest.run.schedule.episodes.length > 0,
+    mayHaveNeedlessFaults: minimizer?.needsAllFaults === false && smallest.run.schedule.episodes.length > 0,
     ...(checked && { exactness }),
     ...(confirmation && { confirmation }),
     ...(repeated?.runs && { repeated: withConfidenceInterval(repeated) }),
