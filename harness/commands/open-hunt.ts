@@ -1,6 +1,7 @@
 /** Plans the search of a hunt, opens its executor and sets up the minimizer. */
 
 import { join, resolve } from 'node:path'
+import { resolveOptionAliases } from '../../results/aliases.ts'
 import type { BackendName } from '../../results/backends.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { runParameters } from '../../results/run-parameters.ts'
@@ -183,7 +184,10 @@ const withFinding = (request: HuntRequest, system: ResolvedSystem, warn: (line: 
 const requireOptionsOfAllWorkloads = ({ parameters, options }: HuntRequest, { system, catalog }: ResolvedSystem) => {
   const drawn = parameters.workload ? [] : supportedWorkloads(system, catalog, { ...parameters, options })
   for (const option of Object.keys(options).filter((name) => !Object.hasOwn(system.options, name))) {
-    const having = drawn.filter((name) => Object.hasOwn(catalog.workloads.get(name)!.options, option))
+    const having = drawn.filter((name) => {
+      const declared = catalog.workloads.get(name)!.options
+      return Object.keys(resolveOptionAliases({ [option]: '' }, declared)).every((one) => Object.hasOwn(declared, one))
+    })
     if (having.length > 0 && having.length < drawn.length)
       throw new UsageError(`--option ${option}: not every workload has it; name one of ${having.join(', ')}`)
   }
