@@ -5,6 +5,7 @@ import { loadCatalog } from '../harness/base/catalog.ts'
 import { type Call, DefiniteError, type Workload } from '../harness/index.ts'
 import deliveries from './deliveries.ts'
 import listAppend from './list-append.ts'
+import queue from './queue.ts'
 import set from './set.ts'
 import { runStore, type StoreRun } from './testing/whole-run.ts'
 
@@ -91,6 +92,22 @@ test.each([
       return value
     }
   const { excuses = [], ...verdict } = await run(deliveries, open, true, 'at-least-once')
+  expect([verdict.outcome, excuses.length]).toEqual([outcome, Number(outcome === 'valid')])
+})
+
+test.each([
+  [90, 'valid'],
+  [Infinity, 'violation'],
+])('a queue that hands its first element out after %s s is %s on virtual time', async (atS, outcome) => {
+  const elements: unknown[] = []
+  const open: StoreRun['open'] =
+    ({ now }) =>
+    async ({ f, value }: Call) => {
+      if (f === 'dequeue') return elements.splice(now() < 1000 * atS ? 1 : 0, 1)[0] ?? null
+      elements.push(value)
+      return value
+    }
+  const { excuses = [], ...verdict } = await run(queue, open, true, 'at-least-once')
   expect([verdict.outcome, excuses.length]).toEqual([outcome, Number(outcome === 'valid')])
 })
 

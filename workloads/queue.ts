@@ -12,6 +12,7 @@ import { createStatsChecker } from '../checkers/run/stats.ts'
 import { linearizable } from '../checkers/strong-consistency/linearizable/index.ts'
 import { defineWorkload, type Generator, type QueueCall } from '../harness/index.ts'
 import { done, milliseconds, type Stream, stream, timeLimit } from '../harness/run/generators/index.ts'
+import { chooseLatePauseNs } from '../harness/run/generators/patience.ts'
 import { settleTimeOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
@@ -62,7 +63,7 @@ export default defineWorkload({
         if (type === 'ok' && f === 'enqueue') acknowledged.add(value)
         if (type === 'ok' && f === 'dequeue') dequeued.add(value)
       },
-      final: timeLimit(milliseconds(options['drain-ms']) + drainOptions.settleNs, drain(drainOptions, 0)),
+      final: drainWithin(milliseconds(options['drain-ms']), drainOptions),
       checkers: {
         'total-queue': createTotalQueueChecker({
           delivery: level === 'at-least-once' ? level : 'exactly-once',
@@ -127,8 +128,21 @@ const PAUSE_NS = milliseconds(50)
 /** How long the final dequeues wait for messages that are late. */
 interface DrainOptions {
   readonly settleNs: number
+  /** The extra time of the run. */
+  readonly extraNs?: number
   readonly isAnyMissing: () => boolean
 }
+
+const drainWithin = (drainNs: number, drainOptions: DrainOptions): Generator<QueueCall> => ({
+  step(context) {
+    const { settleNs } = drainOptions
+    const extraNs = settleNs > 0 ? (context.patience?.extraNs ?? 0) : 0
+    return timeLimit(drainNs + settleNs + extraNs, drain({ ...drainOptions, extraNs }, 0)).step(context)
+  },
+  update() {
+    return this
+  },
+})
 
 /**
  * Dequeues until the queue is empty and either no element is missing or the settling time is over.
@@ -141,10 +155,14 @@ const drain = (drainOptions: DrainOptions, from: number, end?: number): Generato
     if (thread === undefined) return { kind: 'pending', next: this }
     return { kind: 'call', call: dequeue, at: Math.max(from, context.time), thread, next: this }
   },
-  update({ time }, { type, f, value }) {
-    if (type === 'fail' || type === 'info') return drain(drainOptions, time + PAUSE_NS, end)
+  update({ time, patience }, { type, f, value }) {
+    const { settleNs, extraNs = 0, isAnyMissing } = drainOptions
+    const isLate = extraNs > 0 && end !== undefined && time >= end
+    const next = time + (isLate ? chooseLatePauseNs(time - end + settleNs) : PAUSE_NS)
+    if (type === 'fail' || type === 'info') return drain(drainOptions, next, end)
     if (type !== 'ok' || f !== 'dequeue' || value !== null) return this
-    const until = end ?? time + drainOptions.settleNs
-    return time < until && drainOptions.isAnyMissing() ? drain(drainOptions, time + PAUSE_NS, until) : done
+    const until = end ?? time + settleNs
+    if (isLate) patience?.report({ outcome: isAnyMissing() ? 'stuck' : 'recovered', at: time })
+    return time < until + extraNs && isAnyMissing() ? drain(drainOptions, next, until) : done
   },
 })
