@@ -78,7 +78,7 @@ SOLO_CASE(count_for_ever_once) {
   pwrite(file, "1", 1, 0);
   read_ns(CLOCK_MONOTONIC);
   read_ns(CLOCK_MONOTONIC);
-  for (volatile unsigned long i = 0; state == '0'; i++) continue;
+  for ([[maybe_unused]] volatile unsigned long i = 0; state == '0'; i++) continue;
   sleep_ms(BRIEF);
 }
 
