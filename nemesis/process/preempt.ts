@@ -93,15 +93,31 @@ const rankPlaces = ({ healEvidence, suspectTimesS }: FaultOutcome): readonly str
   return scores.sort((a, b) => b.score - a.score).map(({ place }) => place)
 }
 
+/** The numbers of instructions into a call at which a pause is tried alone. */
+const OTHER_DEPTHS = [64, 32, 96]
+
+/**
+ * A pause may show a race only with the help of a second one, for example if it holds a lock or comes a little too
+ * early. A pause nearby often shows the race alone: at another depth of the call, or elsewhere in the function.
+ */
+const listNeighbours = (text: string): readonly string[] => {
+  const place = parsePlace(text)
+  return place.steps ? OTHER_DEPTHS.map((steps) => formatPlace({ ...place, steps })) : [place.function!]
+}
+
 /** Fewer places pause more often each. So the violation gets likelier, as long as the guilty place is among them. */
 const narrow = (plan: Plan, outcome: FaultOutcome): readonly Plan[] => {
   const ranked = rankPlaces(outcome)
+  const alone = (places: readonly string[]): readonly Plan[] => places.map((place) => ({ ...plan, places: [place] }))
+  // A line or a whole function stands for several places.
+  if (plan.places?.length === 1) return parsePlace(plan.places[0]!).offset === undefined ? alone(ranked) : []
   const half = Math.ceil(ranked.length / 2)
   const firsts = [1, 4, 16, 64].filter((size) => size < half).map((size) => ranked.slice(0, size))
-  const singles = ranked.length <= 8 ? ranked.map((place) => [place]) : []
-  return [...singles, ...firsts, ranked.slice(0, half), ranked.slice(half)]
+  const parts = [...firsts, ranked.slice(0, half), ranked.slice(half)]
     .filter(({ length }) => length > 0 && length < (plan.places?.length ?? Infinity))
-    .map((some) => ({ ...plan, places: some }))
+    .map((places) => ({ ...plan, places }))
+  const neighbours = ranked.length <= 4 ? ranked.flatMap(listNeighbours) : []
+  return [...alone(ranked.length <= 8 ? ranked : []), ...parts, ...alone(neighbours)]
 }
 
 export default defineNodeFault({
