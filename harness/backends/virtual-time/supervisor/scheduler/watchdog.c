@@ -26,6 +26,9 @@ static volatile sig_atomic_t has_ticked;
 
 static void note_tick(int signal) { has_ticked = signal; }
 
+/* LeakSanitizer waits for a child at the end, and does not repeat that after EINTR. */
+static void stop_ticks(void) { setitimer(ITIMER_REAL, &(struct itimerval){0}, NULL); }
+
 /*
  * Starts a tick that interrupts `waitpid`. Every other call of the supervisor that can sleep must
  * repeat after EINTR.
@@ -36,6 +39,7 @@ void start_watchdog(long limit) {
   struct itimerval period = {{0, TICK_US}, {0, TICK_US}};
   if (sigaction(SIGALRM, &action, NULL) || setitimer(ITIMER_REAL, &period, NULL))
     fail("cannot start the watchdog");
+  atexit(stop_ticks);
 }
 
 /* Returns the processor time of a thread, or -1 if it is gone. */
