@@ -166,7 +166,9 @@ void handle_timer_create(Thread *thread) {
   while (find_timer(thread->process, POSIX_TIMER, id)) id++;
   Timer *timer = add_timer(thread->process, POSIX_TIMER, id);
   timer->clock = argument(thread, 0);
-  timer->notification = (struct sigevent){.sigev_signo = SIGALRM, .sigev_value.sival_int = id};
+  /* The program sees the whole union, and GCC 15 no longer clears what a smaller member leaves. */
+  union sigval value = {.sival_ptr = (void *)(long)id};
+  timer->notification = (struct sigevent){.sigev_signo = SIGALRM, .sigev_value = value};
   if (argument(thread, 1))
     peek(thread, argument(thread, 1), &timer->notification, sizeof timer->notification);
   /* From here on, the ID of the thread is the outer one. */
