@@ -22,6 +22,14 @@ jobs:
         with:
           node-version: 26
           cache: npm
+      # Some tests run programs in these languages.
+      - uses: actions/setup-go@v6
+        with:
+          go-version: '1.27'
+          cache: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version: '3.15'
       - run: npm ci --ignore-scripts --no-audit --no-fund
       - run: npm run build
       - name: Find a seeded bug in a simulation
