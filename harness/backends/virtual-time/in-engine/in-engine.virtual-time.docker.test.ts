@@ -30,8 +30,19 @@ const isolatedEngine = (action: string, ...images: readonly string[]) =>
 const docker = async (...words: readonly string[]): Promise<string> =>
   (await execa('docker', words, { env: engineVariables })).stdout
 
-const onHost = (...words: readonly string[]) =>
-  execa(command[0], [command[1], ...words], { cwd, reject: false, all: true })
+const ENGINE_LIBRARY = join(tools, 'libstdc++.so.6')
+
+/**
+ * Runs schism with the engine's C++ library in the place of the host's. With that of GCC 16, Node makes its first
+ * system calls in another order, and so it is another program with other histories.
+ */
+const onHost = (...words: readonly string[]) => {
+  const { sharedObjects } = process.report.getReport() as { sharedObjects: readonly string[] }
+  const own = sharedObjects.find((path) => path.includes('/libstdc++.'))!
+  const script = 'mount --bind "$0" "$1" && shift && exec "$@"'
+  const argv = ['--mount', 'sh', '-c', script, ENGINE_LIBRARY, own, ...command, ...words]
+  return execa('unshare', argv, { cwd, reject: false, all: true })
+}
 
 const inEngine = (...words: readonly string[]) =>
   execa(join(tools, 'without-ptrace'), [...command, ...words], {
@@ -70,6 +81,9 @@ describe.skipIf(process.getuid?.() !== 0)('virtual time in the engine', () => {
       ['etcd', ['etcd-server']],
     ] as const)
       images.push((await ensureDebianImage(openEngine(), label, { packages }, building)).name)
+    const readLibrary = ['sh', '-c', 'cat /usr/lib/*/libstdc++.so.6']
+    const options = { stdout: { file: ENGINE_LIBRARY }, encoding: 'buffer' } as const
+    await execa('docker', ['run', '--rm', '--network=none', images[2]!, ...readLibrary], options)
     engineVariables = parseEnv((await isolatedEngine('up', ...images)).stdout)
   }, 1_200_000)
 
