@@ -121,6 +121,34 @@ export const excuses = {
   // Deployments
 
   // Searches
+  'reused-result': {
+    says: 'a run of an earlier hunt counts, and was not repeated',
+    needs: 'the same build, settings and known findings, and no problem in that hunt up to this run',
+  },
+  'cut-off-search': {
+    says: 'the hunt ended with something left to try',
+    needs: 'the least search: level 1 for an application or a storage engine, and the usual faults for replicas',
+  },
+  'missed-place': {
+    says: 'a fault of level 1 missed its request or its sync',
+    needs: 'nothing else wrong in its run, and at most one such case in ten',
+  },
+  'outvoted-run': {
+    says: 'a run had no verdict',
+    needs: 'a verdict for most runs and for each case of the least search, and no sign that something is wrong',
+  },
+  'dismissed-trial': {
+    says: 'one replica failed alone, and may only have lacked a peer',
+    needs: 'a crash, a silence or a failure without faults; a wrong answer after a fault counts',
+  },
+  'unconfirmed-branch': {
+    says: 'a run that continued from a snapshot had a violation, which a run from the start has not',
+    needs: 'a run of a few calls, a restored snapshot, and a valid replay from the start',
+  },
+  'left-out-faults': {
+    says: 'the hunt had only some of its faults',
+    needs: '--faults or --without-faults, and the least search with the faults that remain',
+  },
 } as const satisfies Record<string, Excuse>
 
 export type ExcuseName = keyof typeof excuses
