@@ -9,8 +9,15 @@ import type { Shard } from './order.ts'
 
 const requests = ['A', 'B', 'C', 'D']
 
-/** @param isKilled the hunt ends with a run under way, and saves nothing more */
-const play = async (store: string, count: number, more: Partial<Code> & { shard?: Shard; isKilled?: true } = {}) => {
+interface Circumstances {
+  readonly shard?: Shard
+  /** The hunt ends with a run under way, and saves nothing more. */
+  readonly isKilled?: true
+  /** What happens after its second run. */
+  readonly meanwhile?: () => Promise<unknown>
+}
+
+const play = async (store: string, count: number, more: Partial<Code> & Circumstances = {}) => {
   const worker = openWorker({ requests, ...more })
   const warnings: string[] = []
   const settings = { hunt, catalog: target.catalog, store, choosing: { level: 1 as const }, excuses: '' }
@@ -21,6 +28,7 @@ const play = async (store: string, count: number, more: Partial<Code> & { shard?
     const { run, learn } = chooser.next()
     runs.push({ seed: run.seed, schedule: run.schedule })
     await learn!(await worker.executor.run(toBranchJob(run, true), worker.signal))
+    if (runs.length === 2) await more.meanwhile?.()
   }
   if (more.isKilled) chooser.next()
   else memory.close(false)
@@ -43,6 +51,24 @@ test('hunts that are killed within an entry make the runs of one whole hunt', as
   expect(whole.runs.length).toBeGreaterThan(9)
   expect(runs).toEqual(whole.runs)
 })
+
+test.each([
+  ['ends first', 2, {}, 8],
+  ['is killed', 2, { isKilled: true }, 8],
+  ['gets further', 7, {}, 9],
+] as const)(
+  'if a second hunt at the same time %s, the next goes on after the longer one',
+  async (_, count, more, kept) => {
+    const store = createTestFolder()
+    const warnings: string[] = []
+    const meanwhile = async () => warnings.push(...(await play(store, count, more)).warnings)
+    const first = await play(store, 8, { meanwhile })
+    const next = await play(store, Infinity)
+    expect([...warnings, ...first.warnings, ...next.warnings]).toEqual([])
+    expect([first.runs, next.runs]).toEqual([whole.runs.slice(0, 8), whole.runs.slice(kept)])
+    expect(readdirSync(join(store, 'hunts')).filter((name) => name.endsWith('.tmp'))).toEqual([])
+  },
+)
 
 test('after a change nothing counts as covered, a new request comes first, and the last tried ones come last', async () => {
   const store = createTestFolder()

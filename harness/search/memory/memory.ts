@@ -69,7 +69,9 @@ export class HuntMemory {
   constructor(private readonly options: MemoryOptions) {
     const { abilities: _, variables: __, userSystem: ___, ...settings } = options.hunt
     this.folder = join(options.store, storeFolders.hunts)
-    this.name = `${settings.system.replaceAll(/\W+/g, '-')}-${computeDigest(JSON.stringify(settings)).slice(0, 8)}`
+    // Level 0 puts the runs in another order, so it cannot continue the log of another hunt.
+    const digest = computeDigest(JSON.stringify(settings) + (options.choosing.level === 0 ? '0' : ''))
+    this.name = `${settings.system.replaceAll(/\W+/g, '-')}-${digest.slice(0, 8)}`
     this.order = { version: 1, name: this.name, state: { nextSeed: 1 }, generation: 0, tried: {} }
   }
 
@@ -83,6 +85,7 @@ export class HuntMemory {
     this.keepsSeed = hasSamples && !isReplicated(hunt, catalog.systems.get(hunt.system)!)
     if (!hasSamples) this.begin(this.order)
     else if (!(await this.resume())) await this.beginLog()
+    this.write(() => this.log?.keep())
     const pending = [...(this.log?.pending ?? [])]
     return {
       ...this.inner,
@@ -93,6 +96,7 @@ export class HuntMemory {
 
   /** @param hasEnded whether nothing was left to try. The next hunt then samples other calls */
   close(hasEnded: boolean): void {
+    this.write(() => this.log?.reclaim())
     this.log?.close()
     if (hasEnded && !this.hasStopped) {
       this.firstState = { nextSeed: this.state.nextSeed }
@@ -130,10 +134,7 @@ export class HuntMemory {
     const { build, startDate } = await this.identify(order)
     this.begin(order, startDate)
     if (build === undefined) return
-    this.write(() => {
-      this.log = RunLog.create(this.locate('runs'), { build, order, ...omitUndefined({ startDate }) })
-      this.log.replay(this.inner)
-    })
+    this.log = RunLog.create(this.locate('runs'), { build, order, ...omitUndefined({ startDate }) })
   }
 
   /** Executes the first sample, which the hunt then repeats from its snapshots. */
@@ -184,6 +185,7 @@ export class HuntMemory {
   private stop(): void {
     this.state = this.firstState
     this.save()
+    this.write(() => this.log?.reclaim())
     this.hasStopped = true
     this.log?.close()
   }

@@ -4,14 +4,17 @@
  * continues, and no strategy needs to know of it.
  *
  * Each entry is one line of compressed JSON, so it has a checksum. A kill can only tear the last line.
+ *
+ * No two hunts append to one file, so they need no lock. Each writes its own copy, and renames that to the name of the
+ * log. An earlier hunt goes on in a file without a name. If it gets further, it takes the name back at its end.
  */
-import { appendFileSync, closeSync, constants, ftruncateSync, openSync } from 'node:fs'
-import { basename, dirname } from 'node:path'
+import { randomUUID } from 'node:crypto'
+import { appendFileSync, closeSync, existsSync, fstatSync, openSync, readSync, rmSync } from 'node:fs'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { type RunLogHeader, runLogHeader } from '../../../results/hunt-memory.ts'
+import { replaceFile } from '../../../results/platform.ts'
 import { readRegularFile } from '../../../results/regular-file.ts'
 import type { RunRecord } from '../../../results/run.ts'
-import { writeAtomically } from '../../../results/store.ts'
 import { computeDigest } from '../../base/digest.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { Recording } from '../../plugin/recording.ts'
@@ -49,6 +52,23 @@ const keepLearned = ({ isSmall }: ChosenRun, result: RunResult): RunResult => {
   }
 }
 
+/** Replaces the file, and returns its descriptor. Only its caller can write to it. */
+const publish = (path: string, content: Buffer): number => {
+  const temporary = `${path}.${randomUUID()}.tmp`
+  const file = openSync(temporary, 'ax+')
+  try {
+    appendFileSync(file, content)
+    replaceFile(temporary, path)
+    return file
+  } catch (error) {
+    closeSync(file)
+    rmSync(temporary, { force: true })
+    throw error
+  }
+}
+
+const readHeaderLine = (content: Buffer): Buffer => content.subarray(0, content.indexOf('\n'))
+
 /** A run of an earlier session, with what the outcome of the hunt needs of it. */
 export type EarlierRun = readonly [ChosenRun, RunResult]
 
@@ -59,24 +79,29 @@ export class RunLog {
   readonly bytes: number
   readonly entries: number
   private readonly lines: string[]
+  /** Its complete lines, until `keep` has copied them. */
+  private content: Buffer
   private planned = 0
   private file: number | undefined
 
   /** @throws if the file is damaged */
-  constructor(private readonly path: string) {
-    const text = readRegularFile(path).toString('latin1')
+  constructor(
+    private readonly path: string,
+    content: Buffer = readRegularFile(path),
+  ) {
+    const text = content.toString('latin1')
     this.bytes = text.lastIndexOf('\n') + 1
+    this.content = content.subarray(0, this.bytes)
     this.lines = text.split('\n').slice(0, -1)
     this.header = runLogHeader.parse(decode(this.lines.shift() ?? ''))
     this.entries = this.lines.length
   }
 
   static create(path: string, header: RunLogHeader): RunLog {
-    writeAtomically(dirname(path), basename(path), encode(header))
-    return new RunLog(path)
+    return new RunLog(path, Buffer.from(encode(header)))
   }
 
-  /** Brings a new chooser to where the log ends, and opens the log for more. @throws if it plans other runs */
+  /** Brings a new chooser to where the log ends. @throws if it plans other runs */
   replay(chooser: RunChooser): readonly EarlierRun[] {
     const earlier: EarlierRun[] = []
     for (const line of this.lines.splice(0)) {
@@ -93,9 +118,13 @@ export class RunLog {
       void chosen.learn?.(entry.result)
       earlier.push([chosen, result])
     }
-    this.file = openSync(this.path, constants.O_WRONLY | constants.O_APPEND | constants.O_NOFOLLOW)
-    ftruncateSync(this.file, this.bytes)
     return earlier
+  }
+
+  /** Opens the log for more entries. */
+  keep(): void {
+    this.file = publish(this.path, this.content)
+    this.content = Buffer.alloc(0)
   }
 
   /** Returns the number of the run. */
@@ -106,6 +135,18 @@ export class RunLog {
 
   addResult(nth: number, chosen: ChosenRun, result: RunResult): void {
     this.append({ nth, result: keepLearned(chosen, result) })
+  }
+
+  /** Takes the name back from a hunt that has begun later with the same log, and has not got as far. */
+  reclaim(): void {
+    if (this.file === undefined) return
+    const { nlink, size } = fstatSync(this.file)
+    if (nlink > 0) return
+    const own = Buffer.alloc(size)
+    readSync(this.file, own, 0, size, 0)
+    const other = existsSync(this.path) ? readRegularFile(this.path) : undefined
+    if (other && other.length < size && readHeaderLine(other).equals(readHeaderLine(own)))
+      closeSync(publish(this.path, own))
   }
 
   close(): void {
