@@ -5,7 +5,7 @@ inputs:
     description: Configuration file or test file. Defaults to schism.config.ts, .mts, .js, .mjs or .json, or else to each test file.
     default: ''
   hunt:
-    description: How far each hunt goes, such as 2h or level-2. Defaults to the value in the configuration file, or to level-1.
+    description: How far each hunt goes, such as 2h or level-2. A time that ends before the least search gives exit code 2. Defaults to the value in the configuration file, or to level-1.
     default: ''
   cache:
     description: Name of the cache with what the hunts have covered. If empty, each job begins anew. Jobs of a matrix other than shards need one each.

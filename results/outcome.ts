@@ -29,6 +29,8 @@ const noVerdictCodes = [
   'abandoned',
   /** Too few runs of a search have a verdict. */
   'too-few-verdicts',
+  /** A hunt has ended before its least search, or before the level that the user has asked for. */
+  'search-incomplete',
 ] as const
 
 /** Failures of the machine, the container engine or a fault. They say nothing about the tested system. */

@@ -8,8 +8,8 @@ import { recordHunt } from '../commands/ci/hunt-case.ts'
 import { JUnitFile } from '../commands/ci/junit-file.ts'
 import { describeHuntReport, executeHunt, type HuntReport } from '../commands/hunt.ts'
 import { minimizedRunToJson } from '../commands/minimized.ts'
+import type { HuntLevel } from '../search/hunt/least.ts'
 import { coverageToJson } from '../search/loop/coverage.ts'
-import type { Level } from '../search/sweep/agenda.ts'
 import { defineCommand, printJson, splitLists } from './command.ts'
 import { createContext, executionOptions } from './execution.ts'
 import {
@@ -52,9 +52,9 @@ const options = {
   runs: { ...runsOption, summary: 'number of runs; on virtual time, most of them are small' },
   level: {
     type: 'integer',
-    min: 1,
+    min: 0,
     max: 3,
-    summary: 'end with this level: 1 basic faults, 2 all single faults, 3 second faults',
+    summary: 'end with this level: 0 each usual fault once, 1 basic faults, 2 all single faults, 3 second faults',
     group: 'search',
   },
   'without-faults': {
@@ -65,7 +65,8 @@ const options = {
   },
   budget: {
     ...budgetOption,
-    usually: '60s; on virtual time and for programs 5m, in containers 10m; none with --runs or --level',
+    usually:
+      '60s; on virtual time and for programs 5m, in containers 10m; longer if the least search needs it; none with --runs or --level',
   },
   ...executionOptions,
   ...storeOption,
@@ -99,7 +100,7 @@ export const huntCommand = defineCommand({
       ...parseSystemRequest(args),
       runs: args.runs,
       seeds: args.seeds,
-      level: args.level as Level | undefined,
+      level: args.level as HuntLevel | undefined,
       remembers: true,
       all: args.all,
       keep: args.keep,

@@ -15,8 +15,9 @@ import { createSerialQueue } from '../base/promises.ts'
 import { maskSecrets } from '../base/secrets.ts'
 import { type Campaign, type CampaignFinding, summarizeFinding } from '../search/campaign/campaign.ts'
 import { type Coverage, describeCounts, describeCoverage, describeHuntSaturation } from '../search/loop/coverage.ts'
+import { formatHeadline } from '../search/loop/headline.ts'
 import type { HuntResult } from '../search/loop/hunt.ts'
-import { describeLevel, formatHeadline } from '../search/loop/levels.ts'
+import { describeLevel } from '../search/loop/levels.ts'
 import { buildMap, FULL_RUNS } from '../search/loop/map.ts'
 import type { RunChooser } from '../search/loop/search.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
@@ -147,9 +148,9 @@ const chooseHeadline = (coverage: Coverage, findings: Findings, end: HuntEnd | u
   const found = findings[0]?.[1].report.says ?? runs.find(({ outcome }) => outcome === 'violation')?.says
   if (found !== undefined) return found
   const outcome = end?.summary.outcome ?? 'valid'
-  if (outcome !== 'valid') return outcome === 'interrupted' ? 'interrupted before a verdict' : 'no verdict'
-  if (search.sweep) return formatHeadline(search.sweep.levels, knownRuns > 0)
-  return `no ${knownRuns > 0 ? 'new ' : ''}violation ${end ? `in ${pluralize(runs.length, 'run')}` : 'so far'}`
+  if (outcome !== 'valid')
+    return formatHeadline(outcome === 'interrupted' ? 'interrupted before a verdict' : 'no verdict', search)
+  return formatHeadline(`no ${knownRuns > 0 ? 'new ' : ''}violation${end ? '' : ' so far'}`, search)
 }
 
 /** A fault that the user has named is untried in each workload in which it never took effect. */

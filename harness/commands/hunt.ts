@@ -14,8 +14,9 @@ import { Campaign } from '../search/campaign/campaign.ts'
 import type { Hunt } from '../search/hunt/draw.ts'
 import { createChooser } from '../search/hunt/strategies.ts'
 import { Coverage, describeCounts, describeCoverage, describeHuntSaturation } from '../search/loop/coverage.ts'
+import { formatHeadline } from '../search/loop/headline.ts'
 import { type HuntResult, runHunt } from '../search/loop/hunt.ts'
-import { describeLevel, formatHeadline } from '../search/loop/levels.ts'
+import { describeLevel } from '../search/loop/levels.ts'
 import { HuntStatus } from '../search/loop/status.ts'
 import { HuntMemory } from '../search/memory/memory.ts'
 import { restrictToShard } from '../search/memory/order.ts'
@@ -76,12 +77,14 @@ export const executeHunt = async (request: SingleHuntRequest, context: CommandCo
       coverage,
       campaign,
       expect,
-      isShard: shard !== undefined,
       earlier: memory?.earlier,
       onChoice: (chosen) => {
         status.chosen = chosen
       },
       onProgress: () => {
+        // A queue has its own deadline, which must give way to the least search as well.
+        if (opened.isBudgetOpen && level === undefined)
+          opened.queue?.withdrawAfter(chooser.isBelowLeast!() ? Infinity : opened.budgetMs - coverage.tookMs)
         if (hasStatusLine || monotonicMs() - printedAt < PROGRESS_MS) return
         printedAt = monotonicMs()
         printLine([describeCounts(coverage), ...status.describeRest()].join('; '))
@@ -105,10 +108,14 @@ const examineValidHunt = async (
   opened: OpenedHunt,
 ): Promise<HuntResult['summary']> => {
   const { executor, queue, signal } = opened
-  if (summary.outcome !== 'valid') return summary
+  const { reasons, isOpen } = coverage.search.least!
+  // A doubt about durability is often why a fault has found nothing to hit, and so says more.
+  const hasGivenUp = !isOpen && reasons.includes(summary.reasons[0]!)
+  if (summary.outcome !== 'valid' && !hasGivenUp) return summary
   queue?.withdrawAfter(coverage.tookMs)
   const doubt = summary.expected === undefined && (await doubtDurability(coverage, opened))
-  if (doubt) return deriveConclusion([{ code: 'rule-not-tested', message: doubt }])
+  if (doubt) return deriveConclusion([{ code: 'rule-not-tested', message: doubt }, ...summary.reasons])
+  if (hasGivenUp) return summary
   const found = await coverage.functions.measureNode(executor, coverage.tookMs, signal, opened.printLine)
   if (found === undefined) return summary
   const message = `a run with Node's coverage on has a violation, which does not replay without it: ${found}`
@@ -140,6 +147,20 @@ const listReasons = ({ reasons, expected }: HuntReport['summary']): readonly str
 
 const listPage = (page: string | undefined): readonly string[] => (page ? [`${label('hunt')}${shortenPath(page)}`] : [])
 
+/** A violation and an error speak for themselves. */
+const listHeadline = ({ summary, coverage: { search, knownRuns }, violation }: HuntReport): readonly string[] => {
+  if (violation !== undefined || summary.outcome === 'violation' || summary.outcome === 'error') return []
+  const result = {
+    valid: `no ${knownRuns > 0 ? 'new ' : ''}violation`,
+    unknown: 'no verdict',
+    interrupted: 'interrupted',
+  }
+  return [
+    formatHeadline(result[summary.outcome], search) +
+      (summary.outcome === 'unknown' ? '; the reason is at the end' : ''),
+  ]
+}
+
 /** A hunt with a violation ends with it, and leaves its coverage to its page. */
 const describeBriefly = ({ coverage, summary, campaign, page }: HuntReport, minimized: MinimizedFinding): string => {
   const more = [...listReasons(summary), ...listPage(page)]
@@ -166,10 +187,9 @@ export const describeHuntReport = (report: HuntReport, isBrief = false): string 
     ...(isValid && replicaAdvice !== undefined ? [replicaAdvice] : []),
   ]
   return [
-    ...(isValid && summary.expected === undefined && coverage.search.sweep
-      ? foldLine(formatHeadline(coverage.search.sweep.levels, coverage.knownRuns > 0)).map((line) => chalk.bold(line))
-      : []),
-    ...(summary.outcome === 'unknown' && !minimized ? [chalk.bold('no verdict; the reason is at the end')] : []),
+    ...listHeadline(report)
+      .flatMap(foldLine)
+      .map((line) => chalk.bold(line)),
     ...(campaign ? describeCauses(campaign) : minimized ? [describeMinimizedRun(minimized)] : []),
     ...totals.flatMap(foldLine),
     ...labelled('excused', describeExcuses(summary.excuses)),

@@ -27,6 +27,7 @@ import { hideOptions } from '../run/secret-options.ts'
 import type { PlannedFinding } from '../search/guard/check.ts'
 import { KnownFindings } from '../search/guard/known.ts'
 import { drawRun, type Hunt, hasUserSchedule } from '../search/hunt/draw.ts'
+import type { HuntLevel } from '../search/hunt/least.ts'
 import { createChooser } from '../search/hunt/strategies.ts'
 import { findAbilities } from '../search/loop/abilities.ts'
 import { type SearchOptions, toBranchJob } from '../search/loop/search.ts'
@@ -34,7 +35,6 @@ import type { SearchEffort } from '../search/minimize/finding.ts'
 import { type MinimizedFinding, minimize } from '../search/minimize/minimize.ts'
 import { generateSmallerRuns } from '../search/minimize/smaller-runs.ts'
 import type { Violation } from '../search/minimize/violation.ts'
-import type { Level } from '../search/sweep/agenda.ts'
 import type { ResolvedSystem } from '../targets/resolve.ts'
 import { type CommandContext, type Executors, withExecutors } from './execution.ts'
 import { loadKnownFindings, locateDefaultFindings } from './findings.ts'
@@ -47,7 +47,9 @@ export interface OpenedHunt extends SearchOptions, Executors {
   readonly catalog: Catalog
   /** The findings that are marked as known. */
   readonly known: readonly PlannedFinding[]
-  readonly level: Level | undefined
+  readonly level: HuntLevel | undefined
+  /** Whether the budget is only a default, which gives way to the least search. */
+  readonly isBudgetOpen: boolean
   readonly store: string
   /** Suggests a second replica, if the user has declared only one. */
   readonly replicaAdvice: string | undefined
@@ -60,8 +62,8 @@ export interface OpenedHunt extends SearchOptions, Executors {
 export interface HuntRequest extends SystemRequest {
   /** The maximum number of runs. Default: as many as fit in the time budget. */
   readonly runs?: number | undefined
-  /** The hunt ends with this level of the systematic search, and by default has no time limit. */
-  readonly level?: Level | undefined
+  /** The hunt ends with this level of the systematic search, and by default has no time limit. Level 0 uses up a given limit. */
+  readonly level?: HuntLevel | undefined
   /** The time limits of the search and of minimizing, ms; the defaults depend on the backend. */
   readonly budgetMs?: number | undefined
   readonly shrinkMs?: number | undefined
@@ -87,10 +89,11 @@ export const withHunt = async <T>(
   const { catalog } = found
   const open = await specifyHunt(request, found, context)
   const backend = backends[open.backend]
-  const level = backend.recordsEvents && !hasUserSchedule(open) ? request.level : undefined
+  const level = request.level === 0 || (backend.recordsEvents && !hasUserSchedule(open)) ? request.level : undefined
   if (request.level !== level)
     context.warn('levels need virtual time and no schedule of your own; hunting for a time instead')
   const allMs = request.budgetMs ?? ((maxRuns ?? level) === undefined ? backend.hunt.budgetMs : Infinity)
+  const isBudgetOpen = (request.budgetMs ?? maxRuns) === undefined && !level
   const session = { title: `schism hunt ${open.system}`, runs: [open] }
   return withExecutors(context, session, async (execution) => {
     const begun = monotonicMs()
@@ -103,7 +106,7 @@ export const withHunt = async <T>(
       findings = [locateDefaultFindings(hunt), ...(keep && !keep.endsWith('.json') ? [join(keep, hunt.system)] : [])],
     } = request
     const known = hunt.expect === undefined ? loadKnownFindings(findings, hunt, found) : []
-    const { excuse } = new KnownFindings(known, { ...context, ...execution, budgetMs: allMs })
+    const { excuse } = new KnownFindings(known, { ...context, ...execution, budgetMs: isBudgetOpen ? Infinity : allMs })
     const demand = deriveRunRequirements(found, hunt)
     const trial = (await needsTrial(request, hunt, found, context))
       ? await executeTrial(planTrial(request, hunt, catalog), demand, execution.local, context)
@@ -121,13 +124,14 @@ export const withHunt = async <T>(
       known,
       excuse,
       level,
+      isBudgetOpen,
       store,
       trialCost: trial?.cost,
       replicaAdvice: found.suggestReplicas?.(hunt.nodes!),
       printLine,
       signal,
       maxRuns: maxRuns ?? Infinity,
-      budgetMs: allMs - (monotonicMs() - begun) + (trial?.tookMs ?? 0),
+      budgetMs: isBudgetOpen && level === 0 ? 0 : allMs - (monotonicMs() - begun) + (trial?.tookMs ?? 0),
       shrinkMs: request.shrinkMs ?? backend.hunt.shrinkMs,
       minimize: (violation, effort, limitMs) =>
         minimize(violation, {

@@ -10,6 +10,9 @@ type Seen = Omit<Partial<RunResult>, 'activity'> & { readonly activity?: Partial
 export const chooseRuns = (chooser: RunChooser, count: number, see: (run: RunRecord) => Seen = () => ({})) =>
   Array.from({ length: count }, () => {
     const { run, strategy, learn } = chooser.next()
-    void learn!({ verdict: { valid: true, outcome: 'valid' }, tookMs: 1, ...see(run) } as RunResult)
+    const seen = see(run)
+    const hit = run.schedule.episodes.filter((_, nth) => seen.activity?.effectiveEpisodes?.includes(nth) ?? true)
+    const activity = { faults: Object.fromEntries(hit.map(({ fault }) => [fault, 1])), ...seen.activity }
+    void learn!({ verdict: { valid: true, outcome: 'valid' }, tookMs: 1, ...seen, activity } as RunResult)
     return { ...run, strategy }
   })

@@ -149,6 +149,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
             done: count,
             waiting: count,
             undecided: count.describe('cases whose fault missed its place, or whose run had no verdict'),
+            missed: count.describe('those of them that only missed their place'),
             leftMs: count.describe('how long one job would take for the waiting cases'),
           }),
         )
@@ -158,6 +159,14 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
         .object({ calls: texts, otherCalls: texts.describe('those that no small run has tested'), bounds: texts })
         .exactOptional()
         .describe('the calls and the bounds to which the levels refer'),
+      least: z
+        .object({
+          level: count.describe('the level that the hunt must get through; 0 if only faults are required'),
+          hit: texts.describe('required faults that took effect in a run with a verdict'),
+          missing: texts.describe('the other required faults'),
+          isMet: z.boolean(),
+        })
+        .describe('the least search, without which the hunt does not pass'),
       hasEnded: z.boolean().describe('whether the hunt had nothing left to try'),
       probesMs: count.describe('the time of the systematic runs without a fault, which only record requests'),
       earlierRuns: count.describe('runs of earlier hunts of the same build, which count towards the levels'),

@@ -120,6 +120,7 @@ const advice: AdviceTable = {
   unsupported: undefined,
   abandoned: undefined,
   'too-few-verdicts': undefined,
+  'search-incomplete': undefined,
   infrastructure: RUN_AGAIN,
   'build-failed':
     'Correct the step that failed, or give the build the network access that it needs. docker build prints the whole log.',

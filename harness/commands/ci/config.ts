@@ -43,15 +43,15 @@ const budget = { type: 'duration', unit: 'ms', min: 1, max: 24 * 86_400_000, sum
 
 const duration = schemaFromParser((text) => parseOption(budget, text)) as z.ZodType<number, string | number>
 
-/** A time, or a level of the systematic search. */
+/** A time, a level of the systematic search, or both. */
 const huntLimit = schemaFromParser((text) => {
-  const [, level] = /^level[ -]?([123])$/.exec(text) ?? []
-  const time = parseOption(budget, text)
-  if (level) return { value: { level: Number(level) } }
+  const [, level, rest = ''] = /^(?:level[ -]?([0-3])(?:[ ,]+|$))?(.*)$/s.exec(text)!
+  const time = parseOption(budget, rest)
+  if (level && rest === '') return { value: { level: Number(level) } }
   return 'value' in time
-    ? { value: { budgetMs: time.value } }
-    : { problem: 'expected a time such as 10m, or level-1, level-2 or level-3' }
-}) as z.ZodType<{ readonly level?: 1 | 2 | 3; readonly budgetMs?: number }, string | number>
+    ? { value: { budgetMs: time.value, ...(level && { level: Number(level) }) } }
+    : { problem: 'expected a time such as 10m, one of level-0 to level-3, or both, as in level-0,10m' }
+}) as z.ZodType<{ readonly level?: 0 | 1 | 2 | 3; readonly budgetMs?: number }, string | number>
 
 const whole = ({ min, max }: { readonly min: number; readonly max: number }) => z.number().int().min(min).max(max)
 

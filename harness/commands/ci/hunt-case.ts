@@ -10,6 +10,7 @@ import { pluralize } from '../../../results/report/text.ts'
 import { formatBriefly } from '../../judge/report.ts'
 import { describeViolation } from '../../search/guard/check.ts'
 import { describeCounts } from '../../search/loop/coverage.ts'
+import { describeFaultsHit, formatHeadline } from '../../search/loop/headline.ts'
 import { describeLevel } from '../../search/loop/levels.ts'
 import type { HuntReport } from '../hunt.ts'
 import { formatHuntCommand, type SingleHuntRequest } from '../hunt-request.ts'
@@ -23,6 +24,8 @@ export const recordHunt = (request: SingleHuntRequest, report: HuntReport, folde
   const { hunt, coverage, summary, violation, minimized, campaign, page } = report
   const { tookMs, runs, rules } = coverage
   const place = formatHuntCommand(hunt, request)
+  const { sweep, least } = coverage.search
+  const levels = [...describeFaultsHit(least!), ...(sweep?.levels.map(describeLevel) ?? [])]
   // CI services follow a case over time, so what names it must not depend on its outcome.
   const identity = {
     name: `hunt ${hunt.system}`,
@@ -31,13 +34,13 @@ export const recordHunt = (request: SingleHuntRequest, report: HuntReport, folde
     faults: hunt.faults?.join(',') ?? 'any',
     seed: request.parameters.seed ?? runs[0]?.seed ?? 0,
     ...omitUndefined({
-      levels: coverage.search.sweep?.levels.map(describeLevel),
+      levels: levels.length > 0 ? levels : undefined,
       page: page && (folder === undefined ? page : relativePath(folder, page)),
     }),
   }
   if (minimized !== undefined) {
     const record = recordCase({ ...identity, run: minimized.run }, { ...minimized, tookMs }, folder, summary)
-    if (record.detail === undefined) return { ...record, ...identity }
+    if (record.detail === undefined) return { ...record, ...identity, rules }
     const all = campaign ? [...campaign.findings.values()] : [minimized]
     const findings = all.map((one) => ({
       state: 'new' as const,
@@ -46,7 +49,7 @@ export const recordHunt = (request: SingleHuntRequest, report: HuntReport, folde
     }))
     const reports = all.map(({ report }) => stripVTControlCharacters(formatBriefly(report)))
     const detail = [...reports, `found in ${pluralize(runs.length, 'run')} of ${place}`].join('\n\n')
-    return { ...record, ...identity, findings, detail }
+    return { ...record, ...identity, rules, findings, detail }
   }
   return {
     ...identity,
@@ -54,7 +57,9 @@ export const recordHunt = (request: SingleHuntRequest, report: HuntReport, folde
     system: hunt.system,
     backend: hunt.backend,
     ...deriveOutcomeFields(summary),
-    says: violation?.anomaly.summary ?? summary.reasons[0]?.message ?? describeCounts(coverage),
+    says:
+      violation?.anomaly.summary ??
+      formatHeadline(summary.reasons[0]?.message ?? describeCounts(coverage), coverage.search),
     ...omitUndefined({ rules, excuses: summary.excuses, expected: summary.expected }),
     tookMs,
     retried: [],

@@ -90,6 +90,8 @@ export interface TestOptions extends SystemOptions {
 export interface HuntOptions extends SystemOptions, Seeding, Minimizing {
   /** The number of runs. Default: as many as fit into the budget. */
   readonly runs?: number | undefined
+  /** End with this level of the search, as `--level` does. With 0, an application needs only the usual faults. */
+  readonly level?: 0 | 1 | 2 | 3 | undefined
   /** Continue after the first violation. */
   readonly all?: boolean | undefined
 }

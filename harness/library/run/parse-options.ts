@@ -93,6 +93,7 @@ export const parseHuntOptions = parserFor<HuntOptions>('hunt')(parameterNames, {
   plan: text,
   runs: within(optionRanges.runs),
   seeds: text,
+  level: z.literal([0, 1, 2, 3]).optional(),
   all: flag,
 })
 

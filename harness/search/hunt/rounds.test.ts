@@ -76,7 +76,7 @@ test('a node crashes while its disk is slow', () => {
 
 test.each([
   ['none', 1],
-  ['reorder', 3],
+  ['reorder', 6],
 ])('if the fault %s never takes effect, a round with reorder is played %i times', (missing, times) => {
   const { runs } = plan({ leaderChanges: 1, missing }, 50, {
     faults: ['reorder', 'partition', 'pause', 'kill'],

@@ -45,12 +45,17 @@ export class RoundPlanner {
     this.seed = seeds.shared
   }
 
-  next(): ChosenRun | string {
+  /** @param due the faults that come first, each in a round of its own */
+  next(due: readonly string[] = []): ChosenRun | string {
     const { knowledge, variety } = this
-    const nodes = variety.take('rounds on', variety.sizes, (size) => SIZE_WEIGHTS[size] ?? 1)
+    const nodes = variety.take(
+      'rounds on',
+      due[0] ? [variety.sizes[0]!] : variety.sizes,
+      (size) => SIZE_WEIGHTS[size] ?? 1,
+    )
     const request = this.describeRun(nodes, random(this.seed).fork(`rounds ${this.runs}`))
     const schedule = new RoundSchedule(request)
-    const dealt = this.deal(schedule, request, nodes)
+    const dealt = this.deal(schedule, request, nodes, new Set(due))
     if (nodes === variety.sizes[0]) {
       this.isPossible = dealt.length > 0
       this.hasUntried = dealt.some(({ name }) => variety.count(name) === 1)
@@ -93,7 +98,7 @@ export class RoundPlanner {
   }
 
   /** Adds rounds to the schedule until it is full, and counts them. */
-  private deal(schedule: RoundSchedule, { faults, random }: RoundsRequest, nodes: number) {
+  private deal(schedule: RoundSchedule, { faults, random }: RoundsRequest, nodes: number, due: Set<string>) {
     const { variety } = this
     const deck = random.shuffle(listRounds(faults, (strike) => schedule.isPossible(strike)))
     // Of the least tried rounds, the one whose opening is due comes first, and then the one whose second fault is.
@@ -105,13 +110,15 @@ export class RoundPlanner {
     while (deck.length > 0) {
       // Every third round is a fault that has not yet acted alone, as long as there is one.
       const singles = deck.filter((one) => !one.opening.role && variety.count(nameRound(one, nodes)[0]!) === 0)
-      const round = findLeast(dealt.length % 3 === 2 && singles.length > 0 ? singles : deck, rank)
+      const first = deck.filter(({ opening, second }) => !second && due.has(opening.fault))
+      const round = findLeast(first[0] ? first : dealt.length % 3 === 2 && singles[0] ? singles : deck, rank)
       const episodes = schedule.add(round)
       if (episodes.length === 0 && dealt.length > 0) break
       if (episodes.length === 0) {
         deck.splice(deck.indexOf(round), 1)
         continue
       }
+      due.delete(round.opening.fault)
       const names = nameRound(round, nodes)
       variety.add(names)
       dealt.push({ name: names[0]!, episodes })

@@ -37,6 +37,8 @@ export interface Strategy {
   readonly name: string
   /** Its part of the work, in relation to that of the others. With `Infinity`, its next run goes first, for free. */
   share(): number
+  /** Whether its next run goes before all but the free ones. It pays for that run later. */
+  isUrgent?(): boolean
   /** Whether it waits at first, as if it had already had a full run. */
   readonly isLate?: boolean
   /** Returns a run, or says why it has none now. */
@@ -92,7 +94,8 @@ export class StrategyScheduler {
   }
 
   next(): ChosenRun {
-    const rank = ({ strategy, pass }: Entry): number => (strategy.share() === Infinity ? -1 : pass)
+    const rank = ({ strategy, pass }: Entry): number =>
+      strategy.share() === Infinity ? -2 : strategy.isUrgent?.() ? -1 : pass
     const queue = this.entries.toSorted((a, b) => rank(a) - rank(b))
     // A strategy may step in once a later one has had no run, so each is asked twice.
     for (const [place, entry] of [...queue, ...queue].entries()) {

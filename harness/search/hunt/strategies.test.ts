@@ -154,7 +154,7 @@ test('short runs slow the disks that were synced, pause the threads that were se
 
 test('only full runs are held to a performance goal', () => {
   const runs = chooseRuns(open({ ...onVirtualTime, workload: 'set', nodes: 3, expectAvailability: 0.9 }), 3)
-  expect(runs.map(({ expectAvailability }) => expectAvailability)).toEqual([undefined, undefined, 0.9])
+  expect(runs.map(({ expectAvailability }) => expectAvailability)).toEqual([undefined, 0.9, undefined])
 })
 
 test('the sample of a high rate lasts long enough to be planned', () => {
@@ -168,7 +168,7 @@ test.each([
   [{}, { hasFixedSeeds: true }, /--seeds/],
 ] as const)('with %j and %j, the systematic search says why it has no run', (given, options, reason) => {
   const chooser = open({ ...onVirtualTime, workload: 'set', nodes: 3, ...given }, options)
-  chooseRuns(chooser, 3)
+  chooseRuns(chooser, 5)
   expect(chooser.summarize().strategies.find(({ name }) => name === 'systematic')!.refusal).toMatch(reason)
 })
 

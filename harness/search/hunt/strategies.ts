@@ -7,11 +7,12 @@ import { backends, isQuick } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { measureSweep } from '../loop/levels.ts'
 import type { RunChooser } from '../loop/search.ts'
-import type { Level, SweepPolicy } from '../sweep/agenda.ts'
+import type { SweepPolicy } from '../sweep/agenda.ts'
 import { Sweep } from '../sweep/sweep.ts'
 import { ConfigurationSampler } from './configurations.ts'
 import { drawRun, type Hunt, hasPerformanceGoals, hasUserSchedule } from './draw.ts'
 import { Knowledge } from './knowledge.ts'
+import { type HuntLevel, LeastSearch } from './least.ts'
 import { RoundPlanner } from './rounds.ts'
 import { type ChosenRun, type Seeds, type Strategy, StrategyScheduler } from './scheduler.ts'
 import { findLightOptions, Variety } from './variety.ts'
@@ -30,8 +31,9 @@ export interface ChooserOptions {
   readonly isTimeLimitOpen?: boolean
   /** Whether each run must depend on its seed alone. */
   readonly hasFixedSeeds?: boolean
-  /** The hunt ends with this level of the systematic search. */
-  readonly level?: Level | undefined
+  /** The hunt ends with this level of the systematic search. Level 0 only lowers its least search. */
+  readonly level?: HuntLevel | undefined
+  readonly isShard?: boolean
   readonly policy?: SweepPolicy
   /** All shards have the same samples, whatever each remembers. The offset moves their other seeds. */
   readonly seedOffset?: number
@@ -49,12 +51,29 @@ const limitWork = ({ run, ...chosen }: ChosenRun, catalog: Catalog): ChosenRun =
 }
 
 /** Draws each run from its seed alone. @param refusal why the other strategies have no runs */
-const createRandomChooser = (hunt: Hunt, takeSeed: () => number, catalog: Catalog, refusal?: string): RunChooser => {
+const createRandomChooser = (
+  hunt: Hunt,
+  takeSeed: () => number,
+  catalog: Catalog,
+  level?: HuntLevel,
+  refusal?: string,
+): RunChooser => {
+  const knowledge = new Knowledge(hunt, catalog)
+  const least = new LeastSearch(knowledge, {
+    level,
+    isPlanned: false,
+    sweep: new Sweep(knowledge),
+    samples: refusal ?? '',
+  })
   const scheduler = new StrategyScheduler([
     ...(refusal ? Object.keys(SHARES.other).map((name) => ({ name, share: () => 1, next: () => refusal })) : []),
     { name: 'random', share: () => 1, next: () => limitWork({ run: drawRun(hunt, takeSeed(), catalog) }, catalog) },
   ])
-  return { next: () => scheduler.next(), summarize: () => ({ strategies: scheduler.accounts, learned: [] }) }
+  return {
+    next: () => least.follow(scheduler.next()),
+    isBelowLeast: () => least.isOpen,
+    summarize: () => ({ strategies: scheduler.accounts, least: least.summarize(undefined), learned: [] }),
+  }
 }
 
 /** Creates the chooser of a hunt. @param state is updated in place. A simulation needs only the seed */
@@ -62,10 +81,18 @@ export const createChooser = (
   hunt: Hunt,
   state: ChooserState,
   catalog: Catalog,
-  { isTimeLimitOpen = false, hasFixedSeeds, level, policy, seedOffset = 0, sampleSeed }: ChooserOptions = {},
+  {
+    isTimeLimitOpen = false,
+    hasFixedSeeds,
+    level,
+    isShard = false,
+    policy,
+    seedOffset = 0,
+    sampleSeed,
+  }: ChooserOptions = {},
 ): RunChooser => {
   const takeNew = (): number => (state.nextSeed++ + seedOffset) % (MAX_SEED + 1)
-  const onlyRandom = (refusal?: string) => createRandomChooser(hunt, takeNew, catalog, refusal)
+  const onlyRandom = (refusal?: string) => createRandomChooser(hunt, takeNew, catalog, level, refusal)
   if (isQuick(hunt.backend)) return onlyRandom()
   if (hasFixedSeeds) return onlyRandom('with --seeds, each run depends on its seed alone')
   if (hasUserSchedule(hunt)) return onlyRandom('you have said when or where the faults act')
@@ -75,12 +102,16 @@ export const createChooser = (
   const variety = new Variety(hunt, catalog, new Map(Object.entries(tried)))
   const sweep = new Sweep(knowledge, policy)
   const samples = new ConfigurationSampler(knowledge, variety, { takeNew, shared: sampleSeed ?? seeds.shared }, sweep)
+  const sampled = backends[hunt.backend].recordsEvents ? samples : 'it needs virtual time'
+  const least = new LeastSearch(knowledge, { level, isShard, isPlanned: true, sweep, samples: sampled })
   const rounds = new RoundPlanner(knowledge, variety, seeds, isTimeLimitOpen && !hasPerformanceGoals(hunt))
   const drawRandom = (): ChosenRun | string => {
     if (rounds.isPossible) return 'it only stands in for rounds'
     const usual = { nodes: variety.sizes[0]!, workload: variety.takeWorkload('random run of') }
     const { rate } = backends[hunt.backend].recordsEvents ? { rate: 30, ...hunt } : hunt
-    return { run: drawRun({ ...knowledge.hunt, ...usual, ...omitUndefined({ rate }) }, takeNew(), catalog) }
+    const due = least.listDue()
+    const faults = due.length > 0 ? due : undefined
+    return { run: drawRun({ ...knowledge.hunt, ...usual, ...omitUndefined({ rate, faults }) }, takeNew(), catalog) }
   }
   const shares = SHARES[knowledge.isReplicated ? 'replicated' : 'other']
   // With replicas or several workloads, there is always another order of events or another option to try.
@@ -88,6 +119,9 @@ export const createChooser = (
   // A store has no links to slow down, so nothing else is worth a run before its crash states.
   const levelShares = { ...LEVEL_SHARES, ...(testsProgram(hunt) && { 1: Infinity }) }
   const isLate = !knowledge.isReplicated && (!testsProgram(hunt) || hunt.nodes === 1)
+  const isUrgent = (): boolean => least.isUrgent
+  // Several workloads keep a hunt from ending, but their first level is still due.
+  const isByLevel = (): boolean => canEnd || Boolean(level) || (!knowledge.isReplicated && sweep.agenda.level === 1)
   const strategies: Strategy[] = [
     {
       name: 'configurations',
@@ -97,11 +131,11 @@ export const createChooser = (
     {
       name: 'systematic',
       share: () =>
-        knowledge.isVisit ? Infinity : canEnd || level ? levelShares[sweep.agenda.level ?? 3] : shares.systematic,
+        knowledge.isVisit ? Infinity : isByLevel() ? levelShares[sweep.agenda.level ?? 3] : shares.systematic,
       next: () => sweep.next(),
     },
-    { name: 'rounds', share: () => shares.rounds, isLate, next: () => rounds.next() },
-    { name: 'random', share: () => shares.rounds, isLate: true, next: drawRandom },
+    { name: 'rounds', share: () => shares.rounds, isUrgent, isLate, next: () => rounds.next(least.listDue()) },
+    { name: 'random', share: () => shares.rounds, isUrgent, isLate: true, next: drawRandom },
   ]
   const scheduler = new StrategyScheduler(strategies, (run, result) => {
     knowledge.learn(run, result)
@@ -112,18 +146,27 @@ export const createChooser = (
   return {
     next() {
       const chosen = limitWork(scheduler.next(), catalog)
-      return { ...chosen, isTrial: !variety.sizes.includes(chosen.run.nodes) }
+      return least.follow({ ...chosen, isTrial: !variety.sizes.includes(chosen.run.nodes) })
     },
     hasEnded() {
-      if (knowledge.isVisit) return !samples.isUrgent && (sweep.agenda.level ?? Infinity) > (level ?? 3)
+      if (knowledge.isVisit) {
+        const last = level && !least.lacksFaults ? level : 3
+        return !samples.isUrgent && (sweep.agenda.level ?? Infinity) > last
+      }
+      if (least.isOpen) return false
       if (level) return samples.hasSampled && (sweep.hasEnded(level) || sweep.calls.length === 0)
       return canEnd && (sweep.hasEnded() || knowledge.lacksData) && samples.isExhausted && !rounds.hasUntried
     },
+    isBelowLeast: () => least.isOpen,
     listCases: () => sweep.agenda.listCases(),
-    summarize: () => ({
-      strategies: scheduler.accounts,
-      sweep: measureSweep(sweep, samples.lacksSamples),
-      learned: knowledge.describe(),
-    }),
+    summarize() {
+      const covered = measureSweep(sweep, samples.lacksSamples)
+      return {
+        strategies: scheduler.accounts,
+        sweep: covered,
+        least: least.summarize(covered),
+        learned: knowledge.describe(),
+      }
+    },
   }
 }

@@ -252,7 +252,7 @@ const formatCounts = (counts: readonly (readonly [string, number])[]): string =>
 /** Builds the `coverage` field of a hunt's `--json` output. */
 export const coverageToJson = (coverage: Coverage): object => {
   const { runs, situations, assertions, functions, rules, starts, lastNew } = coverage
-  const { sweep, strategies } = coverage.search
+  const { sweep, strategies, least } = coverage.search
   const messages: Record<string, Set<string>> = {}
   for (const situation of situations) {
     messages[parseMessageKind(situation)] ??= new Set()
@@ -268,6 +268,7 @@ export const coverageToJson = (coverage: Coverage): object => {
     hasEnded: coverage.hasEnded,
     earlierRuns: coverage.earlierRuns,
     knownRuns: coverage.knownRuns,
+    ...(least && { least: { level: least.level, hit: least.hit, missing: least.missing, isMet: !least.reasons[0] } }),
     ...(sweep && { systematic: sweep.units, levels: sweep.levels, scope: sweep.scope }),
     assertions: Object.fromEntries(assertions),
     functions: functions.toJson(),

@@ -1,12 +1,15 @@
 /** A hunt is a search that sums up its runs, and stops at the first violation unless it is part of a campaign. */
+import type { UsedExcuse } from '../../../checkers/core/excuses.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import type { Reason } from '../../../results/outcome.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { CombinedConclusion } from '../../judge/conclusions.ts'
+import type { HuntLevel } from '../hunt/least.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
 import type { EarlierRun } from '../memory/run-log.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
-import type { Level } from '../sweep/agenda.ts'
 import type { Coverage } from './coverage.ts'
+import { describeOpenLevel } from './levels.ts'
 import { type RunChooser, Search, type SearchOptions } from './search.ts'
 
 export interface HuntOptions extends SearchOptions {
@@ -17,10 +20,10 @@ export interface HuntOptions extends SearchOptions {
   readonly campaign?: { run(search: Search, chooser: RunChooser): Promise<readonly Reason[]> } | undefined
   /** The runs of earlier hunts of the same build. They count towards the outcome. */
   readonly earlier?: readonly EarlierRun[] | undefined
-  /** The hunt has no verdict if it does not get through this level. */
-  readonly level?: Level | undefined
-  /** A shard may get none of the faults. */
-  readonly isShard?: boolean
+  /** The level with which the chooser ends. */
+  readonly level?: HuntLevel | undefined
+  /** Set if the user has given no budget. The hunt then goes on at least to the end of its least search. */
+  readonly isBudgetOpen?: boolean
   readonly expect?: string | undefined
   /** Called before and after each run. */
   readonly onChoice?: (chosen: ChosenRun) => void
@@ -37,7 +40,7 @@ export interface HuntResult {
 /** Executes runs until the first violation or the end of the budget. @throws UsageError if a run cannot be planned */
 export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
   const { chooser, coverage, campaign, maxRuns, level, expect, onProgress } = options
-  const search = new Search(options)
+  const search = new Search({ ...options, mayOverrun: options.isBudgetOpen ? chooser.isBelowLeast : undefined })
   for (const [chosen, result] of options.earlier ?? []) {
     search.count(chosen, result)
     coverage.addEarlier(chosen, result)
@@ -65,23 +68,33 @@ export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
     },
   }
   const more = campaign ? await campaign.run(search, watched) : await search.run(watched).then(() => [])
-  const hasEnded = chooser.hasEnded?.() ?? false
-  coverage.hasEnded = hasEnded && level === undefined
+  coverage.hasEnded = !level && chooser.hasEnded?.() === true
   coverage.search = chooser.summarize()
   const runs = coverage.runs.length
   const message = `ran ${runs} of ${maxRuns} runs before the time limit (--budget)`
   const isCutShort = runs < maxRuns && Number.isFinite(maxRuns) && search.leftMs <= 0
   const unfinished: Reason[] = isCutShort ? [{ code: 'not-run', message }] : []
-  const why = level && search.tally.counts.violation === 0 && doubtLevel(level, hasEnded, coverage, options)
-  if (why) unfinished.push({ code: 'too-few-verdicts', message: `level ${level} was not searched to its end: ${why}` })
-  return { coverage, violation, summary: search.conclude([...more, ...unfinished], expect) }
+  const reasons = [...more, ...unfinished]
+  // Any other reason says more than that the hunt has not got far.
+  if (search.conclude(reasons, undefined).outcome === 'valid') {
+    reasons.push(...coverage.search.least!.reasons)
+    if (reasons.length === 0) search.tally.excuse(...listExcuses(coverage, search))
+  }
+  return { coverage, violation, summary: search.conclude(reasons, expect) }
 }
 
-const doubtLevel = (level: Level, hasEnded: boolean, { search, runs }: Coverage, { isShard }: HuntOptions) => {
-  const { sweep } = search
-  if (!hasEnded) return 'the hunt ended first'
-  if (runs.length > 0 && runs.every(({ outcome }) => outcome !== 'valid')) return 'no run was valid'
-  if (sweep === undefined) return !isShard && 'no sample has shown a place for a fault; hunt for a time instead'
-  const isVain = sweep.levels.slice(0, level).some(({ done, undecided }) => undecided > done)
-  return isVain && 'most of its faults missed their place or had no verdict'
+const listExcuses = (coverage: Coverage, { tally }: Search): readonly UsedExcuse[] => {
+  const { least, sweep: { levels = [] } = {} } = coverage.search
+  const isCutOff = !coverage.hasEnded && (least!.level === 0 || !levels.at(-1)?.isComplete)
+  const used: UsedExcuse[] = [
+    { name: 'reused-result', count: coverage.earlierRuns },
+    {
+      name: 'outvoted-run',
+      count: tally.counts.unknown,
+      ...omitUndefined({ detail: tally.examples.unknown?.message }),
+    },
+    { name: 'cut-off-search', count: Number(isCutOff), ...omitUndefined({ detail: describeOpenLevel(levels)[0] }) },
+    ...least!.excuses,
+  ]
+  return used.filter(({ count }) => count > 0)
 }

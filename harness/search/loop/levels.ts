@@ -17,6 +17,8 @@ export interface LevelCoverage {
   readonly waiting: number
   /** The cases whose fault has missed its place, or whose run has no verdict. */
   readonly undecided: number
+  /** Those of them that have only missed their place. */
+  readonly missed: number
   /** How long one job would take for the waiting cases, at the pace so far. */
   readonly leftMs: number
 }
@@ -59,7 +61,8 @@ export const measureSweep = (sweep: Sweep, lacksSamples = false): SweepCoverage 
     const [done, waiting, undecided] = [count('covered') + count('impossible'), count('waiting'), count('undecided')]
     isComplete &&= waiting + undecided === 0
     const leftMs = Math.round(estimateLeftMs(sweep, tasks, level, true) + estimateLeftMs(sweep, tasks, level, false))
-    return { level, name: LEVEL_NAMES[level], isComplete, done, waiting, undecided, leftMs }
+    const missed = tasks.filter((one) => one.level === level && one.state === 'undecided' && one.isSound).length
+    return { level, name: LEVEL_NAMES[level], isComplete, done, waiting, undecided, missed, leftMs }
   })
   const units = measureUnits(tasks)
   // A search that has found no place for a fault has shown nothing.
@@ -148,12 +151,11 @@ const describeProgress = ({ isComplete, done, waiting, undecided, leftMs }: Leve
   ].join('; ')
 }
 
-/** The first line of a hunt without a violation. There must be levels. */
-export const formatHeadline = (levels: readonly LevelCoverage[], hasKnown = false): string => {
-  const none = hasKnown ? 'no new violation' : 'no violation'
+/** @example 'the search is complete up to level 1 (basic faults)' */
+export const describeLevelReached = (levels: readonly LevelCoverage[]): string => {
   const last = levels.findLast(({ isComplete }) => isComplete)
-  if (last) return `${none}; the search is complete up to ${nameLevel(last)}`
-  return `${none} so far, but ${nameLevel(levels[0]!)} is incomplete: ${describeProgress(levels[0]!)}`
+  if (last) return `the search is complete up to ${nameLevel(last)}`
+  return `${nameLevel(levels[0]!)} is incomplete: ${describeProgress(levels[0]!)}`
 }
 
 /** A part of a line of progress, if a level has cases left. */

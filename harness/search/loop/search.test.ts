@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { testExcuse } from '../../../checkers/testing/excuses.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import { Search } from './search.ts'
@@ -51,4 +52,27 @@ test.each([
   const schedule = { episodes: Array(faults).fill({ fault: 'kill' }) }
   await search.execute({ run: { ...run, schedule }, isSmall: true, isTrial: true })
   expect(search.conclude([], undefined).outcome).toBe(outcome)
+})
+
+testExcuse('dismissed-trial', 'a replica that loses a write when it is killed alone', async () => {
+  const search = createSearch([valid, lost, lost])
+  await search.execute({ run })
+  const schedule = { episodes: Array(1).fill({ fault: 'kill' }) }
+  await search.execute({ run: { ...run, schedule }, isSmall: true, isTrial: true })
+  return search.conclude([], undefined).outcome
+})
+
+testExcuse('unconfirmed-branch', 'a crash of a branch whose replay has no verdict', async () => {
+  const undecided = { ...failed, outcome: 'unknown', reasons: [{ code: 'not-recovered', message: 'n0' }] }
+  const search = createSearch([crashed, undecided, valid], 1)
+  await search.execute({ run, isSmall: true })
+  await search.execute({ run })
+  return search.conclude([], undefined).outcome
+})
+
+test('a search counts the branches and the trials that it has excused', async () => {
+  const search = createSearch([crashed, valid, crashed], 1)
+  await search.execute({ run, isSmall: true })
+  await search.execute({ run, isSmall: true, isTrial: true })
+  expect(search.tally.excuses.map(({ name }) => name)).toEqual(['unconfirmed-branch', 'dismissed-trial'])
 })

@@ -15,7 +15,6 @@ import {
   outcomeOfReason,
   type Reason,
 } from '../../../results/outcome.ts'
-import { pluralize } from '../../../results/report/text.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { backends, isQuick } from '../../backends/index.ts'
 import { monotonicMs } from '../../base/clock.ts'
@@ -31,7 +30,7 @@ import {
 import { type CombinedConclusion, OutcomeTally } from '../../judge/conclusions.ts'
 import { withExcuses } from '../../judge/record.ts'
 import type { PrintLine } from '../../run/progress.ts'
-import { type Hunt, hasPerformanceGoals } from '../hunt/draw.ts'
+import type { LeastCoverage } from '../hunt/least.ts'
 import type { ChosenRun, StrategyAccount } from '../hunt/scheduler.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
 import type { MapCase } from '../sweep/agenda.ts'
@@ -43,6 +42,8 @@ export interface RunChooser {
   next(): ChosenRun
   /** Whether nothing is left to try. */
   hasEnded?(): boolean
+  /** Whether further runs would bring the hunt closer to its least search. */
+  isBelowLeast?(): boolean
   /** The number of runs that have ended and wait in `learn`, without using a core. */
   countWaiting?(): number
   summarize(): SearchSummary
@@ -54,6 +55,8 @@ export interface SearchSummary {
   readonly strategies: readonly StrategyAccount[]
   /** What the systematic search has covered. Absent if there was none. */
   readonly sweep?: SweepCoverage | undefined
+  /** Absent until the search has begun. */
+  readonly least?: LeastCoverage
   /** What the runs have shown about the system, as phrases. */
   readonly learned: readonly string[]
 }
@@ -61,10 +64,10 @@ export interface SearchSummary {
 export interface SearchOptions {
   readonly executor: Pick<Executor, 'run' | 'backlog'>
   readonly backend: BackendName
-  /** If a fault that it names never takes effect, the search is inconclusive. */
-  readonly hunt?: Partial<Hunt>
   /** No run starts after this time, ms. */
   readonly budgetMs: number
+  /** While this holds, the budget does not apply. */
+  readonly mayOverrun?: (() => boolean) | undefined
   /** The maximum number of runs that the chooser plans. */
   readonly maxRuns: number
   /** Whether a known finding explains a violation. Such a run counts as valid. */
@@ -75,9 +78,6 @@ export interface SearchOptions {
 
 /** The search stops after this many errors in a row, because the next run would probably fail too. */
 const MAX_ERRORS = 3
-
-/** Each run draws only some of the named faults. After this many runs, every one of them must have taken effect. */
-const RUNS_FOR_ALL_FAULTS = 50
 
 const toFreshJob = (run: RunRecord): Job => ({ ...makeSearchJob(run), isPlanned: true, startsAnew: true })
 
@@ -128,14 +128,13 @@ export class Search {
   /** Counts all but the small runs. Those are many, and must not outvote the others. */
   private readonly fullRuns = new OutcomeTally()
   private readonly begunMs = monotonicMs()
-  private readonly effectiveFaults = new Set<string>()
   /** A violation that no replay has confirmed or refuted. */
   private doubt: Reason | undefined
-  /** The runs in which a fault could have taken effect. */
-  private attempts = 0
   private started = 0
   private errors = 0
   private isStopped = false
+  /** A run that a queue has withdrawn never reports back, so the search could wait for it for ever. */
+  private hasLostRun = false
 
   private readonly logs: ExcusedRuns
 
@@ -148,7 +147,8 @@ export class Search {
   }
 
   get leftMs(): number {
-    return this.options.budgetMs - this.tookMs
+    const { budgetMs, mayOverrun } = this.options
+    return !this.hasLostRun && mayOverrun?.() ? Infinity : budgetMs - this.tookMs
   }
 
   /** Executes the chooser's runs until the budget is used up. Errors from `chooser` propagate. */
@@ -185,6 +185,7 @@ export class Search {
       await (isSmall || mayBranch ? this.executeBranch(chosen) : executor.run(toFreshJob(run), signal)),
     )
     const { verdict } = result
+    this.hasLostRun ||= hasReason(verdict, 'not-run')
     if (verdict.outcome === 'interrupted' || hasReason(verdict, 'not-run')) return undefined
     this.count(chosen, await this.logs.keep(run, result))
     if (isSlow) printLine(`${name}: ${describeOutcome(result)}`, 'step')
@@ -199,17 +200,15 @@ export class Search {
   /** Counts a run towards the outcome. */
   count({ run, isSmall }: ChosenRun, result: RunResult): void {
     const { verdict, isDismissed } = result
-    if (isDismissed) return
     const name = `seed ${run.seed}`
+    if (isDismissed) {
+      this.tally.excuse({ name: 'dismissed-trial', count: 1, detail: name })
+      return
+    }
     // The run without calls only records the background traffic, and has nothing to judge.
     const isIdle = isSmall && run.schedule.calls?.length === 0 && run.schedule.episodes.length === 0
     if (!isIdle || verdict.outcome !== 'unknown') this.tally.add(verdict, name)
-    if (!isSmall || run.schedule.episodes.length > 0) this.attempts++
     if (!isSmall) this.fullRuns.add(verdict, name)
-    for (const fault of Object.keys(result.activity?.faults ?? {})) this.effectiveFaults.add(fault)
-    // In a store that syncs everything, only a crash at a sync can lose unsynced data.
-    const effective = result.activity?.effectiveEpisodes?.map((nth) => run.schedule.episodes[nth]?.plan) ?? []
-    if (effective.some((plan) => Object(plan).keeps)) this.effectiveFaults.add('lose-unsynced')
   }
 
   /** What keeps the search from being valid, however many of its runs are. */
@@ -224,7 +223,7 @@ export class Search {
 
   /** Computes the outcome of the search. @param more additional reasons that make the outcome not valid */
   conclude(more: readonly Reason[], expect: string | undefined): CombinedConclusion {
-    const reasons = [...more, ...this.listOwnReasons(), ...this.findIdleFaults()]
+    const reasons = [...more, ...this.listOwnReasons()]
     return this.tally.conclude(reasons, expect, this.fullRuns.runs > 0 ? this.fullRuns : undefined)
   }
 
@@ -247,7 +246,11 @@ export class Search {
       printLine(message)
       // A valid replay of a few calls shows that the snapshot was to blame. Otherwise the question stays open.
       const isExcused = isSmall && replay.verdict.outcome === 'valid' && result.cost?.restores !== 0
-      if (isExcused) return recorded
+      if (isExcused) {
+        const used = { name: 'unconfirmed-branch', count: 1, detail: describeResult(result) } as const
+        // In the verdict, the excuse also counts for the hunts that reuse this run.
+        return { ...recorded, verdict: { ...replay.verdict, excuses: [...(replay.verdict.excuses ?? []), used] } }
+      }
       this.doubt ??= { code: 'too-few-verdicts', message }
       return { ...recorded, isDoubted: true }
     }
@@ -267,22 +270,6 @@ export class Search {
       if (replay.verdict.valid === false) return replay
     }
     return undefined
-  }
-
-  private findIdleFaults(): readonly Reason[] {
-    const { counts } = this.tally
-    const runs = this.attempts
-    const needsFullRun = this.effectiveFaults.size === 0 || hasPerformanceGoals(this.options.hunt ?? {})
-    if (this.fullRuns.runs === 0 && needsFullRun && counts.valid > 0 && counts.violation === 0) {
-      const message = 'the search ended before its first full run; try a longer --budget, or more --runs'
-      return [{ code: 'fault-without-effect', message }]
-    }
-    const asked = new Set(this.options.hunt?.faults)
-    const idle = [...asked].filter((name) => !this.effectiveFaults.has(name))
-    if (idle.length === 0 || counts.valid === 0 || counts.violation > 0) return []
-    if (this.effectiveFaults.size > 0 && runs < RUNS_FOR_ALL_FAULTS) return []
-    const message = `${idle.join(', ')} took effect in none of ${pluralize(runs, 'run')}; try more runs, longer runs or more nodes`
-    return [{ code: 'fault-without-effect', message }]
   }
 
   private async runNext(chooser: Pick<RunChooser, 'next'>): Promise<void> {

@@ -2,8 +2,8 @@
 import { pluralize } from '../../../results/report/text.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { describeRun } from '../../executor/executor.ts'
+import type { HuntLevel, LeastCoverage } from '../hunt/least.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
-import type { Level } from '../sweep/agenda.ts'
 import type { Coverage } from './coverage.ts'
 import { describeOpenLevel, formatEffort, type LevelCoverage } from './levels.ts'
 import type { RunChooser } from './search.ts'
@@ -16,7 +16,8 @@ export interface StatusOptions {
   readonly coverage: Pick<Coverage, 'runs'>
   readonly budgetMs: number
   /** The level with which the hunt ends. */
-  readonly level: Level | undefined
+  readonly level: HuntLevel | undefined
+  readonly isBudgetOpen: boolean
   readonly jobs: number
 }
 
@@ -25,21 +26,32 @@ export class HuntStatus {
   chosen: ChosenRun | undefined
   private readonly begunMs = monotonicMs()
   private levels: readonly LevelCoverage[] = []
+  private least: LeastCoverage | undefined
   private countedMs = -Infinity
 
   constructor(private readonly options: StatusOptions) {}
 
   /** @example ['level 1: 13 of 193', 'about 2 min left'] */
   describeRest(): readonly string[] {
-    const { chooser, budgetMs, level, jobs } = this.options
+    const { chooser, budgetMs, isBudgetOpen, jobs } = this.options
     if (monotonicMs() - this.countedMs >= RECOUNT_MS) {
-      this.levels = chooser.summarize().sweep?.levels ?? []
+      const { sweep, least } = chooser.summarize()
+      this.levels = sweep?.levels ?? []
+      this.least = least
       this.countedMs = monotonicMs()
     }
-    const budgetLeftMs = Math.max(0, budgetMs - (monotonicMs() - this.begunMs))
+    const { least } = this
+    const isOverrun = isBudgetOpen && least?.isOpen === true
+    const level = isOverrun ? least.level : this.options.level
+    const budgetLeftMs = isOverrun ? Infinity : Math.max(0, budgetMs - (monotonicMs() - this.begunMs))
     const neededMs = this.levels.slice(0, level ?? 0).reduce((sum, { leftMs }) => sum + leftMs / jobs, 0) || Infinity
     const left = neededMs < budgetLeftMs ? `about ${formatEffort(neededMs)}` : formatEffort(budgetLeftMs)
-    return [...describeOpenLevel(this.levels), ...(Math.min(neededMs, budgetLeftMs) < Infinity ? [`${left} left`] : [])]
+    const due = least?.isOpen && least.level === 0 && least.missing[0] ? [`${least.missing.join(', ')} still due`] : []
+    return [
+      ...due,
+      ...describeOpenLevel(this.levels),
+      ...(Math.min(neededMs, budgetLeftMs) < Infinity ? [`${left} left`] : []),
+    ]
   }
 
   describe(): string {

@@ -37,12 +37,12 @@ export interface Shard {
 export const restrictToShard = (
   { index, of }: Shard = { index: 1, of: 1 },
   policy: SweepPolicy = { weigh: () => 0 },
-): Pick<ChooserOptions, 'policy' | 'seedOffset' | 'sampleSeed'> => {
+): Pick<ChooserOptions, 'policy' | 'seedOffset' | 'sampleSeed' | 'isShard'> => {
   const isOwn = (task: Task): boolean =>
     task.kind === 'probe' || task.level === 3 || Number.parseInt(nameCase(task).slice(0, 8), 16) % of === index - 1
   return {
     policy: { ...policy, weigh: (task) => (isOwn(task) ? policy.weigh(task) : undefined) },
     seedOffset: (index - 1) * SEEDS_PER_SHARD,
-    ...(of > 1 && { sampleSeed: 1 }),
+    ...(of > 1 && { sampleSeed: 1, isShard: true }),
   }
 }

@@ -65,11 +65,15 @@ const compareTasks = (a: Task, b: Task): number =>
   a.level - b.level || Number(b.isPacked ?? false) - Number(a.isPacked ?? false) || a.rank - b.rank
 
 export class SweepQueue {
+  /** The faults that the first level has. */
+  readonly basicFaults = new Set<string>()
   private readonly tasks = new Map<string, Task>()
   private readonly waiting = new Set<Task>()
   private readonly weights = new Map<Task, number>()
   private readonly done = new Map<Task, 'covered' | 'impossible'>()
   private readonly attempts = new Map<Task, Attempt>()
+  /** The tasks whose last run has shown nothing wrong, but for a fault without effect. */
+  private readonly sound = new Set<Task>()
   private readonly groupRanks = new Map<string, number>()
 
   constructor(private readonly policy: SweepPolicy = { weigh: () => 0 }) {}
@@ -87,6 +91,7 @@ export class SweepQueue {
     this.weights.set(task, weight)
     this.tasks.set(key, task)
     this.waiting.add(task)
+    if (task.level === 1) for (const { fault } of task.episodes) this.basicFaults.add(fault)
   }
 
   /**
@@ -130,6 +135,9 @@ export class SweepQueue {
   /** Records how a run of the task has ended. A later run without a violation does not erase an earlier violation. */
   noteResult(task: Task, result: RunResult): void {
     const attempt = toAttempt(result)
+    const { valid, reasons } = result.verdict
+    const isSound = valid !== 'unknown' || reasons.every(({ code }) => code === 'fault-without-effect')
+    this.sound[isSound ? 'add' : 'delete'](task)
     if (attempt.mark === 'broken' || this.attempts.get(task)?.mark !== 'broken') this.attempts.set(task, attempt)
   }
 
@@ -150,6 +158,7 @@ export class SweepQueue {
     return [...this.tasks.values()].map((task) => ({
       ...task,
       state: this.waiting.has(task) ? 'waiting' : (this.done.get(task) ?? 'undecided'),
+      isSound: this.sound.has(task),
     }))
   }
 }

@@ -181,6 +181,8 @@ export class Explorer {
     const learn = ({ recording, verdict }: RunResult): void => {
       // The recording of a run that failed to start has only the events of its start.
       if (recording === undefined || verdict.outcome === 'error') return
+      // Two calls at once are a case of their own, and show no places.
+      if (script.fromS === Infinity && verdict.valid === 'unknown') return
       agenda.finish(task)
       if (set && recording.calls[set.before.length]?.outcome === 'ok') this.options.searchedCalls.add(set.call.f)
       if (this.packer && !script.isCold && script.episodes.length === 0) this.addColdProbe(probe, recording)

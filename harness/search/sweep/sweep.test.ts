@@ -9,7 +9,7 @@ import { ConfigurationSampler } from '../hunt/configurations.ts'
 import { drawRun, type Hunt } from '../hunt/draw.ts'
 import { Knowledge } from '../hunt/knowledge.ts'
 import { Variety } from '../hunt/variety.ts'
-import { describeSweep, formatHeadline, measureSweep } from '../loop/levels.ts'
+import { describeLevelReached, describeSweep, measureSweep } from '../loop/levels.ts'
 import { SweepQueue, type Task } from './agenda.ts'
 import { Sweep } from './sweep.ts'
 
@@ -206,15 +206,15 @@ test('the basic faults at writes come first, then the other single faults, and t
     expect.arrayContaining(['request:hang-up READ', 'request:hang-up WRITE', 'request:lose-answer READ']),
   )
   expect(faults.at(-1)).toContain('+')
-  expect(formatHeadline(levels)).toBe('no violation; the search is complete up to level 3 (second faults)')
+  expect(describeLevelReached(levels)).toBe('the search is complete up to level 3 (second faults)')
 })
 
 test.each([
-  ['WRITE', /but level 1 .* is incomplete: .*; 1 missed/],
+  ['WRITE', /^level 1 .* is incomplete: .*; 1 missed/],
   ['READ', /complete up to level 1 /],
 ])('a fault that misses %s leaves its level incomplete, and the later ones', (words, headline) => {
   const { levels } = search(['request:lose-answer'], (run) => !describeFaults(run).includes(words))
-  expect(formatHeadline(levels)).toMatch(headline)
+  expect(describeLevelReached(levels)).toMatch(headline)
 })
 
 test.each([

@@ -58,6 +58,11 @@ export class Sweep {
     return this.calls.length > 0 && Math.min(...open) > level
   }
 
+  /** Whether such a task waits or is under way. */
+  hasOpenCase(isWanted: (task: Task) => boolean): boolean {
+    return this.running.values().some(isWanted) || this.agenda.has(isWanted)
+  }
+
   /** Adds the runs that follow from a run without faults. @param isBasic whether the first level must cover it */
   explore(sample: RunRecord, recording: Recording, isBasic: boolean, sets?: ExplorerOptions['sets']): void {
     const { knowledge, agenda, faults, configurations, searchedCalls } = this
