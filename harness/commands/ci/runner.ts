@@ -143,7 +143,12 @@ class Attempts {
         recordCase(this.one, failedResult({ spec: this.one.run, keep: 'never' }, classifyError(error))),
     )
     const isStopped = record.outcome === 'interrupted' && !signal.aborted
-    return { ...(isStopped ? this.leftOut('stopped:', 'was over') : record), tookMs: Math.round(monotonicMs() - begun) }
+    // A hunt that the budget has stopped still says how far it has got.
+    return {
+      ...record,
+      ...(isStopped && this.leftOut('stopped:', 'was over')),
+      tookMs: Math.round(monotonicMs() - begun),
+    }
   }
 
   private async runWithRetries(): Promise<CaseRecord> {
