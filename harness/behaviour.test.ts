@@ -82,6 +82,7 @@ const commands = [
   'replay findings/raft/RA3 --option bug=none',
   'replay findings/raft/RA3 --expect violation',
   'hunt raft --seeds 3 --time-limit 2',
+  'hunt raft --seeds 3 --time-limit 2 -f partition',
   'hunt raft --option bug=RA4 -w register -f partition --nodes 3 --time-limit 2 --rate 20 --jobs 1 --shrink-runs 3',
   'hunt raft --option bug=no-such-bug',
   'show',

@@ -42,7 +42,9 @@ test('a campaign counts one bug as one finding, which ends no hunt once it is kn
 test('a hunt whose page cannot be written warns, and keeps its verdict', async () => {
   mkdirSync(join(cwd, 'blocked'))
   writeFileSync(join(cwd, 'blocked/pages'), '')
-  const { exitCode, stderr } = await schism(...'hunt raft --seeds 1..1 --time-limit 2 --store blocked'.split(' '))
+  const { exitCode, stderr } = await schism(
+    ...'hunt raft -f kill --seeds 1..1 --time-limit 2 --store blocked'.split(' '),
+  )
   expect([exitCode, stderr]).toEqual([0, expect.stringContaining('could not write the page of this hunt')])
 })
 

@@ -217,7 +217,7 @@ test('test and hunt also write a JUnit file, and reject an unwritable path befor
   const found = await start([...sim, '--plan', plan, '--junit', 'test.xml'])
   expect(found.exitCode).toBe(1)
   expect(fileOf('test.xml')).toMatch(/<failure type="violation" message="raft answered a read with a stale value /)
-  const hunt = ['hunt', 'raft', '--seeds', '1..1', '--time-limit', '2', '--jobs', '1', '--quiet']
+  const hunt = ['hunt', 'raft', '-f', 'kill', '--seeds', '1..1', '--time-limit', '2', '--jobs', '1', '--quiet']
   const hunted = await start([...hunt, '--junit', 'hunt.xml'])
   expect(hunted.exitCode).toBe(0)
   expect(fileOf('hunt.xml')).toMatch(/<testcase name="hunt raft" classname="raft.any" [^>]*\/>/)

@@ -70,8 +70,16 @@ describe('a hunt', () => {
   test('is unknown if none of the named faults takes effect', async () => {
     const tooShort = '--seeds 1..2 --time-limit 1 --nodes 1 --faults wipe --json'.split(' ')
     const { exitCode, stdout } = await schism('hunt', 'raft', ...tooShort)
-    expect(JSON.parse(stdout).reasons).toMatchObject([{ code: 'fault-without-effect' }])
+    expect(JSON.parse(stdout).reasons).toMatchObject([{ code: 'search-incomplete' }])
     expect(exitCode).toBe(2)
+  })
+
+  test('ends at level 0 as soon as the usual faults have hit, and says so first', async () => {
+    const { exitCode, stdout } = await schism(...'hunt outbox --level 0 --time-limit 1 --rate 20 --jobs 1'.split(' '))
+    expect([exitCode, stdout]).toEqual([
+      0,
+      expect.stringMatching(/^no violation; hit by partition, kill, pause, clock-/),
+    ])
   })
 
   test('counts a fault that its short form has named', async () => {
@@ -81,7 +89,7 @@ describe('a hunt', () => {
   })
 
   test('exits with 2 if an expected violation is missing, and with 0 if nothing is found', async () => {
-    const short = ['hunt', 'raft', '--seeds', '1..1', '--time-limit', '2', '--jobs', '1', '--quiet']
+    const short = ['hunt', 'raft', '-f', 'kill', '--seeds', '1..1', '--time-limit', '2', '--jobs', '1', '--quiet']
     const quiet = await schism(...short)
     expect([quiet.exitCode, quiet.stderr]).toEqual([0, ''])
     const tooMany = ['--seeds', '1..100000', '--time-limit', '2', '--quiet', '--budget', '1s']

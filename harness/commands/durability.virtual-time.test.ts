@@ -109,8 +109,8 @@ test('a hunt of a correct store completes all levels, and ends by itself', async
   expect(output).not.toContain('its replay is')
 })
 
-test('the headline says that the first level is incomplete', async () => {
-  expect(await hunt('none', '--runs 12')).toMatch(/^0 .*but level 1 \(basic faults\) is incomplete: \d+ of /)
+test('a hunt that ends within the first level has no verdict, and says so first', async () => {
+  expect(await hunt('none', '--runs 12')).toMatch(/^2 .*no verdict; level 1 \(basic faults\) is incomplete: \d+ of /)
 })
 
 test.each([

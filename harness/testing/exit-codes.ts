@@ -119,7 +119,7 @@ const finding: Scenario = { ...scenarios.violation!, mode: '@mode' }
 const describeSearch = (scenario: Scenario): readonly string[] =>
   scenario.isInterrupted
     ? describeRun({ ...scenario, parameters: {} })
-    : [...describeRun(scenario), '--runs=2', '--shrink-runs=0']
+    : [...describeRun({ parameters: { faults: 'pause' }, ...scenario }), '--runs=2', '--shrink-runs=0']
 
 const commands: Readonly<Record<string, (scenario: Scenario) => Promise<readonly string[]>>> = {
   test: async (scenario) => ['test', ...describeRun(scenario)],

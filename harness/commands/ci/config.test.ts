@@ -47,6 +47,14 @@ describe('a configuration', () => {
     expect(one!.hunt).toMatchObject({ shrinkRuns: 0 })
   })
 
+  test.each([
+    ['level-0', '--level 0'],
+    ['level-0,5s', '--budget 5s --level 0'],
+  ])('takes the limit %s', async (hunt, options) => {
+    const [one] = await casesIn({ runs: [{ system: 'raft', hunt }] })
+    expect(one!.run.command).toBe(`npx schism hunt raft ${options} --all`)
+  })
+
   test('gives a hunt the workload and the options of the finding that is its plan', async () => {
     const plan = relative(folder, join(import.meta.dirname, '../../../corpus/findings/raft/RA3/plan.json'))
     const [one] = await casesIn({ runs: [{ system: 'raft', hunt: '5s', plan }] })

@@ -169,7 +169,7 @@ test('malformed entries and forged results neither stop a hunt nor change what i
   await redis.set('schism:sessions:broken', '{')
   await redis.set('schism:sessions:empty', signer.seal('schism:sessions:empty', '{}'))
   await redis.rpush('schism:sessions:list', 'x')
-  const hunt = ['hunt', 'outbox', '--time-limit', '1', '--seeds', '1..6', '--json']
+  const hunt = ['hunt', 'outbox', '--time-limit', '1', '--faults', 'partition', '--seeds', '1..6', '--json']
   const hunting = schism(...hunt, '--queue', queue.address)
   await expect.poll(() => redis.keys('schism:*-sim:run-1')).toHaveLength(1)
   const { id } = (await openSessionRegistry(channel).list())[0]!

@@ -48,7 +48,7 @@ afterAll(async () => {
   rmSync(cwd, { recursive: true })
 })
 const schism = commandIn({ cwd, env: queueEnv })
-const HUNT = ['hunt', 'outbox', '--time-limit', '1', '--rate', '20', '--json']
+const HUNT = ['hunt', 'outbox', '--time-limit', '1', '--rate', '20', '--faults', 'partition,kill', '--json']
 
 test('each run counts once, although a worker is killed and Redis loses everything', async () => {
   const [doomed, survivor] = await Promise.all([

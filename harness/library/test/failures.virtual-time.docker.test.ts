@@ -143,7 +143,7 @@ test.each([
 
 test('the correct API survives these faults, and each branch starts from a snapshot', async () => {
   const faults = [...MISTAKES.map(([, fault]) => fault), 'request:stop', 'request:cut-answer']
-  const { outcome, coverage, trials } = await hunt('none', `--faults ${faults} --runs 24`)
+  const { outcome, coverage, trials } = await hunt('none', `--faults ${faults} --level 1`)
   expect([outcome, Object.keys(coverage.faults).sort()]).toEqual(['valid', faults.sort()])
   expect(trials.some((one: { faults: object }) => Object.keys(one.faults).length > 2)).toBe(true)
   for (const { strategy, cost } of trials) if (strategy === 'systematic') expect(cost.boots).toBe(0)

@@ -15,14 +15,14 @@ const RESTART_ABILITIES = ['processes', 'volume', 'breakpoint', 'disk-rate']
 /** Leaders are polled four times a second, so shorter measurements are imprecise. */
 const FAILOVER_S = { assumed: 2, shortest: 0.5 }
 
-/** Whether a system consists of three or more replicas, as opposed to an application or a single server. */
-export const isReplicated = ({ nodes }: Hunt, { members, sizes, dependencies = [] }: System): boolean => {
+/** Whether a system consists of at least `least` replicas, as opposed to an application or a single server. */
+export const isReplicated = ({ nodes }: Hunt, { members, sizes, dependencies = [] }: System, least = 3): boolean => {
   const all = members(nodes ?? sizes.default)
   const replicas = listReplicas(all)
   const isReplica = (group: string): boolean =>
     all.some(({ name, role, service }) => replicas.includes(name) && [role, service].includes(group))
   // Replicas may wait for each other at their start. The workers of an application wait for a database.
-  return replicas.length >= 3 && dependencies.every(({ from, to }) => !isReplica(from) || isReplica(to))
+  return replicas.length >= least && dependencies.every(({ from, to }) => !isReplica(from) || isReplica(to))
 }
 
 export class Knowledge {

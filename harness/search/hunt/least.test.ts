@@ -6,6 +6,7 @@ import type { RunRecord } from '../../../results/run.ts'
 import { createTestFolder } from '../../../results/testing/folders.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import type { Job, RunResult } from '../../executor/executor.ts'
+import { chooseRuns } from '../../testing/chosen-runs.ts'
 import { Coverage } from '../loop/coverage.ts'
 import { formatHeadline } from '../loop/headline.ts'
 import { runHunt } from '../loop/hunt.ts'
@@ -33,7 +34,9 @@ const play = async (hunt: Hunt, { level, maxRuns, store, idle, misses, ...code }
   const worker = openWorker({ requests: ['WRITE'], ...code })
   const run = async (job: Job): Promise<RunResult> => {
     const result = await worker.executor.run(job, worker.signal)
-    const faults = Object.entries(result.activity!.faults).filter(([name]) => !idle?.test(name) && !misses?.(result.run!))
+    const faults = Object.entries(result.activity!.faults).filter(
+      ([name]) => !idle?.test(name) && !misses?.(result.run!),
+    )
     const activity = { ...result.activity!, faults: Object.fromEntries(faults), together: {}, situations: [] }
     return { ...result, activity, verdict: { ...result.verdict, notes: [] } }
   }
@@ -123,6 +126,21 @@ describe('a hunt of replicas', () => {
     const named = { ...replicas, faults: ['slow', 'clock-jump'] }
     expect((await play(named)).result).toBe('0')
     expect((await play(named, { maxRuns: 3, idle: /clock/ })).result).toBe('2 search-incomplete')
+  })
+
+  test('needs level 1 and the usual faults if they are only two', async () => {
+    const { result, headline } = await play({ ...replicas, system: 'redis', backend: 'virtual-time', nodes: 2 })
+    expect([result, headline]).toEqual([
+      '0',
+      expect.stringMatching(/complete up to level 1 .*; hit by partition, kill/),
+    ])
+  })
+
+  test.each([1, 2, 3])('gets the usual faults within a few simulated runs (seed %i)', (seed) => {
+    const hunt: Hunt = { system: 'outbox', backend: 'sim', options: {}, timeLimitS: 1 }
+    const chooser = createChooser(hunt, { nextSeed: 100 * seed }, catalog)
+    chooseRuns(chooser, 12)
+    expect(chooser.summarize().least).toMatchObject({ missing: [], isOpen: false })
   })
 
   test('needs no fault that its backend lacks', async () => {

@@ -5,6 +5,7 @@
  * - An application, a visit or a storage engine must get through level 1 of the systematic search.
  * - Replicas have too many cases for that. Unless the user names faults, they need the usual ones instead, as far as
  *   the hunt can inject them. The same holds with level 0, in the simulation, and where level 1 has no fault.
+ * - A pair of replicas needs both.
  */
 import type { UsedExcuse } from '../../../checkers/core/excuses.ts'
 import { DURABILITY } from '../../../checkers/run/durability.ts'
@@ -18,7 +19,7 @@ import type { Level } from '../sweep/agenda.ts'
 import type { Sweep } from '../sweep/sweep.ts'
 import type { ConfigurationSampler } from './configurations.ts'
 import { buildHuntTopology, findPlannableFaults, hasPerformanceGoals, hasUserSchedule, possibleFaults } from './draw.ts'
-import type { Knowledge } from './knowledge.ts'
+import { isReplicated, type Knowledge } from './knowledge.ts'
 import type { ChosenRun } from './scheduler.ts'
 
 /** Level 0 asks only that the usual faults hit the system. */
@@ -28,6 +29,8 @@ export type HuntLevel = 0 | Level
 const USUAL_FAULTS = ['partition', 'kill', 'pause']
 /** The hunt gives up on the missing faults after this many full runs in a row without one of them. */
 const PATIENCE = { planned: 6, drawn: 50 }
+/** Runs that are drawn are cheap, and mostly bring the usual faults by chance. One of this many is kept to them. */
+const DRAWS_PER_TURN = 4
 /** A request of a timer or of a new connection may not recur. This share of level 1 may miss its place. */
 const MAX_MISSED_SHARE = 0.1
 
@@ -43,7 +46,7 @@ export interface LeastOptions {
   readonly level?: HuntLevel | undefined
   /** A shard may get none of the faults. */
   readonly isShard?: boolean
-  /** Whether the chooser plans runs for the missing faults. Otherwise they come by chance. */
+  /** Whether each full run begins with the missing faults. Otherwise the runs are drawn. */
   readonly isPlanned: boolean
   readonly sweep: Sweep
   /** The samples of the systematic search, or why the hunt has none. */
@@ -97,7 +100,8 @@ export class LeastSearch {
 
   /** The faults that the next full run should have. */
   listDue(): readonly string[] {
-    return this.isPatient ? this.listMissing().map((want) => want[this.vainRuns % want.length]!) : []
+    const isTurn = this.options.isPlanned || this.vainRuns % DRAWS_PER_TURN === 2
+    return this.isPatient && isTurn ? this.listMissing().map((want) => want[this.vainRuns % want.length]!) : []
   }
 
   /** Returns the run, which then reports its result here. */
@@ -147,12 +151,12 @@ export class LeastSearch {
   }
 
   private get leastLevel(): 0 | 1 {
-    const { hunt, isReplicated } = this.knowledge
+    const { hunt, isVisit } = this.knowledge
     const { level, sweep, samples } = this.options
     const hasLevels = !isQuick(hunt.backend) && !testsHosts(hunt) && !hasUserSchedule(hunt) && sweep.faults.length > 0
     // Only its samples or its rules show that a program keeps data.
     const mayBeStateless = testsProgram(hunt) && typeof samples === 'string' && !this.isStore
-    return level !== 0 && hasLevels && !isReplicated && !mayBeStateless ? 1 : 0
+    return level !== 0 && hasLevels && (isVisit || !this.knowledge.isReplicated) && !mayBeStateless ? 1 : 0
   }
 
   private isSearching(level: HuntLevel): boolean {
@@ -188,12 +192,13 @@ export class LeastSearch {
   }
 
   private listWanted(): readonly Want[] {
-    const { hunt, isVisit } = this.knowledge
+    const { hunt, isVisit, system } = this.knowledge
     const { basicFaults } = this.options.sweep.agenda
     if (hunt.faults) return hunt.faults.map((name) => [name])
     // Each run of a plan has no verdict unless its faults take effect.
     if ((hunt.planFile ?? hunt.template) !== undefined) return []
-    if (this.leastLevel === 1 && (basicFaults.size > 0 || this.isSearching(1))) return []
+    const isLevelEnough = isVisit || !isReplicated(hunt, system, 2)
+    if (this.leastLevel === 1 && isLevelEnough && (basicFaults.size > 0 || this.isSearching(1))) return []
     return isVisit
       ? [...basicFaults].map((name) => [name])
       : this.usual.getOrInsertComputed(`${hunt.abilities}`, this.listUsual)

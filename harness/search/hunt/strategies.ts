@@ -50,12 +50,15 @@ const limitWork = ({ run, ...chosen }: ChosenRun, catalog: Catalog): ChosenRun =
   return { ...chosen, run: { ...run, schedule: { maxSystemCalls, ...run.schedule } } }
 }
 
-/** Draws each run from its seed alone. @param refusal why the other strategies have no runs */
+/**
+ * Draws each run from its seed. In the simulation, some runs keep to the faults that the least search still lacks.
+ * @param refusal why the other strategies have no runs
+ */
 const createRandomChooser = (
   hunt: Hunt,
   takeSeed: () => number,
   catalog: Catalog,
-  level?: HuntLevel,
+  { level, hasFixedSeeds }: ChooserOptions,
   refusal?: string,
 ): RunChooser => {
   const knowledge = new Knowledge(hunt, catalog)
@@ -65,9 +68,13 @@ const createRandomChooser = (
     sweep: new Sweep(knowledge),
     samples: refusal ?? '',
   })
+  const draw = (): ChosenRun => {
+    const faults = hasFixedSeeds || hasUserSchedule(hunt) ? [] : least.listDue()
+    return limitWork({ run: drawRun(faults[0] ? { ...hunt, faults } : hunt, takeSeed(), catalog) }, catalog)
+  }
   const scheduler = new StrategyScheduler([
     ...(refusal ? Object.keys(SHARES.other).map((name) => ({ name, share: () => 1, next: () => refusal })) : []),
-    { name: 'random', share: () => 1, next: () => limitWork({ run: drawRun(hunt, takeSeed(), catalog) }, catalog) },
+    { name: 'random', share: () => 1, next: draw },
   ])
   return {
     next: () => least.follow(scheduler.next()),
@@ -81,18 +88,11 @@ export const createChooser = (
   hunt: Hunt,
   state: ChooserState,
   catalog: Catalog,
-  {
-    isTimeLimitOpen = false,
-    hasFixedSeeds,
-    level,
-    isShard = false,
-    policy,
-    seedOffset = 0,
-    sampleSeed,
-  }: ChooserOptions = {},
+  options: ChooserOptions = {},
 ): RunChooser => {
+  const { isTimeLimitOpen = false, hasFixedSeeds, level, isShard = false, policy, seedOffset = 0, sampleSeed } = options
   const takeNew = (): number => (state.nextSeed++ + seedOffset) % (MAX_SEED + 1)
-  const onlyRandom = (refusal?: string) => createRandomChooser(hunt, takeNew, catalog, level, refusal)
+  const onlyRandom = (refusal?: string) => createRandomChooser(hunt, takeNew, catalog, options, refusal)
   if (isQuick(hunt.backend)) return onlyRandom()
   if (hasFixedSeeds) return onlyRandom('with --seeds, each run depends on its seed alone')
   if (hasUserSchedule(hunt)) return onlyRandom('you have said when or where the faults act')
@@ -117,7 +117,7 @@ export const createChooser = (
   // With replicas or several workloads, there is always another order of events or another option to try.
   const canEnd = !knowledge.isReplicated && variety.workloads.length === 1
   // A store has no links to slow down, so nothing else is worth a run before its crash states.
-  const levelShares = { ...LEVEL_SHARES, ...(testsProgram(hunt) && { 1: Infinity }) }
+  const levelShares = { ...LEVEL_SHARES, ...(testsProgram(hunt) && level !== 0 && { 1: Infinity }) }
   const isLate = !knowledge.isReplicated && (!testsProgram(hunt) || hunt.nodes === 1)
   const isUrgent = (): boolean => least.isUrgent
   // Several workloads keep a hunt from ending, but their first level is still due.
