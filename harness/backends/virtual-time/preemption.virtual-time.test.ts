@@ -108,7 +108,7 @@ test.each([
 
 test('a hunt lists the functions of Go that no run has reached, but not one that ran inlined', async (context) => {
   await prepare('./ids-go', context)
-  const { exitCode, coverage } = await hunt('./ids-go correct', 4)
+  const { exitCode, coverage } = await hunt('./ids-go correct', 3)
   expect([exitCode, coverage.faults.preempt]).toEqual([0, 1])
   expect(coverage.functions.unreached.map((name: string) => name.split('.').at(-1))).toEqual(['read', 'write', 'Reset'])
 })

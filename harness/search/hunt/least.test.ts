@@ -25,12 +25,14 @@ interface Setting extends Partial<Code> {
   readonly store?: string
   /** A fault that the system never meets. */
   readonly idle?: RegExp
+  /** Replaces fields of the calls of the made-up worker. */
+  readonly call?: object
   /** Whether the faults of a run miss their place. */
   readonly misses?: (run: RunRecord) => boolean
 }
 
 /** Without `maxRuns`, the default budget is over at the start. */
-const play = async (hunt: Hunt, { level, maxRuns, store, idle, misses, ...code }: Setting = {}) => {
+const play = async (hunt: Hunt, { level, maxRuns, store, idle, misses, call, ...code }: Setting = {}) => {
   const worker = openWorker({ requests: ['WRITE'], ...code })
   const run = async (job: Job): Promise<RunResult> => {
     const result = await worker.executor.run(job, worker.signal)
@@ -38,7 +40,8 @@ const play = async (hunt: Hunt, { level, maxRuns, store, idle, misses, ...code }
       ([name]) => !idle?.test(name) && !misses?.(result.run!),
     )
     const activity = { ...result.activity!, faults: Object.fromEntries(faults), together: {}, situations: [] }
-    return { ...result, activity, verdict: { ...result.verdict, notes: [] } }
+    const recording = { ...result.recording!, calls: result.recording!.calls.map((one) => ({ ...one, ...call })) }
+    return { ...result, activity, recording, verdict: { ...result.verdict, notes: [] } }
   }
   const options = { ...worker, executor: { ...worker.executor, run }, hunt, catalog, choosing: { level } }
   const memory = store === undefined ? undefined : new HuntMemory({ ...options, store, excuses: '', warn: expect.fail })
@@ -129,7 +132,8 @@ describe('a hunt of replicas', () => {
   })
 
   test('needs level 1 and the usual faults if they are only two', async () => {
-    const { result, headline } = await play({ ...replicas, system: 'redis', backend: 'virtual-time', nodes: 2 })
+    const pair: Hunt = { ...application, system: 'mariadb', workload: 'register', nodes: 2 }
+    const { result, headline } = await play(pair, { call: { f: 'write', value: 1 } })
     expect([result, headline]).toEqual([
       '0',
       expect.stringMatching(/complete up to level 1 .*; hit by partition, kill/),
