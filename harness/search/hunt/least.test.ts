@@ -25,14 +25,15 @@ interface Setting extends Partial<Code> {
   readonly store?: string
   /** A fault that the system never meets. */
   readonly idle?: RegExp
-  /** Replaces fields of the calls of the made-up worker. */
+  /** Replace fields of the calls and the requests of the made-up worker. */
   readonly call?: object
+  readonly link?: object
   /** Whether the faults of a run miss their place. */
   readonly misses?: (run: RunRecord) => boolean
 }
 
 /** Without `maxRuns`, the default budget is over at the start. */
-const play = async (hunt: Hunt, { level, maxRuns, store, idle, misses, call, ...code }: Setting = {}) => {
+const play = async (hunt: Hunt, { level, maxRuns, store, idle, misses, call, link, ...code }: Setting = {}) => {
   const worker = openWorker({ requests: ['WRITE'], ...code })
   const run = async (job: Job): Promise<RunResult> => {
     const result = await worker.executor.run(job, worker.signal)
@@ -40,7 +41,11 @@ const play = async (hunt: Hunt, { level, maxRuns, store, idle, misses, call, ...
       ([name]) => !idle?.test(name) && !misses?.(result.run!),
     )
     const activity = { ...result.activity!, faults: Object.fromEntries(faults), together: {}, situations: [] }
-    const recording = { ...result.recording!, calls: result.recording!.calls.map((one) => ({ ...one, ...call })) }
+    const { calls, events } = result.recording!
+    const recording = {
+      calls: calls.map((one) => ({ ...one, ...call })),
+      events: events.map((one) => ({ ...one, ...link })),
+    }
     return { ...result, activity, recording, verdict: { ...result.verdict, notes: [] } }
   }
   const options = { ...worker, executor: { ...worker.executor, run }, hunt, catalog, choosing: { level } }
@@ -133,7 +138,7 @@ describe('a hunt of replicas', () => {
 
   test('needs level 1 and the usual faults if they are only two', async () => {
     const pair: Hunt = { ...application, system: 'mariadb', workload: 'register', nodes: 2 }
-    const { result, headline } = await play(pair, { call: { f: 'write', value: 1 } })
+    const { result, headline } = await play(pair, { call: { f: 'write', value: 1 }, link: { from: 'm1', to: 'm2' } })
     expect([result, headline]).toEqual([
       '0',
       expect.stringMatching(/complete up to level 1 .*; hit by partition, kill/),

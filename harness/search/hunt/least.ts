@@ -192,16 +192,22 @@ export class LeastSearch {
   }
 
   private listWanted(): readonly Want[] {
-    const { hunt, isVisit, system } = this.knowledge
+    const { hunt, isVisit } = this.knowledge
     const { basicFaults } = this.options.sweep.agenda
     if (hunt.faults) return hunt.faults.map((name) => [name])
     // Each run of a plan has no verdict unless its faults take effect.
     if ((hunt.planFile ?? hunt.template) !== undefined) return []
-    const isLevelEnough = isVisit || !isReplicated(hunt, system, 2)
-    if (this.leastLevel === 1 && isLevelEnough && (basicFaults.size > 0 || this.isSearching(1))) return []
+    if (this.leastLevel === 1 && !this.isPair && (basicFaults.size > 0 || this.isSearching(1))) return []
     return isVisit
       ? [...basicFaults].map((name) => [name])
       : this.usual.getOrInsertComputed(`${hunt.abilities}`, this.listUsual)
+  }
+
+  /** A primary and its replica may have different roles. */
+  private get isPair(): boolean {
+    const { hunt, system, isVisit } = this.knowledge
+    const hasPrimary = system.primaries !== undefined && system.dependencies === undefined
+    return !isVisit && (isReplicated(hunt, system, 2) || (hasPrimary && (hunt.nodes ?? system.sizes.default) > 1))
   }
 
   private readonly listUsual = (): readonly Want[] => {
