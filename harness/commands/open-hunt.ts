@@ -62,7 +62,7 @@ export interface OpenedHunt extends SearchOptions, Executors {
 export interface HuntRequest extends SystemRequest {
   /** The maximum number of runs. Default: as many as fit in the time budget. */
   readonly runs?: number | undefined
-  /** The hunt ends with this level of the systematic search, and by default has no time limit. Level 0 uses up a given limit. */
+  /** The hunt ends with this level, and by default has no time limit. With level 0, it uses up a given limit. */
   readonly level?: HuntLevel | undefined
   /** The time limits of the search and of minimizing, ms; the defaults depend on the backend. */
   readonly budgetMs?: number | undefined
