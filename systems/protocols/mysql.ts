@@ -35,16 +35,14 @@ export default {
       serializable: 'serializable',
     },
     open: (target, level) =>
-      prepareConnection(Connection.open(target.node, undefined, loginOf(target)), async (connection) => {
-        if (level !== undefined)
-          await connection.run({
-            name: 'level',
-            text: `SET SESSION TRANSACTION ISOLATION LEVEL ${level}`,
-          })
-        // A replica accepts writes from root and would then diverge, so make the session read-only.
-        if (!(await dialect.isWritable(connection)))
-          await connection.run({ name: 'obey', text: 'SET SESSION TRANSACTION READ ONLY' })
-      }),
+      prepareConnection(
+        Connection.open(target.node, undefined, loginOf(target)).then((one) => one.isolate(level)),
+        async (connection) => {
+          // A replica accepts writes from root and would then diverge, so make the session read-only.
+          if (!(await dialect.isWritable(connection)))
+            await connection.run({ name: 'obey', text: 'SET SESSION TRANSACTION READ ONLY' })
+        },
+      ),
     openFirst: (target) => {
       const { database, ...login } = loginOf(target)
       const name = quoted(database)

@@ -17,12 +17,15 @@ const open = ({ node, environment, argument, namespace: schema }: Target, isolat
   const database = readFirstVariable(environment, 'POSTGRES_DB', 'POSTGRESQL_DATABASE', 'PGDATABASE') ?? user
   const password = argument || readFirstVariable(environment, 'POSTGRES_PASSWORD', 'POSTGRESQL_PASSWORD', 'PGPASSWORD')
   const login = { user, database, ...(password === undefined ? {} : { password }) }
-  return prepareConnection(Connection.open(node, { login, isolation, schema }), async (connection) => {
-    if (schema === undefined) return
-    // Verify search_path, because a connection pooler may drop it. Clients would then write to the user's own tables.
-    const [[path] = []] = await connection.run({ name: 'path', text: 'SHOW search_path' })
-    if (path !== schema) throw new BrokenClient(`${node.name} has the search_path ${path}: expected ${schema}`)
-  })
+  return prepareConnection(
+    Connection.open(node, { login, isolation, schema, mayBePooled: true }),
+    async (connection) => {
+      if (schema === undefined) return
+      // Verify search_path, because a connection pooler may drop it. Clients would then write to the user's own tables.
+      const [[path] = []] = await connection.run({ name: 'path', text: 'SHOW search_path' })
+      if (path !== schema) throw new BrokenClient(`${node.name} has the search_path ${path}: expected ${schema}`)
+    },
+  )
 }
 
 export default {

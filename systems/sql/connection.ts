@@ -3,7 +3,7 @@
  * before its COMMIT was sent certainly did not happen, whatever the error. The failure of a COMMIT or of a single
  * statement is definite only for the errors that each database lists in its `errors.ts`.
  */
-import { type Call, DefiniteError } from '../../harness/index.ts'
+import { BrokenClient, type Call, DefiniteError } from '../../harness/index.ts'
 import { getErrorMessage, type PerformCall } from '../shared/clients.ts'
 
 /**
@@ -24,6 +24,7 @@ export type Row = readonly unknown[]
 export interface Connection {
   /** Executes a statement in the open transaction, or on its own. @throws what the driver throws */
   run(statement: Statement, values?: readonly (string | number)[]): Promise<readonly Row[]>
+  /** @throws BrokenClient if the connection's isolation level is not in force, or the driver's error */
   begin(): Promise<void>
   /** Commits the transaction. @throws DefiniteError if the server rolled it back instead, or the driver's error */
   commit(): Promise<void>
@@ -41,6 +42,22 @@ export interface SqlSession {
 
 /** Implements one data type in SQL: given a client's connections, it returns the function that executes calls. */
 export type SqlDataType<C extends Call> = (session: SqlSession) => PerformCall<C>
+
+/** The weakest first. */
+const LEVELS = ['read uncommitted', 'read committed', 'repeatable read', 'serializable']
+
+/**
+ * Checks the level that a server reports in a transaction. It may be stronger, as the SQL standard allows.
+ * @throws BrokenClient otherwise, because an anomaly would then say nothing about the level that the test claims
+ */
+export const requireIsolation = (asked: string, reported: unknown): void => {
+  const rank = (level: unknown): number => LEVELS.indexOf(String(level).toLowerCase().replace('-', ' '))
+  if (rank(reported) >= rank(asked)) return
+  throw new BrokenClient(
+    `a transaction asked for the isolation level ${asked}, but the server reports ${JSON.stringify(reported) ?? 'none'}; ` +
+      'connect without the pooler or proxy, or choose a level that the server has with --option isolation=LEVEL',
+  )
+}
 
 /** Executes a single statement without a transaction. @throws DefiniteError when it certainly changed nothing */
 export const runAutocommit = async (
@@ -64,7 +81,7 @@ export const runTransaction = async <T>(connection: Connection, work: () => Prom
   } catch (error) {
     // Closing the connection releases the locks of the transaction.
     connection.close()
-    if (error instanceof DefiniteError) throw error
+    if (error instanceof DefiniteError || error instanceof BrokenClient) throw error
     throw new DefiniteError(getErrorMessage(error), { cause: error })
   }
   try {

@@ -77,9 +77,9 @@ export default defineSystem({
     open: ({ node }) => Connection.open(node),
     promiseOf: () => transactions.model,
   }),
-  clients: createSqlClients(
+  clients: createSqlClients<typeof galeraOptions>(
     () => dialect,
-    ({ node }) => Connection.open(node),
+    async ({ node, options }) => (await Connection.open(node)).isolate(options.isolation),
   ),
   claims: () => buildSqlClaims({ register: noStaleReads, set: noLostTransactions, transactions }),
 })

@@ -5,7 +5,13 @@
 import { connect, type Socket } from 'node:net'
 import mysql from 'mysql2/promise'
 import { type ClusterNode, DefiniteError } from '../../../harness/index.ts'
-import { CONNECT_LIMIT_MS, type Row, type Connection as SqlConnection, type Statement } from '../connection.ts'
+import {
+  CONNECT_LIMIT_MS,
+  type Row,
+  requireIsolation,
+  type Connection as SqlConnection,
+  type Statement,
+} from '../connection.ts'
 import { classifyError } from './errors.ts'
 import { DATABASE, SERVER_PORT, USER } from './nodes.ts'
 
@@ -18,6 +24,11 @@ export interface Login {
 const own: Login = { user: USER, database: DATABASE }
 
 export class Connection implements SqlConnection {
+  /** In SQL syntax. Without one, transactions have the level of the session. */
+  private isolation: string | undefined
+  /** MySQL and MariaDB have different names for the variable with the level. */
+  private isolationVariable: string | undefined
+
   private constructor(
     private readonly connection: mysql.Connection,
     private readonly socket: Socket,
@@ -53,8 +64,30 @@ export class Connection implements SqlConnection {
     return Array.isArray(rows) ? (rows as unknown as readonly Row[]) : []
   }
 
+  /** Sets the level of all transactions, such as `repeatable-read` or `repeatable read`. */
+  isolate(level: string | undefined): this {
+    this.isolation = level?.replace('-', ' ')
+    return this
+  }
+
+  /**
+   * A pooler may give each transaction another session, so the level is read inside the transaction. It is set for the
+   * session, because no variable shows the level of a single transaction. Neither statement takes a snapshot.
+   */
   async begin(): Promise<void> {
+    const { isolation } = this
+    if (isolation) await this.run({ name: 'level', text: `SET SESSION TRANSACTION ISOLATION LEVEL ${isolation}` })
     await this.run({ name: 'begin', text: 'START TRANSACTION' })
+    if (isolation) requireIsolation(isolation, await this.readIsolation())
+  }
+
+  private async readIsolation(): Promise<unknown> {
+    if (this.isolationVariable === undefined) {
+      const rows = await this.run({ name: 'variable', text: "SHOW VARIABLES LIKE 'transaction_isolation'" })
+      this.isolationVariable = rows.length > 0 ? 'transaction_isolation' : 'tx_isolation'
+    }
+    const [row] = await this.run({ name: 'read-level', text: `SELECT @@session.${this.isolationVariable}` })
+    return row?.[0]
   }
 
   async commit(): Promise<void> {

@@ -3,7 +3,7 @@
  * that differ from the defaults. Tests check its isolation levels, and what clients read from replicas.
  */
 
-import { type Claim, defineSystem } from '../../../harness/index.ts'
+import { type Claim, type ClusterNode, defineSystem } from '../../../harness/index.ts'
 import { buildSqlClaims, createSqlClients, listsOption } from '../clients.ts'
 import { createSetUp, generatedSqlOptions } from '../generated/setup.ts'
 import { Connection } from './connection.ts'
@@ -18,12 +18,13 @@ const clients = createSqlClients(
   () => dialect,
   async ({ cluster, node, options }) => {
     const [primary, ...replicas] = cluster.nodes
-    const writes = { node: primary!.name, connection: await Connection.open(primary!) }
+    const open = async (server: ClusterNode) => (await Connection.open(server)).isolate(String(options.isolation))
+    const writes = { node: primary!.name, connection: await open(primary!) }
     if (options.reads !== 'replica') return { writes, reads: writes }
     const replica = replicas.find(({ name }) => name === node.name) ?? replicas[0]
     try {
       if (replica === undefined) throw new Error('there is no replica to read from: --nodes 2 has one')
-      return { writes, reads: { node: replica.name, connection: await Connection.open(replica) } }
+      return { writes, reads: { node: replica.name, connection: await open(replica) } }
     } catch (error) {
       writes.connection.close()
       throw error

@@ -33,7 +33,7 @@ const connect = async ({
     const connection = await Connection.open(node, CONNECT_LIMIT_MS).catch(() => undefined)
     if (connection === undefined) continue
     const status = await readStatus(connection).catch(() => undefined)
-    const route = { node: node.name, connection }
+    const route = { node: node.name, connection: connection.isolate(options.isolation) }
     if (status?.isPrimary) return { writes: route, reads: route }
     connection.close()
   }

@@ -5,7 +5,13 @@
 import { connect, Socket } from 'node:net'
 import { Client, type QueryArrayConfig, type QueryArrayResult } from 'pg'
 import { type ClusterNode, DefiniteError } from '../../../harness/index.ts'
-import { CONNECT_LIMIT_MS, type Row, type Connection as SqlConnection, type Statement } from '../connection.ts'
+import {
+  CONNECT_LIMIT_MS,
+  type Row,
+  requireIsolation,
+  type Connection as SqlConnection,
+  type Statement,
+} from '../connection.ts'
 import { classifyError } from './errors.ts'
 import { SERVER_PORT } from './nodes.ts'
 
@@ -56,9 +62,16 @@ export interface ConnectionOptions {
   readonly warnings?: 'heeded' | 'ignored'
   /** The only schema in which tables are searched and created. */
   readonly schema?: string | undefined
+  /**
+   * Whether a pooler may stand before the server. It refuses or drops settings of the session, and may give each
+   * transaction another session, which lacks the prepared statements.
+   */
+  readonly mayBePooled?: boolean
   /** The credentials and the database. Defaults to the superuser. */
   readonly login?: { readonly user: string; readonly password?: string; readonly database: string }
 }
+
+const DEFAULT_ISOLATION = 'read committed'
 
 const superuser = { user: 'postgres', database: 'postgres' }
 
@@ -81,9 +94,9 @@ export class Connection implements SqlConnection {
 
   /** Connects to a server. @throws the driver's error if it cannot connect */
   static async open(node: ClusterNode, options: ConnectionOptions = {}): Promise<Connection> {
-    const { limitMs = CONNECT_LIMIT_MS, isolation = 'read committed', login = superuser } = options
+    const { limitMs = CONNECT_LIMIT_MS, isolation = DEFAULT_ISOLATION, login = superuser } = options
     const settings = {
-      default_transaction_isolation: isolation,
+      ...(options.mayBePooled ? {} : { default_transaction_isolation: isolation }),
       ...(options.schema === undefined ? {} : { search_path: options.schema }),
       ...(options.commit === undefined ? {} : { synchronous_commit: options.commit }),
     }
@@ -111,11 +124,22 @@ export class Connection implements SqlConnection {
   }
 
   async run({ name, text }: Statement, values: readonly (string | number)[] = []): Promise<readonly Row[]> {
-    return (await this.query({ name, text: numberPlaceholders(text), values: [...values] })).rows
+    return (
+      await this.query({
+        name: this.options.mayBePooled ? '' : name,
+        text: numberPlaceholders(text),
+        values: [...values],
+      })
+    ).rows
   }
 
   async begin(): Promise<void> {
-    await this.query({ text: 'BEGIN' })
+    const { isolation = DEFAULT_ISOLATION } = this.options
+    // SHOW takes no snapshot, so the transaction still gets that with its first statement.
+    const text = `BEGIN ISOLATION LEVEL ${isolation}; SHOW transaction_isolation`
+    // The driver returns one result for each statement.
+    const results = [await this.query({ text })].flat()
+    requireIsolation(isolation, results.at(-1)!.rows[0]?.[0])
   }
 
   async commit(): Promise<void> {
