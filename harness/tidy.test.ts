@@ -56,7 +56,6 @@ describe('access to the outside world', () => {
       [
         'harness/backends/shared/engine/base-image.ts',
         'harness/base/controller.ts',
-        'harness/base/temp-folder.ts',
         'harness/backends/virtual-time/host-pids.ts',
         'harness/backends/virtual-time/stop-folder.ts',
         'harness/base/platform.ts',

@@ -105,6 +105,8 @@ export const unknownCodes = [
   /** The system failed after a fault had made a job run twice, which its deployment would not do. */
   'repeated-job',
   'differs-from-linux',
+  /** A program has started from data in the user's files, which no client of the run has written. */
+  'inherited-data',
   /** The system seemed to fail while the controller had no contact with its containers. */
   'lost-contact',
   ...suspiciousCodes,

@@ -119,6 +119,22 @@ export const excuses = {
   },
 
   // Deployments
+  'left-out-service': {
+    says: 'a service of the deployment was not started',
+    needs: 'no started service depends on it, and a notice before the run names it',
+  },
+  'left-out-setting': {
+    says: 'a setting of the compose file or of a manifest was not applied',
+    needs: 'a notice before the run that names it; a missing effect that may depend on it is unknown',
+  },
+  'left-out-file': {
+    says: 'a file of the project was not sent to the container engine',
+    needs: 'Git ignores it or it has more than 32 MB, and the run neither names nor imports it',
+  },
+  'lenient-call': {
+    says: 'a system call had a milder effect on virtual time than on Linux',
+    needs: 'the supervisor has recorded the call',
+  },
 
   // Searches
   'reused-result': {

@@ -6,6 +6,7 @@
 
 import type { History } from '../core/history/history.ts'
 import type { CrashSite } from './crash-site.ts'
+import type { Departure } from './departures.ts'
 import type { ProbedAction, Settling } from './final-events.ts'
 
 export type Json = string | number | boolean | null | readonly Json[] | { readonly [k: string]: Json }
@@ -254,8 +255,7 @@ export type Observation =
   | { readonly kind: 'reference'; readonly request: unknown; readonly result: unknown }
   /** A node has looked up a name or connected to an address, and neither a service nor the test answers for it. */
   | { readonly kind: 'unknown-host'; readonly node: string; readonly host: string }
-  /** The parts of the user's deployment that schism does not run. */
-  | { readonly kind: 'omitted'; readonly parts: readonly string[] }
+  | Departure
   /** A job of the deployment has a schedule. With `ended`, one of its runs has just ended. */
   | {
       readonly kind: 'scheduled-job'

@@ -117,12 +117,24 @@ const DEBIAN_GLIBC = 36
 /** Called in a helper from `forkHelper`: kills it and its children, except those that are helpers themselves. */
 export const killOwnTree = (): void => void process.kill(isWindows ? process.pid : -process.pid, 'SIGKILL')
 
+/** The mount points that this process sees. Only Linux lists them. */
+export const listMountPoints = (): readonly string[] =>
+  existsSync('/proc/self/mounts')
+    ? Array.from(readFileSync('/proc/self/mounts', 'utf8').matchAll(/^\S* (\S+)/gm), ([, point]) =>
+        point!.replaceAll(/\\(\d{3})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 8))),
+      )
+    : []
+
 /** Starts a user's program with pipes. `killTree` ends it. */
-export const spawnProgram = (argv: readonly string[], env: NodeJS.ProcessEnv): ChildProcessWithoutNullStreams =>
+export const spawnProgram = (
+  argv: readonly string[],
+  env: NodeJS.ProcessEnv,
+  cwd?: string,
+): ChildProcessWithoutNullStreams =>
   // Only a shell can start a batch file, such as `npx.cmd`.
   isWindows && /\.(cmd|bat)$/i.test(argv[0]!)
-    ? spawn(argv.map((word) => `"${word}"`).join(' '), { ...processGroupOptions, env, shell: true })
-    : spawn(argv[0]!, argv.slice(1), { ...processGroupOptions, env })
+    ? spawn(argv.map((word) => `"${word}"`).join(' '), { ...processGroupOptions, env, cwd, shell: true })
+    : spawn(argv[0]!, argv.slice(1), { ...processGroupOptions, env, cwd })
 
 /**
  * Whether a shell exited because it could not start its command. cmd.exe may exit with 1, so its message is checked

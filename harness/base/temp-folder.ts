@@ -1,10 +1,11 @@
 /** Temporary folders are named after their process, so that `schism clean` removes only those of dead processes. */
-import { lstat, mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
+import { lstat, mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isFileBusyError } from '../../results/platform.ts'
 import { wallTime } from './clock.ts'
 import { findLiveness, identifyOwnController } from './controller.ts'
+import { listMountPoints } from './platform.ts'
 
 const prefix = 'schism-'
 
@@ -53,9 +54,9 @@ const isAbandoned = async (folder: string, controller: string, all: boolean): Pr
 
 /** Removes a folder after unmounting everything inside it. A killed debootstrap leaves /proc mounted there. */
 export const removeFolder = async (folder: string): Promise<void> => {
-  const mounts = await readFile('/proc/self/mounts', 'utf8').catch(() => '')
-  const points = mounts.split('\n').map((line) => line.split(' ')[1] ?? '')
-  const inside = points.filter((point) => point.startsWith(`${folder}/`)).toReversed()
+  const inside = listMountPoints()
+    .filter((point) => point.startsWith(`${folder}/`))
+    .toReversed()
   // Load execa on demand, because every run calls this function and few need it.
   for (const point of inside) await (await import('execa')).execa('umount', ['-l', point])
   await rm(folder, { recursive: true, force: true, maxRetries: 3 }).catch((error: unknown) => {

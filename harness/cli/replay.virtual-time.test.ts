@@ -11,6 +11,8 @@ import { commandIn } from '../testing/command.ts'
 const root = join(import.meta.dirname, '../..')
 const cwd = mkdtempSync(join(tmpdir(), 'schism-virtual-time-'))
 cpSync(join(root, 'corpus/programs'), cwd, { recursive: true })
+/** What a program writes to its project is thrown away, so it reports here. */
+const outside = mkdtempSync(join(tmpdir(), 'schism-outside-'))
 const schism = commandIn({ cwd })
 const finding = ['findings/once.mjs/divergence', '--program', './once.mjs']
 const read = (file: string): string => readFileSync(join(cwd, file), 'utf8')
@@ -50,8 +52,8 @@ test('a hunt calls its finding exact only if the replays agree', async () => {
   const hunt = async (first: string) =>
     (await schism('hunt', ...writeScript(first), '-f', 'none', '--shrink-runs', '1', '--jobs', '1')).stdout
   expect(await hunt('')).toMatch(/^replays +exact in 2 of 2 replays; confirmed in real time: run 1 /m)
-  // The project's folder keeps its files from one run to the next.
-  expect(await hunt('echo >> starts; id=$(wc -l < starts)')).toMatch(
+  // A folder outside the project keeps its files from one run to the next.
+  expect(await hunt(`echo >> ${outside}/starts; id=$(wc -l < ${outside}/starts)`)).toMatch(
     /^replays +not exact: the nodes' output first differs at system call \d+: write by\s+thread/m,
   )
   expect((await schism('replay', 'latest', '--runs', '2', '--jobs', '1')).stderr).toMatch(
@@ -60,7 +62,7 @@ test('a hunt calls its finding exact only if the replays agree', async () => {
 })
 
 test('a violation does not hide that another run has failed', async () => {
-  const words = writeScript('[ -e started ] && exit 3; touch started')
+  const words = writeScript(`[ -e ${outside}/started ] && exit 3; touch ${outside}/started`)
   const { exitCode, stderr } = await schism('test', ...words, '--runs', '2', '--jobs', '1')
   expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/a run with seed 2 failed: .*n0/)])
 })
@@ -199,12 +201,12 @@ test('a program can be a relative link out of its project', async () => {
 })
 
 test('Ctrl-C ends a run whose program spins', async () => {
-  const words = writeScript('touch spins; while :; do :; done')
+  const words = writeScript(`touch ${outside}/spins; while :; do :; done`)
   const running = execa('node', [join(root, 'bin/schism.mjs'), 'test', ...words], {
     cwd,
     reject: false,
   })
-  await expect.poll(() => read('spins')).toBe('')
+  await expect.poll(() => readFileSync(join(outside, 'spins'), 'utf8')).toBe('')
   running.kill('SIGINT')
   const { stdout } = await running
   expect(stdout).toMatch(/^INTERRUPTED/)

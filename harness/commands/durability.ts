@@ -12,6 +12,9 @@ import type { OpenedHunt } from './open-hunt.ts'
 const ADVICE =
   'keep the data in $SCHISM_DATA, or pass --without-faults lose-unsynced,syscall,disk-error if it need not survive'
 
+const advise = ({ activity }: RunResult): string =>
+  activity?.outsideFiles ? `the program wrote to ${activity.outsideFiles.join(', ')}; ${ADVICE}` : ADVICE
+
 /** An experiment: a run ends with the removal of the data folder. The final reads must notice that. */
 const executeWipe = ({ hunt, catalog, executor, signal }: OpenedHunt): Promise<RunResult> => {
   const { expectLatency, expectMessagesPerOp, expectAvailability, ...plain } = hunt
@@ -32,14 +35,15 @@ export const doubtDurability = async (coverage: Coverage, opened: OpenedHunt): P
   if (rule === undefined || !isAsked) return undefined
   const untested = `the rule "${rule.says}" was not tested`
   if (!backends[hunt.backend].recordsEvents) return `${untested}, because that needs virtual time`
-  if (!rule.tested) return `${untested}, because no run had ${rule.situation}; ${ADVICE}`
+  if (!rule.tested) return `${untested}, because no run had ${rule.situation}; ${advise(await executeWipe(opened))}`
   const stuck = coverage.unknown.get('not-recovered') ?? coverage.unknown.get('no-final-reads')
   if (stuck)
     return `the store did not serve again after the faults of ${pluralize(stuck.count, 'run')}, such as ${stuck.example}`
-  const { verdict, activity } = await executeWipe(opened)
+  const wiped = await executeWipe(opened)
+  const { verdict, activity } = wiped
   if (verdict.valid !== true && activity?.faults.wipe && verdict.outcome !== 'interrupted') return undefined
   if (verdict.outcome !== 'valid')
     return `schism could not find out where the data lies: ${verdict.reasons[0]?.message}`
   coverage.rules = coverage.rules.map((one) => (one === rule ? { ...one, status: 'not-tested', tested: 0 } : one))
-  return `${untested}: the data even survives the removal of $SCHISM_DATA; ${ADVICE}`
+  return `${untested}: the data even survives the removal of $SCHISM_DATA; ${advise(wiped)}`
 }

@@ -118,7 +118,7 @@ test.each([
   ['rewrites-at-start', /^1 .*lost or damaged data in a power failure.*syscall:crash #2/],
   ['keeps-torn-end', /^1 .*lost or damaged data in a power failure.*lose-unsynced #2/],
   ['refuses-empty-log', /^1 .*after a power failure, all reads failed .*no header/],
-  ['elsewhere', /^2 .*was not tested, because .* a write to \$SCHISM_DATA/],
+  ['elsewhere', /^2 .*was not tested, because .* a write to \$SCHISM_DATA.* the program wrote to /],
   ['only-lock-inside', /^2 .*the data even survives the removal of \$SCHISM_DATA/],
 ])('a hunt of the store "%s" is not valid', async (bug, output) => {
   expect(await hunt(bug)).toMatch(output)

@@ -43,6 +43,8 @@ export interface Activity {
   readonly situations: readonly string[]
   /** The assertions that the run was expected to reach. Absent if the system reported none. */
   readonly assertions?: readonly ExpectedAssertion[]
+  /** The files that a program has written outside its data folder. */
+  readonly outsideFiles?: readonly string[]
   /** The calls of the main phase, so that the minimizer can repeat them; empty if there is no violation. */
   readonly calls: readonly RecordedCall[]
   /** How long each failover took, s. Absent for a simulation. */
@@ -72,6 +74,7 @@ export const measureActivity = (
   const unnoticed = readUnnoticedEpisodes(history, backendTraits[run.backend].hasSlowFaults ? 'all' : 'unfired')
   const noticed = installed.filter(({ episode }) => !unnoticed.has(episode))
   const { leaders, leaderChanges, isLeaderInferred } = readRunEvents(history)
+  const [outside] = findObservations(history, 'outside-files')
   return {
     operations: [...history.operations()].length,
     faults: Object.fromEntries(tally(noticed.map(({ fault }) => fault))),
@@ -80,6 +83,7 @@ export const measureActivity = (
     ...(leaders.length > 0 && { leaderChanges: leaderChanges.length }),
     ...(isLeaderInferred && { isLeaderInferred }),
     situations,
+    ...(outside && { outsideFiles: outside.files }),
     ...(assertions.length > 0 && { assertions }),
     calls: verdict.valid === false ? listCalls(run, history) : [],
     ...(verdict.valid === false && {

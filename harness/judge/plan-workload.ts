@@ -10,6 +10,8 @@ import { excuseRefusedSyscalls } from '../../checkers/run/differences.ts'
 import { withDurabilityRule } from '../../checkers/run/durability.ts'
 import type { StopCause } from '../../checkers/run/exit-excuses.ts'
 import { createFaultEffectChecker } from '../../checkers/run/faults.ts'
+import { doubtInheritedData } from '../../checkers/run/inherited-data.ts'
+import { countLeftOut } from '../../checkers/run/left-out.ts'
 import { excuseOutages } from '../../checkers/run/outage.ts'
 import { createPerformanceChecker } from '../../checkers/run/performance.ts'
 import { createCrashChecker } from '../../checkers/run/processes.ts'
@@ -124,7 +126,10 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
     const isLiveness = check === progress || check === performance
     const complete = isScripted ? relaxForScript(check, workload.safe) : requireMainRules(check, run.concurrency)
     const settled = isLiveness || settle === undefined ? complete : withSettlingLimit(complete, settle, mayBeLate)
-    return [name, excuseOutages(isLiveness ? 'liveness' : 'final reads', excuseForcedDataLoss(settled))]
+    return [
+      name,
+      excuseOutages(isLiveness ? 'liveness' : 'final reads', doubtInheritedData(excuseForcedDataLoss(settled))),
+    ]
   })
   return { ...plan, checkers: withRunCheckers(run, Object.fromEntries(wrapped)) }
 }
@@ -148,14 +153,14 @@ export const withRunCheckers = (run: RunRecord, own: Checkers): Checkers => {
   const first = {
     // schism does not see the processes of servers that somebody else has started.
     'run-processes': testsHosts(run) ? withRules([], crashes) : crashes,
-    'run-answers': malformedResponseChecker,
+    'run-answers': doubtInheritedData(malformedResponseChecker),
   }
   const last = {
     'run-recovery': excuseOutages(
       'liveness',
       excuseRefusedSyscalls(createRecoveryChecker({ isVirtualTime: backendTraits[backend].isDeterministic })),
     ),
-    'run-completion': withLateRecovery(completionChecker),
+    'run-completion': countLeftOut(withLateRecovery(completionChecker)),
     'run-faults': createFaultEffectChecker({
       planned: schedule.episodes.length,
       isLenient: lenientFaults,

@@ -194,13 +194,16 @@ test.each(['', realTime])('a node keeps its files after a kill, and stops runnin
 
 // Under the supervisor, a node does not know its process ID on the host.
 test('all nodes in real time exit when the schism process is killed', async () => {
-  const program = writeNode(`setInterval(() => {}, 1e3); require('fs').writeFileSync('pid', '' + process.pid); return`)
+  const file = join(createTestFolder(), 'pid')
+  const program = writeNode(
+    `setInterval(() => {}, 1e3); require('fs').writeFileSync('${file}', '' + process.pid); return`,
+  )
   const words = `test -w echo --nodes 1${realTime} --program`.split(' ')
   const running = execa('node', [bin, ...words, program], {
     cwd,
     reject: false,
   })
-  const readPid = () => readFileSync(join(cwd, 'pid'), 'utf8')
+  const readPid = () => readFileSync(file, 'utf8')
   await expect.poll(readPid, { timeout: 120_000 }).toMatch(/\d/)
   running.kill('SIGKILL')
   const readCommand = async () => (await execa('cat', [`/proc/${readPid()}/cmdline`], { reject: false })).stdout

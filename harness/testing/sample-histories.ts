@@ -88,6 +88,8 @@ const observations: readonly Observation[] = [
   { kind: 'reference', request: { calls: [], pausesS: [0], seedOffset: 0 }, result: 'it was not run' },
   { kind: 'unknown-host', node: 'n1', host: 'mail.test' },
   { kind: 'omitted', parts: ['post_start of web'] },
+  { kind: 'left-out', excuse: 'left-out-service', parts: ['mail'] },
+  { kind: 'outside-files', files: ['data/log'], inherited: [] },
   { kind: 'scheduled-job', node: 'send', ended: { hasSucceeded: true, upMs: 1 } },
   { kind: 'protocol-error', node: 'n1', message: 'printed a text' },
   { kind: 'assertion', node: 'n1', message: 'one leader', details: '{}', isFromSdk: true },

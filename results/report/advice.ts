@@ -92,6 +92,7 @@ const advice: AdviceTable = {
   'starved-host': 'Run the test again on a machine that is less busy, or with a lower rate (--rate).',
   'differs-from-linux':
     'Run the same command with the backend that the reason names. If the failure stays, it is real.',
+  'inherited-data': 'Let the program keep its data in the folder $SCHISM_DATA, which is empty at the start of a run.',
   'killed-from-outside': 'Find out which process has killed the node, and run the test again.',
   'repeated-job': "List the service in the test's jobs, so that it ends before the first fault.",
   'unexpected-answer':

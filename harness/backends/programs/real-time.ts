@@ -15,10 +15,13 @@ import {
 } from '../../base/platform.ts'
 import { removeFolder } from '../../base/temp-folder.ts'
 import type { Environment } from '../cluster.ts'
+import type { ChangedFile } from '../shared/maelstrom/changes.ts'
 import type { ProgramHost, ProgramListener, ProgramProcess } from '../shared/maelstrom/host.ts'
 import { explainMissingCommand } from '../shared/maelstrom/interpreter.ts'
 import { createProgramCluster, type ProgramRun } from '../shared/maelstrom/processes.ts'
 import { SDK_VARIABLE } from '../shared/node/sdk-writer.ts'
+import type { Layers } from './layer-plan.ts'
+import { createLayers, NOT_FOUND } from './layers.ts'
 
 /** How long to wait for remaining output after a process has exited. */
 const DRAIN_MS = 500
@@ -39,6 +42,7 @@ class RealTimeHost implements ProgramHost {
   readonly setAlarm = realClock('without polling').after
   private readonly folder = mkdtempSync(join(tmpdir(), 'schism-nodes-'))
   private readonly watchdog = startWatchdog(this.folder)
+  private readonly layers: Layers
   /** The running processes, each with a promise of its end. */
   private readonly children = new Map<ChildProcess, Promise<void>>()
 
@@ -46,7 +50,14 @@ class RealTimeHost implements ProgramHost {
     private readonly argv: readonly string[],
     readonly clock: Clock,
     private readonly hasAssertions: boolean,
-  ) {}
+  ) {
+    // No node has a name that starts with a dot.
+    this.layers = createLayers(argv, process.cwd(), join(this.folder, '.layers'))
+  }
+
+  listChanges(node: string): readonly ChangedFile[] {
+    return this.layers.listChanges(node)
+  }
 
   readLoad(): number {
     return Math.round((10 * loadavg()[0]!) / availableParallelism()) / 10
@@ -61,16 +72,25 @@ class RealTimeHost implements ProgramHost {
   }
 
   start(node: string, listener: ProgramListener): ProgramProcess {
-    const child = spawnProgram(this.argv, {
+    const { argv, cwd } = this.layers.prepare(node)
+    const env = {
       ...process.env,
+      PWD: cwd,
       SCHISM_DATA: this.locateData(node),
       ...(this.hasAssertions && { [SDK_VARIABLE]: this.locateAssertions(node) }),
-    })
+    }
+    const child = spawnProgram(argv, env, cwd)
     const memoryKills = countMemoryKills()
     // Ignore write errors. They mean that the process has exited, which the 'close' handler reports.
     child.stdin.on('error', () => {})
     child.stdout.setEncoding('utf8').on('data', listener.onOutput)
-    child.stderr.setEncoding('utf8').on('data', listener.onErrorOutput)
+    child.stderr
+      .setEncoding('utf8')
+      .on('data', (text: string) =>
+        NOT_FOUND.test(text)
+          ? listener.onStartFailure(explainMissingCommand(this.argv[0]!))
+          : listener.onErrorOutput(text),
+      )
     child.on('error', ({ code, message }: NodeJS.ErrnoException) =>
       listener.onStartFailure(code === 'ENOENT' ? explainMissingCommand(this.argv[0]!) : message),
     )

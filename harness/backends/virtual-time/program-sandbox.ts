@@ -4,23 +4,22 @@
  * program gets only the variables that it may need. The same seed then gives the same bytes in another folder, for
  * another user and in another shell.
  */
-
-import { existsSync, readdirSync, realpathSync } from 'node:fs'
-import { basename, delimiter, dirname, isAbsolute, join, relative, resolve } from 'node:path'
-import { isFile } from '../../base/platform.ts'
+import { accessSync, constants, existsSync, lstatSync, readdirSync, realpathSync } from 'node:fs'
+import { delimiter, isAbsolute, join, relative, resolve } from 'node:path'
+import { collectErrorMessages } from '../../base/errors.ts'
+import { isFile, listMountPoints } from '../../base/platform.ts'
 import { addGivenVariables } from '../../base/secrets.ts'
+import { findProgram, findProject, isWithin, listOutermost, RUNTIMES } from '../shared/maelstrom/project.ts'
 import type { Journal } from './journal.ts'
 import { chooseProgramVariables, type ProgramVariables } from './variables.ts'
 
 export const PROJECT_FOLDER = '/schism/project'
-const HOME_FOLDER = '/schism/home'
+export const HOME_FOLDER = '/schism/home'
 export const DATA_FOLDER = '/schism/data'
 
 /** The sandbox has its own versions of these folders. */
 const PRIVATE_FOLDERS = ['dev', 'proc', 'sys', 'tmp', 'run', 'schism']
 const SYSTEM_PATH = ['/usr/local/bin', '/usr/bin', '/bin']
-/** Commands that a wrapper script or a shebang is likely to look up in the PATH. */
-const RUNTIMES = 'node bun deno python python3 ruby java bb dotnet erl elixir perl php lua'.split(' ')
 
 export const FIXED_VARIABLES = {
   LANG: 'C.UTF-8',
@@ -43,7 +42,45 @@ export interface ProgramSandbox {
   readonly folder: string
   /** Pairs of a path on the host and its path in the sandbox. */
   readonly mounts: readonly (readonly [string, string])[]
+  /** They cover the project, the working folder and the home folder. A later one may lie in an earlier one. */
+  readonly layers: readonly Layer[]
   readonly variables: ProgramVariables
+}
+
+export interface Layer {
+  /** A real path of the host. */
+  readonly path: string
+  /**
+   * Whether something is mounted below it. An overlay would hide that, and only root may do so. Each of its folders
+   * and large files then has a layer of its own.
+   */
+  readonly isSplit: boolean
+}
+
+/** A split layer has copies of its smaller files. */
+export const MAX_COPIED_BYTES = 2 ** 24
+
+export const planLayers = (folders: readonly string[], mountPoints = listMountPoints()): readonly Layer[] => {
+  const plan = (path: string): readonly Layer[] => {
+    if (!mountPoints.some((point) => point !== path && isWithin(path, point))) return [{ path, isSplit: false }]
+    const parts: string[] = []
+    // The program could not read such a part either.
+    for (const name of readdirSync(path).filter((one) => path !== '/' || !PRIVATE_FOLDERS.includes(one)))
+      collectErrorMessages(() => {
+        const part = join(path, name)
+        const found = lstatSync(part)
+        accessSync(part, constants.R_OK)
+        if (found.isDirectory() || found.size > MAX_COPIED_BYTES) parts.push(part)
+      })
+    return [{ path, isSplit: true }, ...parts.flatMap(plan)]
+  }
+  return listOutermost(folders.map((folder) => realpathSync.native(folder))).flatMap(plan)
+}
+
+/** Converts a path in the sandbox to the path of the same file on the host. */
+export const findOnHost = (mounts: ProgramSandbox['mounts'], path: string): string => {
+  const mount = mounts.findLast(([, target]) => isWithin(target, path))
+  return mount ? join(mount[0], relative(mount[1], path)) : path
 }
 
 const isInside = (path: string, folder: string): boolean => !relative(folder, path).startsWith('..')
@@ -90,6 +127,7 @@ export const planProgramSandbox = (
     },
     folder: move(folder),
     mounts: [...listHostFolders(mentioned).map((one) => [one, one] as const), ...moved],
+    layers: planLayers([folder, ...moved.map(([source]) => source)]),
     variables,
   }
 }
@@ -106,33 +144,12 @@ export const recallProgramSandbox = (
   return sandbox
 }
 
-/** Whether the command starts with the path of a runtime, as in `/usr/bin/python3.11 -m node`. */
-const startsWithRuntime = ([command, ...rest]: readonly string[]): boolean =>
-  rest.length > 0 &&
-  basename(dirname(command!)) === 'bin' &&
-  RUNTIMES.includes(basename(command!).replace(/[\d.]+$/, ''))
-
-/** Returns the program's file, if the command names one. A file outside the working folder may be a mere setting. */
-const findProgram = (argv: readonly string[], cwd: string): string | undefined => {
-  const words = startsWithRuntime(argv) ? argv.slice(1) : argv
-  const files = words.map((word) => resolve(cwd, word)).filter(isFile)
-  return files.findLast((file) => isInside(file, cwd)) ?? files.at(-1)
-}
-
 /**
  * The project comes first, because it is often inside the home folder. Runtimes find the user's packages through HOME.
  */
 const listMovedFolders = (project: string, home = ''): ProgramSandbox['mounts'] => {
   const hasHome = isAbsolute(home) && home !== '/' && existsSync(home)
   return [[project, PROJECT_FOLDER], ...(hasHome ? [[home, HOME_FOLDER] as const] : [])]
-}
-
-/** Returns the folder that holds everything that the program may load by a relative path. */
-const findProject = (program: string | undefined, cwd: string): string => {
-  let project = program === undefined || isInside(program, cwd) ? cwd : dirname(program)
-  for (let folder = project; folder !== dirname(folder); folder = dirname(folder))
-    if (['.git', 'node_modules'].some((name) => existsSync(join(folder, name)))) project = folder
-  return project
 }
 
 /** Lists the host's top-level folders. Of /tmp, it lists only the entries that the command or its variables mention. */

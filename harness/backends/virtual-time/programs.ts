@@ -5,6 +5,7 @@ import type { Clock } from '../../base/clock.ts'
 import { succeeds } from '../../base/promises.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
 import type { ClusterRequest, ConnectionMonitor, Environment, RunningCluster } from '../cluster.ts'
+import type { ChangedFile } from '../shared/maelstrom/changes.ts'
 import type { ProgramHost, ProgramListener, ProgramProcess } from '../shared/maelstrom/host.ts'
 import { explainMissingCommand } from '../shared/maelstrom/interpreter.ts'
 import { createProgramCluster, type ProgramRun } from '../shared/maelstrom/processes.ts'
@@ -15,6 +16,7 @@ import type { SupervisedDisks } from './disks.ts'
 import { type SupervisedRun, supervisedEnvironment, type World } from './environment.ts'
 import { createSupervisedFaults } from './faults.ts'
 import { isInJobContainer } from './in-engine/controller.ts'
+import { listLayerChanges, mountLayers } from './program-layers.ts'
 import { DATA_FOLDER, type ProgramSandbox, recallProgramSandbox } from './program-sandbox.ts'
 import { parkSpare } from './spare.ts'
 import type { ProcessTree, TreeListener, TreeSpec } from './trees.ts'
@@ -109,6 +111,7 @@ class SupervisedHost implements ProgramHost {
       'variables withheld from the program': sandbox.variables.withheld.join(', ') || 'none',
     }
     for (const [source, target] of sandbox.mounts) world.supervisor.bind(source, target)
+    mountLayers(world.supervisor, sandbox, names.length)
   }
 
   setAlarm(ns: number, callback: () => void): () => void {
@@ -129,6 +132,10 @@ class SupervisedHost implements ProgramHost {
 
   readFiles<T>(name: string, read: () => T, use: (value: T) => void): Promise<void> {
     return this.world.supervisor.readFiles(name, read, use)
+  }
+
+  listChanges(node: string): readonly ChangedFile[] {
+    return listLayerChanges(this.world.supervisor, this.sandbox, this.names.indexOf(node))
   }
 
   locateAssertions(node: string): string {

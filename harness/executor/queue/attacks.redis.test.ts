@@ -36,7 +36,10 @@ afterAll(async () => {
   rmSync(cwd, { recursive: true })
 })
 
-const listMarks = () => readdirSync(cwd).filter((name) => name.startsWith('ran-'))
+/** What a program writes to its project is thrown away, so it leaves its mark here. */
+const outside = mkdtempSync(join(tmpdir(), 'schism-marks-'))
+const listMarks = () =>
+  [cwd, outside].flatMap((folder) => readdirSync(folder)).filter((name) => name.startsWith('ran-'))
 
 const makeJob = (fields: object, more: Partial<Job> = {}): Job => {
   const load = { workload: 'echo', nodes: 1, seed: 1, timeLimitS: 1, concurrency: 1, rate: 1 }
@@ -54,7 +57,7 @@ const makeJob = (fields: object, more: Partial<Job> = {}): Job => {
 /** Builds a malicious job that starts a program. The tests put it into the queue for simulations. */
 const programJob = (program: string): Job =>
   makeJob({ backend: 'programs', userSystem: { program, workload: 'echo', name: 'x' } })
-const markingJob = (mark: string): Job => programJob(`touch ran-${mark}`)
+const markingJob = (mark: string): Job => programJob(`touch ${outside}/ran-${mark}`)
 
 /** Builds a fresh session entry, as a coordinator would. */
 const describeSession = async (id: string, more: Partial<Session> = {}): Promise<Session> => {
@@ -116,10 +119,10 @@ test('a worker ignores jobs and sessions that are unsigned, tampered with, copie
   await add('run-6', signJob(signer, 'old-sim', 'run-6', markingJob('other-session')))
   await add('run-7', sign('run-7', { spec: null } as unknown as Job))
   // Jobs run in order, so once this valid job has created its file, any forged job would have done so too.
-  writeFileSync(join(cwd, 'mark.sh'), 'touch "ran-signed$SCHISM_QUEUE_SECRET"')
+  writeFileSync(join(cwd, 'mark.sh'), `touch "${outside}/ran-signed$SCHISM_QUEUE_SECRET"`)
   const { result } = await run('run-8', programJob('sh mark.sh'))
   expect(listMarks(), result.verdict.reasons[0]?.message).toEqual(['ran-signed'])
-  rmSync(join(cwd, 'ran-signed'))
+  rmSync(join(outside, 'ran-signed'))
   expect(worker.printed().match(/joined .*/g)).toEqual(['joined s'])
   expect(worker.printed().match(/ignored a \w+ in the queue: \w+ \w+ \w+/g)).toEqual([
     'ignored a session in the queue: its signature is',

@@ -24,6 +24,8 @@ import { findFreePort } from './redis.ts'
 
 const root = join(import.meta.dirname, '../../..')
 const cwd = mkdtempSync(join(tmpdir(), 'schism-queue-'))
+/** A running program does not see later changes of its project, so it waits for files here. */
+const outside = mkdtempSync(join(tmpdir(), 'schism-signs-'))
 const makeFolder = (name: string): string => {
   mkdirSync(join(cwd, name), { recursive: true })
   return join(cwd, name)
@@ -172,7 +174,7 @@ test('a worker on which every run fails is excluded, and its runs are retried on
   const broken = makeFolder('broken')
   // The good worker's first run waits for the file `go`, so that the broken one gets the other runs.
   const start = `import { existsSync } from 'node:fs'
-    while (existsSync('node.mjs') && !existsSync('go')) await new Promise((resolve) => setTimeout(resolve, 50))
+    while (existsSync('node.mjs') && !existsSync('${join(outside, 'go')}')) await new Promise((resolve) => setTimeout(resolve, 50))
     await import('./node.mjs')`
   for (const folder of [cwd, broken]) writeFileSync(join(folder, 'start.mjs'), start)
   cpSync(join(root, 'examples/program/node.mjs'), join(cwd, 'node.mjs'))
@@ -183,7 +185,7 @@ test('a worker on which every run fails is excluded, and its runs are retried on
   const system = ['--program', 'node start.mjs', '-w', 'echo', '--nodes', '1', '--faults', 'none']
   system.push('--backend', 'programs', '-o', 'init-ms=60000')
   const options = ['--time-limit', '1', '--seeds', '1..3', '--json', '--queue', queue.address]
-  const onStderr = (text: string) => text.includes('takes no runs') && writeFileSync(join(cwd, 'go'), '')
+  const onStderr = (text: string) => text.includes('takes no runs') && writeFileSync(join(outside, 'go'), '')
   const { exitCode, stdout, stderr } = await commandIn({ cwd, env: queueEnv, onStderr })('hunt', ...system, ...options)
   await resumed
   expect(stderr).toMatch(/^schism: worker broken takes no runs: 3 runs failed there \(/)
@@ -194,7 +196,7 @@ test('a run that fails on one of two workers after the budget has ended counts a
   const late = makeFolder('late')
   // Both workers wait for the file, so each has one run when the budget ends. Only one has `node.mjs`.
   const start = `import { existsSync } from 'node:fs'
-    while (!existsSync('${join(cwd, 'over')}')) await new Promise((resolve) => setTimeout(resolve, 50))
+    while (!existsSync('${join(outside, 'over')}')) await new Promise((resolve) => setTimeout(resolve, 50))
     await import('./node.mjs')`
   for (const folder of [cwd, late]) writeFileSync(join(folder, 'wait.mjs'), start)
   cpSync(join(root, 'examples/program/node.mjs'), join(cwd, 'node.mjs'))
@@ -209,7 +211,7 @@ test('a run that fails on one of two workers after the budget has ended counts a
   // On a busy host, the budget may end before the worker gets a run.
   await Promise.race([failing!.awaitText(/^starts /m).catch(() => {}), delay(6 * budgetMs, undefined, { ref: false })])
   await delay(budgetMs)
-  writeFileSync(join(cwd, 'over'), '')
+  writeFileSync(join(outside, 'over'), '')
   const { exitCode, stdout } = await hunt
   expect([0, 2], stdout).toContain(exitCode)
 })

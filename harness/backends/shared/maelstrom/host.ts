@@ -2,6 +2,7 @@
 import type { CrashSite } from '../../../../checkers/shared/crash-site.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { ConnectionMonitor } from '../../cluster.ts'
+import type { ChangedFile } from './changes.ts'
 
 export interface ProgramExit {
   readonly code: number | null
@@ -66,6 +67,8 @@ export interface ProgramHost {
    * itself.
    */
   readFiles?<T>(name: string, read: () => T, use: (value: T) => void): Promise<void>
+  /** Lists what a node has changed in its layer over the user's files. Call it within `readFiles`. */
+  listChanges(node: string): readonly ChangedFile[]
   /** The file in which a node's Antithesis SDK writes its records, as a path for this process. */
   locateAssertions(node: string): string
   start(node: string, listener: ProgramListener): ProgramProcess

@@ -18,6 +18,7 @@ import type { ClusterRequest, ExitSubscription, RunningCluster } from '../../clu
 import { AssertionLog } from '../assertions/log.ts'
 import { addSdkFile, loadSdkFile } from '../assertions/sdk-records.ts'
 import { createSimLinks, createSimTraffic } from '../simulated/capabilities.ts'
+import { describeChanges } from './changes.ts'
 import type { ProgramHost } from './host.ts'
 import { ProgramNode, type ProgramNodeContext } from './node.ts'
 import type { ProgramOptions } from './options.ts'
@@ -35,6 +36,8 @@ export interface ProgramRun {
 
 /** How long a node may take to end after SIGTERM, ms. */
 const GRACE_MS = 2000
+
+const hasNoData = ({ folder }: ProgramNode): boolean => !existsSync(folder) || readdirSync(folder).length === 0
 
 /** Starts the nodes of a program on a host. `down` closes the host. */
 export const createProgramCluster = (program: ProgramRun, request: ClusterRequest, host: ProgramHost): RunningCluster =>
@@ -195,8 +198,11 @@ class ProcessCluster {
       isWiped: async (name) => {
         const node = this.nodes.get(name)!
         let isEmpty = false
-        const look = () => !existsSync(node.folder) || readdirSync(node.folder).length === 0
-        await this.readFiles(`data ${name}`, look, (seen) => (isEmpty = seen))
+        await this.readFiles(
+          `data ${name}`,
+          () => hasNoData(node),
+          (seen) => (isEmpty = seen),
+        )
         return isEmpty
       },
     }
@@ -273,8 +279,15 @@ class ProcessCluster {
     )
   }
 
+  private async reportChanges(observe: (observation: Observation) => void): Promise<void> {
+    const look = () =>
+      this.all.map((node) => ({ node: node.name, files: this.host.listChanges(node.name), hasData: !hasNoData(node) }))
+    await this.readFiles('changes', look, (changes) => describeChanges(changes).forEach(observe))
+  }
+
   private async finish(observe: (observation: Observation) => void): Promise<void> {
     const mistakes = this.router.close()
+    await this.reportChanges(observe)
     // Skip the warnings if a node failed: the run was cut short, so unanswered requests are expected.
     if (this.hasFailed) return
     await Promise.all(this.all.map((node) => node.closeInput()))

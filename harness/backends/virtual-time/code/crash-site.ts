@@ -2,12 +2,14 @@
  * Names the function in which a process gets a fatal signal (`supervisor/scheduler/fatal.c`). All processes stand still
  * meanwhile. The memory, the files and the paths of the process are untrusted.
  */
+
 import { closeSync, lstatSync, openSync, readFileSync, readSync, writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { CrashSite } from '../../../../checkers/shared/crash-site.ts'
 import type { EventFields } from '../protocol.ts'
 import { Elf } from './elf.ts'
 import { isGoProgram, listGoFunctions } from './go.ts'
+import { skipSandbox } from './programs.ts'
 import { findSymbol } from './symbols.ts'
 import { type Frame, findCaller } from './unwind.ts'
 
@@ -139,7 +141,7 @@ class DyingThread {
     const found = this.locate(frame)
     if (found === undefined || found.path.endsWith(' (deleted)')) return undefined
     // Outside a jail, a path begins with the folder of the sandbox.
-    const [root, path] = [`${this.folder}/root`, found.path.replace(/^\/sys(\/schism\/jails\/\d+\/root)?(?=\/)/, '')]
+    const [root, path] = [`${this.folder}/root`, skipSandbox(found.path)]
     if (!isPlainFile(root, path)) return undefined
     return withFile(root + path, (fd) => {
       const elf = new Elf(fd)

@@ -52,6 +52,8 @@
  * namespace only.
  */
 #define SANDBOX "/sys"
+/* The root folders of nodes that have their own copies of its mounts (jails/layers.c). */
+#define VIEWS SANDBOX "/schism/views"
 /* The file behind the clock page, as process trees see it. */
 #define CLOCK_FILE "/dev/.clock"
 
@@ -91,6 +93,8 @@ int poll_now(struct pollfd *descriptors, size_t count);
 void write_text(const char *path, const char *text);
 void create_parents(const char *path);
 const char *find_sibling(const char *name);
+const char *find_root(const Node *node);
+const char *skip_sandbox(const char *path);
 static inline long earlier(long a, long b) { return a < b ? a : b; }
 static inline long later(long a, long b) { return a > b ? a : b; }
 

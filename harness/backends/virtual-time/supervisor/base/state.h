@@ -36,6 +36,7 @@ typedef struct PortRedirect {
 typedef struct Node {
   Skew skew;
   struct Jail *jail; /* NULL for programs, which share the sandbox (jails/) */
+  const char *view;  /* a program's root folder, or NULL if that is the sandbox itself */
 } Node;
 
 /*

@@ -115,6 +115,16 @@ void create_parents(const char *path) {
   }
 }
 
+const char *find_root(const Node *node) {
+  return node->jail ? node->jail->root : node->view ?: SANDBOX;
+}
+
+/* Converts the supervisor's path of a file in the sandbox or in a view to a program's path. */
+const char *skip_sandbox(const char *path) {
+  if (!strncmp(path, VIEWS "/", strlen(VIEWS "/"))) return strchrnul(path + strlen(VIEWS "/"), '/');
+  return strncmp(path, SANDBOX, strlen(SANDBOX)) ? path : path + strlen(SANDBOX);
+}
+
 /* Returns the path of a file that was built together with the supervisor. */
 const char *find_sibling(const char *name) {
   static char path[PATH_MAX];

@@ -23,9 +23,9 @@ Disk *find_disk(const Node *node) {
 static const char *find_path_on_disk(const Disk *disk, int fd, char buffer[PATH_MAX]) {
   if (!disk->folder || !find_path(fd, buffer)) return NULL;
   /* A jail has mounts of its own, whose paths start at its root. */
-  size_t skipped = disk->node->jail ? 0 : strlen(SANDBOX), length = strlen(disk->folder);
-  const char *path = buffer + skipped;
-  bool is_inside = !strncmp(buffer, SANDBOX, skipped) && !strncmp(path, disk->folder, length);
+  const char *path = disk->node->jail ? buffer : skip_sandbox(buffer);
+  size_t length = strlen(disk->folder);
+  bool is_inside = !strncmp(path, disk->folder, length);
   return is_inside && (path[length] == '/' || !path[length]) ? path : NULL;
 }
 
@@ -47,7 +47,8 @@ static const char *skip_folder(const char *path, const char *folder) {
  */
 const char *name_on_disk(const Disk *disk, int fd, char buffer[PATH_MAX]) {
   if (!find_path(fd, buffer)) return "";
-  const char *path = skip_folder(buffer, disk->node->jail ? disk->node->jail->root : SANDBOX);
+  const char *path =
+      disk->node->jail ? skip_folder(buffer, disk->node->jail->root) : skip_sandbox(buffer);
   path = skip_folder(path, disk->folder);
   return path + (*path == '/');
 }
@@ -55,7 +56,7 @@ const char *name_on_disk(const Disk *disk, int fd, char buffer[PATH_MAX]) {
 /* Opens a folder by the node's path for it. Fails if the path has a symbolic link. */
 int open_on_disk(const Disk *disk, const char *path) {
   char found[PATH_MAX];
-  const char *root_path = disk->node->jail ? disk->node->jail->root : SANDBOX;
+  const char *root_path = find_root(disk->node);
   int root = open(root_path, O_PATH | O_CLOEXEC);
   int fd = open_in_root(root, path, O_PATH | O_DIRECTORY, 0);
   close(root);

@@ -84,10 +84,9 @@ static const char *choose_attributes(const char *folder) {
   return setxattr(folder, "trusted.schism", "", 0, 0) ? ",userxattr" : "";
 }
 
-static void mount_root(Node *node, const char *image) {
-  char folder[48], options[96];
-  snprintf(folder, sizeof folder, JAILS "/%d/", (int)(node - nodes));
-  snprintf(node->jail->root, sizeof node->jail->root, "%sroot", folder);
+/* Mounts an overlay at `root` in a new folder, whose path ends with a slash. */
+bool mount_overlay(const char *folder, const char *image) {
+  char options[96];
   create_parents(folder);
   /*
    * The image is named by a descriptor, because its path may contain the separators of mount
@@ -96,10 +95,19 @@ static void mount_root(Node *node, const char *image) {
   int lower = open(image, O_PATH | O_CLOEXEC);
   snprintf(options, sizeof options, "lowerdir=/proc/self/fd/%d,upperdir=up,workdir=work%s", lower,
            choose_attributes(folder));
-  if (lower < 0 || chdir(folder) || mkdir("up", 0755) || mkdir("work", 0755) ||
-      mkdir("root", 0755) || mount("image", "root", "overlay", MS_NOSUID | MS_NODEV, options))
+  bool works = lower >= 0 && !chdir(folder) && !mkdir("up", 0755) && !mkdir("work", 0755) &&
+               !mkdir("root", 0755) &&
+               !mount("image", "root", "overlay", MS_NOSUID | MS_NODEV, options);
+  if (lower >= 0) close(lower);
+  return works;
+}
+
+static void mount_root(Node *node, const char *image) {
+  char folder[48];
+  snprintf(folder, sizeof folder, JAILS "/%d/", (int)(node - nodes));
+  snprintf(node->jail->root, sizeof node->jail->root, "%sroot", folder);
+  if (!mount_overlay(folder, image))
     fail("cannot mount an overlay file system, which needs Linux 5.11");
-  close(lower);
 
   char devices[64];
   snprintf(devices, sizeof devices, "%sdev", folder);

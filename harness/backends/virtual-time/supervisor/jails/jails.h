@@ -8,12 +8,19 @@ extern long mount_count;
 void become_root(const char *own_proc);
 void make_read_only(const char *path);
 void enter_namespaces(char **argv);
+void bind_path(const char *source, const char *path);
+void bind_read_only(const char *source, const char *path);
 void protect_proc(const char *proc);
 void create_devices(const char *folder);
 void create_sandbox(void);
 
 /* jails.c */
 int open_mount_point(const char *root_path, const char *path, bool is_folder);
+bool mount_overlay(const char *folder, const char *image);
+
+/* layers.c */
+const char *find_lower_folder(const char *root);
+void note_reading(const Thread *thread);
 
 /* confine.c */
 pid_t fork_into(const Node *node);

@@ -94,7 +94,7 @@ void enter_namespaces(char **argv) {
   start_from_read_only_mount(argv);
 }
 
-static void bind_path(const char *source, const char *path) {
+void bind_path(const char *source, const char *path) {
   struct stat file;
   if (stat(source, &file)) fail("cannot find %s", source);
   create_parents(path);
@@ -119,7 +119,7 @@ static void bind_into_sandbox(const char *source, const char *target) {
  * If schism runs as root, a process tree owns the host's devices and kernel settings, even from a
  * user namespace.
  */
-static void bind_read_only(const char *source, const char *path) {
+void bind_read_only(const char *source, const char *path) {
   bind_path(source, path);
   make_read_only(path);
 }

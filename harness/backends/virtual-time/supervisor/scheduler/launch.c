@@ -35,7 +35,7 @@ void enter_node(const Node *node) {
   if (ptrace(PTRACE_TRACEME, 0, 0, 0)) fail("cannot use ptrace");
   kill(getpid(), SIGSTOP);
   if (node->jail) enter_jail(node);
-  else if (chroot(SANDBOX)) fail("cannot enter the sandbox");
+  else if (chroot(find_root(node))) fail("cannot enter the sandbox");
 }
 
 static _Noreturn void become_tree(Node *node, char *const argv[], char *const env[],

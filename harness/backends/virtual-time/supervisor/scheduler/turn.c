@@ -8,6 +8,7 @@
 #include "scheduler/scheduler.h"
 #include "calls/calls.h"
 #include "faults/faults.h"
+#include "jails/jails.h"
 #include "probes/probes.h"
 
 #define MAX_STEPS_PER_TURN 200
@@ -51,6 +52,7 @@ static void run_handler(Thread *thread) {
   thread->is_in_call = false;
   if (park_spare(thread)) return;
   stamp_files(thread);
+  note_reading(thread);
   handle_with_faults(thread, find_call(thread->registers.call)->handle);
 }
 

@@ -93,7 +93,7 @@ static void restore_pair(Object *end) {
 }
 
 static int open_root(const Object *object) {
-  return open(object->jail ? object->jail->root : SANDBOX, O_PATH | O_CLOEXEC);
+  return open(object->root, O_PATH | O_CLOEXEC);
 }
 
 /* Opens the file of a Unix socket, which has an absolute path. */

@@ -125,6 +125,7 @@ void save_table(Table *table, const Process *process) {
       *object = (Object){snapshot->objects, .fd = copy, .status = status, .holder_fd = slot->fd};
       object->holder = process ? process->pid : 0;
       object->jail = process ? process->tree->node->jail : NULL;
+      object->root = process ? find_root(process->tree->node) : SANDBOX;
       snapshot->objects = object;
       describe(object, info);
     }

@@ -1,7 +1,8 @@
 /*
- * Saves and restores the sandbox's files. In the root of a jail, only the names that the overlay's
- * upper folder has can differ from the image. All changes go through the overlay, because it caches
- * the upper folder. No call here follows a link, so a node cannot lead the supervisor elsewhere.
+ * Saves and restores the sandbox's files. In the root of a jail or of a layer, only the names that
+ * the overlay's upper folder has can differ from the image, which is the lower folder. All changes
+ * go through the overlay, because it caches the upper folder. No call here follows a link, so a
+ * node cannot lead the supervisor elsewhere.
  */
 #include "snapshot/snapshot.h"
 #include "faults/faults.h"
@@ -33,25 +34,23 @@ static bool is_same_file(const struct stat *a, const struct stat *b) {
   return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
 }
 
-/* Returns the jail that has this folder for its layers and its root, or NULL. */
-static const Jail *find_jail(const Folder *folder) {
+/* If this folder has the upper folder and the root of an overlay, returns the lower folder. */
+static const char *find_image(const Folder *folder) {
   char path[PATH_MAX];
   if (folder->depth != 3 || folder->is_overlay || !find_path(folder->fd, path)) return NULL;
   strncat(path, "/root", sizeof path - strlen(path) - 1);
-  for (const Node *node = nodes; node < nodes + MAX_NODES; node++)
-    if (node->jail && !strcmp(node->jail->root, path)) return node->jail;
-  return NULL;
+  return find_lower_folder(path);
 }
 
 static Folder enter(const Folder *parent, const char *name) {
-  const Jail *jail = strcmp(name, "root") ? NULL : find_jail(parent);
+  const char *image = strcmp(name, "root") ? NULL : find_image(parent);
   Folder folder = {openat(parent->fd, name, FOLDER_FLAGS), -1, -1, parent->depth + 1,
-                   parent->is_overlay || jail};
+                   parent->is_overlay || image};
   if (folder.fd < 0) fail("cannot open the folder %s", name);
   if (!folder.is_overlay) return folder;
-  folder.upper = openat(jail ? parent->fd : parent->upper, jail ? "up" : name, FOLDER_FLAGS);
-  folder.image = jail ? open(jail->settings.image, O_RDONLY | O_CLOEXEC)
-                      : openat(parent->image, name, FOLDER_FLAGS);
+  folder.upper = openat(image ? parent->fd : parent->upper, image ? "up" : name, FOLDER_FLAGS);
+  folder.image =
+      image ? open(image, O_RDONLY | O_CLOEXEC) : openat(parent->image, name, FOLDER_FLAGS);
   return folder;
 }
 
@@ -97,7 +96,7 @@ static void list_folder(const Folder *folder, SavedFile *listing) {
   list_names_in(folder->fd, listing);
   SavedFile upper = {0};
   if (folder->is_overlay) list_names_in(folder->upper, &upper);
-  bool has_layers = find_jail(folder);
+  bool has_layers = find_image(folder);
   EACH(file, listing->files) {
     file->is_from_image = folder->is_overlay && !find_name(&upper, file->name);
     if (!file->is_from_image) inspect(folder->fd, file);
@@ -287,8 +286,13 @@ static void restore_folder(const Folder *folder, const SavedFile *saved) {
   SavedFile listing = {0};
   if (has_attributes(folder->fd)) fail("cannot restore %s", saved->name ?: "/");
   list_folder(folder, &listing);
-  EACH(file, listing.files)
-    if (!find_name(saved, file->name)) remove_file(folder, file->name);
+  /* The image of a layer is a folder of the user, in which files come and go. */
+  bool has_image_changed = false;
+  EACH(file, listing.files) {
+    if (find_name(saved, file->name)) continue;
+    if (file->is_from_image) has_image_changed = true;
+    else remove_file(folder, file->name);
+  }
   EACH(wanted, saved->files) {
     const SavedFile *present = find_name(&listing, wanted->name);
     if (wanted->is_mount || (present && present->is_mount)) {
@@ -296,10 +300,13 @@ static void restore_folder(const Folder *folder, const SavedFile *saved) {
           !is_same_file(&present->status, &wanted->status))
         fail("cannot mount %s again", wanted->name);
     } else if (!wanted->is_from_image) restore_file(folder, present, wanted);
-    else if (!present || !present->is_from_image) restore_from_image(folder, present, wanted->name);
+    else if (present && present->is_from_image) continue;
+    else if (is_in_image(folder, wanted->name)) restore_from_image(folder, present, wanted->name);
+    else has_image_changed = true;
   }
   bool has_order = saved->files.count > NAMES_PER_BATCH && !saved->is_from_image;
-  if (has_order && !has_same_order(folder->fd, saved)) restore_order(folder, saved);
+  if (has_order && !has_image_changed && !has_same_order(folder->fd, saved))
+    restore_order(folder, saved);
 }
 
 void restore_files(const SavedFile *root) {

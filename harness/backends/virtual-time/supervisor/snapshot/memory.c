@@ -89,7 +89,7 @@ static int add_file(Memory *memory, MappedFile file) {
     if (other->nameless == file.nameless && other->is_writable == file.is_writable &&
         !strcmp(other->place.path, file.place.path))
       return other - memory->files.items;
-  bool is_clock = !strcmp(file.place.path, file.place.jail ? CLOCK_FILE : SANDBOX CLOCK_FILE);
+  bool is_clock = !strcmp(skip_sandbox(file.place.path), CLOCK_FILE);
   if (!file.nameless && !is_clock) check_mapped_file(file);
   file.place.path = allot_text(file.place.path);
   *ADD(memory->files) = file;

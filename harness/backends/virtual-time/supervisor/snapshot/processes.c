@@ -51,9 +51,8 @@ static const char *read_path(const Process *process, const char *name) {
   if (readlink(link, path, sizeof path - 1) < 0 || strstr(path, " (deleted)"))
     refuse("the program or the folder of a process is gone");
   /* The process itself will use this path. */
-  size_t skipped =
-      process->tree->node->jail || strncmp(path, SANDBOX, strlen(SANDBOX)) ? 0 : strlen(SANDBOX);
-  return allot_text(path[skipped] ? path + skipped : "/");
+  const char *inner = process->tree->node->jail ? path : skip_sandbox(path);
+  return allot_text(*inner ? inner : "/");
 }
 
 static void check_confinement(const Process *process, const char *status) {

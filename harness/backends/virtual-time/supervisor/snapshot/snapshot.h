@@ -240,11 +240,11 @@ typedef struct Object {
   struct Object *next;
   enum { PERMANENT, NAMED, NAMELESS, PIPE, SOCKET, EVENTFD, SIGNALFD, PIDFD, EPOLL } kind;
   int fd; /* the supervisor's copy, while it saves or restores */
-  int flags;
+  int flags, holder_fd;
   struct stat status;
   const Jail *jail; /* of its first holder */
+  const char *root; /* of that holder */
   pid_t holder;     /* the first process that has it, or 0 for the supervisor */
-  int holder_fd;
   uint64_t value; /* a position, a capacity, a count, a mask or a process ID */
   long eventfd_id;
   bool is_semaphore;
