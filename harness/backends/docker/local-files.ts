@@ -5,9 +5,9 @@
 import { access, constants, lstat, readdir, realpath } from 'node:fs/promises'
 import { join } from 'node:path'
 import bytes from 'bytes'
-import { isSchismOutput } from '../../../results/store.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import { type ArchiveEntry, describeFile } from '../shared/engine/archive.ts'
+import { isOwnOutput } from '../shared/own-output.ts'
 
 export interface LocalFiles {
   /** The archive entries. The first is the file or folder itself, named `.`; the others are named `./PATH`. */
@@ -38,6 +38,8 @@ export const listLocalFiles = async (from: string, options: ListOptions): Promis
   let size = 0
   const visit = async (path: string, name: string): Promise<void> => {
     const found = await lstat(path)
+    // Skip schism's own results, which grow with each run and change while they are read.
+    if (name !== '.' && isOwnOutput(path, found)) return
     const entry = await describeFile(path, name, found, options.platform)
     if (entry === undefined) return void leftOut.push(path)
     entries.push({
@@ -51,10 +53,7 @@ export const listLocalFiles = async (from: string, options: ListOptions): Promis
       )
     if (found.isFile()) await access(path, constants.R_OK)
     if (!found.isDirectory()) return
-    // Skip schism's own results, which grow with each run and change while they are read.
-    const holdsResults = `${name}/`.includes('/results/')
-    for (const inner of (await readdir(path)).toSorted())
-      if (!(holdsResults && isSchismOutput(join(path, inner)))) await visit(join(path, inner), `${name}/${inner}`)
+    for (const inner of (await readdir(path)).toSorted()) await visit(join(path, inner), `${name}/${inner}`)
   }
   try {
     await visit(await realpath(from), '.')

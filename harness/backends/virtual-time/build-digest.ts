@@ -3,12 +3,13 @@
  * change without need. It is undefined if the files cannot all be read.
  */
 import { createHash } from 'node:crypto'
-import { readdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs'
-import { delimiter, dirname, isAbsolute, join } from 'node:path'
-import { isSchismOutput } from '../../../results/store.ts'
+import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
+import { basename, delimiter, isAbsolute, join, resolve } from 'node:path'
 import { computeDigest } from '../../base/digest.ts'
 import { collectErrorMessages } from '../../base/errors.ts'
-import { PROJECT_FOLDER, type ProgramSandbox } from './program-sandbox.ts'
+import { isWithin, listOutermost } from '../shared/maelstrom/project.ts'
+import { hasOnlyOwnOutput } from '../shared/own-output.ts'
+import { findOnHost, PROJECT_FOLDER, type ProgramSandbox } from './program-sandbox.ts'
 
 const MAX_FILES = 200_000
 /** A larger file counts by its size and its time, which is quick but holds only on this host. */
@@ -18,63 +19,62 @@ const PACKAGE_DEPTH = 3
 /** A variable may name a whole runtime, as in `$PYENV_ROOT/versions/3.11/lib/python3.11/site-packages`. */
 const GIVEN_DEPTH = 5
 
-/** Whether a file only has what a command has printed. Saving the output of a hunt must not make a new build. */
-const isOutput = (path: string, { mode, size }: Stats): boolean => {
-  if (/\.(log|out|err|txt)$/.test(path)) return (mode & 0o111) === 0
-  if (!path.endsWith('.json') || size > MAX_READ_BYTES) return false
-  return size === 0 || /^\{\s*"version": ?\d+,\s*"(outcome|schism)":/.test(readFileSync(path, 'latin1'))
-}
+/** Each checkout of the same files has another history, and Git rewrites it even when it only reads. */
+const isGitHistory = (folder: string): boolean =>
+  basename(folder) === '.git' && ['HEAD', 'objects', 'refs'].every((name) => existsSync(join(folder, name)))
 
 interface Walk {
-  /** What to do with `node_modules`. Default: read it like any other folder. */
-  readonly packages?: 'skip' | 'time'
+  /** Whether the files in `node_modules` count by their size and time. */
+  readonly hasQuickPackages?: boolean
   /** If set, nothing is read, and the walk ends at this depth. */
   readonly maxDepth?: number
 }
 
-const digestTrees = (roots: readonly string[], { packages, maxDepth }: Walk = {}): string => {
+const digestTrees = (roots: readonly string[], { hasQuickPackages, maxDepth }: Walk = {}): string => {
   const hash = createHash('sha256')
   const folders = new Set<string>()
   let files = 0
   const visit = (path: string, depth: number, isRead: boolean): void => {
     const status = statSync(path, { throwIfNoEntry: false })
     if (++files > MAX_FILES) throw new Error('too many files')
-    if (
-      status === undefined ||
-      (status.isFile() && dirname(path) === process.cwd() && depth > 0 && isOutput(path, status))
-    )
-      return
+    if (status === undefined || (depth > 0 && (isGitHistory(path) || hasOnlyOwnOutput(path, status)))) return
     if (!status.isDirectory() || depth === maxDepth) {
       hash.update(`${path} ${status.mode} ${status.size} `)
       hash.update(isRead && status.isFile() && status.size <= MAX_READ_BYTES ? readFileSync(path) : `${status.ctimeMs}`)
       return
     }
-    if (folders.has(realpathSync.native(path)) || (depth > 0 && isSchismOutput(path))) return
-    folders.add(realpathSync.native(path))
-    for (const name of readdirSync(path).toSorted()) {
-      const way = name === 'node_modules' ? packages : undefined
-      if (name !== '.git' && way !== 'skip') visit(join(path, name), depth + 1, isRead && way !== 'time')
-    }
+    const real = realpathSync.native(path)
+    hash.update(`${path} ${real} `)
+    if (folders.has(real)) return
+    folders.add(real)
+    // schism's version is part of the identity of a hunt anyway.
+    if (path.endsWith('/node_modules/schism')) return
+    const readsFiles = isRead && !(hasQuickPackages && basename(path) === 'node_modules')
+    for (const name of readdirSync(path).toSorted()) visit(join(path, name), depth + 1, readsFiles)
   }
   for (const root of roots) visit(root, 0, maxDepth === undefined)
   return hash.digest('hex')
 }
 
-/**
- * A program may load anything of its project, of the paths that it is given, and of the installed packages. A test file
- * has no command, and its packages are in its bundle.
- */
-const digestSandbox = ({ argv, variables, mounts }: ProgramSandbox): string => {
-  const project = mounts.find(([, target]) => target === PROJECT_FOLDER)![0]
-  if (argv.join('') === '') return digestTrees([project], { packages: 'skip' })
+/** A program may read its project, its working folder, the given paths and the installed packages. */
+const digestSandbox = ({ argv, folder, variables, mounts }: ProgramSandbox): string => {
+  const toHostPath = (path: string): string => findOnHost(mounts, path)
+  const roots = listOutermost([PROJECT_FOLDER, folder].map(toHostPath))
+  // A test file has no command. Its packages are read, so that they count the same after a new installation.
+  if (argv.join('') === '') return digestTrees(roots)
   const { PATH = '', HOME = '' } = process.env
-  const given = [...argv, ...variables.passed.flatMap((name) => process.env[name]!.split(delimiter))]
+  // A word may be an option with a path, as in `--config=../settings`.
+  const paths = argv
+    .flatMap((word) => [word, word.replace(/^.*?=/, '')])
+    .map((word) => toHostPath(resolve(folder, word)))
+  const given = [...paths, ...variables.passed.flatMap((name) => process.env[name]!.split(delimiter))]
+  const isOutside = (path: string): boolean => isAbsolute(path) && !roots.some((root) => isWithin(root, path))
   const commands = [...PATH.split(delimiter), '/usr/local/bin', join(HOME, '.local/bin')].filter(isAbsolute)
-  const installed = commands.flatMap((folder) => [folder, join(folder, '../lib')])
-  const own = digestTrees([project], { packages: 'time' })
+  const installed = commands.flatMap((bin) => [bin, join(bin, '../lib')])
+  const own = digestTrees(roots, { hasQuickPackages: true })
   return (
     own +
-    digestTrees(given.filter(isAbsolute), { maxDepth: GIVEN_DEPTH }) +
+    digestTrees(given.filter(isOutside), { maxDepth: GIVEN_DEPTH }) +
     digestTrees(installed, { maxDepth: PACKAGE_DEPTH })
   )
 }

@@ -3,7 +3,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { extract } from 'tar-stream'
 import { expect, test } from 'vitest'
-import { createRunFolder } from '../../../../results/store.ts'
+import { claimFolder, createRunFolder } from '../../../../results/store.ts'
 import { createTestFolder, writerIn } from '../../../../results/testing/folders.ts'
 import { packContext } from './context.ts'
 
@@ -46,9 +46,30 @@ test('the context omits the results of schism, so a run does not change it', asy
   const before = await sent()
   const run = createRunFolder(join(folder, 'results', 'runs'), 'first')
   writeFileSync(join(run, 'run.json'), '{}')
-  mkdirSync(join(folder, 'out'))
+  claimFolder(join(folder, 'out'))
   writeFileSync(join(folder, 'out', 'ci.json'), '{}')
   expect(await sent()).toEqual(before)
   write('results/own.txt')
-  expect(Object.keys(await sent())).toContain('results/own.txt')
+  write('config/ci.json')
+  expect(Object.keys(await sent())).toEqual(expect.arrayContaining(['results/own.txt', 'config/ci.json']))
+})
+
+test('an exception brings back a file of an ignored folder, and the Dockerfile is sent from there too', async () => {
+  const root = createTestFolder({
+    '.dockerignore': 'build\ndata\nvendor\n!/vendor/*/keep\n',
+    ...Object.fromEntries(
+      ['build/Dockerfile', 'build/a', 'data/a', 'vendor/x/keep', 'vendor/x/a'].map((name) => [name, '']),
+    ),
+  })
+  // Listing this name and then inspecting it would fail.
+  if (process.platform === 'linux')
+    writeFileSync(Buffer.concat([Buffer.from(join(root, 'data/')), Buffer.of(0xff)]), '')
+  const names: string[] = []
+  for await (const entry of packContext(root, { dockerfile: 'build/Dockerfile', files: {} }).pipe(
+    extract() as never,
+  ) as ReturnType<typeof extract>) {
+    names.push(entry.header.name)
+    entry.resume()
+  }
+  expect(names).toEqual(['.dockerignore', 'build/Dockerfile', 'vendor/x/keep'])
 })

@@ -6,8 +6,9 @@
 import { lstat, readdir, readFile } from 'node:fs/promises'
 import { join, posix } from 'node:path'
 import untypedIgnore from '@balena/dockerignore'
-import { isSchismOutput } from '../../../../results/store.ts'
 import { decodeText } from '../../../../results/utf8.ts'
+import { succeeds } from '../../../base/promises.ts'
+import { hasOnlyOwnOutput } from '../own-output.ts'
 import { type ArchiveEntry, describeFile, packEntries } from './archive.ts'
 
 interface ContextOptions {
@@ -24,40 +25,43 @@ const listContext = async function* (
   folder: string,
   { dockerfile, files }: ContextOptions,
 ): AsyncGenerator<ArchiveEntry> {
-  const isIgnored = await readIgnored(folder, dockerfile)
-  for (const name of await listPaths(folder, '')) {
-    if (Object.hasOwn(files, name) || (isIgnored(name) && name !== dockerfile)) continue
-    const path = join(folder, name)
-    const entry = await describeFile(path, name, await lstat(path))
-    if (entry !== undefined) yield entry
+  const rules = await readIgnored(folder, dockerfile)
+  const visit = async function* (below: string): AsyncGenerator<ArchiveEntry> {
+    for (const inner of (await readdir(join(folder, below))).toSorted()) {
+      const name = posix.join(below, inner)
+      const isIgnored = rules.ignores(name) && name !== dockerfile
+      if (Object.hasOwn(files, name) || (isIgnored && !rules.mayKeepBelow(name))) continue
+      const path = join(folder, name)
+      const found = await lstat(path)
+      if (hasOnlyOwnOutput(path, found)) continue
+      const entry = isIgnored ? undefined : await describeFile(path, name, found)
+      if (entry !== undefined) yield entry
+      // Like Docker, do not insist on an ignored folder that belongs to another user.
+      if (found.isDirectory() && (!isIgnored || (await succeeds(readdir(path))))) yield* visit(name)
+    }
   }
+  yield* visit('')
   for (const [name, text] of Object.entries(files)) yield { header: { name, mode: 0o644, mtime: new Date(0) }, text }
 }
 
-/** Lists a folder recursively, each folder before its contents. */
-const listPaths = async (root: string, below: string): Promise<readonly string[]> => {
-  const entries = await readdir(join(root, below), { withFileTypes: true })
-  const found: string[] = []
-  for (const entry of entries.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
-    const path = posix.join(below, entry.name)
-    if (isSchismOutput(join(root, path))) continue
-    const inner = entry.isDirectory() ? await listPaths(root, path) : []
-    // Keep an empty folder, but skip a folder that contains only schism's results.
-    const hasNoEntries = entry.isDirectory() && inner.length === 0
-    if (!hasNoEntries || (await readdir(join(root, path))).length === 0) found.push(path, ...inner)
-  }
-  return found
+interface IgnoreRules {
+  ignores(path: string): boolean
+  /** Whether an exception, or the Dockerfile, may lie below an ignored folder. */
+  mayKeepBelow(folder: string): boolean
 }
 
 /** Reads `<Dockerfile>.dockerignore`, or else the folder's `.dockerignore`. */
-const readIgnored = async (folder: string, dockerfile: string): Promise<(path: string) => boolean> => {
-  for (const name of [`${dockerfile}.dockerignore`, '.dockerignore']) {
-    const text = await readFile(join(folder, name)).then(decodeText, () => undefined)
-    if (text === undefined) continue
-    const rules = dockerIgnore({ ignorecase: false }).add(text)
-    return (path) => rules.ignores(path)
+const readIgnored = async (folder: string, dockerfile: string): Promise<IgnoreRules> => {
+  const read = (name: string) => readFile(join(folder, name)).then(decodeText, () => undefined)
+  const text = (await read(`${dockerfile}.dockerignore`)) ?? (await read('.dockerignore')) ?? ''
+  const rules = dockerIgnore({ ignorecase: false }).add(text)
+  const exceptions = Array.from(text.matchAll(/^\s*!(.*)/gm), ([, pattern]) => posix.join('.', pattern!.trim()))
+  // What comes before the first wildcard must fit.
+  const starts = [dockerfile, ...exceptions.map((pattern) => pattern.replace(/[*?[\\].*/, ''))]
+  return {
+    ignores: (path) => rules.ignores(path),
+    mayKeepBelow: (path) => starts.some((start) => start.startsWith(`${path}/`) || `${path}/`.startsWith(start)),
   }
-  return () => false
 }
 
 /** The package has no types for ES modules. */

@@ -8,7 +8,6 @@ import { basename, dirname, extname, join, resolve } from 'node:path'
 import { execaSync } from 'execa'
 import { isInside } from '../../../../results/platform.ts'
 import type { RunSpec } from '../../../../results/run.ts'
-import { isSchismOutput } from '../../../../results/store.ts'
 import { bundle } from '../../../base/bundle.ts'
 import { collectErrorMessages } from '../../../base/errors.ts'
 import { isFile } from '../../../base/platform.ts'
@@ -16,6 +15,7 @@ import { succeeds } from '../../../base/promises.ts'
 import { listReferences, toForwardedName } from '../../../base/secret-references.ts'
 import type { ImageBuild } from '../../../plugin/container.ts'
 import type { Target } from '../../backend.ts'
+import { hasOnlyOwnOutput } from '../../shared/own-output.ts'
 import { listPlaceholderSpecs } from '../../shared/placeholder-specs.ts'
 import { chooseVariables } from '../variables.ts'
 import { listCommandWords } from './commands.ts'
@@ -36,14 +36,13 @@ const SETTINGS_FILES = ['package.json', 'tsconfig.json']
 const PROJECT_MARKS = ['.git', 'node_modules']
 /** Files that mark a folder of build results, or of packages for this host. */
 const CACHE_MARKS = ['CACHEDIR.TAG', 'pyvenv.cfg']
-/** No program misses these. */
-const BY_PRODUCTS = /([\\/](results|__pycache__|\.DS_Store|\.idea|\.vscode)|\.(log|pyc))$/
 
 const isSkipped: IsSkipped = (path, found) => {
-  if (PROJECT_MARKS.includes(basename(path))) return true
-  if (!found.isDirectory()) return found.size > MAX_FILE_BYTES
-  return isSchismOutput(path) || CACHE_MARKS.some((name) => existsSync(join(path, name)))
+  if (PROJECT_MARKS.includes(basename(path)) || hasOnlyOwnOutput(path, found)) return true
+  return found.isDirectory() && CACHE_MARKS.some((name) => existsSync(join(path, name)))
 }
+
+const isLarge = (found: Stats): boolean => found.isFile() && found.size > MAX_FILE_BYTES
 
 /** Asks Git which files of a folder it ignores. They are often secrets, or were built for this host. */
 const listIgnored = (cwd: string): ReadonlySet<string> => {
@@ -63,8 +62,9 @@ const listProject = (folder: string) => {
   const withheld: string[] = []
   const isLeftOut: IsSkipped = (path, found) => {
     if (isSkipped(path, found)) return true
-    if (ignored.has(path)) withheld.push(path)
-    return ignored.has(path)
+    const isWithheld = ignored.has(path) || isLarge(found)
+    if (isWithheld) withheld.push(path)
+    return isWithheld
   }
   const files = new Map<string, Stats>()
   let bytes = 0
@@ -80,7 +80,7 @@ const listProject = (folder: string) => {
 
 /**
  * Adds the widest folder around code that can be sent: its repository, the working folder, or its own folder in that.
- * @returns the paths in it that Git ignores
+ * @returns the paths in it that Git ignores, and the large files
  */
 const addProject = (set: FileSet, folder: string, cwd: string): readonly string[] => {
   if (set.files.has(folder)) return []
@@ -149,7 +149,7 @@ export interface Project {
   readonly folders: readonly string[]
   /** The files that the run names. */
   readonly named: readonly string[]
-  /** What stays here only because Git ignores it. A program may behave differently without it. */
+  /** What stays here only because Git ignores it, or for its size. A program may behave differently without it. */
   readonly withheld: readonly string[]
 }
 
@@ -167,7 +167,9 @@ export const collectProject = async (target: Target, words: readonly string[], c
   // `python3 -m node` names no file.
   if (code.length === 0 && listCommandWords(target, cwd).length > 0) folders.push(cwd)
   const ignored = new Set(folders.flatMap((folder) => addProject(set, folder, cwd)))
-  for (const path of paths) if (isInside(cwd, path) || isFile(path)) set.addResolved(path, isSkipped)
+  for (const path of paths)
+    if (isInside(cwd, path) || isFile(path))
+      set.addResolved(path, (inner, found) => isSkipped(inner, found) || isLarge(found))
   for (const path of code.filter(isFile)) addSiblings(set, path)
   for (const path of systemFiles) set.addResolved(path)
   for (const file of code.filter((path) => isFile(path) && JAVASCRIPT.test(path))) await addImports(set, file)
@@ -175,7 +177,7 @@ export const collectProject = async (target: Target, words: readonly string[], c
   const findAround = (names: readonly string[]): readonly string[] =>
     around.flatMap((folder) => names.map((name) => join(folder, name))).filter(existsSync)
   for (const file of findAround(SETTINGS_FILES)) set.addTree(file)
-  const withheld = [...ignored].filter((path) => !set.files.has(path) && !BY_PRODUCTS.test(path))
+  const withheld = [...ignored].filter((path) => !set.files.has(path))
   return { set, folders: [cwd, ...findAround(PROJECT_MARKS)], named, withheld }
 }
 

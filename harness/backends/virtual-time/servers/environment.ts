@@ -56,7 +56,9 @@ export const serverEnvironment = async (
     const { outsideHosts, isVisit } = source
     const jails = (await planJails(request)).map((jail) => (outsideHosts?.length ? trustOutsideHosts(jail) : jail))
     const ownNodes = isUsersOwn ? listOwnNodes(request, jails) : []
-    const mounts = jails.flatMap(({ spec }) => spec.settings?.binds?.map(({ from }) => from) ?? [])
+    const mounts = jails.flatMap(({ spec: { settings } }) =>
+      [...(settings?.binds ?? []), ...(settings?.copies ?? [])].map(({ from }) => from),
+    )
     run.controls.onBuild?.(digestBuild([jails, program, sandbox?.env], mounts, sandbox))
     plan = {
       program: { ...program, drivers: [...drivers], sandbox },
