@@ -80,6 +80,15 @@ export interface StartsAfter {
   readonly until: 'started' | 'healthy' | 'completed'
 }
 
+/** The times of a health check, as Docker defines them. Those that are absent or 0 come from the image. */
+export interface HealthTimes {
+  readonly intervalMs?: number
+  readonly timeoutMs?: number
+  readonly startPeriodMs?: number
+  readonly startIntervalMs?: number
+  readonly retries?: number
+}
+
 /** Further engine settings. */
 export interface ContainerSettings {
   /** `argv` is passed to the image's own entry point and replaces its command, unless `argv` is empty. */
@@ -147,8 +156,11 @@ export interface ContainerSettings {
   readonly mayBeJob?: true
   /** The container is a helper that does a job and exits. The system is not ready before it has exited with code 0. */
   readonly isOneShot?: true
-  /** Health check, run in the container. Exit code 0 means ready. */
+  /** Health check, run in the container. Exit code 0 means ready. Default: that of the image. */
   readonly health?: readonly string[]
+  readonly healthTimes?: HealthTimes
+  /** Neither the command nor the times of the image's health check apply. */
+  readonly ignoresImageHealth?: true
   /**
    * The time before each health check while the container starts, ms. Default: schism checks several times a second.
    */
@@ -198,8 +210,10 @@ export interface NodeSpec {
   readonly files?: Readonly<Record<string, string | (() => Promise<string>)>>
   /** Folder that survives kill and restart, on its own volume. If absent, disk faults are refused. */
   readonly dataFolder?: string
-  /** Signal for an orderly shutdown; default SIGTERM. */
+  /** Signal for an orderly shutdown. Default: that of the image, or else SIGTERM. */
   readonly stopSignal?: string
+  /** How long an orderly shutdown may take before the node is killed, ms. Default: ten seconds. */
+  readonly stopGraceMs?: number
   /**
    * In production a supervisor restarts this node, so it may exit on purpose during a fault. Such an exit is a note,
    * and schism restarts the node after the last heal. A panic or an uncaught exception is still a crash.

@@ -104,6 +104,8 @@ export interface System<O extends Options = Options> {
    * proves nothing.
    */
   readonly omitted?: readonly string[]
+  /** All services and settings of the user's deployment that a run lacks. Its verdict counts them. */
+  readonly leftOut?: { readonly services: readonly string[]; readonly settings: readonly string[] }
   /**
    * The system does not recover from some faults by itself, and `ready` repairs it as an operator would. A run then
    * also waits for `ready` between faults, so that the next fault meets a working system.

@@ -5,6 +5,8 @@
 
 import { extname, join } from 'node:path'
 import { omitUndefined } from '../../results/defined.ts'
+import { READY_MS } from '../backends/cluster.ts'
+import { findHealthWindowMs } from '../backends/shared/lifecycle.ts'
 import type { Catalog } from '../base/catalog.ts'
 import type { NetworkPlan, NodeSpec } from '../plugin/container.ts'
 import type { Member, Peer } from '../plugin/members.ts'
@@ -70,7 +72,7 @@ export const createComposeSystem = (asked: ComposeSystem, catalog: Catalog, shel
     }),
     environment: file.variablesOf(name),
     health: findHealthCommand(file.service(name)),
-    ...omitUndefined({ healthIntervalMs: readHealthTimes(file.service(name)).healthIntervalMs }),
+    ...omitUndefined({ healthIntervalMs: readHealthTimes(file.service(name)).intervalMs }),
   }))
   const specs = new Map<string, NodeSpec>()
   for (const service of composed.participants) {
@@ -100,13 +102,14 @@ export const createComposeSystem = (asked: ComposeSystem, catalog: Catalog, shel
   file.remarkShared(composed.participants)
   reportNetworkDifferences(file, composed.participants)
   const { remarks, variables } = file
+  const leftOut = { services: [...file.leftOut.services], settings: [...file.leftOut.settings] }
   const clientsFile = join(import.meta.dirname, `compose-clients${extname(import.meta.filename)}`)
   const source = { file: clientsFile, data, protocol: client.client, command: client.argument }
   const defaults = runs === 'commands' ? describeTemplateDefaults : undefined
   const name = asked.name ?? file.name
   const suggestReplicas = (nodes: number) => describeSingleReplicas(system, nodes)
   const jobPeriodMs = file.manifests?.jobPeriodMs
-  return { name, system, remarks, variables, source, defaults, suggestReplicas, jobPeriodMs }
+  return { name, system: { ...system, leftOut }, remarks, variables, source, defaults, suggestReplicas, jobPeriodMs }
 }
 
 /** Only the user knows whether a service is meant to run twice. One with a local database or lock is not. */
@@ -173,7 +176,9 @@ class Composed {
     const size = tested.reduce((sum, service) => sum + countReplicas(file, service), 0)
     const helpers = selection.helpers.flatMap((service) => listContainers(file, service, selection))
     const image = resolveImage(file, tested[0]!)
-    const waitsMs = this.participants.flatMap((name) => readHealthTimes(file.service(name)).healthyWithinMs ?? [])
+    const readyMs = Math.max(
+      ...this.participants.map((name) => findHealthWindowMs(readHealthTimes(file.service(name)))),
+    )
     const omitted = listOmittedParts(file, this.participants)
     return {
       summary: `${[...new Set(tested.map((name) => file.groupOf(name)))].join(', ')} of ${file.file}`,
@@ -185,7 +190,7 @@ class Composed {
         allowed: tested.length === 1 && !file.manifests ? Array.from({ length: 99 }, (_, n) => n + 1) : [size],
       },
       ...clients,
-      ...(waitsMs.length > 0 && { readyMs: Math.max(...waitsMs) }),
+      ...(readyMs > READY_MS && { readyMs }),
       ...(omitted.length > 0 && { omitted }),
       members: (nodes) =>
         tested.flatMap((service) =>

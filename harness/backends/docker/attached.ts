@@ -16,6 +16,7 @@ import { agentPackages } from '../shared/engine/dockerfile.ts'
 import { callEngine, describeEngine, type Engine, openEngine } from '../shared/engine/engine.ts'
 import { ensureDebianImage } from '../shared/engine/images.ts'
 import { createRunLabels } from '../shared/engine/labels.ts'
+import { planLifecycle } from '../shared/lifecycle.ts'
 import { createContainerAccess, execInNode } from './access.ts'
 import { type Agent, startAgent } from './agent.ts'
 import { type InspectedContainer, listNetworks, type PlannedFault, whyCannotInject } from './attached-limits.ts'
@@ -268,8 +269,7 @@ const toDockerNode = (engine: Engine, container: InspectedContainer): DockerNode
     isAttached: true,
     // Without a data folder, nothing can delete or damage its files.
     dataFolder: undefined,
-    // dockerode's types lack this field.
-    stopSignal: (info.Config as { StopSignal?: string }).StopSignal ?? 'SIGTERM',
+    lifecycle: planLifecycle({}, info.Config),
     isSupervised: undefined,
     hasTerminal: info.Config.Tty,
     device: undefined,

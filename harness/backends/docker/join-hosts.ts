@@ -111,7 +111,7 @@ export const joinProcesses = (hosts: readonly HostCapability<Processes>[]): Proc
       },
     }),
   )
-  return joinHosts<Omit<Processes, 'hasFinished' | 'changeAddress'>>({
+  const joined = joinHosts<Omit<Processes, 'hasFinished' | 'changeAddress' | 'declaredGraceMs'>>({
     kill: 'nodes',
     terminate: 'nodes',
     start: 'nodes',
@@ -123,4 +123,8 @@ export const joinProcesses = (hosts: readonly HostCapability<Processes>[]): Proc
     isWiped: 'node',
     signal: 'all',
   } as const)(numbered)
+  return {
+    ...joined,
+    declaredGraceMs: hosts.reduce((sum, { capability }) => sum + (capability.declaredGraceMs ?? 0), 0),
+  }
 }

@@ -10,6 +10,7 @@ import type { ContainerSettings, NodeSpec, OwnedText } from '../../plugin/contai
 import type { Peer } from '../../plugin/members.ts'
 import { callEngine, describeEngine, type Engine } from '../shared/engine/engine.ts'
 import { type Labels, labelKeys } from '../shared/engine/labels.ts'
+import { findStartCheck, type HealthCheck, type Lifecycle } from '../shared/lifecycle.ts'
 import { chooseRestartPolicy, type RestartPolicy } from '../shared/restarts.ts'
 import type { Lifetime } from '../shared/supervision.ts'
 import type { Agent } from './agent.ts'
@@ -57,6 +58,7 @@ export interface NodeRequest {
   readonly peer: Peer
   readonly spec: NodeSpec
   readonly image: string
+  readonly lifecycle: Lifecycle
   readonly agentImage: string
   readonly subnet: Subnet
   readonly addresses: Addresses
@@ -84,7 +86,8 @@ export interface DockerNode {
   readonly isAttached?: true
   /** The path of the node's data inside its container; undefined if the node has no volume. */
   readonly dataFolder: string | undefined
-  readonly stopSignal: string
+  readonly lifecycle: Lifecycle
+  readonly startCheck?: HealthCheck | undefined
   readonly isSupervised: true | undefined
   /** The engine then sends its output without frames. */
   readonly hasTerminal?: boolean | undefined
@@ -130,7 +133,8 @@ export const createNode = async (engine: Engine, request: NodeRequest): Promise<
     addresses,
     networkPid,
     dataFolder: request.spec.dataFolder,
-    stopSignal: request.spec.stopSignal ?? 'SIGTERM',
+    lifecycle: request.lifecycle,
+    startCheck: findStartCheck(request.lifecycle, request.spec, peer.serves),
     isSupervised: request.spec.isSupervised,
     hasTerminal: request.spec.settings?.terminal,
     restartPolicy: chooseRestartPolicy(request.spec),
@@ -247,6 +251,8 @@ const createContainer = (
       Env: Object.entries(spec.env ?? {}).map(([key, value]) => `${key}=${value}`),
       ...(spec.user === undefined ? {} : { User: spec.user }),
       ...(settings.workingFolder === undefined ? {} : { WorkingDir: settings.workingFolder }),
+      // The engine would otherwise keep running a check that the node has replaced.
+      ...((settings.health || settings.ignoresImageHealth) && { Healthcheck: { Test: ['NONE'] } }),
       OpenStdin: settings.openInput === true,
       Tty: settings.terminal === true,
       Labels: { ...nodeLabels, ...(volume && { [labelKeys.disks]: agentImage }) },

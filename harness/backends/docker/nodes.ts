@@ -11,9 +11,10 @@ import type { ClusterRequest } from '../cluster.ts'
 import { chooseDataFolder } from '../shared/data-folder.ts'
 import { callEngine, type Engine } from '../shared/engine/engine.ts'
 import type { RunImages } from '../shared/engine/images.ts'
+import { passesCheck, planLifecycle, requireHealthCheck } from '../shared/lifecycle.ts'
 import { quoteLogs, type StartingNode } from '../shared/ready.ts'
 import { chooseDependencyTimeoutMs, Restarts } from '../shared/restarts.ts'
-import { runCommand } from './channel.ts'
+import { execInNode } from './access.ts'
 import { inspectNode } from './containers.ts'
 import { containerName, createNode, type DockerNode, type NodeRequest } from './node.ts'
 import { toStartingNode } from './ready.ts'
@@ -127,21 +128,18 @@ const create = async (
 ): Promise<DockerNode> => {
   const { peer, spec, nth, images, subnet, storage } = parts
   const image = images.of(peer)
-  const dataFolder = spec.dataFolder ?? chooseDataFolder(spec, await readImageVolumes(engine, image.id))
+  const { Config } = await callEngine(`inspect ${image.id}`, () => engine.getImage(image.id).inspect())
+  const dataFolder = chooseDataFolder(spec, Config.Volumes)
   if (dataFolder === undefined && storage !== 'plain') refuseDiskFaults(peer.name, needs)
   return createNode(engine, {
     ...parts,
     runId,
     spec: dataFolder === undefined ? spec : { ...spec, dataFolder },
     image: image.id,
+    lifecycle: planLifecycle(spec, Config),
     agentImage: images.agent.name,
     addresses: subnet.addresses(nth),
   })
-}
-
-const readImageVolumes = async (engine: Engine, image: string): Promise<object | undefined> => {
-  const { Config } = await callEngine(`inspect ${image}`, () => engine.getImage(image).inspect())
-  return Config.Volumes
 }
 
 /** Rejects the run's disk faults, which would test nothing on a node without a data folder. */
@@ -154,15 +152,15 @@ const refuseDiskFaults = (name: string, needs: NonNullable<ClusterRequest['needs
 /** Waits until a dependency is started, healthy or completed, as `until` specifies. */
 const awaitNode = async (
   { name, until }: StartsAfter,
-  { node, spec }: CreatedNode,
+  { node }: CreatedNode,
   { nodes, restarts }: StartedNodes,
   { signal, progress }: ClusterRequest,
 ): Promise<void> => {
   if (until === 'started') return
   const begun = monotonicMs()
-  const timeoutMs = chooseDependencyTimeoutMs(until, spec)
-  const intervalMs = spec.settings?.healthIntervalMs ?? 0
-  let checkAt = begun + intervalMs
+  const timeoutMs = chooseDependencyTimeoutMs(until, node.lifecycle)
+  const health = until === 'healthy' ? requireHealthCheck(name, node.lifecycle) : undefined
+  let checkAt = begun + (health?.pauseMs(0) ?? 0)
   let hasTold = false
   for (;;) {
     signal.throwIfAborted()
@@ -178,9 +176,9 @@ const awaitNode = async (
       const reason = `${name} ${what}`
       throw new NotReady(reason, reason, await quoteLogs([toStartingNode(node)]))
     }
-    if (until === 'healthy' && State.Status === 'running' && monotonicMs() >= checkAt) {
-      if (await isHealthy(node, spec, State.Health?.Status)) return
-      checkAt = monotonicMs() + intervalMs
+    if (health && State.Status === 'running' && monotonicMs() >= checkAt) {
+      if (await passesCheck(realClock(), health, (argv) => execInNode(node, argv))) return
+      checkAt = monotonicMs() + health.pauseMs(monotonicMs() - begun)
     }
     if (!hasTold && monotonicMs() - begun > SLOW_MS) {
       hasTold = true
@@ -188,18 +186,4 @@ const awaitNode = async (
     }
     await sleep(realClock(), milliseconds(pollMs), signal)
   }
-}
-
-/** Runs the compose file's health check; without one, the engine runs the image's and reports `status`. */
-const isHealthy = async (node: DockerNode, { settings }: NodeSpec, status: string | undefined): Promise<boolean> => {
-  const { engine, container, name } = node
-  if (settings?.health !== undefined)
-    return runCommand(engine, container, settings.health).then(
-      ({ exitCode }) => exitCode === 0,
-      // The engine refuses the command if the container has just exited.
-      (error: unknown) => (node.restartPolicy === undefined ? Promise.reject(error) : false),
-    )
-  // Podman reports an empty status where Docker reports none.
-  if (!status) throw new EnvironmentError(`a service waits until ${name} is healthy, but ${name} has no healthcheck`)
-  return status === 'healthy'
 }

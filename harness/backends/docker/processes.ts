@@ -11,6 +11,7 @@ import type { Ending, NodeProcess, Processes } from '../../plugin/capabilities/p
 import { findNode } from '../cluster.ts'
 import { callEngine, type Engine } from '../shared/engine/engine.ts'
 import { joinFrames } from '../shared/engine/frames.ts'
+import { chooseGraceMs, sumDeclaredGraceMs } from '../shared/lifecycle.ts'
 import type { Agent } from './agent.ts'
 import { hasController } from './cgroups.ts'
 import { createNodeRunner, inspectNode, readNodePid } from './containers.ts'
@@ -100,10 +101,11 @@ export const createNodeProcesses = (
       await callEngine(`resume ${node.name}`, () => container(node).unpause(), alreadyInState)
   }
   const stop = (node: DockerNode, graceMs: number) =>
-    exits.whileEnding(node, 'stop', () => terminate(engine, node, graceMs, resume))
+    exits.whileEnding(node, 'stop', () => terminate(engine, node, chooseGraceMs(node.lifecycle, graceMs), resume))
 
   return {
     kill: (names) => onEach(names, (node) => exits.whileEnding(node, 'kill', () => kill(engine, node))),
+    declaredGraceMs: sumDeclaredGraceMs(nodes),
     terminate: (names, graceMs) => Promise.all(names.map((name) => stop(findNode(nodes, name), graceMs))),
     start: (names) => onEach(names, (node) => start(engine, node, exits)),
     pause: async (names) => {
@@ -160,7 +162,7 @@ const terminate = async (
   })
   if (!(await inspectNode(node)).State.Running) return ended('was gone')
   const task = `stop ${node.name}`
-  await callEngine(task, () => container.kill({ signal: node.stopSignal }), alreadyInState)
+  await callEngine(task, () => container.kill({ signal: node.lifecycle.stopSignal }), alreadyInState)
   await resume(node)
   const graceTimer = new AbortController()
   const first = await Promise.race([

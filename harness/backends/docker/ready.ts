@@ -2,6 +2,7 @@
 import { realClock, wallTime } from '../../base/clock.ts'
 import { callEngine } from '../shared/engine/engine.ts'
 import { awaitReady as awaitNodes, type ReadyRequest, type StartingNode } from '../shared/ready.ts'
+import { execInNode } from './access.ts'
 import { inspectNode } from './containers.ts'
 import { readLastLines } from './logs.ts'
 import type { DockerNode } from './node.ts'
@@ -30,6 +31,8 @@ export const toStartingNode = (node: DockerNode): StartingNode => ({
   maxRestarts: node.lifetime?.maxRestarts,
   isOneShot: node.lifetime?.isOneShot,
   mayFinish: node.lifetime?.mayFinish,
+  startCheck: node.startCheck,
+  exec: (argv) => execInNode(node, argv),
   start: async () => {
     node.restartedAt = wallTime()
     await restartContainer(node)

@@ -7,6 +7,7 @@ import { type Clock, milliseconds, sleep } from '../../base/clock.ts'
 import { BrokenClient, messageOf, NotReady, UsageError } from '../../base/errors.ts'
 import { sanitizeText } from '../../base/foreign-text.ts'
 import type { ClusterNode } from '../../plugin/members.ts'
+import { type HealthCheck, passesCheck } from './lifecycle.ts'
 import { type RestartableNode, Restarts } from './restarts.ts'
 
 const POLL_MS = 50
@@ -15,11 +16,16 @@ const BACK_OFF_SHARE = 0.05
 const MAX_POLL_MS = 1000
 /** How often to check whether a node has exited. */
 const INSPECTION_MS = 1000
+/** The time for the readiness check after a node has used up that for its health check. */
+const LAST_CHECK_MS = 10_000
 
 export interface StartingNode extends RestartableNode {
   readonly address: string
   /** Whether it must exit with code 0 before the system is ready. */
   readonly isOneShot?: boolean | undefined
+  /** The first start waits for this check. As in Docker, a node that never passes it runs all the same. */
+  readonly startCheck?: HealthCheck | undefined
+  exec?(argv: readonly string[]): Promise<unknown>
   readLastLines(count: number): Promise<readonly string[]>
 }
 
@@ -77,8 +83,13 @@ export class ContactedNodeTracker {
  * Waits until the system passes its readiness check.
  * @throws NotReady at the deadline or when a node exits; UsageError or BrokenClient if it can never become ready
  */
-export const awaitReady = async (request: ReadyRequest): Promise<void> => {
-  const { deadlineMs, signal, isStart } = request
+export const awaitReady = async (asked: ReadyRequest): Promise<void> => {
+  const { signal, isStart } = asked
+  const checksMs = asked.nodes.map(({ startCheck }) =>
+    isStart && startCheck ? startCheck.withinMs + startCheck.timeoutMs + LAST_CHECK_MS : 0,
+  )
+  const deadlineMs = Math.max(asked.deadlineMs, ...checksMs)
+  const request = { ...asked, deadlineMs }
   const over = new AbortController()
   const either = AbortSignal.any([signal, over.signal])
   const cancelDeadline = request.clock.after(milliseconds(deadlineMs), () => over.abort())
@@ -101,14 +112,24 @@ export const awaitReady = async (request: ReadyRequest): Promise<void> => {
 }
 
 /**
- * Extends the readiness check of the first start: one-shot helpers have completed, and no node is waiting for its
- * restart.
+ * Extends the readiness check of the first start: one-shot helpers have completed, no node is waiting for its
+ * restart, and the nodes are healthy.
  */
 const withStartCheck = (request: ReadyRequest): ReadyRequest => {
   const oneShots = (request.helpers ?? []).filter(({ isOneShot }) => isOneShot)
   const supervised = request.nodes.filter(({ restartPolicy }) => restartPolicy !== undefined)
+  const { clock } = request
+  const begun = clock.now()
   const ask: ReadyRequest['ask'] = async (signal) => {
     await request.ask(signal)
+    for (const node of request.nodes) {
+      const { startCheck } = node
+      if (startCheck === undefined || clock.now() - begun > milliseconds(startCheck.withinMs)) continue
+      if (await passesCheck(clock, startCheck, (argv) => node.exec!(argv))) continue
+      // Each check starts a process.
+      await sleep(clock, milliseconds(MAX_POLL_MS), signal)
+      throw new Error(`${node.name} has not passed the HEALTHCHECK of its image`)
+    }
     for (const node of oneShots)
       if ((await node.readExitCode()) !== 0) throw new Error(`${node.name} has not completed`)
     for (const node of supervised)

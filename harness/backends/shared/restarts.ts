@@ -5,6 +5,7 @@
  */
 import { type Clock, seconds } from '../../base/clock.ts'
 import type { NodeSpec, StartsAfter } from '../../plugin/container.ts'
+import type { Lifecycle } from './lifecycle.ts'
 
 /**
  * The pause before each restart. The sum gives a database half a minute to start. They repeat if a node declares more
@@ -82,5 +83,5 @@ export class Restarts {
 const DEPENDENCY_MS = { usual: 60_000, job: 600_000 }
 
 /** How long a container waits until a dependency is healthy or has completed, ms. */
-export const chooseDependencyTimeoutMs = (until: StartsAfter['until'], { settings }: NodeSpec): number =>
-  until === 'completed' ? DEPENDENCY_MS.job : (settings?.healthyWithinMs ?? DEPENDENCY_MS.usual)
+export const chooseDependencyTimeoutMs = (until: StartsAfter['until'], { health }: Lifecycle): number =>
+  until === 'completed' ? DEPENDENCY_MS.job : (health?.withinMs ?? DEPENDENCY_MS.usual)

@@ -31,8 +31,13 @@ export interface Ending {
 export interface Processes {
   /** Sends SIGKILL; returns once the processes are gone. */
   kill(nodes: readonly string[]): Promise<void>
-  /** Sends SIGTERM to the main processes, and SIGKILL to those still running after the grace period. */
+  /**
+   * Sends the stop signal to the main processes, and SIGKILL to those still running after the grace period. A node's
+   * own `stopGraceMs` replaces the usual 10,000 ms.
+   */
   terminate(nodes: readonly string[], graceMs: number): Promise<readonly Ending[]>
+  /** The sum of the nodes' own grace periods. An injection may take that much longer. */
+  readonly declaredGraceMs?: number
   /** Restarts killed nodes with their data. Ignores running ones. */
   start(nodes: readonly string[]): Promise<void>
   /**

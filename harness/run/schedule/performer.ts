@@ -129,7 +129,8 @@ export class EpisodeRunner {
     let evidence: Evidence
     try {
       if (last?.length === 0) throw new Error(`no earlier fault has hit a node, so there is no ${LAST_TARGETS}`)
-      const deadlineMs = fault.deadlineMs?.(cluster)
+      const deadlineMs =
+        (fault.deadlineMs?.(cluster) ?? DEADLINES_MS.injection) + (cluster.processes?.declaredGraceMs ?? 0)
       const inject = () => fault.inject(cluster, plan)
       const injecting = withFaultDeadline(clock, 'injection', inject, deadlineMs)
       this.lastTargets = injecting.then(

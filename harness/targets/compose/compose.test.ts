@@ -136,6 +136,22 @@ describe('a compose file', () => {
     expect(findHealthCommand(one.service('a'))).toEqual(argv)
   })
 
+  test('passes on how a service stops and how it is checked, and leaves the rest to its image', () => {
+    const a = { image: 'a', stop_grace_period: '1m30s', healthcheck: { timeout: '2s', start_period: '2m' } }
+    const b = { image: 'a', healthcheck: { disable: true } }
+    const one = compose(JSON.stringify({ services: { a, b, c: { ...b, healthcheck: { test: ['NONE'] } } } }))
+    const { stopGraceMs, settings } = start(one, 'a')
+    expect([stopGraceMs, settings?.healthTimes]).toEqual([90_000, { timeoutMs: 2000, startPeriodMs: 120_000 }])
+    expect([...'abc'].map((name) => start(one, name).settings?.ignoresImageHealth)).toEqual([undefined, true, true])
+  })
+
+  test('remembers the services and the settings that a run lacks', () => {
+    const one = compose('services: {a: {image: a, mem_limit: 1g}, b: {image: a}}')
+    selectServices(one, { services: ['a'], helpers: [] })
+    expect(one.leftOut.services).toEqual(new Set(['b']))
+    expect(one.leftOut.settings).toEqual(new Set(['mem_limit of a']))
+  })
+
   test('selects the matching services and their dependencies', () => {
     const found = selectServices(file, { services: ['node*'], helpers: [] })
     expect(found).toEqual({

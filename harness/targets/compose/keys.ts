@@ -22,7 +22,7 @@ const parts = {
   service: {
     known: Object.keys(serviceSchema.shape),
     harmless: `labels label_file annotations logging attach profiles develop pull_policy pull_refresh_after
-      stop_grace_period extends dns_search`,
+      extends dns_search`,
     ignored: {
       'all containers share one network': 'network_mode',
       'schism starts no privileged containers': 'privileged',
@@ -59,9 +59,8 @@ const parts = {
     },
   },
   healthcheck: {
-    known: ['test', 'disable', 'interval', 'retries', 'start_period', 'start_interval'],
-    // schism waits for a slow check.
-    harmless: 'timeout',
+    known: ['test', 'disable', 'interval', 'timeout', 'retries', 'start_period', 'start_interval'],
+    harmless: '',
     ignored: {},
   },
   membership: {

@@ -61,11 +61,18 @@ export const reportNetworkDifferences = (file: ComposeProject, services: readonl
       `networks.${main}: containers get the addresses in ipv4_address, so no other network may use ${ipv4!.subnet} during the run`,
     )
   if (all.length === 1) return
-  file.remark(`networks ${all.join(', ')}: all containers share one network, with the addresses of ${main}`)
+  file.remarkIgnored(
+    'separate networks',
+    `networks ${all.join(', ')}: all containers share one network, with the addresses of ${main}`,
+  )
   for (const service of services)
     for (const name of all.filter((one) => one !== main))
       for (const address of Object.values(addressesIn(file, service, name)))
-        file.remark(`address ${address} is ignored: each container only has its address in network ${main}`, service)
+        file.remarkIgnored(
+          `the address ${address}`,
+          `address ${address} is ignored: each container only has its address in network ${main}`,
+          service,
+        )
 }
 
 interface Subnet {

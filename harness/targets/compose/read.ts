@@ -43,6 +43,8 @@ export class ComposeProject {
   /** Present if the files are Kubernetes manifests. Each service is then a pod or an init container. */
   readonly manifests: Manifests | undefined
   /** Maps each remark for the user to the services that it concerns. Remarks are added as services are parsed. */
+  /** What the remarks so far have named as not started, and as ignored. */
+  readonly leftOut = { services: new Set<string>(), settings: new Set<string>() }
   private readonly servicesByRemark = new Map<string, Set<string>>()
   private readonly environment: ComposeEnvironment
   private readonly documents: ComposeDocument[] = []
@@ -54,7 +56,10 @@ export class ComposeProject {
     this.file = files[0]!
     this.jobs = jobs
     const folder = dirname(resolve(this.file))
-    this.manifests = readManifests(files, (line, about) => this.remark(line, about))
+    this.manifests = readManifests(files, (line, about, ignored = []) => {
+      this.remark(line, about)
+      for (const setting of ignored) this.leftOut.settings.add(setting)
+    })
     const around = ComposeEnvironment.of(shell).with(
       envFiles.length > 0 || this.manifests ? envFiles : [join(folder, '.env')],
       envFiles.length > 0 ? 'required' : 'optional',
@@ -190,6 +195,12 @@ export class ComposeProject {
     return nearest!.errorAt(path, message)
   }
 
+  /** Like `remark`, for a setting that the run lacks. */
+  remarkIgnored(setting: string, line: string, service?: string): void {
+    this.remark(line, service)
+    this.leftOut.settings.add(service === undefined ? setting : `${setting} of ${service}`)
+  }
+
   /** Adds a line that is shown before the run. */
   remark(line: string, service?: string): void {
     const services = this.servicesByRemark.get(line) ?? new Set()
@@ -239,7 +250,7 @@ export class ComposeProject {
   private remarkKeys(place: string, part: Parameters<typeof findIgnoredKeys>[0], raw: unknown, service?: string): void {
     if (!isRecord(raw)) return
     for (const { key, reason } of findIgnoredKeys(part, raw))
-      this.remark(`${place}${key} is ignored: ${reason}`, service)
+      this.remarkIgnored(place + key, `${place}${key} is ignored: ${reason}`, service)
   }
 
   private parsed<T extends z.ZodType>(type: T, value: unknown, path: YamlPath): z.output<T> {

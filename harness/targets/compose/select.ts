@@ -49,6 +49,7 @@ export const selectServices = (
   const rest = file.names.filter(
     (name) => !needed.has(name) && (file.hasProfile(name) || countReplicas(file, name) > 0),
   )
+  for (const name of rest) file.leftOut.services.add(name)
   if (rest.length > 0)
     file.remark(`not started, because no tested service depends on them (start them with --helper): ${rest.join(', ')}`)
   return { tested, serving, helpers: [...needed].filter((name) => !tested.includes(name)) }

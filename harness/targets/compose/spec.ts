@@ -4,11 +4,18 @@ import { existsSync, readFileSync, statSync } from 'node:fs'
 import { posix, resolve } from 'node:path'
 import parseBytes from 'bytes'
 import { omitUndefined } from '../../../results/defined.ts'
-import { READY_MS } from '../../backends/cluster.ts'
 import { collectErrorMessages } from '../../base/errors.ts'
 import { addSecret } from '../../base/secrets.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'
-import type { BindMount, ContainerSettings, Image, NodeSpec, OwnedText, StartsAfter } from '../../plugin/container.ts'
+import type {
+  BindMount,
+  ContainerSettings,
+  HealthTimes,
+  Image,
+  NodeSpec,
+  OwnedText,
+  StartsAfter,
+} from '../../plugin/container.ts'
 import { whyImageInvalid } from '../container-rules.ts'
 import { readProjectFile } from './environment.ts'
 import { isRemoteBuildContext } from './paths.ts'
@@ -28,7 +35,12 @@ export const buildNodeSpec = (file: ComposeProject, place: ServiceContainer, con
   return {
     argv: [...(entrypoint ?? []), ...(command ?? [])],
     env: file.variablesOf(place.service),
-    ...omitUndefined({ user: service.user, dataFolder, stopSignal: service.stop_signal }),
+    ...omitUndefined({
+      user: service.user,
+      dataFolder,
+      stopSignal: service.stop_signal,
+      stopGraceMs: service.stop_grace_period,
+    }),
     settings: {
       ...(entrypoint === undefined ? { entryPoint: 'image' } : {}),
       ...settingsOf(service),
@@ -110,7 +122,7 @@ const withByteSuffix = (size: string): string => size.replace(/[kmgt]$/i, '$&b')
 const withoutBrackets = (host: string): string => host.replace(/\[(.*)\]$/, '$1')
 
 const settingsOf = (service: ComposeService): ContainerSettings => {
-  const { sysctls, ulimits } = service
+  const { sysctls, ulimits, healthcheck } = service
   const kernel = Object.entries(sysctls ?? {}).map(([key, value]) => [key, value ?? ''] as const)
   return omitUndefined({
     workingFolder: service.working_dir,
@@ -129,31 +141,22 @@ const settingsOf = (service: ComposeService): ContainerSettings => {
     init: service.init || undefined,
     readOnly: service.read_only || undefined,
     health: findHealthCommand(service),
-    ...readHealthTimes(service),
+    healthTimes: healthcheck && readHealthTimes(service),
+    ignoresImageHealth: healthcheck?.disable || healthcheck?.test?.[0] === 'NONE' || undefined,
     restart: readRestartPolicy(service),
     maxRestarts: readMaxRestarts(service),
   })
 }
 
-/** The defaults of Docker. */
-const HEALTH = { retries: 3, startIntervalMs: 5000 }
-
-/**
- * A check that comes sooner than its interval can pass too early, as for the temporary server with which PostgreSQL
- * sets itself up. Without a declared interval, schism does not wait for Docker's 30 s.
- */
-export const readHealthTimes = ({
-  healthcheck,
-}: ComposeService): Pick<ContainerSettings, 'healthIntervalMs' | 'healthyWithinMs'> => {
-  const { interval = 0, retries = HEALTH.retries, start_period = 0 } = healthcheck ?? {}
-  const { start_interval = HEALTH.startIntervalMs } = healthcheck ?? {}
-  const healthIntervalMs = start_period > 0 ? Math.min(interval, start_interval) : interval
-  const healthyWithinMs = start_period + (retries + 1) * interval
-  return {
-    ...(healthIntervalMs > 0 && { healthIntervalMs }),
-    ...(healthyWithinMs > READY_MS && { healthyWithinMs }),
-  }
-}
+/** The times that the compose file declares. The others come from the image. */
+export const readHealthTimes = ({ healthcheck }: ComposeService): HealthTimes =>
+  omitUndefined({
+    intervalMs: healthcheck?.interval,
+    timeoutMs: healthcheck?.timeout,
+    startPeriodMs: healthcheck?.start_period,
+    startIntervalMs: healthcheck?.start_interval,
+    retries: healthcheck?.retries,
+  })
 
 export const readRestartPolicy = ({ restart, deploy }: ComposeService): NonNullable<ContainerSettings['restart']> => {
   const policy = (deploy?.restart_policy && (deploy.restart_policy.condition ?? 'any')) ?? restart ?? 'no'

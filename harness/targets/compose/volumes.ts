@@ -162,11 +162,16 @@ export const reportVolumeDifferences = (file: ComposeProject, place: ServiceCont
     file.remark(`disk faults do not affect ${to}${dataFolder === undefined ? '' : `, only ${dataFolder}`}`, service)
   for (const { kind, to, readOnly } of mountsOf(file, service))
     if (kind === 'volume' && readOnly)
-      file.remark(`containers can write to ${to}, although the file makes it read-only`, service)
+      file.remarkIgnored(
+        `the read-only mode of ${to}`,
+        `containers can write to ${to}, although the file makes it read-only`,
+        service,
+      )
   for (const mount of mountsOf(file, service)) {
     const { leftOut, isMissing } = planMount(file, mount, place)
     if (isMissing) file.remark(`${mount.from} does not exist, so ${mount.to} is an empty folder`, service)
-    if (leftOut !== undefined) file.remark(`${mount.from} is not mounted, because ${leftOut}`, service)
+    if (leftOut !== undefined)
+      file.remarkIgnored(`the mount ${mount.to}`, `${mount.from} is not mounted, because ${leftOut}`, service)
   }
 }
 

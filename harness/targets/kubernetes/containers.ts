@@ -21,6 +21,9 @@ export interface TranslatedContainer extends ContainerContext, Mounts {
   readonly probe: Probe | undefined
 }
 
+/** The default of Kubernetes. */
+const DEFAULT_GRACE_S = 30
+
 /** @param initNumber counts the pod's init containers from 1; absent for the others */
 export const translateContainer = (
   context: ContainerContext,
@@ -48,6 +51,7 @@ export const translateContainer = (
     sysctls: Object.fromEntries(spec.securityContext.sysctls.map(({ name, value }) => [name, value])),
     extra_hosts: spec.hostAliases.flatMap(({ ip, hostnames }) => hostnames.map((name) => `${name}:${ip}`)),
     shm_size: container.volumeMounts.some(({ mountPath }) => mountPath === SHARED_MEMORY) ? '1g' : undefined,
+    stop_grace_period: `${spec.terminationGracePeriodSeconds ?? DEFAULT_GRACE_S}s`,
     stdin_open: container.stdin,
     tty: container.tty,
     healthcheck: probe?.kind === 'exec' ? { test: ['CMD', ...probe.argv] } : undefined,

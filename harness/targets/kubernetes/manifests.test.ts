@@ -39,6 +39,15 @@ describe('workloads', () => {
     expect(system.helpers!.map(({ name }) => name)).toEqual(['agent', 'seed'])
   })
 
+  test.each([
+    [{}, 30_000],
+    [{ terminationGracePeriodSeconds: 0 }, 0],
+  ])('a pod with %j has a grace period of %i ms, and not the health check of its image', (pod, stopGraceMs) => {
+    const { system } = planObjects([web({ pod })])
+    const peers = system.members(1).map((member) => ({ ...member, address: '10.0.0.1', version: undefined }))
+    expect(system.spec(peers[0]!, peers, {})).toMatchObject({ stopGraceMs, settings: { ignoresImageHealth: true } })
+  })
+
   test('a Job takes no faults, and errors list the workloads that do', () => {
     expect(planObjects(all).system.helpers!.map(({ name }) => name)).toEqual(['seed'])
     expect(() => planObjects(all, { services: [] })).toThrow('found the services db, web, agent;')

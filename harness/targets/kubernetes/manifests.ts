@@ -220,6 +220,8 @@ const describeContainer = (
     dataFolder: kind === 'main' ? data?.to : undefined,
     probe,
     settings: {
+      // Kubernetes runs only its own probes.
+      ignoresImageHealth: true,
       texts,
       volumes: folders.filter((folder) => folder !== data).map((folder) => toVolumeMount(folder, data)),
       emptyVolumes: fsGroup === undefined ? {} : { gid: fsGroup },

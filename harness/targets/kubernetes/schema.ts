@@ -174,6 +174,7 @@ export const podSchema = z.object({
     initContainers: list(container),
     volumes: list(volume),
     restartPolicy: optional(z.enum(['Always', 'OnFailure', 'Never'])),
+    terminationGracePeriodSeconds: optional(natural),
     hostname: optionalName,
     subdomain: optionalName,
     hostAliases: list(z.object({ ip: z.string(), hostnames: list(z.string()) })),

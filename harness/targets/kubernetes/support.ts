@@ -3,8 +3,12 @@ import type { ManifestObject } from './objects.ts'
 import { accountSchema, bindingSchema, type Container, roleSchema } from './schema.ts'
 import type { Workload } from './workloads.ts'
 
-/** Adds a line that is shown before the run. @param about the workload that it concerns */
-export type AddNotice = (line: string, about?: string) => void
+/**
+ * Adds a line that is shown before the run.
+ * @param about the workload that it concerns
+ * @param ignored the settings that it names, if the run lacks them
+ */
+export type AddNotice = (line: string, about?: string, ignored?: readonly string[]) => void
 
 const words = (text: string): readonly string[] => text.split(/\s+/)
 
@@ -46,7 +50,7 @@ export const selectObjects = (all: readonly ManifestObject[], remark: AddNotice)
       )
     return false
   })
-  if (ignored.size > 0) remark(`ignored: ${[...ignored].join(', ')}`)
+  if (ignored.size > 0) remark(`ignored: ${[...ignored].join(', ')}`, undefined, [...ignored])
   return used
 }
 
@@ -116,5 +120,10 @@ const IGNORED_FIELDS: Readonly<Record<string, (container: Container) => boolean>
 export const warnIgnoredFields = ({ spec, name }: Workload, remark: AddNotice): void => {
   const containers = [...spec.initContainers, ...spec.containers]
   const keys = Object.entries(IGNORED_FIELDS).flatMap(([key, isSet]) => (containers.some(isSet) ? key : []))
-  if (keys.length > 0) remark(`ignored: ${keys.join(', ')}`, name)
+  if (keys.length > 0)
+    remark(
+      `ignored: ${keys.join(', ')}`,
+      name,
+      keys.map((key) => `${key} of ${name}`),
+    )
 }

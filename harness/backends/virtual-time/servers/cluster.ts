@@ -19,6 +19,7 @@ import {
 } from '../../cluster.ts'
 import { AssertionLog } from '../../shared/assertions/log.ts'
 import { addSdkFile, findSdkFile, loadSdkFile } from '../../shared/assertions/sdk-records.ts'
+import { sumDeclaredGraceMs } from '../../shared/lifecycle.ts'
 import { awaitReady } from '../../shared/ready.ts'
 import { Supervision } from '../../shared/supervision.ts'
 import type { World } from '../environment.ts'
@@ -238,6 +239,7 @@ class ServerCluster {
         void (await Promise.all(names.map(pick).map(work)))
     return {
       kill: onEach((node) => node.kill()),
+      declaredGraceMs: sumDeclaredGraceMs(this.nodes),
       terminate: (names, graceMs) => Promise.all(names.map((name) => pick(name).terminate(graceMs))),
       start: onEach((node) => node.start()),
       changeAddress: createAddressChanger(

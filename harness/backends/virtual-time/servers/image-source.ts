@@ -5,6 +5,7 @@ import type { PreparedImage } from '../../shared/engine/build.ts'
 import { callEngine, openEngine } from '../../shared/engine/engine.ts'
 import { type BuildRequest, prepareImage } from '../../shared/engine/images.ts'
 import { withScratchContainer } from '../../shared/engine/scratch-container.ts'
+import type { EngineConfig } from '../../shared/lifecycle.ts'
 
 export interface ImageRequest {
   /** The name of the system, for the names of its images. */
@@ -17,14 +18,13 @@ export interface ImageRequest {
 export interface InspectedImage extends PreparedImage {
   /** Identifies the image's files. */
   readonly layers: readonly string[] | string
-  readonly settings: {
+  readonly settings: EngineConfig & {
     readonly Env?: readonly string[]
     readonly Entrypoint?: readonly string[]
     readonly Cmd?: readonly string[]
     readonly User?: string
     readonly WorkingDir?: string
     readonly Volumes?: object
-    readonly Healthcheck?: { readonly Test?: readonly string[] }
   }
 }
 
@@ -45,7 +45,7 @@ export const prepareInEngine = async (
       `virtual time cannot run image ${name}, which is for ${Architecture}, on ${processor}`,
       'unsupported',
     )
-  const names = ['Env', 'Entrypoint', 'Cmd', 'User', 'WorkingDir', 'Volumes', 'Healthcheck']
+  const names = ['Env', 'Entrypoint', 'Cmd', 'User', 'WorkingDir', 'Volumes', 'Healthcheck', 'Shell', 'StopSignal']
   const settings = Object.fromEntries(names.map((one) => [one, Object(Config)[one] || undefined]))
   return { name, id, layers: RootFS?.Layers ?? id, settings }
 }

@@ -1,4 +1,5 @@
 /** One node or helper of a real system under the supervisor: its process, its log, and commands that run beside it. */
+
 import { readdirSync } from 'node:fs'
 import type { CrashSite } from '../../../../checkers/shared/crash-site.ts'
 import type { Exit } from '../../../../checkers/shared/fault-events.ts'
@@ -7,6 +8,13 @@ import { milliseconds } from '../../../base/clock.ts'
 import { EnvironmentError } from '../../../base/errors.ts'
 import type { PrintedLine } from '../../../plugin/capabilities/logs.ts'
 import type { Ending, NodeProcess, ProcessState } from '../../../plugin/capabilities/processes.ts'
+import {
+  chooseGraceMs,
+  findStartCheck,
+  type HealthCheck,
+  type Lifecycle,
+  planLifecycle,
+} from '../../shared/lifecycle.ts'
 import { quoteLoggedError, SEARCHED_LINES } from '../../shared/logged-error.ts'
 import type { StartingNode } from '../../shared/ready.ts'
 import { chooseRestartPolicy, type RestartPolicy } from '../../shared/restarts.ts'
@@ -33,6 +41,8 @@ export class ServerNode implements StartingNode {
   readonly restartPolicy: RestartPolicy | undefined
   readonly maxRestarts: number | undefined
   readonly isOneShot: true | undefined
+  readonly lifecycle: Lifecycle
+  readonly startCheck: HealthCheck | undefined
   readonly mayFinish: true | undefined
   readonly log: NodeLog
   /** Set while the node is down after an exit that schism has not asked for. */
@@ -57,6 +67,8 @@ export class ServerNode implements StartingNode {
     this.restartPolicy = chooseRestartPolicy(plan.spec)
     this.maxRestarts = plan.spec.settings?.maxRestarts
     this.isOneShot = plan.spec.settings?.isOneShot
+    this.lifecycle = planLifecycle(plan.spec, plan.image.settings)
+    this.startCheck = findStartCheck(this.lifecycle, plan.spec, plan.peer.serves)
     this.mayFinish = plan.spec.settings?.mayFinish
     this.log = new NodeLog(context.clock, (text) => context.onLine({ node: this.name, text }))
   }
@@ -101,10 +113,9 @@ export class ServerNode implements StartingNode {
     if (pid === undefined || this.tree === undefined) return { node: this.name, by: 'was gone', afterMs: 0 }
     let by: Ending['by'] = 'itself'
     this.isEnding = true
-    const signal = this.plan.spec.stopSignal ?? 'SIGTERM'
-    supervisor.send('signal_process', { pid, signal: findSignalNumber(signal) })
+    supervisor.send('signal_process', { pid, signal: findSignalNumber(this.lifecycle.stopSignal) })
     this.setPaused(false)
-    const cancel = clock.after(milliseconds(graceMs), () => {
+    const cancel = clock.after(milliseconds(chooseGraceMs(this.lifecycle, graceMs)), () => {
       by = 'killed'
       void this.kill()
     })

@@ -1,9 +1,9 @@
 /** Starts each node of a cluster as soon as its dependencies are started, healthy or completed. */
 import { type Clock, milliseconds, seconds, sleep } from '../../../base/clock.ts'
-import { EnvironmentError, NotReady } from '../../../base/errors.ts'
-import { succeeds } from '../../../base/promises.ts'
+import { NotReady } from '../../../base/errors.ts'
 import type { StartsAfter } from '../../../plugin/container.ts'
 import { findNode } from '../../cluster.ts'
+import { passesCheck, requireHealthCheck } from '../../shared/lifecycle.ts'
 import { quoteLogs } from '../../shared/ready.ts'
 import { chooseDependencyTimeoutMs, Restarts } from '../../shared/restarts.ts'
 import type { ServerNode } from './node.ts'
@@ -47,9 +47,9 @@ const awaitState = async (
   { nodes, clock, signal, restarts, progress }: Waiting,
 ): Promise<void> => {
   const begun = clock.now()
-  const timeoutMs = chooseDependencyTimeoutMs(until, node.plan.spec)
-  const intervalNs = milliseconds(node.plan.spec.settings?.healthIntervalMs ?? 0)
-  let checkAt = node.startedAt + intervalNs
+  const timeoutMs = chooseDependencyTimeoutMs(until, node.lifecycle)
+  const health = until === 'healthy' ? requireHealthCheck(node.name, node.lifecycle) : undefined
+  let checkAt = node.startedAt + milliseconds(health?.pauseMs(0) ?? 0)
   let hasTold = false
   while (until !== 'started' && !(until === 'completed' && node.exitCode === 0)) {
     signal.throwIfAborted()
@@ -59,9 +59,9 @@ const awaitState = async (
       const reason = `${node.name} ${node.exitCode === undefined ? late : `ended with ${node.exitCode}`}`
       throw new NotReady(reason, reason, await quoteLogs([node]))
     }
-    if (until === 'healthy' && clock.now() >= checkAt) {
-      if (await succeeds(node.exec(findHealthCommand(node)))) return
-      checkAt = clock.now() + intervalNs
+    if (health && clock.now() >= checkAt) {
+      if (await passesCheck(clock, health, (argv) => node.exec(argv))) return
+      checkAt = clock.now() + milliseconds(health.pauseMs((clock.now() - node.startedAt) / 1e6))
     }
     if (!hasTold && clock.now() - begun > seconds(SLOW_S)) {
       hasTold = true
@@ -70,13 +70,4 @@ const awaitState = async (
     await sleep(clock, milliseconds(POLL_MS), signal)
     await restarts.restartExited(nodes)
   }
-}
-
-/** The health check of the compose file, or else that of the image. */
-const findHealthCommand = ({ name, plan: { spec, image } }: ServerNode): readonly string[] => {
-  const [kind, ...words] = image.settings.Healthcheck?.Test ?? []
-  if (spec.settings?.health !== undefined) return spec.settings.health
-  if (kind === 'CMD') return words
-  if (kind === 'CMD-SHELL') return ['/bin/sh', '-c', ...words]
-  throw new EnvironmentError(`a service waits until ${name} is healthy, but ${name} has no healthcheck`)
 }
