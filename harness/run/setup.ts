@@ -70,9 +70,12 @@ export const setUpSystem = async (
   }
 }
 
-export const recordSetup = (recorder: Recorder, setup: Setup | undefined, { omitted: parts = [] }: System): void => {
+export const recordSetup = (recorder: Recorder, setup: Setup | undefined, system: System): void => {
+  const { omitted: parts = [], leftOut: { services = [], settings = [] } = {} } = system
   if (setup) recorder.recordObservation({ kind: 'setup', definitions: setup.definitions })
   if (parts.length > 0) recorder.recordObservation({ kind: 'omitted', parts })
+  if (services.length > 0) recorder.recordObservation({ kind: 'left-out', excuse: 'left-out-service', parts: services })
+  if (settings.length > 0) recorder.recordObservation({ kind: 'left-out', excuse: 'left-out-setting', parts: settings })
 }
 
 /** Describes the cluster that a run needs. */

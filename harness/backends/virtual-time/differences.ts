@@ -57,6 +57,11 @@ export class KernelDifferenceLog {
         }
         return { ...watch, stop }
       },
+      finish: async (observe) => {
+        await cluster.finish?.(observe)
+        const parts = this.all.filter(({ kind }) => kind === 'LENIENT').map(describe)
+        if (parts.length > 0) observe({ kind: 'left-out', excuse: 'lenient-call', parts })
+      },
       saveLogs: async (folder) => {
         await cluster.saveLogs(folder)
         const lines = this.all.map((one) => `${one.kind.toLowerCase()}: ${describe(one)}\n`)

@@ -13,6 +13,7 @@ import { ensureSupervisor } from './build.ts'
 import { Capture } from './capture/capture.ts'
 import { ExecutedCodeTracker } from './code/watch.ts'
 import { KernelDifferenceLog } from './differences.ts'
+import { listWithheldFiles } from './in-engine/controller.ts'
 import type { Journal } from './journal.ts'
 import type { DiskRules } from './nodes.ts'
 import { Supervisor } from './supervisor.ts'
@@ -148,6 +149,11 @@ const followPhases = (
   down: () => {
     onCost?.(world.supervisor.cost)
     return cluster.down()
+  },
+  finish: async (observe) => {
+    await cluster.finish?.(observe)
+    const parts = listWithheldFiles()
+    if (parts.length > 0) observe({ kind: 'left-out', excuse: 'left-out-file', parts })
   },
   awaitIdle: () => awaitIdle(world),
   allowLongerRun: () => maxSystemCalls !== undefined && limitWork(world, LONGER_RUN_FACTOR * maxSystemCalls),

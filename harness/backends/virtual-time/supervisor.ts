@@ -47,7 +47,7 @@ export interface SupervisorOptions {
 export interface KernelDifference {
   /** The owner of the process tree, or `clients`. */
   readonly node: string
-  readonly kind: 'REFUSED' | 'FORBIDDEN' | 'OPTIONAL' | 'PRETENDED'
+  readonly kind: 'REFUSED' | 'FORBIDDEN' | 'OPTIONAL' | 'PRETENDED' | 'LENIENT'
   /** What the program has done, usually a call with its arguments. */
   readonly cause: string
   readonly text: string

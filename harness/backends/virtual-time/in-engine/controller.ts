@@ -19,3 +19,8 @@ export const connectToController = (): Rpc<ControllerServices> => {
   controller = connectRpc({}, socket, socket)
   return controller
 }
+
+/** Tells a runner which files of the project its container lacks, as a list in JSON. */
+export const WITHHELD_VARIABLE = 'SCHISM_WITHHELD_FILES'
+
+export const listWithheldFiles = (): readonly string[] => JSON.parse(process.env[WITHHELD_VARIABLE] ?? '[]')

@@ -12,11 +12,15 @@ import type { ArchiveEntry } from '../../shared/engine/archive.ts'
 import { describeEngine, type Engine } from '../../shared/engine/engine.ts'
 import { listCommandWords, listRuntimePackages, whyCommandCannotRun } from './commands.ts'
 import { type Rights, startJobContainer } from './container.ts'
+import { WITHHELD_VARIABLE } from './controller.ts'
 import { FileSet, listAncestors } from './files.ts'
 import { ensureJobImage } from './image.ts'
 import { collectProject, listBuilds, type Project, pickVariables } from './project.ts'
 import { type ControllerMethods, containerPaths, packMessage, unpackMessage } from './protocol.ts'
 import { createServices } from './services.ts'
+
+/** The value of a variable may have 128 KB. */
+const MAX_COUNTED = 200
 
 /** @throws UsageError if the user's command cannot run in the engine; EnvironmentError */
 export const openWorkspace = async (
@@ -57,6 +61,9 @@ export const openWorkspace = async (
   })
   const env = {
     ...pickVariables(project, request.run, process.env),
+    [WITHHELD_VARIABLE]: JSON.stringify(
+      project.withheld.slice(0, MAX_COUNTED).map((path) => relativePath(request.cwd, path)),
+    ),
     HOME: toContainerPath(homedir()),
     // A runner writes reports, but does not see the terminal.
     FORCE_COLOR: String(chalk.level),
@@ -80,7 +87,7 @@ export const openWorkspace = async (
 const describeWithheld = ({ withheld }: Project, cwd: string): string => {
   const names = withheld.slice(0, 5).map((path) => relativePath(cwd, path))
   const more = withheld.length > names.length ? ` and ${withheld.length - names.length} more` : ''
-  return `the engine does not get what Git ignores: ${names.join(', ')}${more}`
+  return `the engine does not get large files, and what Git ignores: ${names.join(', ')}${more}`
 }
 
 /**
