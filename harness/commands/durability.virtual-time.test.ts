@@ -19,7 +19,7 @@ BUG = sys.argv[1]
 class Store:
     def __init__(self, folder):
         if BUG == 'only-lock-inside': os.fsync(os.open(folder + '/lock', os.O_CREAT))
-        if BUG in ('elsewhere', 'only-lock-inside'): folder = '/tmp'
+        folder = {'elsewhere': '.', 'only-lock-inside': '/tmp'}.get(BUG, folder)
         self.path = os.path.relpath(folder + '/log')
         lines = open(self.path).read().split('\\n')[:-1] if os.access(self.path, os.F_OK) else []
         self.is_empty = os.access(self.path, os.F_OK) and not lines
@@ -118,7 +118,7 @@ test.each([
   ['rewrites-at-start', /^1 .*lost or damaged data in a power failure.*syscall:crash #2/],
   ['keeps-torn-end', /^1 .*lost or damaged data in a power failure.*lose-unsynced #2/],
   ['refuses-empty-log', /^1 .*after a power failure, all reads failed .*no header/],
-  ['elsewhere', /^2 .*was not tested, because .* a write to \$SCHISM_DATA.* the program wrote to /],
+  ['elsewhere', /^2 .*was not tested, because .* a write to \$SCHISM_DATA.* the program wrote to log\b/],
   ['only-lock-inside', /^2 .*the data even survives the removal of \$SCHISM_DATA/],
 ])('a hunt of the store "%s" is not valid', async (bug, output) => {
   expect(await hunt(bug)).toMatch(output)
