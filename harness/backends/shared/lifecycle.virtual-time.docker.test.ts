@@ -30,8 +30,13 @@ const cwd = createTestFolder({
 })
 
 test.each(['docker', 'virtual-time'])('on %s, a node stops as its image and its service say', async (backend) => {
-  const words = `test --compose compose.yaml --service node --client http --port 80 -w register --rate 1 --plan plan.json --time-limit 2 --backend ${backend}`
-  const { all } = await execa('node', [join(import.meta.dirname, '../../../bin/schism.mjs'), ...words.split(' ')], { cwd, all: true, reject: false })
+  const system = '--compose compose.yaml --service node --client http --port 80'
+  const words = `test ${system} -w register --rate 1 --plan plan.json --time-limit 2 --backend ${backend}`
+  const { all } = await execa('node', [join(import.meta.dirname, '../../../bin/schism.mjs'), ...words.split(' ')], {
+    cwd,
+    all: true,
+    reject: false,
+  })
   expect(all).toContain('results/runs/')
   const read = (name: string): string => readFileSync(join(cwd, 'results/runs/latest', name), 'utf8')
   expect(read('logs/node.log'), all).toContain('got USR1')

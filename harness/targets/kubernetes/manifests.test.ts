@@ -44,7 +44,7 @@ describe('workloads', () => {
     [{ terminationGracePeriodSeconds: 0 }, 0],
   ])('a pod with %j has a grace period of %i ms, and not the health check of its image', (pod, stopGraceMs) => {
     const { system } = planObjects([web({ pod })])
-    const peers = system.members(1).map((member) => ({ ...member, address: '10.0.0.1', version: undefined }))
+    const peers = system.members(1).map((member) => ({ ...member, address: '10.0.0.1', version: '1' }))
     expect(system.spec(peers[0]!, peers, {})).toMatchObject({ stopGraceMs, settings: { ignoresImageHealth: true } })
   })
 

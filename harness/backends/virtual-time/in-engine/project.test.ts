@@ -22,6 +22,7 @@ test('a project is sent with the packages that it imports, and without caches an
     'data.txt': '',
     '.git/config': '',
     'target/CACHEDIR.TAG': '',
+    'results/runs/.schism-output': '',
     'results/runs/a/run.json': '',
     'results/runs/a/history.jsonl': '',
     'node_modules/unused/package.json': '{}',
