@@ -73,6 +73,8 @@ export interface RecordedRun {
   readonly finding?: PlannedFinding
   /** The file, if the run is a finding in a file of its own. */
   readonly file?: string
+  /** The file with the finding's fields, also if the finding is a folder. */
+  readonly planFile?: string
   /**
    * The machine on which the run had its violation. It has no fields if that is unknown, and is absent for a control.
    */
@@ -142,7 +144,11 @@ export const loadRecordedRun = async (
   return {
     found,
     run,
-    ...omitUndefined({ finding: plan ? toPlannedFinding(plan, run, found) : bare, file }),
+    ...omitUndefined({
+      finding: plan ? toPlannedFinding(plan, run, found) : bare,
+      file,
+      planFile: plan && source.place,
+    }),
     backend,
     isChanged:
       run.backend !== backend ||

@@ -7,7 +7,7 @@ import type { CallSet, SampledRun } from './call-sets.ts'
 import { isRepeat } from './relations.ts'
 import { type Branch, type NamedFaultPoint, type Script, toEpisode } from './script.ts'
 
-const ORDER = 'order of two calls'
+export const ORDER = 'order of two calls'
 
 /** How long the first call is held, s. The long hold outlasts short leases. */
 const HOLD_S = { brief: 0.3, underLoad: 1.3, long: 6 }
