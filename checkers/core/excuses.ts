@@ -85,6 +85,14 @@ export const excuses = {
     needs: 'the present code still shows that finding, and the symptom, the action or request, and the faults agree',
     isForFailure: true,
   },
+  'not-seen': {
+    says: 'a finding was not seen, and no search could prove it fixed',
+    needs: 'clean variants that would have shown it 99 times in 100, and a clean hunt with its faults and conditions',
+  },
+  'accepted-not-seen': {
+    says: 'a finding was not seen, and passes without evidence',
+    needs: '"acceptNotSeen" with a reason in its file, and a check that has tested it and found no violation',
+  },
 
   // Applications
   'late-recovery': {
