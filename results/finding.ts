@@ -15,6 +15,8 @@ import { FINDING_PLAN_FILE, files } from './store.ts'
 import { storedVersions } from './versions.ts'
 
 const count = z.number().int().nonnegative()
+const reason = z.string('expected a reason').trim().min(1, 'expected a reason')
+const MAX_MEASURED = 100_000
 
 /**
  * The part of a run's specification that a finding stores. Fault parameters are omitted: the schedule has the faults.
@@ -35,7 +37,14 @@ const currentPlan = z.strictObject({
   /** The version of schism that produced the finding. A seed gives the same run only in the same version. */
   schism: z.string(),
   /** Why the team lives with this bug for now. With it, the bug neither fails a job nor ends a hunt. */
-  known: z.string('expected a reason').trim().min(1, 'expected a reason').exactOptional(),
+  known: reason.exactOptional(),
+  /** Why the team lets a check pass that neither sees the bug nor has evidence that it is gone. */
+  acceptNotSeen: reason.exactOptional(),
+  /** How many of its variants showed the bug when it was saved. A check that cannot prove a fix needs this. */
+  measured: z
+    .strictObject({ violations: count.max(MAX_MEASURED), runs: count.max(MAX_MEASURED) })
+    .refine(({ violations, runs }) => violations <= runs, 'expected no more violations than runs')
+    .exactOptional(),
   /** The faults to which its hunt was limited. A check of the finding keeps to them. */
   hunted: z
     .strictObject({ faults: z.array(z.string()).exactOptional(), withoutFaults: z.array(z.string()).exactOptional() })
@@ -118,7 +127,7 @@ export const findingStatus = z.object({
     .enum(['new', 'open', 'moved', 'other', 'known', 'fixed', 'gone', 'unknown'])
     .describe(
       '`open`: its exact plan shows it; `moved`: another run does; `other`: the search has met another violation; ' +
-        '`fixed`: a search of its calls has ended clean; `gone`: not seen, without such a proof',
+        '`fixed`: a search of its calls has ended clean; `gone`: not seen, with evidence or by `acceptNotSeen`',
     ),
   says: z.string().describe('what was found, or what was searched'),
   file: z.string().exactOptional(),

@@ -84,7 +84,7 @@ test('if its seed misses the bug, a replay tries others, and does not call a lon
   expect(living.exitCode).toBe(1)
   writeScript(distinct)
   const fixed = await schism('replay', finding, '--jobs', '1')
-  expect(fixed.stdout).toMatch(/not seen in 24 runs .* That is no proof, because it is not minimized/)
+  expect(fixed.stdout).toMatch(/not seen in \d+ variants .* That is no proof, because it is not minimized/)
   expect(fixed.exitCode).toBe(0)
 })
 

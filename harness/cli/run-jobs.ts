@@ -43,5 +43,8 @@ const recordRun = (result: RunResult, first: RunRecord, summary: CombinedConclus
     faults,
   }
   const own = isAlone ? summary : { ...summary, excuses: result.verdict.excuses ?? [] }
-  return recordCase(one, result, undefined, summary.outcome === 'valid' ? own : undefined)
+  // The check of a finding can be unknown although its run is valid.
+  const doubt = isAlone && result.verdict.outcome === 'valid' ? summary.reasons[0] : undefined
+  const record = recordCase(one, result, undefined, summary.outcome === 'valid' || doubt ? own : undefined)
+  return doubt ? { ...record, says: doubt.message, detail: doubt.message } : record
 }

@@ -1,5 +1,5 @@
 /** Shared by `test` and `replay`: executes a batch of runs and reports the worst one. */
-
+import chalk from 'chalk'
 import { outcomes, type Reason, VALID } from '../../results/outcome.ts'
 import { describeExcuses } from '../../results/report/excuses.ts'
 import { formatScreen } from '../../results/report/render/screen.ts'
@@ -75,25 +75,31 @@ export const executeBatch = async (batch: Batch, context: CommandContext): Promi
   const repeated = count > 1 && !batch.isExact ? withConfidenceInterval(share) : undefined
   const unjudged = share.unjudged > 0 ? `; ${share.unjudged} more have no verdict` : ''
   const excused =
-    results.length > 1 ? describeExcuses(summary.excuses).map((text) => `excused in all runs: ${text}`) : []
+    results.length > 1 || followed?.hasPassed
+      ? describeExcuses(summary.excuses).map((text) => `excused in all runs: ${text}`)
+      : []
   const more = [...(repeated ? [describeViolationRate(repeated) + unjudged] : []), ...excused, ...lines]
   const expected = summary.expected === undefined ? [] : [summary.expected]
   const screen = context.isBrief && !followed?.hasPassed ? worst?.report?.screen : undefined
-  const text = screen
-    ? formatScreen(screen, [...more, ...expected])
-    : worst?.report &&
-      [
-        // A plan that no longer applies says nothing.
-        ...(followed?.hasPassed && worst.verdict.outcome !== 'valid' ? [] : [worst.report.text]),
-        ...(more.length > 0 ? ['', ...more] : []),
-        ...expected,
-      ].join('\n')
+  // The report of the one run would begin with VALID.
+  const isUndecided = followed !== undefined && summary.outcome === 'unknown' && reasons.length > 0
+  const text = isUndecided
+    ? `${chalk.bold.yellow('UNKNOWN')}  ${[...more, ...expected].join('\n')}`
+    : screen
+      ? formatScreen(screen, [...more, ...expected])
+      : worst?.report &&
+        [
+          // A plan that no longer applies says nothing.
+          ...(followed?.hasPassed && worst.verdict.outcome !== 'valid' ? [] : [worst.report.text]),
+          ...(more.length > 0 ? ['', ...more] : []),
+          ...expected,
+        ].join('\n')
   // The report of a violation does not mention that another run has failed.
   const failed = worst?.verdict.outcome === 'violation' && results.find(({ verdict }) => verdict.outcome === 'error')
   const problems = [
     ...(worst && !worst.report ? [describeResult(worst)] : []),
     ...(failed ? [`a run with seed ${failed.seed} failed: ${describeResult(failed)}`] : []),
-    ...[...reasons, ...missing].map((reason) => reason.message),
+    ...[...(isUndecided ? reasons.slice(1) : reasons), ...missing].map((reason) => reason.message),
   ]
   return { summary, results, worst, repeated, text, problems, json }
 }

@@ -53,3 +53,22 @@ export const adviseUpdate = (
     `to update the finding: npx schism shrink ${quote(relativePath(process.cwd(), folder))} --keep ${quote(file)}`,
   ]
 }
+
+/** Returns the lines that say what to do if a check has neither seen the bug nor evidence that it is gone. */
+export const adviseOnEvidence = (
+  { lacksEvidence }: FindingCheck,
+  { measured }: PlannedFinding,
+  file: string | undefined,
+): readonly string[] => {
+  if (!lacksEvidence) return []
+  if (file === undefined)
+    return [
+      'to check a fix, first save a finding on the code that has the bug: npx schism shrink RUN --keep findings',
+      'to repeat only this run, add --runs 1',
+    ]
+  const measuring = `to measure it, run on the code that has the bug: npx schism shrink ${quote(file)} --keep ${quote(file)}`
+  return [
+    `to accept that, add this line to ${file}: "acceptNotSeen": "REASON",`,
+    ...(measured === undefined ? [measuring] : []),
+  ]
+}

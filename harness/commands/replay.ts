@@ -16,7 +16,7 @@ import { describeDivergence } from '../search/minimize/divergence.ts'
 import { compareTraces } from '../search/minimize/traces.ts'
 import type { RecordedRun } from '../search/replay/recorded.ts'
 import type { Batch, BatchReview } from './batch.ts'
-import { adviseUpdate, loadKnownFindings } from './findings.ts'
+import { adviseOnEvidence, adviseUpdate, loadKnownFindings } from './findings.ts'
 import { parseSeeds } from './ranges.ts'
 
 export interface ReplayRequest {
@@ -54,7 +54,11 @@ export const planReplay = (recorded: RecordedRun, request: ReplayRequest): Batch
 
 /** One plan that passes proves no fix, so the calls of the recorded violation are then searched. */
 const lookFurther =
-  (finding: PlannedFinding, { file }: RecordedRun, budgetMs: number | undefined): NonNullable<Batch['followUp']> =>
+  (
+    finding: PlannedFinding,
+    { file, planFile }: RecordedRun,
+    budgetMs: number | undefined,
+  ): NonNullable<Batch['followUp']> =>
   async (exact, executor, context) => {
     if (exact.verdict.outcome === 'violation') return undefined
     const options = { ...context, executor, budgetMs }
@@ -66,7 +70,11 @@ const lookFurther =
     const check = await checkFinding(finding, exact, { ...options, excuse: new KnownFindings(others, options).excuse })
     if (check.reasons === exact.verdict.reasons) return undefined
     const { state, says, reasons, result } = check
-    const lines = [`the recorded violation (${finding.rule.type}): ${says}`, ...adviseUpdate(check, file)]
+    const lines = [
+      `the recorded violation (${finding.rule.type}): ${says}`,
+      ...adviseUpdate(check, file),
+      ...adviseOnEvidence(check, finding, planFile),
+    ]
     const hasPassed = state === 'fixed' || state === 'gone'
     return { result, hasPassed, lines, json: { finding: { state, says } }, reasons }
   }

@@ -1,8 +1,8 @@
 /** Runs the minimizer against a fake system defined by a function. Time is measured in executed runs. */
 import type { RunRecord } from '../../results/run.ts'
 import type { Catalog } from '../base/catalog.ts'
-import { hasValidSchedule } from '../search/minimize/minimize.ts'
 import { Minimizer, type MinimizerStrategy } from '../search/minimize/minimizer.ts'
+import { hasValidSchedule } from '../search/minimize/valid-schedule.ts'
 import type { Violation } from '../search/minimize/violation.ts'
 
 export interface FakeSystem {

@@ -85,7 +85,7 @@ const minimized = {
   finding: z.string().exactOptional().describe('with --keep: folder of the finding'),
   repeated: violationRateSchema
     .exactOptional()
-    .describe('in real time: how often the minimized run showed the anomaly again'),
+    .describe('with --keep, or in real time: how often variants of the minimized run showed the anomaly'),
   exact: z.boolean().exactOptional().describe('on virtual time: whether two replays gave the same history'),
 }
 

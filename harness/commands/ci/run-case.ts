@@ -1,6 +1,5 @@
 /** Executes one case that is no hunt: a run, or the check of a finding. */
-
-import type { FindingStatus } from '../../../results/finding.ts'
+import { type FindingStatus, locatePlan } from '../../../results/finding.ts'
 import { deriveConclusion, VALID } from '../../../results/outcome.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import { type CombinedConclusion, concludeRuns } from '../../judge/conclusions.ts'
@@ -9,7 +8,7 @@ import { type CheckOptions, checkFinding, type FindingCheck } from '../../search
 import { executeExactPlan, type KnownFindings } from '../../search/guard/known.ts'
 import { toKnownExcuse } from '../../search/loop/search.ts'
 import { findViolation } from '../../search/minimize/violation.ts'
-import { adviseUpdate } from '../findings.ts'
+import { adviseOnEvidence, adviseUpdate } from '../findings.ts'
 import type { Case } from './case.ts'
 
 export interface CaseOutcome {
@@ -60,5 +59,6 @@ const describeCheck = ({ finding, place: file }: Case, check: FindingCheck): Cas
     ...deriveConclusion(reasons, !hasPassed && state !== 'unknown'),
     ...(hasPassed && { expected: check.says }),
   }
-  return { result, summary, finding: { state, says: [check.says, ...update, ...unmark].join('; '), file } }
+  const says = [check.says, ...update, ...unmark, ...adviseOnEvidence(check, finding!, locatePlan(file))].join('; ')
+  return { result, summary: withExcuses(summary, result.verdict.excuses ?? []), finding: { state, says, file } }
 }

@@ -14,7 +14,7 @@ const findAt = (request: string, more = {}): PlannedFinding => {
   ]
   const schedule = { episodes, calls: [CALL] }
   const run = planRun({ ...drawRun(hunt, 1, target.catalog), timeLimitS: 1, schedule }, target.catalog)
-  return { run, target, episodes, rule: { checker: 'once', type: 'duplicated' } }
+  return { run, target, episodes, rule: { checker: 'once', type: 'duplicated' }, measured: { violations: 4, runs: 4 } }
 }
 
 const requests = ['CHARGE', 'FEE', 'UPDATE']

@@ -4,7 +4,7 @@
  * A finding is its calls and its broken rule. Its exact plan is only the quickest way to show it, and stops working
  * with a longer timeout or a new log line. So if that plan passes, the calls are recorded again and searched: each
  * request, each way to fail, each order. Only a search that ends clean earns the word "fixed". Where none can end,
- * variants of the plan and a short hunt give evidence instead.
+ * variants of the plan (`evidence.ts`) and a short hunt must give evidence instead, or the result is unknown.
  */
 import type { Cause } from '../../../checkers/core/cause.ts'
 import type { FindingPlan, FindingState } from '../../../results/finding.ts'
@@ -22,14 +22,17 @@ import type { ChosenRun } from '../hunt/scheduler.ts'
 import { createChooser } from '../hunt/strategies.ts'
 import { countPlaces, describeOpenLevel, measureSweep, type SweepCoverage } from '../loop/levels.ts'
 import { type RunChooser, Search, type SearchOptions } from '../loop/search.ts'
-import { hasValidSchedule } from '../minimize/minimize.ts'
+import { hasValidSchedule } from '../minimize/valid-schedule.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
 import type { Task } from '../sweep/agenda.ts'
 import { WATCH_S } from '../sweep/explorer.ts'
+import { ORDER } from '../sweep/orders.ts'
 import { Sweep } from '../sweep/sweep.ts'
 import { type BrokenRule, isSameRule } from './causes.ts'
+import { chooseVariants, countVariantsNeeded, toChosenRun, weighEvidence } from './evidence.ts'
+import { aimAnew, dependsOnTimeOfDay, listRelatives, mayMissRequest } from './relatives.ts'
 import { SLOWING_FAULTS } from './symptoms.ts'
-import { isRigid, listCallSets, listVariants, stretch, toHunt } from './variants.ts'
+import { countLeastVariants, isRace, isRigid, listCallSets, listOverlaps, stretch, toHunt } from './variants.ts'
 
 /** A finding, planned for the present code. */
 export interface PlannedFinding {
@@ -43,6 +46,8 @@ export interface PlannedFinding {
   /** Those of the finding. `run` lacks them if they name a node that no longer exists. */
   readonly episodes: readonly PlannedEpisode[]
   readonly hunted?: FindingPlan['hunted'] | undefined
+  readonly measured?: FindingPlan['measured'] | undefined
+  readonly acceptNotSeen?: string | undefined
 }
 
 export interface CheckOptions extends Pick<SearchOptions, 'executor' | 'excuse' | 'printLine' | 'signal'> {
@@ -53,12 +58,14 @@ export interface FindingCheck {
   readonly state: Exclude<FindingState, 'new' | 'known'>
   /** What was found, or what was searched. */
   readonly says: string
-  /** The run with the violation, or else that of the exact plan. */
+  /** The run with the violation, or else that of the exact plan. Its verdict has the excuse of the state `gone`. */
   readonly result: RunResult
   readonly violation?: Violation | undefined
   /** Why the state is `unknown`. */
   readonly reasons: readonly Reason[]
   readonly runs: number
+  /** Set if the state is `unknown` only for a lack of evidence, which `acceptNotSeen` would accept. */
+  readonly lacksEvidence?: true
 }
 
 const MAX_CALLS = 10
@@ -95,13 +102,11 @@ export const whyNoProof = (finding: PlannedFinding): string | undefined => {
   const { run, episodes, target } = finding
   const isSearched = (fault: string) => target.catalog.faults.get(fault)?.listPoints || SLOWING_FAULTS.includes(fault)
   const other = episodes.find(({ fault }) => !isSearched(fault))
-  const threads = new Set(run.schedule.calls?.map(({ thread }) => thread))
   const reasons = [
     whyNoSearch(finding),
     other && `the fault ${other.fault} can act at any instant`,
     (episodes.length > 1 || Object(episodes[0]?.plan).times) && 'it needs several faults',
-    run.startDate?.includes('T') && 'it depends on the time of day',
-    episodes.length === 0 && threads.size > 1 && 'its calls may race between two instructions',
+    dependsOnTimeOfDay(run) && 'it depends on the time of day',
   ]
   return reasons.find(Boolean)
 }
@@ -133,6 +138,8 @@ class FindingSearch {
   private readonly reasons: Reason[] = []
   /** Why the search does not prove a fix. */
   private doubt: string | undefined
+  /** Why the runs are no evidence that the bug is gone. */
+  private lack: string | undefined
   /** The valid runs in which a fault has acted. */
   private faultedRuns = 0
   private printedAt = monotonicMs()
@@ -166,12 +173,15 @@ class FindingSearch {
     this.faultedRuns += Number(this.exact.verdict.outcome === 'valid' && plan.faults.length > 0)
     if (catalog.workloads.get(plan.workload)!.isVisit) await this.requireWorkingVisit()
     const isProvable = this.doubt === undefined
-    if (!isProvable) await this.tryVariants()
-    const hasSearched = whyNoSearch(finding) === undefined && (await this.searchCalls())
-    if (isProvable && this.doubt !== undefined) await this.tryVariants()
+    // Luck decides a race inside one process, so other seeds belong to its search.
+    const needsVariants = !isProvable || isRace(finding.episodes, plan)
+    if (needsVariants) await this.tryVariants()
+    if (isProvable && needsVariants) await this.executeAll(listOverlaps(plan))
+    if (whyNoSearch(finding) === undefined) await this.searchCalls()
     const longer = isProvable && plan.faults.length > 0 ? STRETCHES.map((factor) => stretch(plan, factor)) : []
     await this.executeAll(longer.filter((run) => hasValidSchedule(run, catalog)))
-    if (!hasSearched && backends[plan.backend].isDeterministic && !isRigid(plan, catalog)) await this.huntBriefly()
+    if (!needsVariants && this.doubt !== undefined) await this.tryVariants()
+    if (this.doubt !== undefined) await this.huntBriefly()
     return this.found ? this.reportViolation(this.found) : this.reportAbsence()
   }
 
@@ -185,21 +195,36 @@ class FindingSearch {
   }
 
   private async tryVariants(): Promise<void> {
-    const results = await this.executeAll(listVariants(this.plan, this.finding.target.catalog))
-    const valid = [this.exact, ...results].filter(({ verdict }) => verdict.outcome === 'valid').length
-    // The one-sided Clopper-Pearson bound for no event in so many trials.
-    const percent = Math.ceil(100 * (1 - 0.05 ** (1 / valid)))
-    const bound = `with 95 % confidence, at most ${percent} % of such runs show it`
-    if (valid > 0) this.covered.push(`${pluralize(valid, 'run')} of its plan and variants (${bound})`)
+    const { plan, exact, finding } = this
+    const { catalog } = finding.target
+    const mayHaveMoved = plan.schedule.calls && mayMissRequest(plan, exact.activity?.effectiveEpisodes ?? [])
+    const recording = mayHaveMoved && (await this.recordCalls()).recording
+    const plans = recording ? aimAnew(plan, recording, catalog) : [plan]
+    const wanted = countVariantsNeeded(plan, finding.measured, plans.length)
+    const [needed, least] = [typeof wanted === 'number' ? wanted : 0, countLeastVariants(plan, catalog) / plans.length]
+    if (typeof wanted === 'string') this.lack ??= wanted
+    let valid = 0
+    for (const one of plans) {
+      const variants = chooseVariants(one, finding.episodes, { needed, least }, catalog)
+      await this.execute(variants)
+      const { clean } = variants.counts
+      if (clean < needed) this.lack ??= `only ${clean} variants had its faults and a verdict, and it needs ${needed}`
+      valid += clean
+    }
+    if (valid > 0) this.covered.push(`${pluralize(valid, 'variant')} of its plan`)
   }
 
-  /** Returns whether the calls had any place for a fault. */
-  private async searchCalls(): Promise<boolean> {
-    const { plan, hunt, finding } = this
-    const { calls = [], start = 'idle' } = plan.schedule
+  private async recordCalls(): Promise<{ readonly sample: RunRecord; readonly recording: RunResult['recording'] }> {
+    const { calls = [], start = 'idle' } = this.plan.schedule
     const timeLimitS = Math.ceil((calls.at(-1)?.at ?? 0) + WATCH_S.usual)
-    const sample = { ...plan, faults: [], timeLimitS, schedule: { start, episodes: [], calls } }
-    const recording = (await this.executeAll([sample]))[0]?.recording
+    const sample = { ...this.plan, faults: [], timeLimitS, schedule: { start, episodes: [], calls } }
+    return { sample, recording: (await this.executeAll([sample]))[0]?.recording }
+  }
+
+  private async searchCalls(): Promise<void> {
+    const { plan, hunt, finding } = this
+    const { calls = [] } = plan.schedule
+    const { sample, recording } = await this.recordCalls()
     const sent = recording?.calls.filter(({ outcome, at, endS }) => outcome !== 'fail' || endS > at) ?? []
     const unsent = calls.find(({ f }) => sent.every((call) => call.f !== f))
     if (recording && unsent)
@@ -211,14 +236,15 @@ class FindingSearch {
     await this.execute({
       hasEnded: () => sweep.agenda.level === undefined,
       next: () => {
-        this.printProgress(sweep)
+        this.printProgress(() =>
+          ['searching its calls', ...describeOpenLevel(measureSweep(sweep)?.levels ?? [])].join('; '),
+        )
         return sweep.next() as ChosenRun
       },
     })
     const coverage = measureSweep(sweep)
     if (coverage) this.noteCoverage(coverage)
     else this.doubt ??= 'its calls have no place for a fault'
-    return coverage !== undefined
   }
 
   /** Each call gets each fault. Background work, first uses and the finding's own timing get only its own fault. */
@@ -255,10 +281,18 @@ class FindingSearch {
     if (open > done) this.reasons.push({ code: 'too-few-verdicts', message: 'most of its faults have no verdict' })
     if (open > 0) this.doubt ??= `${pluralize(open, 'fault')} missed their place or had no verdict`
     if (scope.otherCalls.length > 0) this.doubt ??= `${scope.otherCalls.join(', ')} never succeeded`
+    if (isRace(this.finding.episodes, this.plan) && faulted.every(({ unit }) => unit !== ORDER))
+      this.doubt ??= 'its calls have no request at which one could overtake the other'
   }
 
   private async huntBriefly(): Promise<void> {
     const { episodes, target } = this.finding
+    const { isDeterministic, recordsEvents } = backends[this.plan.backend]
+    if (isRigid(this.plan, target.catalog)) this.lack ??= 'no hunt can have other calls than its own'
+    // In real time a hunt takes minutes, which are spent only if they can earn a pass.
+    if (isRigid(this.plan, target.catalog) || (!isDeterministic && this.lack !== undefined)) return
+    const relatives = recordsEvents ? await this.executeAll(listRelatives(this.plan, this.hunt, target.catalog)) : []
+    const faultedBefore = this.faultedRuns
     // Slow links make calls overlap, wherever their race now lies.
     const slowing = new Knowledge(this.hunt, target.catalog).mayPlace('slow') ? ['slow'] : []
     const hunt = { ...this.hunt, faults: [...new Set([...episodes.map(({ fault }) => fault), ...slowing])] }
@@ -270,12 +304,17 @@ class FindingSearch {
       runs += chosen.isSmall || !backends[hunt.backend].runsProcesses ? 1 : 4
       return chosen
     }
-    const { length } = await this.execute({ next, hasEnded: () => runs >= HUNT_RUNS || chooser.hasEnded?.() === true })
-    this.covered.push(`a hunt of ${pluralize(length, 'run')} with its faults`)
+    const hunted = await this.execute({ next, hasEnded: () => runs >= HUNT_RUNS || chooser.hasEnded?.() === true })
+    const isValid = ({ verdict }: RunResult): boolean => verdict.outcome === 'valid'
+    if (!hunted.some(isValid) || (episodes.length > 0 && this.faultedRuns === faultedBefore))
+      this.lack ??= 'no run of its hunt had both a fault and a verdict'
+    this.covered.push(
+      `a hunt of ${pluralize([...relatives, ...hunted].filter(isValid).length, 'run')} with its faults and conditions`,
+    )
   }
 
   private executeAll(runs: readonly RunRecord[]): Promise<readonly RunResult[]> {
-    const waiting = runs.map((run) => ({ run, isSmall: backends[run.backend].recordsEvents === true }))
+    const waiting = runs.map(toChosenRun)
     return this.execute({ next: () => waiting.shift()!, hasEnded: () => waiting.length === 0 })
   }
 
@@ -284,6 +323,7 @@ class FindingSearch {
     const results: RunResult[] = []
     const next = (): ChosenRun => {
       const chosen = chooser.next()
+      this.printProgress(() => `not seen in ${pluralize(this.search.tally.runs, 'run')} so far`)
       const learn = (result: RunResult) => {
         results.push(results.length === 0 ? result : { verdict: result.verdict, tookMs: result.tookMs })
         if (result.verdict.outcome === 'violation') this.found ??= result
@@ -298,10 +338,10 @@ class FindingSearch {
     return results
   }
 
-  private printProgress(sweep: Sweep): void {
+  private printProgress(describe: () => string): void {
     if (monotonicMs() - this.printedAt < PROGRESS_MS) return
     this.printedAt = monotonicMs()
-    this.options.printLine(['searching its calls', ...describeOpenLevel(measureSweep(sweep)?.levels ?? [])].join('; '))
+    this.options.printLine(describe())
   }
 
   private async reportViolation(found: RunResult): Promise<FindingCheck> {
@@ -328,6 +368,6 @@ class FindingSearch {
     if (reasons[0])
       return { ...common, state: 'unknown', says: `cannot tell whether it is fixed: ${reasons[0].message}` }
     if (doubt === undefined) return { ...common, state: 'fixed', says: `fixed: the code survives all ${covered}` }
-    return { ...common, state: 'gone', says: `not seen in ${covered}. That is no proof, because ${doubt}` }
+    return { ...common, ...weighEvidence(finding, exact, { covered, doubt, lack: this.lack }) }
   }
 }

@@ -32,4 +32,7 @@ export const toPlannedFinding = (plan: FindingPlan, run: RunRecord, target: Reso
   cause: plan.violates.cause,
   others: plan.violates.others,
   hunted: plan.hunted,
+  // Another backend has other timing, and so other odds.
+  measured: run.backend === plan.backend ? plan.measured : undefined,
+  acceptNotSeen: plan.acceptNotSeen,
 })

@@ -6,8 +6,8 @@ import { backends } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import type { RecordedOperation } from '../../plugin/recording.ts'
 import { type Hunt, hasPerformanceGoals } from '../hunt/draw.ts'
-import { hasValidSchedule } from '../minimize/minimize.ts'
 import { findSetupCalls, roundToTenthMs } from '../minimize/reductions.ts'
+import { hasValidSchedule } from '../minimize/valid-schedule.ts'
 import type { CallSet } from '../sweep/call-sets.ts'
 import { isOrigin } from '../sweep/relations.ts'
 
@@ -16,6 +16,8 @@ const MAX_LENGTH_S = 240
 const MIN_VARIANTS = 2
 /** How long the workload goes on beyond the finding's own length, s. */
 const MORE_LOAD_S = 6
+/** How long after its rival a racing call begins, s. */
+const OVERLAPS_S = [0, 0.0003, 0.001, 0.003, 0.01, -0.0003, -0.001]
 
 /** Multiplies all times, so that a fault outlasts a timeout that has grown. The order of the events stays. */
 export const stretch = (run: RunRecord, wanted: number): RunRecord => {
@@ -36,7 +38,7 @@ export const stretch = (run: RunRecord, wanted: number): RunRecord => {
 /**
  * The same faults under the whole workload. A repeated fault acts ten times as often, because a pool may have grown.
  */
-const addLoad = ({ schedule: { calls: _, ...schedule }, ...run }: RunRecord): RunRecord => {
+export const addLoad = ({ schedule: { calls: _, ...schedule }, ...run }: RunRecord): RunRecord => {
   const repeat = (episode: PlannedEpisode): PlannedEpisode => {
     const plan = Object(episode.plan)
     return plan.times ? { ...episode, plan: { ...plan, times: Math.min(1000, 10 * plan.times) } } : episode
@@ -49,18 +51,50 @@ const addLoad = ({ schedule: { calls: _, ...schedule }, ...run }: RunRecord): Ru
 export const isRigid = (run: RunRecord, { workloads }: Catalog): boolean =>
   hasPerformanceGoals(run) || workloads.get(run.workload)!.needsPlan === true
 
-/** The plan with other seeds. Every other run also has other times or more calls. */
-export const listVariants = (run: RunRecord, catalog: Catalog): readonly RunRecord[] => {
-  const { seeds, isDeterministic, runsProcesses } = backends[run.backend]
-  // Each seed of a visit needs its own references.
-  if (catalog.workloads.get(run.workload)!.isVisit) return [{ ...run, seed: (run.seed + 1) % (MAX_SEED + 1) }]
-  const affordable = runsProcesses ? Math.max(MIN_VARIANTS, Math.floor(MAX_LENGTH_S / run.timeLimitS)) : Infinity
+/**
+ * The plan with other seeds, without end. Every other run also has other times or more calls. Findings store how often
+ * these runs show their bug, so a change of this mix weakens their evidence.
+ */
+export function* generateVariants(run: RunRecord, catalog: Catalog): Generator<RunRecord, never> {
+  const isFixed =
+    !backends[run.backend].isDeterministic || isRigid(run, catalog) || catalog.workloads.get(run.workload)!.isVisit
   const changed = run.schedule.calls ? [addLoad(run), stretch(run, 2), addLoad(stretch(run, 3)), stretch(run, 4)] : []
-  const possible = changed.filter((one) => isDeterministic && !isRigid(run, catalog) && hasValidSchedule(one, catalog))
-  return Array.from({ length: Math.min(seeds.finding - 1, affordable) }, (_, nth) => ({
-    ...((nth % 2 === 1 && possible[(nth >> 1) % possible.length]) || run),
-    seed: (run.seed + nth + 1) % (MAX_SEED + 1),
-  }))
+  const possible = changed.filter((one) => !isFixed && hasValidSchedule(one, catalog))
+  for (let nth = 0; ; nth++)
+    yield {
+      ...((nth % 2 === 1 && possible[(nth >> 1) % possible.length]) || run),
+      seed: (run.seed + nth + 1) % (MAX_SEED + 1),
+    }
+}
+
+/** A check executes this many variants even if fewer would be evidence, because a change can make a bug rarer. */
+export const countLeastVariants = (run: RunRecord, catalog: Catalog): number => {
+  const { seeds, runsProcesses } = backends[run.backend]
+  // Each seed of a visit needs its own references.
+  if (catalog.workloads.get(run.workload)!.isVisit) return 1
+  const affordable = runsProcesses ? Math.max(MIN_VARIANTS, Math.floor(MAX_LENGTH_S / run.timeLimitS)) : Infinity
+  return Math.min(seeds.finding - 1, affordable)
+}
+
+/** Whether the calls of several clients show the bug without any fault. */
+export const isRace = (episodes: readonly PlannedEpisode[], { schedule }: RunRecord): boolean =>
+  episodes.length === 0 && new Set(schedule.calls?.map(({ thread }) => thread)).size > 1
+
+/**
+ * A race inside one process has no request at which a search could hold a call. So each call also begins together
+ * with the one before it, and a little earlier or later.
+ */
+export const listOverlaps = (run: RunRecord): readonly RunRecord[] => {
+  const { calls = [] } = run.schedule
+  return calls.flatMap((call, nth) => {
+    const before = calls[nth - 1]
+    if (before === undefined || before.thread === call.thread) return []
+    return OVERLAPS_S.map((laterS) => {
+      const moved = calls.with(nth, { ...call, at: Math.max(0, roundToTenthMs(before.at + laterS)) })
+      const schedule = { ...run.schedule, calls: moved.toSorted((a, b) => a.at - b.at) }
+      return { ...run, timeLimitS: run.timeLimitS + 1, schedule }
+    })
+  })
 }
 
 /** A hunt of the same system, workload and options. */

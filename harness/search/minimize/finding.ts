@@ -41,6 +41,7 @@ interface Minimized {
   readonly first: Violation
   readonly smallest: Violation
   readonly shrinkMs: number
+  readonly measured: FindingPlan['measured'] | undefined
   /** The messages of the nearest run without a violation, unless the report of `smallest` shows them already. */
   readonly passingLog?: string | undefined
 }
@@ -59,7 +60,7 @@ interface StoreOptions {
  * @throws StoreError, EnvironmentError if it cannot be stored
  */
 export const storeFinding = async (
-  { first, smallest, shrinkMs, passingLog }: Minimized,
+  { first, smallest, shrinkMs, measured, passingLog }: Minimized,
   { executor, catalog, effort, findings, hunted }: StoreOptions,
 ): Promise<Finding> => {
   const result =
@@ -70,7 +71,7 @@ export const storeFinding = async (
   if (!run || !folder || !report || verdict.outcome !== 'violation')
     throw new EnvironmentError(`the minimized run could not be stored: ${describeResult(result)}`)
   const cause = describeCause(smallest, smallest.anomaly, catalog)
-  const plan = { ...makeFinding(run, { ...smallest.anomaly, cause }, verdict), ...omitUndefined({ hunted }) }
+  const plan = { ...makeFinding(run, { ...smallest.anomaly, cause }, verdict), ...omitUndefined({ hunted, measured }) }
   const record: HuntRecord = {
     version: 1,
     runs: effort.runs,
@@ -153,13 +154,13 @@ const nameFinding = (plan: FindingPlan): string => {
 }
 
 /** Formats JSON with the broken rule first and one episode or call per line, so that it is easy to read and edit. */
-export const formatPlan = ({ known, violates, schedule, ...around }: FindingPlan): string => {
+export const formatPlan = ({ known, acceptNotSeen, violates, measured, schedule, ...around }: FindingPlan): string => {
   const lists = Object.entries(schedule).map(([name, value]) =>
     Array.isArray(value) && value.length > 0
       ? `    "${name}": [\n${value.map((one) => `      ${JSON.stringify(one)}`).join(',\n')}\n    ]`
       : `    "${name}": ${JSON.stringify(value)}`,
   )
-  const before = JSON.stringify({ known, violates, ...around }, null, 2).slice(0, -2)
+  const before = JSON.stringify({ known, acceptNotSeen, violates, measured, ...around }, null, 2).slice(0, -2)
   return `${before},\n  "schedule": {\n${lists.join(',\n')}\n  }\n}\n`
 }
 

@@ -4,12 +4,11 @@ import { existsSync, rmSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import { hasReason, listErrorReasons } from '../../../results/outcome.ts'
 import type { RunRecord } from '../../../results/run.ts'
+import type { ViolationCount } from '../../../results/sequential-test.ts'
 import { updateLatestLink } from '../../../results/store.ts'
-import { type ViolationRate, withConfidenceInterval } from '../../../results/violation-share.ts'
 import { backends, isQuick } from '../../backends/index.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { monotonicMs } from '../../base/clock.ts'
-import { UsageError } from '../../base/errors.ts'
 import {
   describeResult,
   describeRun,
@@ -18,10 +17,9 @@ import {
   makeSearchJob,
   type RunResult,
 } from '../../executor/executor.ts'
-import { measureReproduction, repeatJob, reproduces } from '../../executor/reproduction.ts'
+import { measureReproduction, reproduces } from '../../executor/reproduction.ts'
 import type { PrintLine } from '../../run/progress.ts'
-import { checkSchedule } from '../../run/schedule/check.ts'
-import { buildRunTopology } from '../../run/schedule/topology.ts'
+import { measureVariants } from '../guard/evidence.ts'
 import { applyExcuse, type SearchOptions } from '../loop/search.ts'
 import { type Confirmation, confirmFinding } from './confirmation.ts'
 import { exactStrategy } from './exact-passes.ts'
@@ -34,6 +32,7 @@ import { realTimeStrategy } from './real-time-passes.ts'
 import { minimizeSeveralRuns } from './several-runs.ts'
 import { simulationStrategy } from './simulation-passes.ts'
 import { describeSize, measureRunSize } from './size.ts'
+import { hasValidSchedule } from './valid-schedule.ts'
 import { findViolation, type Violation } from './violation.ts'
 
 export interface MinimizeOptions {
@@ -66,8 +65,6 @@ export interface MinimizedFinding extends Finding {
   readonly candidates: number
   /** Whether it has faults without which it was not run to a reliable result. */
   readonly mayHaveNeedlessFaults: boolean
-  /** For nondeterministic backends: how often the smallest run reproduced the anomaly. */
-  readonly repeated?: ViolationRate
   /** Under the supervisor: whether replays of the smallest run gave the same bytes. */
   readonly exactness?: DeterminismResult
   /** Under the supervisor: whether it also shows without. */
@@ -79,7 +76,9 @@ const CANDIDATE_CHECK_MS = 3000
 /** Minimizing stops after this many infrastructure failures in a row, because the next run would probably fail too. */
 const MAX_FAILURES = 3
 /** On a nondeterministic backend, this share of the time is reserved for repeating the smallest run. */
-const REPETITIONS = { runs: 5, share: 0.3 }
+const MEASURING_SHARE = 0.3
+/** A finding that is saved is measured for as long as it may be minimized, and at least for so many ms or runs. */
+const MIN_MEASURING = { ms: 60_000, runs: 12 }
 
 /**
  * Minimizes a violation, and stores the smallest run as a finding.
@@ -91,7 +90,8 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
   const isCheap = isQuick(found.run.backend)
   const candidates = new ExecutorCandidateRunner(found.anomaly.type, options)
   if (maxRuns === 0 && dependsOnMachine) {
-    const finding = await storeFinding({ first: found, smallest: found, shrinkMs: 0 }, options)
+    const measured = await measure(found, options, 0)
+    const finding = await storeFinding({ first: found, smallest: found, shrinkMs: 0, measured }, options)
     return { ...finding, smallest: found, candidates: 0, mayHaveNeedlessFaults: found.run.schedule.episodes.length > 0 }
   }
   const clock = maxRuns === undefined ? monotonicMs : createRunClock(candidates)
@@ -114,7 +114,7 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
     )
   // A candidate always runs to its end, so a limit that is shorter than one run allows none.
   const isTooShort = !isCheap && maxRuns === undefined && limitMs < found.result.tookMs
-  const reducingMs = isTooShort ? 0 : limitMs * (isDeterministic ? 1 : 1 - REPETITIONS.share)
+  const reducingMs = isTooShort ? 0 : limitMs * (isDeterministic ? 1 : 1 - MEASURING_SHARE)
   if (!isCheap) announce(found)
   const minimizer = isCheap
     ? undefined
@@ -130,21 +130,13 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
     : { first: found, smallest: minimizer.best }
   const isLate = clock() >= begun + reducingMs
   printLine(`minimized to ${describeSize(measureRunSize(smallest))}`)
-  const repeated = isDeterministic
-    ? undefined
-    : await measureReproduction({
-        executor,
-        jobs: repeatJob({ spec: smallest.run, keep: 'never' }, REPETITIONS.runs),
-        anomaly: found.anomaly.type,
-        isEnough: () => now() >= begun + limitMs,
-        signal,
-      })
+  const measured = await measure(smallest, options, begun + limitMs - now())
   const passingLog = isDeterministic ? await findPassingLog(smallest.run, candidates, signal) : undefined
   const checked = dependsOnMachine ? await checkReplayDeterminism(smallest, candidates, signal, passingLog) : undefined
   const { replay: result = smallest.result, ...exactness } = checked ?? { message: '' }
   candidates.removeFoldersExcept(result.folder)
   const shrinkMs = monotonicMs() - begunMs
-  const minimized = { first, smallest: { ...smallest, result }, shrinkMs, ...(!checked && { passingLog }) }
+  const minimized = { first, smallest: { ...smallest, result }, shrinkMs, measured, ...(!checked && { passingLog }) }
   const finding = await storeFinding(minimized, options)
   const confirmation = dependsOnMachine ? await confirmFinding(smallest, executor, signal) : undefined
   if (isLate && !isCheap) printLine(`minimizing ran out of time; to continue: schism shrink ${finding.folder}`)
@@ -155,7 +147,6 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
     mayHaveNeedlessFaults: minimizer?.needsAllFaults === false && smallest.run.schedule.episodes.length > 0,
     ...(checked && { exactness }),
     ...(confirmation && { confirmation }),
-    ...(repeated?.runs && { repeated: withConfidenceInterval(repeated) }),
   }
 }
 
@@ -174,6 +165,26 @@ export const reduceBriefly = async (found: Violation, until: number, options: Ca
   const smallest = await new Minimizer(withScheduleOnly(found), exactStrategy, settings).run()
   candidates.removeFoldersExcept(undefined)
   return smallest
+}
+
+/**
+ * A later check needs to know how readily a saved finding shows its bug. In real time, so does the reader of any
+ * finding, as far as the limit allows.
+ * @param left what minimizing has left of its limit, in ms or runs
+ */
+const measure = async (
+  smallest: Violation,
+  options: MinimizeOptions,
+  left: number,
+): Promise<ViolationCount | undefined> => {
+  const { findings, limitMs, maxRuns, printLine } = options
+  if (findings === undefined && (backends[smallest.run.backend].isDeterministic || left <= 0)) return undefined
+  const least = maxRuns === undefined ? MIN_MEASURING.ms : MIN_MEASURING.runs
+  const [allowed, begunMs] = [findings === undefined ? left : Math.max(maxRuns ?? limitMs, least), monotonicMs()]
+  const isOver = (started: number): boolean => (maxRuns === undefined ? monotonicMs() - begunMs : started) >= allowed
+  printLine('measuring how readily its variants show it')
+  const measured = await measureVariants(smallest, { ...options, isOver })
+  return measured.runs > 0 ? measured : undefined
 }
 
 /**
@@ -267,18 +278,5 @@ export class ExecutorCandidateRunner implements CandidateRunner {
     const said = isShown === undefined && isBroken ? describeResult(result) : known
     this.options.printLine(`${describeRun(spec)}: ${said}`, 'step')
     this.failures = isBroken && !isShown ? this.failures + 1 : 0
-  }
-}
-
-/** Whether the schedule is valid for the cluster: a targeted node may have been removed. */
-export const hasValidSchedule = (run: RunRecord, { systems, faults }: Catalog): boolean => {
-  const { system, schedule, nodes, backend, timeLimitS } = run
-  const topology = buildRunTopology(requirePlugIn('system', systems, system), { nodes, backend })
-  try {
-    checkSchedule('', schedule, { faults, topology, timeLimitS })
-    return true
-  } catch (error) {
-    if (error instanceof UsageError) return false
-    throw error
   }
 }
