@@ -45,6 +45,7 @@ export interface Execution {
   /** The folder of its runs. */
   readonly store: string
   readonly outcome: string
+  readonly exitCode?: number | undefined
   readonly runs: number
   readonly validRuns: number
   /** The strategies of a hunt whose runs had a violation. */
@@ -139,7 +140,7 @@ export class Workbench {
       await Promise.race([ended, delay(CLEAN_UP_MS, false, { ref: false })])
       await time.remove()
     }
-    const { stdout, stderr } = await child
+    const { stdout, stderr, exitCode } = await child
     this.signal.throwIfAborted()
     // A hunt prints its trials, and a test its results.
     const document = JSON.parse(stdout || '{}')
@@ -150,7 +151,8 @@ export class Workbench {
       (trial: { outcome: string }) => trial.outcome === 'violation',
     )
     const finders = [...new Set(violations.flatMap(({ strategy }) => strategy ?? []))]
-    return { store, finders, outcome, runs: trials.length, validRuns, sightings: listSightings(usedS), usedS, document }
+    const sightings = listSightings(usedS)
+    return { store, finders, outcome, exitCode, runs: trials.length, validRuns, sightings, usedS, document }
   }
 
   remove(): void {
