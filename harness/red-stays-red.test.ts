@@ -63,8 +63,8 @@ const judgeWith = (
   return exitCodeOf([judgeHistory('', history, checkers, startLimits({ timeoutMs: 60_000, memoryBytes: 2 ** 31 }))])
 }
 
-test('the episode of another fault does not hide a stored violation', () => {
-  fc.assert(
+test('the episode of another fault does not hide a stored violation', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(...stored), faults, (one, more) => {
       const events = [...readHistory(join(one.folder, files.history)).history]
       expect(judgeWith(one, events, more)).not.toBe(0)
@@ -86,7 +86,7 @@ test('the episode of an unrelated fault does not hide the crash of a server', as
   // A fault of the node's own disk, memory or files is no unrelated one.
   const isUnrelated = ({ fault, node }: { fault: string; node: number }) =>
     node % one.run.members.length > 0 || [undefined, 'may-end-any-node'].includes(catalog.faults.get(fault)!.harm)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...endings), fc.boolean(), share, faults, (ending, isSupervised, when, more) => {
       const at = 0.001 + when
       const exit = { kind: 'exit', node: crashed, upMs: 1e4, ...ending, ...(isSupervised && { isSupervised }) } as const
