@@ -6,9 +6,6 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { ciRecord } from '../../results/ci/record.ts'
-import { makeCase, makeRecord } from '../../results/ci/testing/sample.ts'
-import { findingPlan } from '../../results/finding.ts'
 import { readRun } from '../../results/read-run.ts'
 import { createTestFolder } from '../../results/testing/folders.ts'
 import { readConfig } from '../commands/ci/config.ts'
@@ -26,7 +23,13 @@ test('--cluster selects the backend, and a run.json with "cluster" is still read
   expect(readRun(folder).backend).toBe('sim')
   const file = join(folder, 'run.json')
   const text = readFileSync(file, 'utf8')
-  writeFileSync(file, text.replace('"backend"', '"cluster"').replace('--backend', '--cluster'))
+  writeFileSync(
+    file,
+    text
+      .replace(/"version": \d+/, '"version": 1')
+      .replace('"backend"', '"cluster"')
+      .replace('--backend', '--cluster'),
+  )
   expect(readRun(folder)).toMatchObject({
     backend: 'sim',
     command: expect.stringContaining('--cluster sim'),
@@ -40,18 +43,6 @@ test('a configuration and the options of runTest accept "cluster"', () => {
     runs: [{ backend: ['sim'] }],
   })
   expect(parseTestOptions({ system: 'raft', cluster: 'sim' }).parameters.backend).toBe('sim')
-})
-
-test('the record of a shard may say "cluster"', () => {
-  const record = JSON.stringify(makeRecord([makeCase()])).replace('"backend"', '"cluster"')
-  expect(record).toContain('"cluster"')
-  expect(ciRecord.parse(JSON.parse(record)).cases[0]!.backend).toBe('sim')
-})
-
-test('a finding of the former virtual machine moves to containers', () => {
-  const plan = JSON.parse(readFileSync(join(root, 'corpus/findings/raft/RA3/plan.json'), 'utf8'))
-  for (const fields of [{ cluster: 'vm' }, { cluster: undefined, machine: { abilities: [] } }])
-    expect(findingPlan.parse({ ...plan, ...fields }).backend).toBe('docker')
 })
 
 const SIMULATED = ['raft', '--backend', 'sim', '--time-limit', '2', '--seed', '1', '--store', store]

@@ -99,7 +99,8 @@ export const shrink = async (run: Result | Path, options: ShrinkOptions = {}): P
  *   seed: 1,
  *   expect: 'violation',
  * })
- * const fixed = await replay(failed, { options: { bug: 'none' } })
+ * // Only this run. That the bug is gone takes the check of a finding.
+ * const fixed = await replay(failed, { options: { bug: 'none' }, runs: 1 })
  * assert.equal(fixed.outcome, 'valid')
  * ```
  */

@@ -108,7 +108,7 @@ interface RecordedOptions extends CommonOptions, Pick<Parameters, 'backend' | 'i
 export interface ShrinkOptions extends RecordedOptions, Minimizing {}
 
 export interface ReplayOptions extends RecordedOptions, Expecting, Seeding, Pick<Parameters, 'version' | 'promise'> {
-  /** How often to repeat the run. Default: 1. */
+  /** How often to repeat the run. Default: once, and a search for its violation if that is gone. */
   readonly runs?: number | undefined
   /** When replaying a known bug, run the control version, which does not have the bug. */
   readonly control?: boolean | undefined
