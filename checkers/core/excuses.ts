@@ -63,6 +63,11 @@ export const excuses = {
     needs: 'the fault has damaged the files of that node, or the assertion is about an I/O error there',
     isForFailure: true,
   },
+  'alarming-log-line': {
+    says: 'a log reports a panic, a data race or damaged data',
+    needs: 'the process went on, or its exit has an excuse of its own',
+    isForFailure: true,
+  },
 
   // Faults and promises
   'idle-fault': {

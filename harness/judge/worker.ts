@@ -21,7 +21,7 @@ import { findRun, findStoredVerdict, type JudgeInput, loadHistory, type ReportMo
 import { type CheckLimits, startLimits } from './limits.ts'
 import { describeDefaults } from './no-real-time.ts'
 import { findLogNotes } from './node-logs.ts'
-import { judgeHistory, withNotes, withReasons } from './record.ts'
+import { judgeHistory, withExcuses, withNotes, withReasons } from './record.ts'
 import type { ReportText } from './report.ts'
 import { selectCheckers, selectModel, withModel } from './select.ts'
 
@@ -112,16 +112,19 @@ const runCheckers = async (
   const stored = await findStoredVerdict(input)
   say({ kind: 'loaded' })
   const limits = startLimits(task.limits)
+  const alarms = await findLogNotes(input, limits)
   const notes = [
     ...readNotes,
     ...(history.hasRealTime ? noteOnGuess(task.input, input) : [describeDefaults(input.choice!)]),
-    ...(await findLogNotes(input, limits)),
+    ...alarms,
   ]
   const keep = (soFar: VerdictRecord): void => {
     if (findWeakerModel(task.input.choice, input.choice) === undefined)
       say({ kind: 'violation', verdict: withReasons(withNotes(soFar, notes), input.reasons ?? []) })
   }
-  const fresh = withNotes(judgeHistory(input.path, history, checkers, limits, keep), notes)
+  const judged = withNotes(judgeHistory(input.path, history, checkers, limits, keep), notes)
+  const isExcused = judged.valid !== false && alarms.length > 0
+  const fresh = withExcuses(judged, isExcused ? [{ name: 'alarming-log-line', count: alarms.length }] : [])
   const { verdict: plain, replaces } = stored
     ? compareWithStored(fresh, stored)
     : { verdict: withReasons(fresh, input.reasons ?? []), replaces: true }
