@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest'
-import { DefiniteError, MalformedAnswer, Refused } from './errors.ts'
+import { DefiniteError, Refused } from './errors.ts'
+import { MalformedAnswer } from './malformed-answer.ts'
 
 test("a client's errors keep their meaning if they come from another copy of schism", async () => {
-  const other = './errors.ts?copy'
-  const copy: typeof import('./errors.ts') = await import(other)
+  const [errors, answers] = ['./errors.ts?copy', './malformed-answer.ts?copy']
+  const copy = { ...(await import(errors)), ...(await import(answers)) }
   expect(copy.Refused).not.toBe(Refused)
   class Aborted extends DefiniteError {}
   const classify = (error: unknown): boolean[] =>

@@ -1,6 +1,5 @@
 /** Errors with a defined meaning. `classify-error.ts` maps them to reasons and exit codes. */
 import type { InfrastructureCode } from '../../results/outcome.ts'
-import { maskSecrets } from './secrets.ts'
 
 /** Thrown by a client if the operation certainly did not happen and never will. Completes it as `fail`. */
 export class DefiniteError extends Error {
@@ -21,22 +20,10 @@ export class Refused extends DefiniteError {
 }
 
 /**
- * Thrown by a client if the system answered with something that no client wrote, or in the wrong form: text in a
- * register of integers, for example. The run then has the anomaly `malformed-answer`. An error status or a broken
- * connection is an ordinary error. The operation is indeterminate, unless this is the `cause` of a `DefiniteError`.
- * @example throw new MalformedAnswer(body, 'a list of integers')
+ * A user's client may load another copy of schism. Its errors must keep their meaning, or the run would lose their
+ * evidence.
  */
-export class MalformedAnswer extends Error {
-  override readonly name = 'MalformedAnswer'
-
-  constructor(answer: unknown, expected: string) {
-    super(`${quoteAnswer(answer)}, expected ${expected}`)
-  }
-}
-
-// A user's client may load another copy of schism. Its errors must keep their meaning, or the run would lose their
-// evidence.
-for (const [name, type] of Object.entries({ DefiniteError, Refused, MalformedAnswer })) {
+export const recognizeCopies = (name: string, type: new (...args: never[]) => Error): void => {
   const mark = Symbol.for(`schism.${name}`)
   Object.defineProperty(type.prototype, mark, { value: true })
   Object.defineProperty(type, Symbol.hasInstance, {
@@ -47,19 +34,8 @@ for (const [name, type] of Object.entries({ DefiniteError, Refused, MalformedAns
   })
 }
 
-const QUOTED_ANSWER = 160
-
-const quoteAnswer = (answer: unknown): string => {
-  // NaN, infinities and BigInts become strings, because `JSON.stringify` would write null for them or throw.
-  const json =
-    JSON.stringify(answer, (_, value) =>
-      typeof value === 'bigint' || (typeof value === 'number' && !Number.isFinite(value)) ? String(value) : value,
-    ) ?? 'nothing'
-  // Mask before truncating, because a truncated secret would no longer be recognized.
-  const text = maskSecrets(json)
-  const half = QUOTED_ANSWER / 2
-  return text.length <= QUOTED_ANSWER ? text : `${text.slice(0, half)}…${text.slice(-half)}`
-}
+recognizeCopies('DefiniteError', DefiniteError)
+recognizeCopies('Refused', Refused)
 
 /**
  * An infrastructure failure: the machine, the container engine or a fault did not work as the run needs. Exit code

@@ -9,8 +9,8 @@ import type { Protocol } from '../plugin/protocol.ts'
 import { sanitizeLogs } from '../run/clean-records.ts'
 import { resolveSystem } from '../targets/resolve.ts'
 import type { Catalog } from './catalog.ts'
-import { MalformedAnswer } from './errors.ts'
 import { sanitizeText } from './foreign-text.ts'
+import { MalformedAnswer } from './malformed-answer.ts'
 import { hideSecrets, hideVariables, revealSecrets } from './secret-references.ts'
 import {
   addGivenVariables,

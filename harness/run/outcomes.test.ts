@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { DefiniteError, MalformedAnswer, Refused } from '../base/errors.ts'
+import { DefiniteError, Refused } from '../base/errors.ts'
+import { MalformedAnswer } from '../base/malformed-answer.ts'
 import { outcomeOfAnswer, outcomeOfError } from './outcomes.ts'
 import { shapeChecks } from './shapes.ts'
 

@@ -1,6 +1,7 @@
 /** Classifies what a client returns or throws as ok, fail or info. This is the only place that does so. */
 import type { Call } from '../../checkers/core/history/history.ts'
-import { codedMessageOf, DefiniteError, MalformedAnswer, NotSent, Refused } from '../base/errors.ts'
+import { codedMessageOf, DefiniteError, NotSent, Refused } from '../base/errors.ts'
+import { MalformedAnswer } from '../base/malformed-answer.ts'
 import type { ShapeCheck } from './shapes.ts'
 
 export interface Outcome {

@@ -2,7 +2,8 @@
  * Defines a user's simulated system from one program per node, and derives its clients, readiness check and containers.
  */
 import { asDefinition } from '../../../base/define.ts'
-import { DefiniteError, MalformedAnswer, Refused } from '../../../base/errors.ts'
+import { DefiniteError, Refused } from '../../../base/errors.ts'
+import { MalformedAnswer } from '../../../base/malformed-answer.ts'
 import type { OpenClient } from '../../../plugin/client.ts'
 import { CONDA_NODE } from '../../../plugin/container.ts'
 import type { Peer } from '../../../plugin/members.ts'

@@ -2,7 +2,8 @@
 import { once } from 'node:events'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { BrokenClient, DefiniteError, MalformedAnswer, Refused } from '../../../base/errors.ts'
+import { BrokenClient, DefiniteError, Refused } from '../../../base/errors.ts'
+import { MalformedAnswer } from '../../../base/malformed-answer.ts'
 import { outcomeOfError } from '../../../run/outcomes.ts'
 import { type Methods, Rpc } from './rpc.ts'
 

@@ -2,15 +2,8 @@
  * Calls between schism and the process of a system's clients. Both sides make calls and answer them, over one pair of
  * pipes.
  */
-import {
-  BrokenClient,
-  DefiniteError,
-  EnvironmentError,
-  MalformedAnswer,
-  messageOf,
-  Refused,
-  UsageError,
-} from '../../../base/errors.ts'
+import { BrokenClient, DefiniteError, EnvironmentError, messageOf, Refused, UsageError } from '../../../base/errors.ts'
+import { MalformedAnswer } from '../../../base/malformed-answer.ts'
 import { decodeLine, encodeLine } from './rpc-encoding.ts'
 
 /** The methods of one side. Each gets the caller's argument, and a signal that aborts with the caller's. */
