@@ -3,14 +3,14 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { listFindings } from '../finding.ts'
 import { files } from '../store.ts'
-import { verdictRecord } from './verdict.ts'
+import { readVerdict } from './stored.ts'
 
 const findings = listFindings(join(import.meta.dirname, '../../corpus/findings'))
 
 test('the verdict schema preserves every field of every verdict in the corpus', () => {
   expect(findings.length).toBeGreaterThan(50)
   for (const folder of findings) {
-    const verdict = JSON.parse(readFileSync(join(folder, files.verdict), 'utf8'))
-    expect(verdictRecord.parse(verdict), folder).toEqual(verdict)
+    const { version: _, ...verdict } = JSON.parse(readFileSync(join(folder, files.verdict), 'utf8'))
+    expect(readVerdict(folder), folder).toMatchObject(verdict)
   }
 })

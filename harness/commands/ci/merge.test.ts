@@ -80,7 +80,7 @@ describe('shard folders', () => {
 
   test.each([
     ['{', /ci\.json is not JSON/],
-    [JSON.stringify({ ...shard(1, 1), version: 2 }), /ci\.json: version: /],
+    [JSON.stringify({ ...shard(1, 1), version: 99 }), /ci\.json: version: written by a newer schism/],
     [JSON.stringify({ ...shard(1, 1), cases: [{ name: 'x' }] }), /ci\.json: cases\.0\./],
   ])('are rejected if their record is invalid: %#', (text, message) => {
     write('bad', text)

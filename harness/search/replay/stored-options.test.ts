@@ -16,7 +16,7 @@ const stored = ['corpus', 'examples', 'systems']
   .flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((path) => join(folder, path)),
   )
-  .filter((path) => /\b(plan|run)\.json$/.test(path) && !/node_modules|\/runs\//.test(path))
+  .filter((path) => /\b(plan|run)\.json$/.test(path) && !/node_modules|\/runs\/|stored-formats/.test(path))
   .map((path) => ({ path, ...(JSON.parse(readFileSync(join(root, path), 'utf8')) as RunSpec) }))
   // A plan with only a schedule has no options. A user's system is not in the catalog.
   .filter(({ system, options }) => options !== undefined && catalog.systems.has(system))

@@ -58,7 +58,7 @@ const packTwo = (
     () => false,
   )
   const add = (key: string, place = 'poll', one = own) => {
-    const task = { level: 1, rank: 0, groups: [], goal: { place: key } } as unknown as Task
+    const task = { level: 1, rank: 0, groups: [], episodes: [], goal: { place: key } } as unknown as Task
     agenda.add(key, task)
     packer.add(task, { script: one, point: { place, actsAt: 0.1 } as FaultPoint, probed, bystander, learn() {} })
     return task

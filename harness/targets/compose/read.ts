@@ -80,7 +80,7 @@ export class ComposeProject {
       })
     addPublicText(`${folder} ${this.name}`)
     for (const [service, { image, container_name, hostname }] of Object.entries(this.sections.services))
-      addPublicText([service, image, container_name, hostname].join(' '))
+      addPublicText([service, image, container_name, hostname].filter((one) => typeof one === 'string').join(' '))
     if (this.names.length === 0) throw this.errorAt(['services'], 'expected at least one service')
     const unknown = jobs.find((job) => !this.names.includes(job))
     if (unknown !== undefined)

@@ -92,9 +92,7 @@ static void restore_pair(Object *end) {
   finish_connection(end, &closed);
 }
 
-static int open_root(const Object *object) {
-  return open(object->root, O_PATH | O_CLOEXEC);
-}
+static int open_root(const Object *object) { return open(object->root, O_PATH | O_CLOEXEC); }
 
 /* Opens the file of a Unix socket, which has an absolute path. */
 int open_socket_file(const Object *object, int flags) {

@@ -245,7 +245,7 @@ typedef struct Object {
   const Jail *jail; /* of its first holder */
   const char *root; /* of that holder */
   pid_t holder;     /* the first process that has it, or 0 for the supervisor */
-  uint64_t value; /* a position, a capacity, a count, a mask or a process ID */
+  uint64_t value;   /* a position, a capacity, a count, a mask or a process ID */
   long eventfd_id;
   bool is_semaphore;
   JailPath place;
