@@ -15,12 +15,16 @@ export interface Cause {
   readonly node?: string
   readonly signal?: string
   readonly exitCode?: number
-  /** The function in which a process has crashed. */
+  /** The function in which a process has crashed, or has thrown its last error. */
   readonly place?: string
   /** The system's own words: its last error, or the message of an assertion. */
   readonly message?: string
   /** The actions or kinds of operations that went wrong. */
   readonly actions?: readonly string[]
+  /** For a data type: how many writes the proof has before the operation that shows the anomaly. */
+  readonly writes?: number
+  /** The changes of files that a power failure has lost, such as `write wal/#.log`. Absent if not recorded. */
+  readonly losses?: readonly string[]
   readonly fields?: readonly WrongField[]
 }
 

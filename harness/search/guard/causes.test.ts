@@ -19,7 +19,8 @@ const create = (
   run = {},
 ) => {
   const episodes = faults.split(',').map((fault) => ({ fault, plan: {} }))
-  const changes = more.lost ? [{ action: more.lost.split(':')[0], file: more.lost.split(':')[1], fate: 'lost' }] : []
+  const [action, file] = more.lost?.split(':') ?? []
+  const changes = action && [{ action, file, fate: action === 'nothing' ? 'kept' : 'lost' }]
   return {
     anomaly: anomalies.at(-1),
     calls: more.calls ?? [],
@@ -72,7 +73,11 @@ test.each([
   ['write cas', 'cas write', 'different'],
   ['write of write:1.log', 'write of write:27.log', 'same'],
   ['write of write:1.log', 'write of create:1.log', 'different'],
-  ['', 'write', 'alike'],
+  ['write of write:1.log', 'write of nothing:1.log', 'different'],
+  ['write write', 'write', 'different'],
+  ['write', 'write write', 'same'],
+  [' of write:1.log', 'write of write:1.log', 'different'],
+  ['', '', 'alike'],
 ])('in a store, the loss after "%s" and that after "%s" are %s', async (earlier, later, likeness) => {
   expect(await causes.compare(staleRead(earlier), staleRead(later))).toBe(likeness)
 })
@@ -138,5 +143,6 @@ test('the cause in a finding rules out the opposite amount, and another action',
   const charges = (amount: 'too-much' | 'too-little'): Cause => ({ fields: [{ path: 'charges', amount }] })
   expect(contradicts(charges('too-much'), charges('too-much'))).toBe(false)
   expect(contradicts(charges('too-much'), charges('too-little'))).toBe(true)
+  expect(contradicts({ losses: ['write #'] }, { losses: ['rename #'] })).toBe(true)
   expect(contradicts({ actions: ['cas'] }, { actions: ['write'] })).toBe(true)
 })

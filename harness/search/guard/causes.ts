@@ -22,13 +22,12 @@ import { toTimeline } from '../minimize/timeline.ts'
 import type { Violation } from '../minimize/violation.ts'
 import { type Disturbance, type ExperimentContext, findDisturbance, isSameDisturbance, isSmall } from './disturbance.ts'
 import {
-  combine,
   compareFailures,
+  compareLosses,
   coversFields,
   describeCause,
   hasActions,
   listFaultKinds,
-  listLostChanges,
   overlap,
   SLOWING_FAULTS,
 } from './symptoms.ts'
@@ -124,9 +123,7 @@ export class Causes {
     if (failure) return 'same'
     const kinds = listFaultKinds(earlier.run.schedule.episodes)
     // Several actions may share the code that has failed, such as a job in the background.
-    const subject = hasActions(later)
-      ? (fields ?? actions)
-      : combine([actions, overlap(listLostChanges(earlier), listLostChanges(later))])
+    const subject = hasActions(later) ? (fields ?? actions) : compareLosses(one, other)
     // One bug of replicas often loses any kind of write.
     if (subject === false) return hasActions(later) || later.run.nodes === 1 ? 'different' : 'alike'
     if (kinds.length === 0) {

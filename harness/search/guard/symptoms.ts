@@ -33,13 +33,20 @@ export const hasActions = ({ calls }: Violation): boolean => calls.some(({ choic
  * For a test file, these are all actions of the proof. For a data type, it is the last write before the operation that
  * shows the anomaly, because that write is the one which is lost or comes too early.
  */
-const listActions = (violation: Violation, { ops }: FoundAnomaly, { workloads }: Pick<Catalog, 'workloads'>) => {
+const describeCalls = (
+  violation: Violation,
+  { ops }: FoundAnomaly,
+  { workloads }: Pick<Catalog, 'workloads'>,
+): Cause => {
   const calls = violation.calls.filter(({ index }) => ops.includes(index))
-  if (hasActions(violation)) return [...new Set(calls.flatMap(({ f, choices }) => (choices ? f : [])))].sort()
+  const toCause = (actions: readonly string[]): Cause => (actions.length > 0 ? { actions } : {})
+  if (hasActions(violation)) return toCause([...new Set(calls.flatMap(({ f, choices }) => (choices ? f : [])))].sort())
+  if (ops.length === 0) return {}
   const { safe } = workloads.get(violation.run.workload)!
   const writes = calls.filter(({ f }) => !safe.includes(f))
-  const last = writes.findLast(({ index }) => ops.some((other) => other > index)) ?? writes.at(-1)
-  return last ? [last.f] : []
+  const earlier = writes.filter(({ index }) => ops.some((other) => other > index))
+  const last = earlier.at(-1) ?? writes.at(-1)
+  return { ...toCause(last ? [last.f] : []), writes: earlier.length }
 }
 
 /** Adds what only the run knows to the cause that the checker has given. */
@@ -48,13 +55,31 @@ export const describeCause = (
   anomaly: FoundAnomaly,
   catalog: Pick<Catalog, 'workloads'>,
 ): Cause => {
-  const actions = listActions(violation, anomaly, catalog)
+  const losses = listLostChanges(violation)
   const isOfProcess = anomaly.node !== undefined && anomaly.ops.length === 0
   return {
     ...(isOfProcess && { node: findGroup(violation.run, anomaly.node!) }),
     ...anomaly.cause,
-    ...(actions.length > 0 && { actions }),
+    ...describeCalls(violation, anomaly, catalog),
+    ...(losses && { losses }),
   }
+}
+
+/**
+ * Compares how two violations of a data type have come about. The earlier one is minimized, so a proof with fewer
+ * writes shows another bug. So does garbage in place of an old value, and a loss although no change of a file was lost.
+ */
+export const compareLosses = (earlier: Cause, later: Cause): boolean | undefined => {
+  const isSimpler = (later.writes ?? Infinity) < (earlier.writes ?? 0)
+  const isOnlyOneZero = (one?: number, other?: number): boolean =>
+    equal(one, other) === false && (one === 0 || other === 0)
+  if (
+    isSimpler ||
+    isOnlyOneZero(earlier.writes, later.writes) ||
+    isOnlyOneZero(earlier.losses?.length, later.losses?.length)
+  )
+    return false
+  return combine([overlap(earlier.actions, later.actions), overlap(earlier.losses, later.losses)])
 }
 
 /** Numbers, IDs and folders differ from run to run. */
@@ -80,7 +105,7 @@ export const contradicts = (stored: Cause, present: Cause): boolean => {
   const agrees = ({ path, amount }: WrongField): boolean =>
     present.fields!.some((one) => one.path === path && equal(one.amount, amount) !== false)
   const fields = overlap(paths(stored), paths(present)) && stored.fields!.some(agrees)
-  return combine([compareFailures(stored, present), fields ?? overlap(stored.actions, present.actions)]) === false
+  return combine([compareFailures(stored, present), fields ?? compareLosses(stored, present)]) === false
 }
 
 const powerFailure = z.union([z.object({ keeps: z.object() }), z.object({ losesUnsynced: z.literal(true) })])
@@ -93,12 +118,14 @@ export const listFaultKinds = (episodes: readonly PlannedEpisode[]): readonly st
 }
 
 const change = z.object({ action: z.string(), file: z.string(), fate: z.string() })
-const powerLosses = z.object({ losses: z.array(z.object({ changes: z.array(change).default([]) })) })
+const powerLosses = z.object({ losses: z.array(z.object({ changes: z.array(change).optional() })) })
 
-/** The changes of files that power failures have lost or torn, such as `write wal/#.log`. */
-export const listLostChanges = ({ executed }: Violation): readonly string[] =>
-  executed.executed
+/** Undefined unless each power failure has recorded the fate of each change. */
+const listLostChanges = ({ executed }: Violation): readonly string[] | undefined => {
+  const losses = executed.executed
     .flatMap((episode) => ('skipped' in episode ? [] : [episode.done, episode.evidence.details]))
     .flatMap((record) => powerLosses.safeParse(record).data?.losses ?? [])
-    .flatMap(({ changes }) => changes.filter(({ fate }) => fate !== 'kept'))
-    .map(({ action, file }) => `${action} ${maskIds(file)}`)
+  if (losses.length === 0 || losses.some(({ changes }) => changes === undefined)) return undefined
+  const lost = losses.flatMap(({ changes }) => changes!.filter(({ fate }) => fate !== 'kept'))
+  return [...new Set(lost.map(({ action, file }) => `${action} ${maskIds(file)}`))].sort()
+}
