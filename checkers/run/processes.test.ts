@@ -158,3 +158,13 @@ testExcuse(
   () => judge(partition, exit(15, { ...supervised, ...segfault, upMs: 9 })).valid,
 )
 testExcuse('failed-scheduled-job', 'a job that always fails', () => judge(failedJob, partition).valid)
+
+test.each<[Partial<Exit>, object]>([
+  [{ logLine: 'closed socket' }, { exitCode: 1 }],
+  [
+    { logLine: 'KeyError: 7', thrownIn: 'cas' },
+    { exitCode: 1, place: 'cas', message: 'KeyError: 7' },
+  ],
+])('the cause of a crash with %j is %j', (fields, cause) => {
+  expect(judge(exit(2, fields))).toHaveProperty('anomalies.0.cause', cause)
+})

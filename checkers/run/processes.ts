@@ -32,6 +32,9 @@ import { findTornWriteFault } from './tolerance.ts'
 
 type Exit = TimedObservation<'exit'>
 
+/** Perl ends its errors with their place. */
+const NAMES_FAILURE = /error|exception|fatal|fail| at \S+ line \d+/i
+
 export const createCrashChecker = (options: CrashOptions): Checker =>
   withRules([runRules.crash], (history) => {
     const exits = findObservations(history, 'exit')
@@ -92,12 +95,17 @@ const adviseDeclaration = (exit: Exit, episodes: readonly Episode[]): string => 
     : ''
 }
 
-/** A process that has logged no error may have logged anything last, so its line counts only if nothing else does. */
-const findCause = ({ signal, exitCode, site, logLine, hasFatalError }: Exit): Cause => ({
-  ...(signal === undefined ? exitCode !== undefined && { exitCode } : { signal }),
-  ...(site?.function !== undefined && { place: site.function }),
-  ...(logLine !== undefined && (hasFatalError || site?.function === undefined) && { message: logLine }),
-})
+/** A process may log anything last, such as "shutting down". That line counts only if it is an error. */
+const findCause = ({ signal, exitCode, site, logLine, thrownIn, hasFatalError }: Exit): Cause => {
+  const place = thrownIn ?? site?.function
+  const isSimulated = signal === undefined && exitCode === undefined
+  const isError = hasFatalError || isSimulated || thrownIn !== undefined || NAMES_FAILURE.test(logLine ?? '')
+  return {
+    ...(signal === undefined ? exitCode !== undefined && { exitCode } : { signal }),
+    ...(place !== undefined && { place }),
+    ...(logLine !== undefined && isError && { message: logLine }),
+  }
+}
 
 /** Describes the first crash and only counts the others, because they are often its consequences. */
 const describeCrashes = (crashes: readonly Exit[], episodes: readonly Episode[]): Anomaly => {

@@ -119,3 +119,20 @@ export const findLastMessage = (
   }
   return lines.findLast((line) => !STACK_FRAME.test(line))
 }
+
+const PYTHON_FRAME = /^[ |]*File ".*", line \d+, in (\S+)/
+/** The function in a frame of Node, the JVM or .NET, and in one of Go. Frames of the runtime itself say nothing. */
+const NAMED_FRAME =
+  /^\s+at (?:async |new )?([^\s(]+) ?\((?!node:|<anon|native)|^(?!runtime\.|panic\()([\w./()*-]+\.[\w.]+)\(.*\)$/
+const MAX_FRAMES = 40
+
+/** Returns the function that has thrown the error in line `at`. Python prints its frames before the error. */
+export const findThrowingFunction = (lines: readonly string[], at: number): string | undefined => {
+  const before = lines.slice(Math.max(0, at - MAX_MESSAGE_LINES), at)
+  if (/^\s/.test(before.at(-1) ?? '') && PYTHON_EXCEPTION.test(lines[at]!) && !STACK_FRAME.test(lines[at + 1] ?? ''))
+    return before.flatMap((line) => PYTHON_FRAME.exec(line)?.[1] ?? []).at(-1)
+  const [frame] = lines
+    .slice(at + 1, at + MAX_FRAMES)
+    .flatMap((line) => [NAMED_FRAME.exec(line)].filter((one) => one !== null))
+  return frame && (frame[1] ?? frame[2])
+}

@@ -45,6 +45,8 @@ export interface Exit {
   readonly upMs?: number
   /** The exception in the process's log or, if there is none, the log's last line. */
   readonly logLine?: string
+  /** The function that has thrown that exception, by its stack trace. */
+  readonly thrownIn?: string
   /** Set if the process's log shows a panic, a failed assertion or an uncaught exception. */
   readonly hasFatalError?: true
   /** This kind of node (a simulated or Maelstrom program) never exits on purpose. */

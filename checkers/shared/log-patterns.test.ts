@@ -111,7 +111,7 @@ describe('exceptions', () => {
       'Exception in thread "raft" java.io.IOException: no log',
     ],
   ])('an uncaught exception in %s is reported instead of the last log line', (_, output, logLine) => {
-    expect(findLoggedError(output, true)).toEqual({ logLine, isFatal: true })
+    expect(findLoggedError(output, true)).toMatchObject({ logLine, isFatal: true })
   })
 
   test('without an uncaught exception, an exited process is explained by its last line', () => {
@@ -129,4 +129,34 @@ describe('exceptions', () => {
       `uncaught-exception: 1 line in the logs; first n1, db.log:10: ${noSpace}`,
     ])
   })
+})
+
+test.each([
+  [
+    'cas',
+    'Traceback (most recent call last):',
+    '  File "kv.py", line 9, in <module>',
+    '    cas(7)',
+    '  File "kv.py", line 4, in cas',
+    '    d[k]',
+    'KeyError: 7',
+  ],
+  [
+    'Store.put',
+    '    ^',
+    'TypeError: no key',
+    '    at JSON.parse (<anonymous>)',
+    '    at Store.put (/app/s.js:3:9)',
+    'Node.js v26.0.0',
+  ],
+  ['a.Log.append', 'Exception in thread "main" java.lang.IllegalStateException', '\tat a.Log.append(Log.java:7)'],
+  [
+    'main.(*Log).append',
+    'panic: index out of range',
+    'goroutine 1 [running]:',
+    'panic({0x1})',
+    'main.(*Log).append(0xc0, 0x3)',
+  ],
+])('the error that ends a log was thrown in %s', (place, ...log) => {
+  expect(findLoggedError(log, true)?.thrownIn).toBe(place)
 })

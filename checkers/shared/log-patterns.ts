@@ -3,7 +3,14 @@
  * assertions, out-of-memory errors. Like Jepsen's `log-file-pattern`, with a list of patterns instead of one.
  */
 import type { Limits } from '../core/checker.ts'
-import { ExceptionReader, findLastMessage, MAX_TRAILING_LINES, PYTHON_CHAIN, readJsonException } from './exceptions.ts'
+import {
+  ExceptionReader,
+  findLastMessage,
+  findThrowingFunction,
+  MAX_TRAILING_LINES,
+  PYTHON_CHAIN,
+  readJsonException,
+} from './exceptions.ts'
 import { pluralize } from './format.ts'
 
 /** One line of a node's log. */
@@ -53,7 +60,7 @@ const patterns: readonly { readonly name: string; readonly pattern: RegExp }[] =
     name: 'segmentation-fault',
     pattern: /SIGSEGV|segmentation (fault|violation)|SIGBUS|SIGABRT|REDIS BUG REPORT START|crashed by signal/i,
   },
-  { name: UNCAUGHT, pattern: /^Exception in thread ".*" \S/ },
+  { name: UNCAUGHT, pattern: /^Exception in thread ".*" \S|Fatal error: +Uncaught / },
 ]
 
 /** The patterns that do not imply a crash: a program may keep running after it logs them. */
@@ -96,6 +103,8 @@ export interface LoggedError {
   readonly logLine: string
   /** Whether the line shows an error that ends a thread or a process, such as a panic or an uncaught exception. */
   readonly isFatal: boolean
+  /** The function that has thrown the error, if the log has a stack trace. */
+  readonly thrownIn?: string
 }
 
 /** Matches the exceptions that a healthy Python server logs when a client times out and disconnects. */
@@ -137,9 +146,14 @@ export const findLoggedError = (output: readonly string[], hasEnded: boolean): L
   }
   const cause = fatal.find((text) => !CLIENT_DISCONNECT.test(text)) ?? (hasEnded ? fatal[0] : undefined)
   const text = cause ?? (hasEnded ? findLastMessage(lines, last) : other)
-  return text === undefined
-    ? undefined
-    : { logLine: quote(readJsonException(text) ?? text), isFatal: cause !== undefined }
+  if (text === undefined) return undefined
+  const at = lines.lastIndexOf(text)
+  const thrownIn = hasEnded && at >= 0 ? findThrowingFunction(lines, at) : undefined
+  return {
+    logLine: quote(readJsonException(text) ?? text),
+    isFatal: cause !== undefined,
+    ...(thrownIn && { thrownIn }),
+  }
 }
 
 const joinNext = (lines: readonly string[], at: number): string => lines.slice(at, at + 2).join(' ')

@@ -6,8 +6,9 @@ import { findLoggedError } from '../../../checkers/shared/log-patterns.ts'
 export const SEARCHED_LINES = 20_000
 
 /** Finds the error that a process logged before it exited. @param output the process's last log lines */
-export const quoteLoggedError = (output: readonly string[]): Pick<Exit, 'logLine' | 'hasFatalError'> => {
+export const quoteLoggedError = (output: readonly string[]): Pick<Exit, 'logLine' | 'hasFatalError' | 'thrownIn'> => {
   const error = findLoggedError(output, true)
   if (error === undefined) return {}
-  return { logLine: error.logLine, ...(error.isFatal ? { hasFatalError: true } : {}) }
+  const { isFatal, ...quoted } = error
+  return { ...quoted, ...(isFatal && { hasFatalError: true }) }
 }
