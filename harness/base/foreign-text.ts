@@ -1,5 +1,5 @@
 /** Makes text from a tested system or a received file safe to store and to show: no secrets, no terminal escapes. */
-import { addTokensIn, maskOutput } from './secrets.ts'
+import { addTokensIn, maskCutSecrets, maskOutput } from './secrets.ts'
 
 /**
  * What may follow ESC: CSI sequences (colours, cursor movements), control strings (titles, links), and short sequences.
@@ -33,7 +33,8 @@ const maskWithOwnTokens = (text: string): string => {
 /** Masks secrets and removes terminal escapes. */
 export const sanitizeText = (text: string): string => sanitizeWith(maskWithOwnTokens, text)
 
-export const sanitizeWith = (mask: (text: string) => string, text: string): string => clean(text, /[\x80-\x9f]/g, mask)
+export const sanitizeWith = (mask: (text: string) => string, text: string): string =>
+  maskCutSecrets(clean(text, /[\x80-\x9f]/g, mask))
 
 /** Like `sanitizeText`, for bytes that were read as Latin-1 and may be UTF-8. It masks only the known tokens. */
 export const sanitizeBytes = (bytes: string): string => clean(bytes, /\xc2[\x80-\x9f]/g, maskOutput)

@@ -55,20 +55,28 @@ export const isOrdinary = (text: string): boolean =>
   !isRandom(text) && (text.length < 16 || /^(?=.{0,19}$)[a-z]+[-_ ][a-z]+$/i.test(text))
 
 /** An address that has only the name of a service, or the name of an image with its registry and tag. */
-const ADDRESS = /^\w+:\/\/[a-z][\w-]{0,30}(:\d+)?\/?$|^[a-z\d.-]+(:\d+)?(\/[a-z\d._-]+)+(:[\w.-]+|@sha256:\w+)$/
+const SERVICE = /^\w+:\/\/[a-z][\w-]{0,30}(:\d+)?\/?$/
+const IMAGE = /^[a-z\d.-]+(?::\d+)?((?:\/[a-z\d._-]+)+)(?::([\w.-]+)|@sha256:\w+)$/
 
-/** The path of a file, or a list of them such as PATH. That of a URL begins with no folder of this machine. */
+/** The only random part of an image's name is a commit in its tag. */
+const isImage = (text: string): boolean => {
+  const [, name, tag = ''] = IMAGE.exec(text) ?? []
+  return name !== undefined && !isRandom(`${name} ${tag.replace(/\b[\da-f]{7,40}\b/, '')}`)
+}
+
+/** The path of a file, or a list of them such as PATH. A random one may be part of a URL, unless it exists. */
 const isPath = (text: string): boolean => {
-  const [top] = /^\/[\w.-]+(?=[/:]|$)/.exec(text) ?? []
   // A browser has no `process`.
-  const exists = globalThis.process?.getBuiltinModule?.('node:fs').existsSync
-  const isInImage = /^\/(app|data)\//.test(text) && !isRandom(text)
-  return isInImage || /^(\.{1,2}\/|[A-Za-z]:\\)/.test(text) || exists?.(top ?? text) === true
+  const exists = (path = ''): boolean => globalThis.process?.getBuiltinModule?.('node:fs').existsSync(path) === true
+  if (/^(\.{1,2}\/|[A-Za-z]:\\)/.test(text)) return true
+  const paths = text.split(':')
+  if (isRandom(text)) return paths.some(exists)
+  return /^\/(app|data)\//.test(text) || exists(/^\/[\w.-]+(?=[/:]|$)/.exec(text)?.[0] ?? text)
 }
 
 /** Whether reports need a value that only its length makes suspect. */
 export const isHarmless = (value: string): boolean =>
-  isOrdinary(value) || isCommonText(value) || ADDRESS.test(value) || isPath(value)
+  isOrdinary(value) || isCommonText(value) || SERVICE.test(value) || isImage(value) || isPath(value)
 
 /** Variables that describe the session or the commit. They are secret only if the tested system gets them. */
 const SESSION_VARIABLE = /^(_|HOSTNAME|(npm|XDG|SCHISM)_\w+|\w*_(SHA|COMMIT))$/

@@ -202,3 +202,18 @@ test('a log grows by a mask that is longer than its secret, and loses the token 
   expect(readFileSync(join(logs, 'a.log'), 'utf8') === expected).toBe(true)
   expect(readFileSync(join(logs, 'b.log'), 'utf8')).toBe('sent {"token":"***"}, token=17')
 })
+
+test.each(['api.chat.example/bot123456:AAHdq7Ta1vGWJxfSeofSAs0K5', `${tmpdir()}/k3Jd92Lq0x7Hq2Zx9`])(
+  'the value %s is masked, although it looks like an image or a path',
+  (value) => {
+    addGivenVariables({ HOOK: value })
+    expect(maskSecrets(value)).toBe('{env:HOOK}')
+  },
+)
+
+test('a quote that is cut inside a secret does not show its beginning', () => {
+  addGivenVariables({ UPSTREAM_API_KEY: 'h7Hq2Zx9Lw4Rt6aaaaBBBB1111', HOOK: 'http://chat/services/qWx7rTy2pLmN' })
+  expect(
+    ['401 for h7Hq2Zx9Lw4Rt6', "'h7Hq2Zx9Lw4R…' is no message", 'GET http://chat/services'].map(sanitizeText),
+  ).toEqual(['401 for {env:UPSTREAM_API_KEY}', "'{env:UPSTREAM_API_KEY}…' is no message", 'GET http://chat/services'])
+})

@@ -50,6 +50,7 @@ const createState = () => ({
   /** The words of secrets, and their phrases, as the summary of a request would have them. */
   words: new Set<string>(),
   phrases: new Set<string>(),
+  hasNumber: false,
   publicTexts: new Set([globalThis.process?.env.PWD ?? '']),
 })
 let state = createState()
@@ -69,6 +70,7 @@ const addMasking = (spelling: string, { mask, isCertain }: Masking): void => {
     isCertain: isCertain || earlier?.isCertain === true,
   })
   state.spellings.add(spelling)
+  state.hasNumber ||= String(Number(spelling)) === spelling
   if (mask !== MASK) state.spellings.add(mask)
 }
 
@@ -192,6 +194,9 @@ export const findSecretInWords = (words: string): number => {
   return Math.min(words.length, ...starts.filter((at) => at >= 0), ...[first, token].flatMap((one) => one?.index ?? []))
 }
 
+/** Whether an answer might have a secret as a number. */
+export const hasNumericSecret = (): boolean => state.hasNumber
+
 export const isMasked = (text: string): boolean => state.maskings.has(text)
 
 /** Replaces the known secrets in a text. */
@@ -206,6 +211,13 @@ export const replaceTokens = (text: string, replace: (token: string) => string):
   state.tokens.replace(text, (token) => (isMasked(token) ? token : replace(token)))
 
 export const maskSecrets = (text: string): string => replaceSecrets(text, (_, mask) => mask)
+
+/** Masks a secret that the end of a text or an ellipsis cuts off, if what is left of it is random. */
+export const maskCutSecrets = (text: string): string =>
+  state.spellings.replaceBeginnings(text, (found, whole) => {
+    const masking = state.maskings.get(whole)
+    return masking !== undefined && found !== whole && isRandom(found) ? masking.mask : found
+  })
 
 /** Also masks the tokens of answers. Different tokens become equal, so this is only for text that people read. */
 export const maskOutput = (text: string): string => maskSecrets(replaceTokens(text, () => MASK))

@@ -25,6 +25,25 @@ export class TextSet {
     this.starts[hashStart(text, 0)] = 1
   }
 
+  /** Replaces the beginnings of texts that the end or an ellipsis cuts off. `change` also gets the whole text. */
+  replaceBeginnings(text: string, change: (found: string, whole: string) => string): string {
+    const { starts } = this
+    if (starts === undefined) return text
+    let [changed, done] = ['', 0]
+    for (let at = 0; at + MIN_TEXT_LENGTH <= text.length; at++) {
+      const start = starts[hashStart(text, at)] === 1 && text.slice(at, at + MIN_TEXT_LENGTH)
+      if (!start || !this.lengths.has(start)) continue
+      const end = at + text.slice(at).search(/…|$/)
+      const found = text.slice(at, end)
+      const whole = this.texts.values().find((one) => one.startsWith(found))
+      if (whole === undefined) continue
+      changed += text.slice(done, at) + change(found, whole)
+      done = end
+      at = end - 1
+    }
+    return changed + text.slice(done)
+  }
+
   /** Replaces each occurrence. Of several that begin at one place, the longest counts. */
   replace(text: string, change: (found: string) => string): string {
     const { starts } = this

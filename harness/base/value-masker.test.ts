@@ -55,3 +55,8 @@ test.each([
   if (stays) expect(masked).toBe(answer)
   else expect(JSON.stringify(masked)).not.toMatch(/marker|k3Jd|eyJ/)
 })
+
+test('a secret that an answer has as a number is masked too', () => {
+  addSecret('4111111111111112', 'CARD')
+  expect(new ValueMasker().mask({ cards: [4111111111111112, 7] })).toEqual({ cards: ['{env:CARD}', 7] })
+})

@@ -4,7 +4,7 @@
  */
 import { mapStrings } from './foreign-text.ts'
 import { findTokens, isToken } from './secret-rule.ts'
-import { addToken, isMasked, MASK, replaceSecrets } from './secrets.ts'
+import { addToken, hasNumericSecret, isMasked, MASK, replaceSecrets } from './secrets.ts'
 import { MIN_TEXT_LENGTH, TextSet } from './text-set.ts'
 
 const MAX_DEPTH = 20
@@ -25,6 +25,11 @@ export const listTokens = (value: unknown, known?: ReadonlyMap<string, string>):
   return tokens
 }
 
+const spellSecretNumbers = <T>(value: T): T =>
+  JSON.parse(JSON.stringify({ value }), (_, part: unknown) =>
+    typeof part === 'number' && isMasked(String(part)) ? String(part) : part,
+  ).value
+
 export class ValueMasker {
   private readonly masks = new Map<string, string>()
   /** How many secrets have wanted each mask. */
@@ -36,7 +41,7 @@ export class ValueMasker {
   /** Returns the value itself if it has no secret. */
   mask<T>(value: T): T {
     for (const token of listTokens(value, this.texts)) this.addToken(token)
-    return mapStrings(value, this.maskText)
+    return mapStrings(hasNumericSecret() ? spellSecretNumbers(value) : value, this.maskText)
   }
 
   /** Masks the known secrets, and the tokens so far. */
