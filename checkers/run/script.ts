@@ -18,16 +18,23 @@ export const relaxForScript = (check: Checker, reads: readonly string[]): Checke
   Object.assign<Checker, Checker>((history, limits) => {
     const verdict = check(history, limits)
     if (verdict.valid !== 'unknown') return verdict
-    const { code, reason, ...rest } = verdict
+    const { code, reason: _, ...rest } = verdict
     const isEnough =
       code === 'too-few-operations' ||
       code === 'check-cannot-fail' ||
       (code === 'vacuous' && (hasRead(history, reads) || readActionProbe(history) !== undefined))
     if (!isEnough || refusesWrites(history, reads)) return verdict
-    if (code !== 'too-few-operations') return { ...rest, valid: true }
-    const excuse = { name: 'planned-calls', count: 1, detail: reason } as const
+    const failed = code === 'too-few-operations' ? listFailedKinds(history) : []
+    if (failed.length === 0) return { ...rest, valid: true }
+    const excuse = { name: 'planned-calls', count: 1, detail: failed.join(', ') } as const
     return { ...rest, valid: true, excuses: [...(rest.excuses ?? []), excuse] }
   }, check)
+
+/** A kind of call that the plan does not make needs no excuse. */
+const listFailedKinds = (history: History): readonly string[] =>
+  [...Map.groupBy(history.operations(), ({ invoke }) => invoke.f)].flatMap(([f, calls]) =>
+    calls.some(({ outcome }) => outcome === 'ok') ? [] : f,
+  )
 
 /** Whether the system answered none of the attempted writes, in a run without faults. */
 const refusesWrites = (history: History, reads: readonly string[]): boolean => {

@@ -21,6 +21,8 @@ const measureQuietS = (history: History, atNs: number): number => {
   return Math.round((atNs - since) / 1e9)
 }
 
+const ADVICE = "; if the system may take longer, raise that, and the test's deadline if it has one"
+
 /**
  * Adds the limit to a violation that a late effect could explain.
  * @param wrongAt when the last wrong reads began, if they went on beyond the settling time; ns
@@ -28,7 +30,7 @@ const measureQuietS = (history: History, atNs: number): number => {
 export const nameLimit = (verdict: Verdict, history: History, settle: string, wrongAt?: number): Verdict => {
   const waitedS = wrongAt === undefined ? undefined : measureQuietS(history, wrongAt)
   const waited = waitedS === undefined ? '' : `, and the reads were wrong ${waitedS} s after the last fault or call`
-  const notes = [...(verdict.notes ?? []), `the limit for late effects is settle=${settle}${waited}`]
+  const notes = [...(verdict.notes ?? []), `the limit for late effects is settle=${settle}${waited}${ADVICE}`]
   return { ...verdict, notes, ...(waitedS !== undefined && { stats: { ...verdict.stats, [WAITED_STAT]: waitedS } }) }
 }
 

@@ -114,12 +114,13 @@ const examineValidHunt = async (
   if (summary.outcome !== 'valid' && !hasGivenUp) return summary
   queue?.withdrawAfter(coverage.tookMs)
   const doubt = summary.expected === undefined && (await doubtDurability(coverage, opened))
-  if (doubt) return deriveConclusion([{ code: 'rule-not-tested', message: doubt }, ...summary.reasons])
+  if (doubt)
+    return { ...summary, ...deriveConclusion([{ code: 'rule-not-tested', message: doubt }, ...summary.reasons]) }
   if (hasGivenUp) return summary
   const found = await coverage.functions.measureNode(executor, coverage.tookMs, signal, opened.printLine)
   if (found === undefined) return summary
   const message = `a run with Node's coverage on has a violation, which does not replay without it: ${found}`
-  return deriveConclusion([{ code: 'too-few-verdicts', message }])
+  return { ...summary, ...deriveConclusion([{ code: 'too-few-verdicts', message }]) }
 }
 
 /** Minimizes the violation, if there is one. The violation is still reported if the minimized run cannot be stored. */

@@ -17,12 +17,13 @@ import { claimFolder, isSchismOutput, withFileError, writeAtomically } from '../
 import { classifyError } from '../../base/classify-error.ts'
 import { collectErrorMessages, UsageError } from '../../base/errors.ts'
 
-/** @throws StoreError if the folder cannot be created; UsageError if its record would replace a file of the user */
+/** @throws StoreError if the folder cannot be created; UsageError if a report would replace a file of the user */
 export const openOutputFolder = (folder: string): void => {
   withFileError(folder, 'cannot be made', () => claimFolder(folder))
-  const path = join(folder, ciFiles.record)
-  if (isSchismOutput(folder) || !existsSync(path)) return
-  if (collectErrorMessages(() => readJson(path, z.object({ schism: z.string(), cases: z.array(z.unknown()) })))[0])
+  const [record, summary] = [join(folder, ciFiles.record), join(folder, ciFiles.summary)]
+  const path = [record, summary].find(existsSync)
+  if (isSchismOutput(folder) || path === undefined) return
+  if (collectErrorMessages(() => readJson(record, z.object({ schism: z.string(), cases: z.array(z.unknown()) })))[0])
     throw new UsageError(`${path}: found a file that schism did not write; expected another folder for --output`)
 }
 

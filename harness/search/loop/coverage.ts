@@ -83,7 +83,8 @@ export class Coverage {
     const before = this.situations.size
     for (const situation of situations) this.situations.add(situation)
     if (this.situations.size > before) this.lastNew = this.runs.length
-    this.functions.add(run, result.code, this.situations.size - before)
+    // A run that a known finding excuses would show its violation again.
+    this.functions.add(run, result.code, result.isKnown ? 0 : this.situations.size - before)
     this.addStarts(cost)
     if (strategy === 'systematic' && run.schedule.episodes.length === 0) this.probesMs += Math.round(result.tookMs)
     this.knownRuns += Number(result.isKnown === true)
