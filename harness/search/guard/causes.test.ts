@@ -74,6 +74,7 @@ test.each([
   ['write of write:1.log', 'write of write:27.log', 'same'],
   ['write of write:1.log', 'write of create:1.log', 'different'],
   ['write of write:1.log', 'write of nothing:1.log', 'different'],
+  [' of write:1', ' of write:2 (deleted)', 'same'],
   ['write write', 'write', 'different'],
   ['write', 'write write', 'same'],
   [' of write:1.log', 'write of write:1.log', 'different'],

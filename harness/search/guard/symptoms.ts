@@ -127,5 +127,6 @@ const listLostChanges = ({ executed }: Violation): readonly string[] | undefined
     .flatMap((record) => powerLosses.safeParse(record).data?.losses ?? [])
   if (losses.length === 0 || losses.some(({ changes }) => changes === undefined)) return undefined
   const lost = losses.flatMap(({ changes }) => changes!.filter(({ fate }) => fate !== 'kept'))
-  return [...new Set(lost.map(({ action, file }) => `${action} ${maskIds(file)}`))].sort()
+  // Linux adds this word to the name of a file that another has replaced.
+  return [...new Set(lost.map(({ action, file }) => `${action} ${maskIds(file.replace(/ \(deleted\)$/, ''))}`))].sort()
 }
