@@ -25,8 +25,8 @@ test('the test file has at most 60 lines', () => {
 test.each(SHOP_SEEDED_BUGS.slice(0, -1))(
   'a hunt finds that $bug breaks the invariant that $invariant',
   async ({ bug, invariant }) => {
-    // With one job, the runs come in the same order on every machine. The budget only allows for a slow one.
-    const { stdout, all } = await schism(bug, 'hunt --jobs 1 --budget 1h --shrink-runs 1 -o settle=3s')
+    // With one job and a seed, the runs come in the same order everywhere. The budget only allows for a slow machine.
+    const { stdout, all } = await schism(bug, 'hunt --jobs 1 --seed 1 --budget 1h --shrink-runs 1 -o settle=3s')
     const output = stdout.replaceAll(/\s+/g, ' ')
     expect(output, all).toMatch(new RegExp(`^VIOLATION \\S+ broke the invariant "${invariant}"`))
     expect(output).toContain('exact in 2 of 2')

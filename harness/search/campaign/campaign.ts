@@ -1,4 +1,5 @@
 /** A campaign (`hunt --all`) goes on after a violation, and minimizes one run for each cause (`../guard/causes.ts`). */
+
 import { rmSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { z } from 'zod'
@@ -11,6 +12,7 @@ import { classifyError } from '../../base/classify-error.ts'
 import { createSerialQueue } from '../../base/promises.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import { Causes } from '../guard/causes.ts'
+import { compareReduced } from '../guard/reduced.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
 import type { RunChooser, Search, SearchOptions } from '../loop/search.ts'
 import type { SearchEffort } from '../minimize/finding.ts'
@@ -106,9 +108,17 @@ export class Campaign {
     this.shown.set(violation.result.verdict, [...shown])
   }
 
+  /**
+   * Violations that nothing tells apart share a finding, which excuses nothing. Most bugs of replicas would otherwise
+   * get one for each run.
+   */
+  private async isRepetition(earlier: Violation, later: Violation): Promise<boolean> {
+    return (await compareReduced(this.causes, earlier, later, this.options)) !== 'different'
+  }
+
   private async findCause(violation: Violation): Promise<CampaignFinding | undefined> {
     for (const [finding, { smallest }] of this.findings)
-      if (await this.causes.isRepetition(smallest, violation)) return finding
+      if (await this.isRepetition(smallest, violation)) return finding
     return undefined
   }
 
@@ -132,8 +142,7 @@ export class Campaign {
 
   /** An earlier finding may have the same cause and needless faults. The new one then takes its place. */
   private async findLarger(smaller: Violation): Promise<CampaignFinding | undefined> {
-    for (const [finding, { smallest }] of this.findings)
-      if (await this.causes.isRepetition(smaller, smallest)) return finding
+    for (const [finding, { smallest }] of this.findings) if (await this.isRepetition(smaller, smallest)) return finding
     return undefined
   }
 }

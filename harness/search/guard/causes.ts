@@ -70,16 +70,6 @@ export class Causes {
     return best
   }
 
-  /**
-   * Whether a list of findings may show the later violation as a repetition of the earlier one. Where no evidence can
-   * exist, as for most bugs of replicas, it would otherwise have an entry for each run. That excuses nothing.
-   */
-  async isRepetition(earlier: Violation, later: Violation): Promise<boolean> {
-    const likeness = await this.compare(earlier, later)
-    const mayHaveEvidence = hasActions(later) && backends[later.run.backend].recordsEvents && !isSmall(later.run)
-    return likeness === 'same' || (likeness === 'alike' && !mayHaveEvidence)
-  }
-
   findDisturbance(violation: Violation): Promise<Disturbance | undefined> {
     return this.disturbances.getOrInsertComputed(violation.run, () => findDisturbance(violation, this.context))
   }

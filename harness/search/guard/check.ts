@@ -298,10 +298,11 @@ class FindingSearch {
     const hunt = { ...this.hunt, faults: [...new Set([...episodes.map(({ fault }) => fault), ...slowing])] }
     const chooser = createChooser(hunt, { nextSeed: this.plan.seed }, target.catalog, { isTimeLimitOpen: true })
     let runs = 0
-    // A full run on virtual time costs as much as several small ones.
+    // A full run on virtual time costs as much as several small ones, and one in real time as several of those.
+    const fullCost = isDeterministic ? 4 : 14
     const next = (): ChosenRun => {
       const chosen = chooser.next()
-      runs += chosen.isSmall || !backends[hunt.backend].runsProcesses ? 1 : 4
+      runs += chosen.isSmall || !backends[hunt.backend].runsProcesses ? 1 : fullCost
       return chosen
     }
     const hunted = await this.execute({ next, hasEnded: () => runs >= HUNT_RUNS || chooser.hasEnded?.() === true })

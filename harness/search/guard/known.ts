@@ -7,7 +7,6 @@ import { isDeepStrictEqual } from 'node:util'
 import type { FoundAnomaly, RunRecord } from '../../../results/run.ts'
 import { backends } from '../../backends/index.ts'
 import { makeSearchJob, type RunResult } from '../../executor/executor.ts'
-import { reduceBriefly } from '../minimize/minimize.ts'
 import { keepAnomalies, type Violation } from '../minimize/violation.ts'
 import { Causes, isSameRule, type Likeness } from './causes.ts'
 import {
@@ -19,13 +18,11 @@ import {
   type PlannedFinding,
 } from './check.ts'
 import { isSmall } from './disturbance.ts'
+import { compareReduced, isReducible } from './reduced.ts'
 import { contradicts, describeCause, hasActions, listFaultKinds } from './symptoms.ts'
 
 export const executeExactPlan = ({ run }: PlannedFinding, { executor, signal }: CheckOptions): Promise<RunResult> =>
   executor.run({ ...makeSearchJob(run), keep: 'unless-valid', startsAnew: true, command: run.command }, signal)
-
-/** How many runs may go into making a large violation small enough for an experiment. */
-const REDUCING_RUNS = 40
 
 /** Whether the finding had such an anomaly when it was marked. */
 const isAnomalyOf = (finding: PlannedFinding, violation: Violation, anomaly: FoundAnomaly): boolean => {
@@ -61,7 +58,8 @@ export class KnownFindings {
   }
 
   /** Whether known findings explain all anomalies of a run. */
-  readonly excuse = (violation: Violation): Promise<boolean> => this.explain(violation, this.findings)
+  readonly excuse = (violation: Violation, role?: 'candidate'): Promise<boolean> =>
+    this.explain(violation, this.findings, role === 'candidate' && isReducible(violation))
 
   has(system: string): boolean {
     return this.findings.some(({ run }) => run.system === system)
@@ -73,18 +71,21 @@ export class KnownFindings {
     return this.checks.get(finding)!
   }
 
-  private async explain(violation: Violation, findings: readonly PlannedFinding[]): Promise<boolean> {
+  private async explain(violation: Violation, findings: readonly PlannedFinding[], mayGuess = false): Promise<boolean> {
     for (const anomaly of violation.result.verdict.anomalies)
-      if (!(await this.explainAnomaly(violation, anomaly, findings))) return false
+      if (!(await this.explainAnomaly({ ...violation, anomaly }, findings, mayGuess))) return false
     return true
   }
 
-  private async explainAnomaly(later: Violation, anomaly: FoundAnomaly, findings: readonly PlannedFinding[]) {
+  private async explainAnomaly(later: Violation, findings: readonly PlannedFinding[], mayGuess: boolean) {
     for (const finding of findings.filter((one) => isOfSameBuild(one, later.run))) {
-      if (!isAnomalyOf(finding, later, anomaly)) continue
+      if (!isAnomalyOf(finding, later, later.anomaly)) continue
       const { state, violation } = await this.check(finding)
-      if (state !== 'other' && violation && (await this.hasCause(finding, violation, { ...later, anomaly })))
-        return true
+      if (state === 'other' || violation === undefined) continue
+      const isExplained = mayGuess
+        ? (await this.causes.get(finding)!.compare(violation, later)) !== 'different'
+        : await this.hasCause(finding, violation, later)
+      if (isExplained) return true
     }
     return false
   }
@@ -103,12 +104,8 @@ export class KnownFindings {
 
   private async compare(finding: PlannedFinding, shown: Violation, later: Violation): Promise<Likeness> {
     const causes = this.causes.get(finding)!
-    const likeness = await causes.compare(shown, later)
+    const likeness = await compareReduced(causes, shown, later, { ...this.options, catalog: finding.target.catalog })
     if (isSmall(later.run) || !backends[later.run.backend].isDeterministic) return likeness
-    if (likeness === 'alike' && hasActions(later)) {
-      const reduced = await reduceBriefly(later, REDUCING_RUNS, { ...this.options, catalog: finding.target.catalog })
-      return causes.compare(shown, reduced)
-    }
     // A large run has many faults. If it also fails without those of the finding, it has met another bug.
     const kinds = listFaultKinds(shown.run.schedule.episodes)
     const isProved = hasActions(later) || kinds.length === 0 || later.anomaly.ops.length === 0

@@ -70,8 +70,11 @@ export interface SearchOptions {
   readonly mayOverrun?: (() => boolean) | undefined
   /** The maximum number of runs that the chooser plans. */
   readonly maxRuns: number
-  /** Whether a known finding explains a violation. Such a run counts as valid. */
-  readonly excuse?: ((violation: Violation) => Promise<boolean>) | undefined
+  /**
+   * Whether a known finding explains a violation. Such a run counts as valid. For a candidate of the
+   * minimizer, which decides no verdict, it is enough that the finding might explain it.
+   */
+  readonly excuse?: ((violation: Violation, role?: 'candidate') => Promise<boolean>) | undefined
   readonly printLine: PrintLine
   readonly signal: AbortSignal
 }

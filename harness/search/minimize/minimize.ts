@@ -150,19 +150,27 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
   }
 }
 
-type CandidateOptions = Pick<MinimizeOptions, 'catalog' | 'excuse' | 'printLine' | 'signal'> & {
+const MAX_REDUCING_RUNS = 20
+
+export type CandidateOptions = Pick<MinimizeOptions, 'catalog' | 'excuse' | 'printLine' | 'signal'> & {
   readonly executor: Pick<Executor, 'run' | 'backlog'>
 }
 
-/** Makes a violation on virtual time smaller within a number of runs, and keeps no files. */
-export const reduceBriefly = async (found: Violation, until: number, options: CandidateOptions): Promise<Violation> => {
-  const { executor, catalog, signal } = options
+/** Makes a violation on virtual time smaller until that is enough, and keeps no files. */
+export const reduceUntil = async (
+  found: Violation,
+  isEnough: (smallest: Violation) => boolean,
+  { executor, catalog, signal }: CandidateOptions,
+): Promise<Violation> => {
   const candidates = new ExecutorCandidateRunner(found.anomaly.type, { executor, catalog, signal, printLine() {} })
   const system = requirePlugIn('system', catalog.systems, found.run.system)
   const clock = createRunClock(candidates)
-  const now = (): number => (signal.aborted || candidates.hasFailed ? Infinity : clock())
-  const settings = { system, faults: catalog.faults, candidates, now, until }
-  const smallest = await new Minimizer(withScheduleOnly(found), exactStrategy, settings).run()
+  let minimizer: Minimizer | undefined
+  const isOver = (): boolean => isEnough(minimizer?.best ?? found) || candidates.hasFailed
+  const now = (): number => (signal.aborted || isOver() ? Infinity : clock())
+  const settings = { system, faults: catalog.faults, candidates, now, until: MAX_REDUCING_RUNS }
+  minimizer = new Minimizer(withScheduleOnly(found), exactStrategy, settings)
+  const smallest = await minimizer.run()
   candidates.removeFoldersExcept(undefined)
   return smallest
 }
@@ -230,7 +238,7 @@ export class ExecutorCandidateRunner implements CandidateRunner {
     await measureReproduction({
       executor: {
         backlog: (backend) => executor.backlog(backend),
-        run: async (job) => applyExcuse(await executor.run(job, signal), excuse),
+        run: async (job) => applyExcuse(await executor.run(job, signal), excuse && ((one) => excuse(one, 'candidate'))),
       },
       jobs: jobs(),
       anomaly,
