@@ -50,7 +50,7 @@ test.each([
     1,
     /the action buy was refused.*In the same run without faults, it still works/,
   ],
-  ['a stock that has sold out is valid', 1, 0, /^VALID/],
+  ['a stock that has sold out is unknown without mayRunOut', 1, 2, /^UNKNOWN.* buy was refused.*mayRunOut/],
 ])('%s, also when the run is checked again', async (_, stock, exitCode, says) => {
   const command = ['perl', '-e', SERVER.replaceAll('$', '$$$$')]
   const api = {

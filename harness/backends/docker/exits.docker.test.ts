@@ -71,7 +71,9 @@ test('a kill, a stop and an exit on a full disk are not crashes', async () => {
   const episodes = [onNode(0.5, 'kill'), onNode(2, 'stop', { graceMs: 2000 }), onNode(3.5, 'disk-full')]
   expect(await runTest('', episodes)).toMatchObject({
     exitCode: 0,
-    notes: expect.arrayContaining([expect.stringMatching(/^n1 ended .*No space left.*disk-full #3/)]),
+    excuses: [
+      { name: 'exit-after-local-fault', detail: expect.stringMatching(/^n1 ended .*No space left.*disk-full #3/) },
+    ],
   })
 })
 

@@ -62,7 +62,8 @@ describe('the report of a Redis run that lost acknowledged writes', () => {
 
   test('leads with the loss, its proof, the active faults and the repeat command', async () => {
     expect(await page.textContent('h1')).toContain('lost 615 of 833 acknowledged adds')
-    expect(await texts('#verdict .claims dt')).toEqual(['Promised', 'Broken rule', 'Found'])
+    expect(await texts('#verdict .claims dt')).toEqual(['Promised', 'Broken rule', 'Found', 'Notes'])
+    expect(await page.textContent('#verdict')).toContain('the limit for late effects is settle=')
     expect(await count('#verdict svg.drawing .bar')).toBe(2)
     expect(await count('#verdict svg.drawing .contradicts .cross')).toBe(1)
     expect(await page.textContent('#verdict .claims')).toContain('218 is missing from the read')
