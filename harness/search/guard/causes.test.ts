@@ -140,6 +140,18 @@ test.each([
   expect(isSameDisturbance(parse(one), parse(other), false)).toBe(isSame)
 })
 
+test('of a large run, only a request that both have repeated is evidence', () => {
+  const small = { hit: ['pay'], repeated: ['pay'], missing: [] }
+  const large = (repeated: string) => ({
+    hit: ['pay'],
+    repeated: [repeated],
+    missing: ['save'],
+    isCoarse: true as const,
+  })
+  expect(['pay', 'fee'].map((one) => isSameDisturbance(small, large(one), false))).toEqual([true, false])
+  expect(isSameDisturbance(small, large('pay'), true)).toBeUndefined()
+})
+
 test('the cause in a finding rules out the opposite amount, and another action', () => {
   const charges = (amount: 'too-much' | 'too-little'): Cause => ({ fields: [{ path: 'charges', amount }] })
   expect(contradicts(charges('too-much'), charges('too-much'))).toBe(false)

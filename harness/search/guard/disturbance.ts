@@ -26,6 +26,8 @@ export interface Disturbance {
   readonly hit: readonly string[]
   readonly repeated: readonly string[]
   readonly missing: readonly string[]
+  /** Set if it is that of a large run. Faults also cut its other calls short, so only a repeated request is evidence. */
+  readonly isCoarse?: true
 }
 
 export interface ExperimentContext {
@@ -65,7 +67,10 @@ const countWrites = async (run: RunRecord, { executor, signal }: ExperimentConte
   }
 }
 
-/** Of a large run, only the calls of the proof are repeated. Undefined if they show no violation, or no disturbance. */
+/**
+ * Of a large run, only the calls of the proof are repeated, unless they show no violation alone. Undefined if there is
+ * no disturbance.
+ */
 export const findDisturbance = async (
   violation: Violation,
   context: ExperimentContext,
@@ -75,10 +80,16 @@ export const findDisturbance = async (
   // The requests of replicas differ after any fault. Those of an application follow from its actions.
   if (!hasActions(violation) && !faults.some((name) => context.catalog.faults.get(name)!.needs.includes('requests')))
     return undefined
-  const run = isSmall(violation.run)
-    ? violation.run
-    : withCalls(toTimeline(violation, 'planned'), findProofCalls(violation))
-  if (!isSmall(run)) return undefined
+  if (isSmall(violation.run)) return compareWithControl(violation.run, context)
+  const timeline = toTimeline(violation, 'planned')
+  const proof = withCalls(timeline, findProofCalls(violation))
+  const ofProof = isSmall(proof) ? await compareWithControl(proof, context) : undefined
+  if (ofProof !== undefined) return ofProof
+  const whole = await compareWithControl(violation.run.schedule.calls ? violation.run : timeline, context)
+  return whole && { ...whole, isCoarse: true }
+}
+
+const compareWithControl = async (run: RunRecord, context: ExperimentContext): Promise<Disturbance | undefined> => {
   const { verdict, hit, counts } = await countWrites(run, context)
   if (verdict.outcome !== 'violation') return undefined
   const { calls = [] } = run.schedule
@@ -95,7 +106,8 @@ export const findDisturbance = async (
  * Any crash leaves the later requests of its work out, so missing requests are evidence only if they are all the same.
  * @param isLoss whether the symptom is that something is missing, which a repeated request does not explain
  */
-export const isSameDisturbance = (one: Disturbance, other: Disturbance, isLoss: boolean): boolean => {
+export const isSameDisturbance = (one: Disturbance, other: Disturbance, isLoss: boolean): boolean | undefined => {
+  if (one.isCoarse || other.isCoarse) return isLoss ? undefined : overlap(one.repeated, other.repeated)
   if (overlap(one.repeated, other.missing) || overlap(one.missing, other.repeated)) return false
   if (!isLoss && one.repeated.length + other.repeated.length > 0) return overlap(one.repeated, other.repeated) === true
   const areMissingSame = one.missing.length > 0 && `${one.missing.toSorted()}` === `${other.missing.toSorted()}`
