@@ -1,7 +1,9 @@
 /** Nothing turns red into green: more faults, marks or files never make a stored violation exit with 0. */
-import { readFileSync } from 'node:fs'
+
+import { readFileSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import * as fc from 'fast-check'
+import { extract } from 'tar-stream'
 import { expect, test } from 'vitest'
 import { type EventInput, History } from '../checkers/core/history/history.ts'
 import type { Exit } from '../checkers/shared/fault-events.ts'
@@ -10,7 +12,9 @@ import { findingFiles, listFindings } from '../results/finding.ts'
 import { readHistory } from '../results/formats/read.ts'
 import { exitCodeOf } from '../results/outcome.ts'
 import { files } from '../results/store.ts'
-import { createTestFolder } from '../results/testing/folders.ts'
+import { createTestFolder, writerIn } from '../results/testing/folders.ts'
+import { packContext } from './backends/shared/engine/context.ts'
+import { digestBuild } from './backends/virtual-time/build-digest.ts'
 import { loadCatalog } from './base/catalog.ts'
 import { startLimits } from './judge/limits.ts'
 import { planWorkload } from './judge/plan-workload.ts'
@@ -127,5 +131,32 @@ test('neither another known bug of the system nor further files hide a stored vi
       expect(stdout).toContain('1 violation, 1 passed (1 known bug)')
     }),
     { numRuns: 12 },
+  )
+})
+
+const listContext = async (folder: string): Promise<readonly string[]> => {
+  const [unpack, names] = [extract(), [] as string[]]
+  packContext(folder, { dockerfile: 'Dockerfile' }).pipe(unpack as never)
+  for await (const entry of unpack) {
+    names.push(entry.header.name)
+    entry.resume()
+  }
+  return names
+}
+
+test('no added or renamed file keeps the setting with a bug out of an image, or lets a hunt reuse old results', async () => {
+  const name = fc.constantFrom(...NAMES, 'summary.md', 'hunt.log', 'report.html', 'logs', 'default.json')
+  await fc.assert(
+    fc.asyncProperty(fc.uniqueArray(name, { minLength: 3, maxLength: 6 }), async ([setting, renamed, ...added]) => {
+      const folder = createTestFolder(Object.fromEntries(added.map((one) => [`config/${one}`, '{}'])))
+      renameSync(join(folder, 'config', added[0]!), join(folder, 'config', renamed!))
+      const [correct, broken] = ['correct', 'broken'].map((text) => {
+        writerIn(folder)(`config/${setting}`, text)
+        return digestBuild({}, [folder])
+      })
+      expect(broken).not.toBe(correct)
+      expect(await listContext(folder)).toContain(`config/${setting}`)
+    }),
+    { numRuns: 50 },
   )
 })

@@ -49,8 +49,9 @@ describe('the guide to testing your own system', () => {
     expect(sections.map(({ steps }) => steps.length)).toEqual([3, 1, 2, 1, 2, 6])
   })
 
+  // The check of a finding starts about ten clusters, one after the other.
   for (const section of sections)
-    test(`the commands of the section '${section.title}' end as documented`, () => followSection(section))
+    test(`the commands of the section '${section.title}' end as documented`, () => followSection(section), 1_200_000)
 
   test.each(['extending', 'any-language'].flatMap((page) => readGuide(`guides/${page}.md`)))(
     'the commands of the section $title in another guide end as documented',
