@@ -149,6 +149,7 @@ test('no added or renamed file keeps the setting with a bug out of an image, or 
   await fc.assert(
     fc.asyncProperty(fc.uniqueArray(name, { minLength: 3, maxLength: 6 }), async ([setting, renamed, ...added]) => {
       const folder = createTestFolder(Object.fromEntries(added.map((one) => [`config/${one}`, '{}'])))
+      writerIn(folder)('Dockerfile', 'FROM scratch')
       renameSync(join(folder, 'config', added[0]!), join(folder, 'config', renamed!))
       const [correct, broken] = ['correct', 'broken'].map((text) => {
         writerIn(folder)(`config/${setting}`, text)

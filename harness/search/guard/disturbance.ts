@@ -26,7 +26,7 @@ export interface Disturbance {
   readonly hit: readonly string[]
   readonly repeated: readonly string[]
   readonly missing: readonly string[]
-  /** Set if it is that of a large run. Faults also cut its other calls short, so only a repeated request is evidence. */
+  /** Set for a large run. Faults also cut its other calls short, so only a repeated request is evidence. */
   readonly isCoarse?: true
 }
 
