@@ -136,7 +136,7 @@ test('neither another known bug of the system nor further files hide a stored vi
 
 const listContext = async (folder: string): Promise<readonly string[]> => {
   const [unpack, names] = [extract(), [] as string[]]
-  packContext(folder, { dockerfile: 'Dockerfile' }).pipe(unpack as never)
+  packContext(folder, { dockerfile: 'Dockerfile', files: {} }).pipe(unpack as never)
   for await (const entry of unpack) {
     names.push(entry.header.name)
     entry.resume()
