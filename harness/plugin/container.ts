@@ -39,7 +39,11 @@ export type ImageSource =
   /** Built from an npm package (`NAME@VERSION`) that contains a program, in the folder `/opt/package`. */
   | { readonly npm: string }
   /** Used unchanged. Pulled from a registry if the engine does not have it. */
-  | { readonly reference: string }
+  | {
+      readonly reference: string
+      /** Such as `linux/amd64`. Default: that of the engine. */
+      readonly platform?: string
+    }
   /** Built from a local folder. */
   | { readonly build: ImageBuild }
 
@@ -55,6 +59,13 @@ export interface ImageBuild {
   readonly hosts?: readonly string[]
   /** Secrets that build steps may mount, by id. */
   readonly secrets?: Readonly<Record<string, string>>
+  /** Such as `linux/amd64`. Default: that of the engine. */
+  readonly platform?: string
+  /**
+   * Further contexts by name, as for `--build-context`: an absolute path, an address such as `docker-image://NAME`, or
+   * an image that is prepared first.
+   */
+  readonly contexts?: Readonly<Record<string, string | ImageSource>>
 }
 
 /** A local file or folder, mounted as it was when the run began. */
