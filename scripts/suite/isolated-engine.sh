@@ -7,18 +7,23 @@
 #   bash scripts/suite/isolated-engine.sh up NAME [IMAGE …]   starts it; prints the variables that reach it by a Unix socket
 #   bash scripts/suite/isolated-engine.sh tls NAME            prints the variables that reach it by TCP with mutual TLS, on loopback
 #   bash scripts/suite/isolated-engine.sh ssh NAME            starts an sshd on loopback; prints the variables that reach it by SSH
+#   bash scripts/suite/isolated-engine.sh run NAME COMMAND …  runs a command on the engine's machine, as root
 #   bash scripts/suite/isolated-engine.sh down NAME
+#
+# If CURRENT_DOCKER is set for "up", the engine is that of Debian unstable, with the containerd image store. The printed
+# variables then also select its client and buildx. The packages are unpacked into a cache, and are not installed.
 #
 # Its folder is /var/tmp/schism-engine-NAME, or NAME itself if that is an absolute path. If OWNER_PID is set for "up",
 # the engine is removed when that process ends, so a test that is killed leaves nothing behind.
 set -euo pipefail
 PATH=$PATH:/usr/sbin:/sbin
 
-usage() { echo 'expected: up NAME [IMAGE …], tls NAME, ssh NAME, or down NAME' >&2; exit 254; }
+usage() { echo 'expected: up NAME [IMAGE …], tls NAME, ssh NAME, run NAME COMMAND …, or down NAME' >&2; exit 254; }
 [[ ${2:-} =~ ^(/[A-Za-z0-9_./-]*)?[A-Za-z0-9][A-Za-z0-9_-]*$ ]] || usage
 if [[ $2 == /* ]]; then folder=$2; else folder=/var/tmp/schism-engine-$2; fi
 cgroup=schism-engine-$(cksum <<<"$folder" | cut -d' ' -f1)
 socket=unix://$folder/engine/docker.sock
+current=${XDG_CACHE_HOME:-$HOME/.cache}/schism-current-docker
 
 # Kills the process named in a pid file, unless the pid has been reused by an unrelated process.
 stop() {
@@ -60,6 +65,24 @@ certificates() {
   done
 }
 
+# Unpacks the packages into $current. apt gets its own sources and state, so this machine's apt does not learn of them.
+unpack_current() (
+  [[ ! -d $current ]] || exit 0
+  mkdir -p "${current%/*}"
+  work=$(mktemp -d "$current.XXXXXX")
+  trap 'rm -rf "$work"' EXIT
+  cd "$work"
+  mkdir -p lists/partial
+  echo 'deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian unstable main' >sources.list
+  apt=(apt-get -qq -o "Dir::Etc::SourceList=$work/sources.list" -o Dir::Etc::SourceParts=- -o "Dir::State::Lists=$work/lists"
+    -o Dir::State::status=/dev/null -o "Dir::Cache=$work" -o APT::Sandbox::User=root)
+  "${apt[@]}" update --error-on=any
+  "${apt[@]}" download docker.io docker-cli docker-buildx docker-registry containerd runc tini-static libc6 libseccomp2
+  for package in *.deb; do dpkg -x "$package" files; done
+  # Another process may have been faster.
+  mv -T files "$current" 2>/dev/null || [[ -d $current ]]
+)
+
 # A Perl program that listens on a free loopback port, writes the port to a file, and runs a command with the socket as
 # descriptor 3.
 listening='
@@ -75,7 +98,7 @@ listening='
 # Runs as the first process in the new namespaces. It sets up the root file system, and then becomes init with dockerd
 # as its child.
 inside() {
-  local name root=$folder/root
+  local name root=$folder/root store=()
   mount -t tmpfs -o mode=755 root "$root"
   cd "$root"
   mkdir -p proc run var/lib engine old
@@ -84,6 +107,12 @@ inside() {
   for name in bin sbin lib lib64 usr etc dev sys; do
     if [[ -L /$name ]]; then cp -P "/$name" .; elif [[ -d /$name ]]; then mkdir "$name" && mount --rbind "/$name" "$name"; fi
   done
+  if [[ -n ${CURRENT_DOCKER:-} ]]; then
+    mount -t overlay -o "lowerdir=$current/usr:/usr" overlay usr
+    # The new client replaces one that was installed by hand.
+    if [[ -e usr/local/bin/docker ]]; then mount --bind usr/bin/docker usr/local/bin/docker; fi
+    store=(--feature containerd-snapshotter=true)
+  fi
   for name in etc/docker dev/shm usr/src; do if [[ -d $name ]]; then mount -t tmpfs empty "$name"; fi; done
   mount --bind "$folder/engine" engine
   mount -t proc proc proc
@@ -96,7 +125,7 @@ inside() {
   exec env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LISTEN_FDS=1 \
     docker-init -- sh -c 'LISTEN_PID=$$ exec "$@"' sh \
     dockerd --data-root /engine/data -H unix:///engine/docker.sock -H fd:// --cgroup-parent "/$cgroup" \
-    --exec-opt native.cgroupdriver=cgroupfs \
+    --exec-opt native.cgroupdriver=cgroupfs "${store[@]}" \
     --tlsverify --tlscacert /engine/server/ca.pem --tlscert /engine/server/cert.pem --tlskey /engine/server/key.pem
 }
 
@@ -112,6 +141,7 @@ on() { env -u DOCKER_TLS_VERIFY -u DOCKER_TLS -u DOCKER_CONTEXT docker -H "$sock
 
 up() {
   down
+  if [[ -n ${CURRENT_DOCKER:-} ]]; then unpack_current >&2; fi
   mkdir -p "$folder/engine" "$folder/root"
   chmod 700 "$folder"
   if [[ -n ${OWNER_PID:-} ]]; then setsid bash "${BASH_SOURCE[0]}" follow_owner "$folder" &>/dev/null </dev/null & fi
@@ -127,6 +157,20 @@ up() {
   on version >/dev/null || { tail -n 5 "$folder/log" >&2; down; exit 1; }
   if (($# > 0)); then docker save "$@" | on load -q >/dev/null; fi
   echo "DOCKER_HOST=$socket"
+  if [[ -n ${CURRENT_DOCKER:-} ]]; then
+    mkdir "$folder/config"
+    ln -s "$current/usr/libexec/docker/cli-plugins" "$folder/config"
+    echo "DOCKER_CONFIG=$folder/config"
+    echo "PATH=$current/usr/bin:$PATH"
+  fi
+}
+
+# The engine's folder is /engine there. The command shares the engine's loopback, so the engine can pull from a registry
+# that the command serves.
+run() {
+  local init
+  init=$(pgrep -P "$(cat "$folder/engine.pid")")
+  exec nsenter -t "$init" --net --mount --pid --uts --ipc env DOCKER_HOST=unix:///engine/docker.sock "$@"
 }
 
 tls() {
@@ -164,7 +208,7 @@ ssh() {
 }
 
 case $1 in
-  up) up "${@:3}" ;;
+  up | run) "$1" "${@:3}" ;;
   tls | ssh | down | inside | follow_owner) "$1" ;;
   *) usage ;;
 esac
