@@ -3,7 +3,6 @@
 import { readFileSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import * as fc from 'fast-check'
-import { extract } from 'tar-stream'
 import { expect, test } from 'vitest'
 import { type EventInput, History } from '../checkers/core/history/history.ts'
 import type { Exit } from '../checkers/shared/fault-events.ts'
@@ -13,7 +12,7 @@ import { readHistory } from '../results/formats/read.ts'
 import { exitCodeOf } from '../results/outcome.ts'
 import { files } from '../results/store.ts'
 import { createTestFolder, writerIn } from '../results/testing/folders.ts'
-import { packContext } from './backends/shared/engine/context.ts'
+import { surveyContext } from './backends/shared/engine/context.ts'
 import { digestBuild } from './backends/virtual-time/build-digest.ts'
 import { loadCatalog } from './base/catalog.ts'
 import { startLimits } from './judge/limits.ts'
@@ -134,16 +133,6 @@ test('neither another known bug of the system nor further files hide a stored vi
   )
 })
 
-const listContext = async (folder: string): Promise<readonly string[]> => {
-  const [unpack, names] = [extract(), [] as string[]]
-  packContext(folder, { dockerfile: 'Dockerfile', files: {} }).pipe(unpack as never)
-  for await (const entry of unpack) {
-    names.push(entry.header.name)
-    entry.resume()
-  }
-  return names
-}
-
 test('no added or renamed file keeps the setting with a bug out of an image, or lets a hunt reuse old results', async () => {
   const name = fc.constantFrom(...NAMES, 'summary.md', 'hunt.log', 'report.html', 'logs', 'default.json')
   await fc.assert(
@@ -153,10 +142,10 @@ test('no added or renamed file keeps the setting with a bug out of an image, or 
       renameSync(join(folder, 'config', added[0]!), join(folder, 'config', renamed!))
       const [correct, broken] = ['correct', 'broken'].map((text) => {
         writerIn(folder)(`config/${setting}`, text)
-        return digestBuild({}, [folder])
+        return [digestBuild({}, [folder]), surveyContext(folder, '').digest]
       })
-      expect(broken).not.toBe(correct)
-      expect(await listContext(folder)).toContain(`config/${setting}`)
+      expect(broken.filter((digest) => correct.includes(digest))).toEqual([])
+      expect(surveyContext(folder, '').ignore).toBe('')
     }),
     { numRuns: 50 },
   )

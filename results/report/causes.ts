@@ -119,6 +119,19 @@ export const RUN_CAUSES: readonly Cause[] = [
       'exactlyOnce, such as ({ key }) => key. If the keys are null, check that the action sends an object, not JSON text.',
   },
   {
+    pattern: /(cannot pull|does not build).*(toomanyrequests|429 Too Many Requests)/,
+    advice: 'The registry limits its pulls. Wait, run docker login for a higher limit, or give the engine a mirror.',
+  },
+  {
+    pattern: /(cannot pull|does not build).*no match(ing manifest for| for platform)/,
+    advice:
+      'The registry has this image only for other processors. Name one of them with the key platform of the service.',
+  },
+  {
+    pattern: /does not build: .*requires BuildKit/,
+    advice: 'Install buildx, the plug-in of docker. Its package is docker-buildx or docker-buildx-plugin.',
+  },
+  {
     pattern: /does not build: .*("[^"]+": |" )not found/,
     advice:
       'A COPY of the Dockerfile names a file that its build context lacks. Build that file first, or correct the path or .dockerignore.',

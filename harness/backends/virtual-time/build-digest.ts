@@ -3,10 +3,11 @@
  * change without need. It is undefined if the files cannot all be read.
  */
 import { createHash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
+import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { basename, delimiter, isAbsolute, join, resolve } from 'node:path'
 import { computeDigest } from '../../base/digest.ts'
 import { collectErrorMessages } from '../../base/errors.ts'
+import { isGitHistory } from '../shared/git-history.ts'
 import { isWithin, listOutermost } from '../shared/maelstrom/project.ts'
 import { hasOnlyOwnOutput } from '../shared/own-output.ts'
 import { findOnHost, PROJECT_FOLDER, type ProgramSandbox } from './program-sandbox.ts'
@@ -18,10 +19,6 @@ const MAX_READ_BYTES = 64e6
 const PACKAGE_DEPTH = 3
 /** A variable may name a whole runtime, as in `$PYENV_ROOT/versions/3.11/lib/python3.11/site-packages`. */
 const GIVEN_DEPTH = 5
-
-/** Each checkout of the same files has another history, and Git rewrites it even when it only reads. */
-const isGitHistory = (folder: string): boolean =>
-  basename(folder) === '.git' && ['HEAD', 'objects', 'refs'].every((name) => existsSync(join(folder, name)))
 
 interface Walk {
   /** Whether the files in `node_modules` count by their size and time. */

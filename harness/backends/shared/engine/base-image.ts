@@ -20,11 +20,13 @@ import {
   renderSources,
   translateSources,
 } from './apt-sources.ts'
+import { findClient } from './client.ts'
 import { baseImageName } from './dockerfile.ts'
 import { callEngine, type Engine } from './engine.ts'
 import { debianImageName, findDebianImage } from './pins.ts'
 import { findArchitecture, requireNativeImage } from './processor.ts'
-import { awaitProgressStream, pullImage } from './pull.ts'
+import { awaitProgressStream } from './progress-stream.ts'
+import { pullImage } from './pull.ts'
 
 /** Returns the id of the base image of a Debian release, creating the image if necessary. */
 export const ensureBaseImage = async (
@@ -42,7 +44,12 @@ export const ensureBaseImage = async (
   const [repo, tag] = name.split(':') as [string, string]
   const published = findDebianImage(release)
   progress(`base image: pulling ${published}${published.includes('@') ? '' : ` ${NOT_PINNED}`}`, 'build')
-  const failure = await pullImage(engine, published, signal).then(() => undefined, messageOf)
+  // Without a client nothing can be built on the base image, so say that first.
+  await findClient(engine)
+  const failure = await pullImage(engine, { reference: published }, { progress, signal }).then(
+    () => undefined,
+    messageOf,
+  )
   signal.throwIfAborted()
   if (failure === undefined) await callEngine(`tag ${published}`, () => engine.getImage(published).tag({ repo, tag }))
   else {

@@ -29,5 +29,5 @@ test('the summary quotes the last lines if there is no error line, and at most s
   expect(findBuildError('Step 1/1 : RUN x\none\ntwo')).toBe('one; two')
   const errors = Array.from({ length: 99 }, (_, nth) => `error ${nth}`).join('\n')
   expect(findBuildError(errors)).toBe('error 0; error 1; error 2; …; error 96; error 97; error 98')
-  expect(findBuildError('\n')).toBeUndefined()
+  expect(findBuildError('\n')).toBe('the builder gave no reason')
 })

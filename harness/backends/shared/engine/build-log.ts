@@ -4,9 +4,9 @@
  */
 import { stripVTControlCharacters } from 'node:util'
 
-/** Summarizes why a build failed in one sentence. Returns undefined for an empty log. */
-export const findBuildError = (log: string): string | undefined => {
-  const lines = stripVTControlCharacters(log)
+/** Summarizes why a build failed in one sentence. */
+export const findBuildError = (log: string): string => {
+  const lines = selectFailedStep(stripVTControlCharacters(log))
     .split('\n')
     .map((line) => line.trim())
     .filter((line) => line !== '' && !NOISE.test(line))
@@ -15,14 +15,25 @@ export const findBuildError = (log: string): string | undefined => {
   const printed = output.filter((line) => !FAILED.test(line))
   const errors = printed.filter((line) => ERROR.test(line))
   const why = shorten(errors.length > 0 ? errors : printed.slice(-LINES)).join('; ')
-  if (ended == null) return why || undefined
+  if (ended == null) return why || 'the builder gave no reason'
   const [, command = '', code] = ended
   const failed = `"${cut(command, 100)}" failed with exit code ${code}`
   return why === '' ? failed : `${why} (${failed})`
 }
 
-/** The classic builder prints this before each step; BuildKit does not. */
-const STEP = /^Step \d+\/\d+ : /
+/**
+ * BuildKit runs steps side by side, and begins each line with the number of its step. If no step has failed, as with a
+ * syntax error, the reason is in its last line.
+ */
+const selectFailedStep = (log: string): string => {
+  const [, step, reason] = /^(#\d+) ERROR: (.*)/m.exec(log) ?? []
+  if (step === undefined) return /^#\d+ /m.test(log) ? (/^(?:ERROR: |failed to ).*/m.exec(log)?.[0] ?? log) : log
+  const printed = Array.from(log.matchAll(new RegExp(`^${step} \\d+\\.\\d+ (.*)`, 'gm')), ([, line]) => line)
+  return [...printed, reason].join('\n')
+}
+
+/** The classic builder and Podman print this before each step. */
+const STEP = /^(?:\[\d+\/\d+\] )?Step \d+\/\d+ ?: /i
 const NOISE = /^(?:---> |Removing intermediate container )/
 /** Matches a builder's report of a failed command, and captures the command and its exit code. */
 const FAILED =

@@ -1,105 +1,123 @@
-/** Builds an image through the engine. If that fails, the error quotes what the builder printed about it. */
+/** Builds an image with the engine's client. If that fails, the error quotes what the builder printed about it. */
 
-import { printableLine } from '../../../../results/report/text.ts'
-import { EnvironmentError, messageOf } from '../../../base/errors.ts'
-import { sanitizeText } from '../../../base/foreign-text.ts'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { EnvironmentError } from '../../../base/errors.ts'
+import { withTempFolder } from '../../../base/temp-folder.ts'
 import type { PrintProgress } from '../../../plugin/packages.ts'
 import { findImageId } from './base-image.ts'
 import { findBuildError } from './build-log.ts'
+import { type Client, findClient, runClient } from './client.ts'
 import type { Engine } from './engine.ts'
 import { labelKeys } from './labels.ts'
-import { listRunningSteps, parseBuildKitOutput } from './protobuf.ts'
-import { awaitProgressStream, type ProgressEvent } from './pull.ts'
 
 export interface PreparedImage {
   readonly name: string
   readonly id: string
 }
 
+type Values = Readonly<Record<string, string>>
+
 export interface BuildOptions {
   readonly name: string
-  readonly args: Readonly<Record<string, string>>
-  readonly labels: Readonly<Record<string, string>>
-  readonly dockerfile?: string
+  readonly args: Values
+  readonly labels: Values
   readonly target?: string | undefined
+  readonly platform?: string | undefined
   /** `name:address` lines for the hosts file during the build. */
   readonly hosts?: readonly string[] | undefined
-  /** Builds with BuildKit, as docker compose does. */
-  readonly buildKit?: true
-  /** The session through which BuildKit requests secrets. */
-  readonly session?: string | undefined
+  readonly secrets?: Values | undefined
+  /** The values of `--build-context`. */
+  readonly contexts?: Values | undefined
   readonly progress?: PrintProgress | undefined
   readonly signal: AbortSignal
 }
 
-/** How often a build says what it does. One that the engine has cached says nothing. */
-const PROGRESS_MS = 5000
+export interface FolderContext {
+  /** Default: an empty folder. */
+  readonly folder?: string
+  /** The text of the Dockerfile. */
+  readonly dockerfile: string
+  /** The text that takes the place of the folder's `.dockerignore`. */
+  readonly ignore?: string
+}
 
 /**
- * Builds an image with the engine.
- * @param context the build context, as a tar archive
+ * @param context a folder, or a tar archive that has a file `Dockerfile`
  * @throws EnvironmentError with the failed step and its error output
  */
 export const buildImage = async (
   engine: Engine,
-  context: NodeJS.ReadableStream,
+  context: FolderContext | NodeJS.ReadableStream,
   options: BuildOptions,
 ): Promise<PreparedImage> => {
-  const { name, args, labels, dockerfile, target, hosts, buildKit, session, signal } = options
-  const output: string[] = []
-  let step = ''
-  const keep = ({ stream = '', error = '', aux }: ProgressEvent): void => {
-    const status = typeof aux === 'string' ? aux : ''
-    output.push(stream, parseBuildKitOutput(status), error)
-    step = listRunningSteps(status).at(-1) ?? /^Step \d+\/\d+ : .*/.exec(stream)?.[0] ?? step
-  }
-  const printStep = (): void => {
-    const printed = output
-      .slice(-20)
-      .join('')
-      .trim()
-      .split(/[\r\n]/)
-      .at(-1)
-    const parts = [step || 'sending its files', printed].filter(Boolean)
-    options.progress?.(
-      `image ${name}: ${parts.map((part) => printableLine(sanitizeText(part!), 70)).join(': ')}`,
-      'build',
-    )
-  }
-  const timer = setInterval(printStep, PROGRESS_MS)
-  try {
-    const stream = await engine.buildImage(context, {
-      t: name,
-      // Build on the host's network, which may reach the internet even if the bridge network cannot.
-      networkmode: 'host',
-      forcerm: true,
-      labels: { [labelKeys.image]: name, ...labels },
-      buildargs: { ...proxySettings(), ...args },
-      ...(dockerfile === undefined ? {} : { dockerfile }),
-      ...(target === undefined ? {} : { target }),
-      ...(hosts === undefined ? {} : { extrahosts: hosts.join(',') }),
-      // Pass a number: for the string '2', dockerode would open its own session, which has no secrets.
-      ...(buildKit === undefined ? {} : { version: 2 as unknown as '2' }),
-      ...(session === undefined ? {} : { session }),
-      abortSignal: signal,
+  const { name, secrets = {}, progress, signal } = options
+  const { builder } = await findClient(engine)
+  const build = (source: readonly string[], input?: NodeJS.ReadableStream) =>
+    runClient(engine, {
+      argv: [...COMMANDS[builder], ...listFlags(options), ...source],
+      env: {
+        DOCKER_BUILDKIT: builder === 'classic' ? '0' : '1',
+        BUILDKIT_PROGRESS: 'plain',
+        // An attestation has the time of the build, and would give the same files a new ID each time.
+        BUILDX_NO_DEFAULT_ATTESTATIONS: '1',
+        ...Object.fromEntries(Object.values(secrets).map((value, nth) => [nameSecretVariable(nth), value])),
+      },
+      input,
+      onWait: (line) => progress?.(`image ${name}: ${line.replace(/^#\d+ ([\d.]+ )?/, '') || 'building'}`, 'build'),
+      signal,
     })
-    await awaitProgressStream(engine, stream, keep)
-  } catch (error) {
-    signal.throwIfAborted()
-    const why = findBuildError(output.join('')) ?? messageOf(error)
-    throw new EnvironmentError(`image ${name} does not build: ${why}`, 'build-failed')
-  } finally {
-    clearInterval(timer)
-  }
+  const { failed, output } = await ('pipe' in context
+    ? build(['-'], context)
+    : withTempFolder(async (own) => build(await writeDockerfile(own, context, builder))))
+  // If two processes build the same image on the containerd store, one of them loses the race for its name.
+  if (failed && !/image ".*": already exists/.test(output))
+    throw new EnvironmentError(`image ${name} does not build: ${findBuildError(output)}`, 'build-failed')
   const id = await findImageId(engine, name)
   if (id === undefined) throw new EnvironmentError(`image ${name} was built but is not there`)
   return { name, id }
 }
 
-/** This process's proxy variables, as build arguments. The engine does not store them in the image. */
-const proxySettings = (): Record<string, string> =>
-  Object.fromEntries(
-    ['http_proxy', 'https_proxy', 'no_proxy', 'HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].flatMap((name) =>
-      process.env[name] === undefined ? [] : [[name, process.env[name]]],
-    ),
-  )
+const COMMANDS: Readonly<Record<Client['builder'], readonly string[]>> = {
+  // Another builder, such as the one that a CI job has set up, would not see the engine's images.
+  buildx: ['buildx', 'build', '--builder=default', '--load'],
+  buildkit: ['build'],
+  // Podman's own format drops HEALTHCHECK and SHELL.
+  podman: ['build', '--format=docker'],
+  classic: ['build', '--force-rm'],
+}
+
+/** Without a value, the client takes that of its environment. The engine does not store these in the image. */
+const PROXY_VARIABLES = ['http_proxy', 'https_proxy', 'no_proxy', 'HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY']
+
+const nameSecretVariable = (nth: number): string => `SCHISM_BUILD_SECRET_${nth}`
+
+const listFlags = ({ name, args, labels, target, platform, hosts, secrets, contexts }: BuildOptions): string[] => {
+  const pairs = (values: Values = {}): string[] => Object.entries(values).map((pair) => pair.join('='))
+  const flags = {
+    tag: [name],
+    // The host's network may reach the internet even if the bridge network cannot.
+    network: ['host'],
+    label: pairs({ [labelKeys.image]: name, ...labels }),
+    'build-arg': [...PROXY_VARIABLES.filter((one) => process.env[one] !== undefined), ...pairs(args)],
+    target: [target],
+    platform: [platform],
+    'add-host': hosts ?? [],
+    secret: Object.keys(secrets ?? {}).map((id, nth) => `id=${id},env=${nameSecretVariable(nth)}`),
+    'build-context': pairs(contexts),
+  }
+  return Object.entries(flags).flatMap(([flag, values]) => values.flatMap((one) => (one ? `--${flag}=${one}` : [])))
+}
+
+/** Keeps the Dockerfile out of the user's folder. @returns the arguments that name it and the context */
+const writeDockerfile = async (
+  own: string,
+  { folder = own, dockerfile, ignore = '' }: FolderContext,
+  builder: Client['builder'],
+): Promise<readonly string[]> => {
+  const file = join(own, 'Dockerfile')
+  await writeFile(file, dockerfile)
+  // An empty file would count as missing.
+  await writeFile(`${file}.dockerignore`, `${ignore}\n#\n`)
+  return [`--file=${file}`, ...(builder === 'podman' ? [`--ignorefile=${file}.dockerignore`] : []), '--', folder]
+}

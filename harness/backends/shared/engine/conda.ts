@@ -10,7 +10,6 @@ import { EnvironmentError, messageOf, UsageError } from '../../../base/errors.ts
 import { settleAll } from '../../../base/promises.ts'
 import { withTempFolder } from '../../../base/temp-folder.ts'
 import { type BuildOptions, buildImage, type PreparedImage } from './build.ts'
-import { packContext } from './context.ts'
 import { callEngine, type Engine } from './engine.ts'
 import { labelKeys } from './labels.ts'
 
@@ -44,7 +43,7 @@ export const buildFromConda = (
   engine: Engine,
   { packages, files }: CondaPackages,
   base: string,
-  options: Omit<BuildOptions, 'args' | 'dockerfile'>,
+  options: Omit<BuildOptions, 'args'>,
 ): Promise<PreparedImage> =>
   withTempFolder(async (folder) => {
     const installer = await findInstaller(engine, base)
@@ -59,9 +58,9 @@ export const buildFromConda = (
           ]
         : [['--offline', '--file', '/downloads/files.txt'], { 'files.txt': listFiles(files) }]
     const create = ['create', '--yes', '--quiet', '--no-rc', '--root-prefix', '/tmp/conda', '--prefix', FOLDER]
-    const Dockerfile = [
+    const dockerfile = [
       `FROM ${base} AS install`,
-      // This label lets `schism clean` remove the intermediate image of this stage.
+      // This label lets `schism clean` remove the image that the classic builder leaves of this stage.
       `LABEL ${labelKeys.image}=${options.name}`,
       `ADD ${toFileName(installer)} /installer/`,
       'COPY . /downloads',
@@ -70,11 +69,8 @@ export const buildFromConda = (
       `COPY --from=install ${FOLDER} ${FOLDER}`,
       `ENV PATH=${FOLDER}/bin:$PATH`,
     ].join('\n')
-    const context = packContext(folder, {
-      dockerfile: 'Dockerfile',
-      files: { ...more, Dockerfile },
-    })
-    return buildImage(engine, context, { ...options, args: {} })
+    for (const [name, text] of Object.entries(more)) await writeFile(join(folder, name), text)
+    return buildImage(engine, { folder, dockerfile }, { ...options, args: {} })
   })
 
 const findInstaller = async (engine: Engine, base: string): Promise<string> => {

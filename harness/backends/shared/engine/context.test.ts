@@ -1,75 +1,59 @@
-/** Tests which files of a folder go into the build context. */
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+/** Tests what the digest of a build context covers. folder.docker.test.ts compares that with what Docker reads. */
+import { chmodSync, mkdirSync, renameSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { extract } from 'tar-stream'
+import { execaSync } from 'execa'
 import { expect, test } from 'vitest'
 import { claimFolder, createRunFolder } from '../../../../results/store.ts'
 import { createTestFolder, writerIn } from '../../../../results/testing/folders.ts'
-import { packContext } from './context.ts'
+import { surveyContext } from './context.ts'
 
-const folder = createTestFolder()
+const FILES = { 'src/a.js': 'a', 'src/b.log': 'b', 'src/keep.log': 'k', 'vendor/x/keep': '', 'vendor/x/a': '' }
+const IGNORE = '**/*.log\n!src/keep.log\nvendor\n!/vendor/*/keep\n'
 
-const write = (path: string, text = path) => writerIn(folder)(path, text)
-
-const sent = async (files: Readonly<Record<string, string>> = {}) => {
-  const unpack = extract()
-  packContext(folder, { dockerfile: 'Dockerfile', files }).pipe(unpack as never)
-  const found: Record<string, string> = {}
-  for await (const entry of unpack) {
-    const chunks: Buffer[] = []
-    for await (const chunk of entry) chunks.push(chunk as Buffer)
-    found[entry.header.name] = entry.header.linkname ?? Buffer.concat(chunks).toString()
-    expect([entry.header.uid, entry.header.gid]).toEqual([0, 0])
-  }
-  return found
+const digestAfter = (change) => {
+  const folder = createTestFolder(FILES)
+  change(folder, writerIn(folder))
+  return surveyContext(folder, IGNORE).digest
 }
 
-test('the context has all files that are not ignored, with the given replacements', async () => {
-  for (const path of ['Dockerfile', 'src/a.js', 'src/b.log', 'src/keep.log', 'empty.txt']) write(path)
-  write('empty.txt', '')
-  write('.dockerignore', 'Dockerfile\n**/*.log\n!src/keep.log\n')
-  mkdirSync(join(folder, 'void'))
-  symlinkSync('src', join(folder, 'link'))
-  expect(await sent({ 'src/a.js': 'other' })).toEqual({
-    Dockerfile: 'Dockerfile',
-    'empty.txt': '',
-    link: 'src',
-    src: '',
-    void: '',
-    'src/a.js': 'other',
-    'src/keep.log': 'src/keep.log',
-    '.dockerignore': 'Dockerfile\n**/*.log\n!src/keep.log\n',
-  })
+test.each([
+  ['a content', (_, write) => write('src/a.js', 'b')],
+  ['an exception', (_, write) => write('src/keep.log', 'other')],
+  ['an exception in an ignored folder', (_, write) => write('vendor/x/keep', 'other')],
+  ['a name', (folder) => renameSync(join(folder, 'src/a.js'), join(folder, 'src/c.js'))],
+  ['a mode', (folder) => chmodSync(join(folder, 'src/a.js'), 0o555)],
+  ['an empty folder', (folder) => mkdirSync(join(folder, 'void'))],
+  ['a link', (folder) => symlinkSync('src', join(folder, 'link'), 'junction')],
+  ['a file that is named like a report', (_, write) => write('config/ci.json', '{}')],
+])('%s changes the digest', (_, change) => {
+  expect(digestAfter(change)).not.toBe(digestAfter(() => {}))
 })
 
-test('the context omits the results of schism, so a run does not change it', async () => {
-  const before = await sent()
-  const run = createRunFolder(join(folder, 'results', 'runs'), 'first')
-  writeFileSync(join(run, 'run.json'), '{}')
-  claimFolder(join(folder, 'out'))
-  writeFileSync(join(folder, 'out', 'ci.json'), '{}')
-  expect(await sent()).toEqual(before)
-  write('results/own.txt')
-  write('config/ci.json')
-  expect(Object.keys(await sent())).toEqual(expect.arrayContaining(['results/own.txt', 'config/ci.json']))
+test.each([
+  ['a time', (folder) => utimesSync(join(folder, 'src/a.js'), 1, 1)],
+  ['an ignored file', (_, write) => write('src/b.log', 'other')],
+  ['a file of an ignored folder', (_, write) => write('vendor/x/a', 'other')],
+  ['a run', (folder) => createRunFolder(join(folder, 'results', 'runs'), 'first')],
+])('%s does not change the digest', (_, change) => {
+  expect(digestAfter(change)).toMatch(/^\w{64}$/)
+  expect(digestAfter(change)).toBe(digestAfter(() => {}))
 })
 
-test('an exception brings back a file of an ignored folder, and the Dockerfile is sent from there too', async () => {
-  const root = createTestFolder({
-    '.dockerignore': 'build\ndata\nvendor\n!/vendor/*/keep\n',
-    ...Object.fromEntries(
-      ['build/Dockerfile', 'build/a', 'data/a', 'vendor/x/keep', 'vendor/x/a'].map((name) => [name, '']),
-    ),
-  })
-  // Listing this name and then inspecting it would fail.
-  if (process.platform === 'linux')
-    writeFileSync(Buffer.concat([Buffer.from(join(root, 'data/')), Buffer.of(0xff)]), '')
-  const names: string[] = []
-  for await (const entry of packContext(root, { dockerfile: 'build/Dockerfile', files: {} }).pipe(
-    extract() as never,
-  ) as ReturnType<typeof extract>) {
-    names.push(entry.header.name)
-    entry.resume()
-  }
-  expect(names).toEqual(['.dockerignore', 'build/Dockerfile', 'vendor/x/keep'])
+test('each folder of schism gets a rule, in which its name is no pattern', () => {
+  const folder = createTestFolder({ 'results/own.txt': '' })
+  createRunFolder(join(folder, 'results', 'runs'), 'first')
+  claimFolder(join(folder, 'out[1]'))
+  expect(surveyContext(folder, 'a').ignore).toBe('a\n/out[[]1]\n/results/runs')
+})
+
+test('of a Git folder, the commit counts, and not what Git rewrites', () => {
+  const folder = createTestFolder({ a: '' })
+  const git = (...argv) => execaSync('git', ['-c', 'user.name=a', '-c', 'user.email=a@b', ...argv], { cwd: folder })
+  git('init')
+  git('commit', '--allow-empty', '-m', 'first')
+  const first = surveyContext(folder, '').digest
+  writeFileSync(join(folder, '.git', 'FETCH_HEAD'), '')
+  expect(surveyContext(folder, '').digest).toBe(first)
+  git('commit', '--allow-empty', '-m', 'second')
+  expect(surveyContext(folder, '').digest).not.toBe(first)
 })

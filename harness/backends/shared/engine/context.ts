@@ -1,63 +1,96 @@
 /**
- * Packs a folder as a build context. Skips the files in `.dockerignore`, and schism's own results, which would change
- * the image after every run. The archive is reproducible: names are sorted and root owns everything.
+ * Looks through a build context before the client sends it. It finds schism's own output, which must stay out of the
+ * image, and computes a digest of the rest. The digest may cover more files than the builder gets, but never fewer.
  */
 
-import { lstat, readdir, readFile } from 'node:fs/promises'
+import { createHash } from 'node:crypto'
+import { lstatSync, readdirSync, readFileSync, readlinkSync, type Stats } from 'node:fs'
 import { join, posix } from 'node:path'
 import untypedIgnore from '@balena/dockerignore'
-import { decodeText } from '../../../../results/utf8.ts'
-import { succeeds } from '../../../base/promises.ts'
+import { execaSync } from 'execa'
+import { isGitHistory } from '../git-history.ts'
 import { hasOnlyOwnOutput } from '../own-output.ts'
-import { type ArchiveEntry, describeFile, packEntries } from './archive.ts'
 
-interface ContextOptions {
-  /** The Dockerfile's path in the folder, with forward slashes. It is sent even if `.dockerignore` lists it. */
-  readonly dockerfile: string
-  /** Files to add or replace: path → text. */
-  readonly files: Readonly<Record<string, string>>
+/** Beyond these, the builder's own cache is the quicker way to learn that nothing has changed. */
+const MAX_FILES = 50_000
+const MAX_BYTES = 500e6
+
+export interface ContextSurvey {
+  /** The given rules, followed by one for each of schism's own files and folders. */
+  readonly ignore: string
+  /** Of names, modes and contents, without times. Undefined for a context that is too large. */
+  readonly digest: string | undefined
 }
 
-export const packContext = (folder: string, options: ContextOptions): NodeJS.ReadableStream =>
-  packEntries(listContext(folder, options))
-
-const listContext = async function* (
-  folder: string,
-  { dockerfile, files }: ContextOptions,
-): AsyncGenerator<ArchiveEntry> {
-  const rules = await readIgnored(folder, dockerfile)
-  const visit = async function* (below: string): AsyncGenerator<ArchiveEntry> {
-    for (const inner of (await readdir(join(folder, below))).toSorted()) {
+/** @param ignore the text of the `.dockerignore` that applies */
+export const surveyContext = (folder: string, ignore: string): ContextSurvey => {
+  const rules = parseIgnoreRules(ignore)
+  const ownOutput: string[] = []
+  const found = new Map<string, Stats>()
+  let bytes = 0
+  let isSmall = true
+  const visit = (below: string): void => {
+    for (const inner of unlessForbidden(() => readdirSync(join(folder, below)).toSorted()) ?? []) {
       const name = posix.join(below, inner)
-      const isIgnored = rules.ignores(name) && name !== dockerfile
-      if (Object.hasOwn(files, name) || (isIgnored && !rules.mayKeepBelow(name))) continue
       const path = join(folder, name)
-      const found = await lstat(path)
-      if (hasOnlyOwnOutput(path, found)) continue
-      const entry = isIgnored ? undefined : await describeFile(path, name, found)
-      if (entry !== undefined) yield entry
-      // Like Docker, do not insist on an ignored folder that belongs to another user.
-      if (found.isDirectory() && (!isIgnored || (await succeeds(readdir(path))))) yield* visit(name)
+      const isIgnored = rules.ignores(name)
+      if (isIgnored && !rules.mayKeepBelow(name)) continue
+      const status = unlessForbidden(() => lstatSync(path, { throwIfNoEntry: false }))
+      // A name that is not UTF-8 cannot be opened.
+      if (status === undefined) isSmall &&= !inner.includes('\ufffd')
+      else if (hasOnlyOwnOutput(path, status)) ownOutput.push(name)
+      else {
+        if (!isIgnored) found.set(name, status)
+        bytes += status.size
+        isSmall &&= found.size <= MAX_FILES && bytes <= MAX_BYTES
+        if (status.isDirectory() && !isGitHistory(path) && (isSmall || inner !== 'node_modules')) visit(name)
+      }
     }
   }
-  yield* visit('')
-  for (const [name, text] of Object.entries(files)) yield { header: { name, mode: 0o644, mtime: new Date(0) }, text }
+  visit('')
+  const ownRules = ownOutput.map((name) => `/${name.replaceAll(/[*?[]/g, '[$&]')}`)
+  return { ignore: [ignore, ...ownRules].join('\n'), digest: isSmall ? digestFiles(folder, found) : undefined }
+}
+
+const digestFiles = (folder: string, found: ReadonlyMap<string, Stats>): string => {
+  const hash = createHash('sha256')
+  for (const [name, status] of found) {
+    const content = unlessForbidden(() => readContent(join(folder, name), status))
+    hash.update(`${JSON.stringify([name, status.mode, content?.length])}\n`).update(content ?? '')
+  }
+  return hash.digest('hex')
+}
+
+const readContent = (path: string, status: Stats): string | Buffer => {
+  if (status.isFile()) return readFileSync(path)
+  if (status.isSymbolicLink()) return readlinkSync(path)
+  if (!isGitHistory(path)) return ''
+  // A build may ask Git for its commit or its tags. If Git cannot tell, every change of the folder counts.
+  const { failed, stdout } = execaSync('git', [`--git-dir=${path}`, 'show-ref', '--head', '--tags'], { reject: false })
+  return failed ? `${status.ctimeMs}` : stdout
+}
+
+/** What belongs to another user is no part of the context: a build that needs it fails. */
+const unlessForbidden = <T>(read: () => T): T | undefined => {
+  try {
+    return read()
+  } catch (error) {
+    if (['EACCES', 'EPERM', 'ENOENT'].includes((error as NodeJS.ErrnoException).code!)) return undefined
+    throw error
+  }
 }
 
 interface IgnoreRules {
   ignores(path: string): boolean
-  /** Whether an exception, or the Dockerfile, may lie below an ignored folder. */
+  /** Whether an exception may lie below an ignored folder. */
   mayKeepBelow(folder: string): boolean
 }
 
-/** Reads `<Dockerfile>.dockerignore`, or else the folder's `.dockerignore`. */
-const readIgnored = async (folder: string, dockerfile: string): Promise<IgnoreRules> => {
-  const read = (name: string) => readFile(join(folder, name)).then(decodeText, () => undefined)
-  const text = (await read(`${dockerfile}.dockerignore`)) ?? (await read('.dockerignore')) ?? ''
+const parseIgnoreRules = (text: string): IgnoreRules => {
   const rules = dockerIgnore({ ignorecase: false }).add(text)
   const exceptions = Array.from(text.matchAll(/^\s*!(.*)/gm), ([, pattern]) => posix.join('.', pattern!.trim()))
   // What comes before the first wildcard must fit.
-  const starts = [dockerfile, ...exceptions.map((pattern) => pattern.replace(/[*?[\\].*/, ''))]
+  const starts = exceptions.map((pattern) => pattern.replace(/[*?[\\].*/, ''))
   return {
     ignores: (path) => rules.ignores(path),
     mayKeepBelow: (path) => starts.some((start) => start.startsWith(`${path}/`) || `${path}/`.startsWith(start)),

@@ -33,8 +33,8 @@ USER x`)
     const { text, files } = translateDockerfile(
       'COPY --link --chmod=644 <<one.txt <<"two.txt" /to/\n1\none.txt\n$2\ntwo.txt\nADD --link a b',
     )
-    expect(text).toBe('COPY --chmod=644 .schism-here/1/one.txt .schism-here/2/two.txt /to/\nADD a b')
-    expect(files).toEqual({ '.schism-here/1/one.txt': '1\n', '.schism-here/2/two.txt': '$2\n' })
+    expect(text).toBe('COPY --from=schism-here-documents --chmod=644 1/one.txt 2/two.txt /to/\nADD a b')
+    expect(files).toEqual({ '1/one.txt': '1\n', '2/two.txt': '$2\n' })
   })
 
   test.each([

@@ -6,12 +6,12 @@ import { EnvironmentError } from '../../../base/errors.ts'
 
 interface Translated {
   readonly text: string
-  /** Files that the Dockerfile needs in its context: path → text. */
+  /** Files that the Dockerfile needs in the context `HERE_DOCUMENTS`: path → text. */
   readonly files: Readonly<Record<string, string>>
 }
 
-/** The folder in the build context that holds the files made from here-documents. */
-const FOLDER = '.schism-here'
+/** The name of the further context that holds the files made from here-documents. */
+export const HERE_DOCUMENTS = 'schism-here-documents'
 
 /** Removes the `# syntax=…` line, which would make the builder pull a parser from a registry. */
 export const withoutSyntaxLine = (text: string): string =>
@@ -38,7 +38,7 @@ export const translateDockerfile = (dockerfile: string): Translated => {
     const here = /^(run|copy|add)$/i.test(name) ? takeHereDocuments(rest, lines) : []
     if (here.length === 0) out.push(/^(copy|add)$/i.test(name) ? withoutLink(instruction) : instruction)
     else if (/^run$/i.test(name)) out.push(`${name} ${translateRun(rest, here, shell)}`)
-    else out.push(`${name} ${translateCopy(withoutLink(rest), here, files)}`)
+    else out.push(`COPY --from=${HERE_DOCUMENTS} ${translateCopy(withoutLink(rest), here, files)}`)
   }
   return { text: out.join('\n'), files }
 }
@@ -89,7 +89,7 @@ const translateCopy = (rest: string, here: readonly HereDocument[], files: Recor
     const { name, isLiteral, text } = here[nth++]!
     if (!isLiteral && /\$[\w{]/.test(text))
       throw new EnvironmentError(`Dockerfile: here-document ${name} has variables, which this builder cannot fill in`)
-    const path = `${FOLDER}/${Object.keys(files).length + 1}/${name}`
+    const path = `${Object.keys(files).length + 1}/${name}`
     files[path] = text
     return path
   })

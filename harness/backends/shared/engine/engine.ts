@@ -52,11 +52,33 @@ export const openEngine = (other?: Endpoint): Engine => {
   // Hide the environment from dockerode, which parses DOCKER_HOST itself and rejects some values that `docker` accepts.
   process.env = {}
   try {
-    return new Client(options)
+    return withApiVersion(new Client(options), options.agent)
   } finally {
     process.env = env
   }
 }
+
+const poolsOfEngines = new WeakMap<Engine, ConnectionPool>()
+
+/** dockerode wants the version when it is created, but only the first ping tells which one the engine has. */
+const withApiVersion = (engine: Engine, pool: ConnectionPool): Engine => {
+  const { modem } = engine
+  const dial = modem.dial.bind(modem)
+  modem.dial = (options, callback) => {
+    const send = (): void => void dial({ ...options, path: `/v${pool.api}${options.path}` }, callback)
+    if (pool.api !== undefined) send()
+    else
+      pool
+        .find()
+        .then(send)
+        .catch((error: Error) => callback?.(error, null))
+  }
+  poolsOfEngines.set(engine, pool)
+  return engine
+}
+
+/** @throws NoEngineError */
+export const findEndpoint = (engine: Engine): Promise<Endpoint> => poolsOfEngines.get(engine)!.find()
 
 /** The engine's address, for messages. Until an engine has answered, this is the first candidate. */
 export const engineAddress = (): string => {

@@ -4,14 +4,21 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { execa } from 'execa'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { extract } from 'tar-stream'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { createRunFolder, files } from '../../../../results/store.ts'
+import { createTestFolder, writerIn } from '../../../../results/testing/folders.ts'
+import { decodeText } from '../../../../results/utf8.ts'
 import { removeOldImages } from '../../docker/remove.ts'
+import { readFromEngine } from '../../virtual-time/servers/image-source.ts'
 import { ensureBaseImage, findImageId } from './base-image.ts'
+import { surveyContext } from './context.ts'
 import { baseImage } from './dockerfile.ts'
 import { openEngine } from './engine.ts'
 import { buildFolder } from './folder.ts'
+import { prepareImage } from './images.ts'
 
 const engine = openEngine()
 const { signal } = new AbortController()
@@ -57,6 +64,92 @@ test('an image that copies the whole folder changes with the code, but not with 
   expect(await build()).toEqual(first)
   writeFileSync(join(folder, 'code.js'), '1')
   expect((await build()).id).not.toBe(first.id)
+})
+
+/** Builds an image in a new folder, and reads its files. `lines` has the progress of all builds. */
+const createProject = (tree) => {
+  const [root, lines] = [createTestFolder(tree), []]
+  const request = { progress: (line) => lines.push(line), signal }
+  const make = async (more = {}) => {
+    const build = { folder: root, dockerfile: 'Dockerfile', args: {}, ...more }
+    const image = await prepareImage(engine, 'folder', { build }, request)
+    onTestFinished(() => execa('docker', ['rmi', image.id], { reject: false }).then(() => {}))
+    const found = {}
+    await readFromEngine(image, async (tar) => {
+      for await (const entry of tar.pipe(extract())) found[entry.header.name] = await text(entry)
+    })
+    return found
+  }
+  return {
+    root,
+    write: writerIn(root),
+    make,
+    countBuilds: () => lines.filter((one) => /building from/.test(one)).length,
+  }
+}
+
+test('a project is built again only after a change of a file, a setting or its base image', async () => {
+  const base = `user/base:${process.pid}`
+  const tagBase = (value) => execa('docker', ['build', '--tag', base, '-'], { input: `FROM scratch\nENV A=${value}` })
+  onTestFinished(() => execa('docker', ['rmi', base]).then(() => {}))
+  await tagBase(1)
+  const { root, write, make, countBuilds } = createProject({ Dockerfile: `FROM ${base}\nCOPY . /app`, a: '1' })
+  createRunFolder(join(root, 'results', 'runs'), 'first')
+  expect(Object.keys(await make()).filter((one) => one.startsWith('app/'))).toEqual(['app/', 'app/Dockerfile', 'app/a'])
+  write('a', '1')
+  await make()
+  expect(countBuilds()).toBe(1)
+  write('a', '2')
+  expect((await make())['app/a']).toBe('2')
+  await tagBase(2)
+  await make()
+  await make({ hosts: ['a:10.0.0.1'] })
+  expect(countBuilds()).toBe(4)
+})
+
+test.each([
+  '\ufeff*.log\r\n  b/  \r\n!b/c/*.txt\n# a.txt\n /d/../A.TXT',
+  '**\n!**/*.txt\nb/**/c.txt\n![a-b].log\n!./d/',
+  'b\n!b/c\nb/c/c.log\n?.tx[!t]\n[^a].log\nd/*/\na+.txt\n(a).txt\n{a,b}.txt\n**c.txt',
+])('each file that Docker reads under the rules %j counts for the digest', async (rules) => {
+  const names = ['', 'b/', 'b/c/', 'd/', 'd/.e/'].flatMap((at) =>
+    ['a.txt', 'a.log', 'c.txt', 'c.log'].map((one) => at + one),
+  )
+  const tree = { ...Object.fromEntries(names.map((one) => [one, 'x'])), '.dockerignore': rules }
+  const { root, write, make } = createProject(tree)
+  const found = await make({ text: 'FROM scratch\nCOPY . /' })
+  const digest = () => surveyContext(root, decodeText(Buffer.from(rules))).digest
+  const counted = names.filter((one) => {
+    const before = digest()
+    write(one, 'y')
+    return digest() !== before
+  })
+  const read = names.filter((one) => one in found)
+  expect([read.length > 0, read.length < names.length]).toEqual([true, true])
+  expect(counted).toEqual(expect.arrayContaining(read))
+})
+
+test('further contexts are folders, images and other builds, and a change in one is seen', async () => {
+  const library = createTestFolder({ a: 'library', hidden: '', '.dockerignore': 'hidden' })
+  const other = { build: { folder: library, dockerfile: '', text: 'FROM scratch\nCOPY a /b', args: {} } }
+  const contexts = { library, other, 'alpine:3': `docker-image://${baseImage}` }
+  const { make } = createProject({
+    Dockerfile:
+      'FROM alpine:3 AS tools\nFROM other\nCOPY --from=library . /lib/\nCOPY --from=tools /etc/debian_version /',
+  })
+  const found = await make({ contexts })
+  expect(found).toMatchObject({ b: 'library', 'lib/a': 'library', debian_version: expect.stringMatching(/^12/) })
+  expect(found).not.toHaveProperty('lib/hidden')
+  writerIn(library)('a', 'changed')
+  expect(await make({ contexts })).toMatchObject({ b: 'changed', 'lib/a': 'changed' })
+})
+
+test.each([
+  ['COPY missing /', /does not build: .*"\/?missing":? not found/],
+  ['RUN echo "error: first" >&2; seq 50; exit 3', /does not build: error: first \(".*" failed with exit code 3\)$/],
+  ['WRONG x', /does not build: [^;]*unknown instruction: WRONG/],
+])('the error of %j has its reason', async (step, message) => {
+  await expect(createProject({ Dockerfile: `FROM ${baseImage}\n${step}` }).make()).rejects.toThrow(message)
 })
 
 test('an image whose folder is gone is removed, but not what a user builds on it', async () => {

@@ -3,24 +3,22 @@
  * references are pulled, and folders are built. If two processes build the same image concurrently, both do the work
  * and produce the same tag.
  */
-import { EnvironmentError, messageOf } from '../../../base/errors.ts'
+import { messageOf } from '../../../base/errors.ts'
 import { installNpmPackages, listPinnedPackages, NOT_PINNED, npmLockName } from '../../../base/npm.ts'
 import type { Image, ImageBuild, ImageSource } from '../../../plugin/container.ts'
 import type { Member } from '../../../plugin/members.ts'
 import type { ClusterRequest } from '../../cluster.ts'
 import { defaultRelease } from './apt-sources.ts'
-import { packEntries } from './archive.ts'
 import { ensureBaseImage, findImageId } from './base-image.ts'
 import { type BuildOptions, buildImage, type PreparedImage } from './build.ts'
 import { buildFromConda, renderCondaRecipe } from './conda.ts'
-import { packContext } from './context.ts'
 import { agentPackages, baseImage, computeImageTag, renderDockerfile } from './dockerfile.ts'
-import type { Engine } from './engine.ts'
-import { buildFolder } from './folder.ts'
+import { callEngine, type Engine } from './engine.ts'
+import { buildFolder, IMAGE_CONTEXT } from './folder.ts'
 import { labelKeys } from './labels.ts'
 import { buildFromNpm, renderNpmDockerfile } from './npm.ts'
 import { findCondaFiles, readPins } from './pins.ts'
-import { checkEmulation, chooseImageSources, findArchitecture, toCondaPlatform } from './processor.ts'
+import { checkEmulation, chooseImageSources, findArchitecture, hasPlatform, toCondaPlatform } from './processor.ts'
 import { pullImage } from './pull.ts'
 import { restoreImage, saveImage } from './saved-images.ts'
 
@@ -72,7 +70,7 @@ export const prepareImage = (
   image: ImageSource,
   request: BuildRequest,
 ): Promise<PreparedImage> => {
-  if ('reference' in image) return ensurePulled(engine, image.reference, request)
+  if ('reference' in image) return ensurePulled(engine, image, request)
   if ('packages' in image) return ensureDebianImage(engine, label, image, request)
   if ('modules' in image) return ensureWithModules(engine, label, image, request)
   if ('conda' in image || 'npm' in image) return ensureDownloaded(engine, label, image, request)
@@ -85,16 +83,26 @@ export const findAgentImage = async (engine: Engine, baseId: string): Promise<st
 
 const ensurePulled = async (
   engine: Engine,
-  name: string,
-  { progress, signal }: BuildRequest,
+  image: Extract<ImageSource, { readonly reference: unknown }>,
+  request: BuildRequest,
 ): Promise<PreparedImage> => {
-  const known = await findImageId(engine, name)
-  if (known !== undefined) return { name, id: known }
-  progress(`image ${name}: pulling`, 'build')
-  await pullImage(engine, name, signal)
-  const id = await findImageId(engine, name)
-  if (id === undefined) throw new EnvironmentError(`image ${name} was pulled but is not there`)
-  return { name, id }
+  const { reference, platform } = image
+  const find = async (name: string): Promise<PreparedImage | undefined> => {
+    const found = await callEngine(`inspect image ${name}`, () => engine.getImage(name).inspect(), [404])
+    return found && hasPlatform(found.Architecture, platform) ? { name, id: found.Id } : undefined
+  }
+  // In the containerd store, a name stands for the images of all platforms, and the engine's own comes first.
+  const dockerfile = `FROM ${reference}\n`
+  const nameForPlatform = async (): Promise<string> =>
+    computeImageTag('platform', `${dockerfile}${platform}`, (await findImageId(engine, reference)) ?? '')
+  const known = (await find(reference)) ?? (platform && (await find(await nameForPlatform())))
+  if (known) return known
+  request.progress(`image ${reference}: pulling`, 'build')
+  await pullImage(engine, image, request)
+  return (
+    (await find(reference)) ??
+    buildImage(engine, { dockerfile }, { ...request, name: await nameForPlatform(), platform, args: {}, labels: {} })
+  )
 }
 
 type DebianImage = Extract<Image, { readonly packages: unknown }>
@@ -122,8 +130,7 @@ const installPackages = (
   { progress, signal }: BuildRequest,
 ): Promise<PreparedImage> => {
   progress(`image ${options.name}: building with ${image.packages.join(', ')}`, 'build')
-  const context = packEntries([{ header: { name: 'Dockerfile' }, text: renderDockerfile(image) }])
-  return buildImage(engine, context, { ...options, args: {}, progress, signal })
+  return buildImage(engine, { dockerfile: renderDockerfile(image) }, { ...options, args: {}, progress, signal })
 }
 
 /**
@@ -187,8 +194,7 @@ const ensureWithModules = async (
   if (known !== undefined) return { name, id: known }
   const folder = await installNpmPackages(modules, request)
   progress(`image ${name}: building with ${listPinnedPackages(modules).join(', ')}`, 'build')
-  const context = packContext(folder, { dockerfile: 'Dockerfile', files: { Dockerfile } })
-  return buildImage(engine, context, { name, labels: {}, args: {}, progress, signal })
+  return buildImage(engine, { folder, dockerfile: Dockerfile }, { name, labels: {}, args: {}, progress, signal })
 }
 
 interface Download {
@@ -196,7 +202,7 @@ interface Download {
   readonly isPinned: boolean
   /** The text that is hashed for the image's tag. It includes the pinned digests, so a new pin causes a rebuild. */
   readonly recipe: string
-  build(engine: Engine, options: Omit<BuildOptions, 'args' | 'dockerfile'>): Promise<PreparedImage>
+  build(engine: Engine, options: Omit<BuildOptions, 'args'>): Promise<PreparedImage>
 }
 
 const describeNpm = (base: string, name: string): Download => {
@@ -220,15 +226,18 @@ const describeConda = (base: string, packages: readonly string[], processor: str
   }
 }
 
-/** Always builds, and relies on the engine's cache to skip unchanged steps. */
-const buildFromFolder = (
+const buildFromFolder = async (
   engine: Engine,
   label: string,
   build: ImageBuild,
-  { progress, signal }: BuildRequest,
+  request: BuildRequest,
 ): Promise<PreparedImage> => {
-  const { folder, dockerfile, args, target, text } = build
-  const name = computeImageTag(`own-${label}`, JSON.stringify([dockerfile, text, args, target]), folder)
-  progress(`image ${name}: building from ${folder}`, 'build')
-  return buildFolder(engine, build, { name, progress, signal })
+  const { folder, dockerfile, args, target, text, platform } = build
+  const contexts: Record<string, string> = {}
+  for (const [name, source] of Object.entries(build.contexts ?? {}))
+    contexts[name] =
+      typeof source === 'string' ? source : IMAGE_CONTEXT + (await prepareImage(engine, label, source, request)).name
+  const variant = JSON.stringify([dockerfile, text, args, target, platform, contexts])
+  const naming = { name: computeImageTag(`own-${label}`, variant, folder), progress: request.progress }
+  return buildFolder(engine, { ...build, contexts }, { ...naming, signal: request.signal })
 }

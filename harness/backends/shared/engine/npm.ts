@@ -6,7 +6,6 @@ import { EnvironmentError, UsageError } from '../../../base/errors.ts'
 import { runNpm } from '../../../base/npm.ts'
 import { withTempFolder } from '../../../base/temp-folder.ts'
 import { type BuildOptions, buildImage, type PreparedImage } from './build.ts'
-import { packContext } from './context.ts'
 import type { Engine } from './engine.ts'
 
 export interface NpmPackage {
@@ -52,13 +51,9 @@ export const buildFromNpm = (
   engine: Engine,
   npm: NpmPackage,
   dockerfile: string,
-  options: Omit<BuildOptions, 'args' | 'dockerfile'>,
+  options: Omit<BuildOptions, 'args'>,
 ): Promise<PreparedImage> =>
   withTempFolder(async (folder) => {
     await downloadFromNpm(npm, folder, options.signal)
-    const context = packContext(folder, {
-      dockerfile: 'Dockerfile',
-      files: { Dockerfile: dockerfile },
-    })
-    return buildImage(engine, context, { ...options, args: {} })
+    return buildImage(engine, { folder, dockerfile }, { ...options, args: {} })
   })

@@ -15,6 +15,17 @@ const OTHER_ENGINE = 'use an engine on x86-64'
 export const findArchitecture = async (engine: Engine): Promise<string> =>
   (await callEngine('ask the engine for its processor', () => engine.version())).Arch
 
+const OTHER_NAMES: Readonly<Record<string, string>> = { x86_64: 'amd64', 'x86-64': 'amd64', aarch64: 'arm64' }
+
+/** Whether an image for this processor fits a platform such as `linux/arm64/v8`, if one is given. */
+export const hasPlatform = (processor: string, platform = ''): boolean => {
+  const [wanted] = platform
+    .toLowerCase()
+    .replace(/^linux\/?/, '')
+    .split('/')
+  return !wanted || (OTHER_NAMES[wanted] ?? wanted) === processor
+}
+
 export const toCondaPlatform = (processor: string): string =>
   `linux-${{ amd64: '64', arm64: 'aarch64' }[processor] ?? processor}`
 

@@ -1,64 +1,24 @@
-/** Pulls images. It uses an idle timeout, so a slow registry succeeds and an unreachable one fails quickly. */
+/** Pulls images with the engine's client. */
 import { EnvironmentError } from '../../../base/errors.ts'
-import { findCredentials, parseRegistry } from './credentials.ts'
-import { callEngine, type Engine, EngineRefusal } from './engine.ts'
+import type { ClusterRequest } from '../../cluster.ts'
+import { runClient } from './client.ts'
+import type { Engine } from './engine.ts'
 
-const IDLE_TIMEOUT_MS = 10_000
-
-/** @throws EnvironmentError if there is no progress for 10 s, or the registry refuses */
-export const pullImage = async (engine: Engine, reference: string, signal: AbortSignal): Promise<void> => {
-  const authconfig = await findCredentials(engine, parseRegistry(reference))
-  const silence = new AbortController()
-  const giveUp = () => silence.abort(new Error(`no registry answered within ${IDLE_TIMEOUT_MS / 1000} s`))
-  let timer = setTimeout(giveUp, IDLE_TIMEOUT_MS)
-  const resetTimer = () => {
-    clearTimeout(timer)
-    timer = setTimeout(giveUp, IDLE_TIMEOUT_MS)
-  }
-  const abortSignal = AbortSignal.any([signal, silence.signal])
-  // Race the pull against the abort signal, because dockerode's promise may never settle after an abort.
-  const aborted = new Promise<never>((_, reject) => {
-    abortSignal.addEventListener('abort', () => reject(abortSignal.reason))
-  })
-  const pulled = (async () => {
-    await awaitProgressStream(engine, await engine.pull(reference, { abortSignal, authconfig }), resetTimer)
-  })()
-  pulled.catch(() => {})
-  try {
-    await callEngine(`pull ${reference}`, () => Promise.race([pulled, aborted]))
-  } catch (error) {
-    // The advice for a failed pull does not apply to an unreachable engine.
-    throw error instanceof EngineRefusal ? new EnvironmentError(error.message, 'pull-failed') : error
-  } finally {
-    clearTimeout(timer)
-  }
-}
-
-/** One event of a pull, an import or a build. */
-export interface ProgressEvent {
-  readonly stream?: string
-  readonly status?: string
-  readonly error?: string
-  /** BuildKit's messages. */
-  readonly aux?: unknown
-}
-
-/** Waits for the end of an engine's progress stream. @throws Error with the engine's message */
-export const awaitProgressStream = (
+/** @throws EnvironmentError with the client's reason */
+export const pullImage = async (
   engine: Engine,
-  stream: NodeJS.ReadableStream,
-  onEvent: (event: ProgressEvent) => void = () => {},
-): Promise<void> =>
-  new Promise((resolve, reject) => {
-    stream.on('error', reject)
-    engine.modem.followProgress(
-      stream,
-      (error: Error | null, events: readonly ProgressEvent[]) => {
-        const failure = events?.find((event) => event.error !== undefined)?.error
-        if (error !== null) reject(error)
-        else if (failure !== undefined) reject(new Error(failure))
-        else resolve()
-      },
-      onEvent,
-    )
+  { reference, platform }: { readonly reference: string; readonly platform?: string | undefined },
+  { progress, signal }: Pick<ClusterRequest, 'progress' | 'signal'>,
+): Promise<void> => {
+  const { failed, output } = await runClient(engine, {
+    argv: ['pull', ...(platform === undefined ? [] : [`--platform=${platform}`]), '--', reference],
+    onWait: (line) => progress(`image ${reference}: ${line || 'waiting for its registry'}`, 'build'),
+    signal,
   })
+  if (!failed) return
+  const why = output.trim().split('\n').at(-1)!
+  throw new EnvironmentError(
+    `cannot pull ${reference}: ${why.replace(/^Error( response from daemon)?: /, '')}`,
+    'pull-failed',
+  )
+}

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { packEntries } from './archive.ts'
 import { findImageId } from './base-image.ts'
 import { openEngine } from './engine.ts'
-import { awaitProgressStream } from './pull.ts'
+import { awaitProgressStream } from './progress-stream.ts'
 import { restoreImage, saveImage } from './saved-images.ts'
 
 test('a saved image can be restored after it was removed from the engine', async () => {

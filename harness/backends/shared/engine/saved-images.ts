@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { cacheFolder } from '../../../base/cache-folder.ts'
 import { callEngine, type Engine } from './engine.ts'
-import { awaitProgressStream } from './pull.ts'
+import { awaitProgressStream } from './progress-stream.ts'
 
 const fileOf = (image: string): string => join(cacheFolder('images'), `${image.replaceAll(/[/:]/g, '-')}.tar`)
 

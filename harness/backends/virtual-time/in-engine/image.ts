@@ -92,13 +92,13 @@ export const ensureJobImage = async (
   const { cache, transfer } = containerPaths
   const base = await prepareImage(engine, 'runtimes', source, request)
   const Dockerfile = [
-    `FROM ${base.id}`,
-    `COPY --from=${files.id} /image /`,
+    `FROM ${base.name}`,
+    `COPY --from=${files.name} /image /`,
     ...(hasOwnNode ? [`ENV PATH="${dirname(process.execPath)}:$PATH"`] : []),
     // The user's project may be in /root, and each user of the container needs the other two folders.
     `RUN chmod 755 /root && mkdir -p ${cache}/schism/servers && chmod -R 777 ${cache} ${transfer}`,
   ].join('\n')
-  const recipe = { variant: debian.join(), inputs: [Dockerfile] }
+  const recipe = { variant: debian.join(), inputs: [Dockerfile, base.id, files.id] }
   const image = await ensureLatest(engine, 'virtual-time', recipe, request, (build) =>
     build([{ header: { name: 'Dockerfile' }, text: Dockerfile }]),
   )
@@ -125,7 +125,7 @@ const ensureFilesImage = async (
   const [supervisor, transfer] = [containerPaths.supervisor, containerPaths.transfer].map((path) => `/image${path}`)
   // The supervisor comes first, so that the engine's cache keeps it when only other files change.
   const Dockerfile = [
-    `FROM ${tools.id}`,
+    `FROM ${tools.name}`,
     'COPY supervisor /sources',
     `RUN mkdir -p ${supervisor} ${transfer} && sh /sources/build.sh ${supervisor} && cp /bin/busybox ${transfer}`,
     'COPY image /image',
@@ -149,7 +149,7 @@ const ensureFilesImage = async (
     if (hasOwnNode) yield toEntry(`image${process.execPath}`, process.execPath)
     if (lacksBinding) yield toEntry('binding.tgz', join(folder, readdirSync(folder)[0]!))
   }
-  const inputs = [Dockerfile, digest, hasOwnNode && [process.version, process.execPath]]
+  const inputs = [Dockerfile, tools.id, digest, hasOwnNode && [process.version, process.execPath]]
   return ensureLatest(engine, 'virtual-time-files', { variant: '', inputs }, request, (build) =>
     withTempFolder(async (folder) => {
       const npm = { name: binding, digest: readPins().npm[binding] }

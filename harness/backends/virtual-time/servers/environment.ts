@@ -59,7 +59,8 @@ export const serverEnvironment = async (
     const mounts = jails.flatMap(({ spec: { settings } }) =>
       [...(settings?.binds ?? []), ...(settings?.copies ?? [])].map(({ from }) => from),
     )
-    run.controls.onBuild?.(digestBuild([jails, program, sandbox?.env], mounts, sandbox))
+    const contents = jails.map(({ image, ...jail }) => [jail, image.digest, image.settings])
+    run.controls.onBuild?.(digestBuild([contents, program, sandbox?.env], mounts, sandbox))
     plan = {
       program: { ...program, drivers: [...drivers], sandbox },
       seed,

@@ -1,5 +1,6 @@
 /** Copies the files of a container image into the cache. Nothing of the image runs meanwhile. */
 
+import { hash } from 'node:crypto'
 import {
   chmodSync,
   createReadStream,
@@ -7,6 +8,7 @@ import {
   lstatSync,
   lutimesSync,
   mkdirSync,
+  readFileSync,
   realpathSync,
   rmSync,
   writeFileSync,
@@ -28,6 +30,8 @@ import { type InspectedImage, prepareInEngine, readFromEngine } from './image-so
 
 export interface ImageFiles extends Omit<InspectedImage, 'layers'> {
   readonly folder: string
+  /** Of its files, without their times. Unlike the ID, it stays the same when another engine builds the image. */
+  readonly digest: string
 }
 
 /** All files get this time, so that two builds of an image look the same; s. */
@@ -64,26 +68,39 @@ export const ensureImageFiles = async (
 const ensureCopy = async (inspected: InspectedImage, waiting: WaitOptions): Promise<ImageFiles> => {
   const { layers, ...image } = inspected
   // The images of two systems often differ only in a label, and then share one copy.
-  const name = `files-${computeDigest(JSON.stringify(layers))}`
+  const name = `image-${computeDigest(JSON.stringify(layers))}`
   pinCacheEntry(name)
   const entry = await ensureCacheEntry(name, waiting, async (into, signal) => {
     waiting.progress(`image ${image.name}: copying its files`, 'build')
     chmodSync(into, 0o700)
-    const save = (tar: NodeJS.ReadableStream) => unpack(tar, join(realpathSync.native(into), 'root'), signal)
+    const save = async (tar: NodeJS.ReadableStream) =>
+      writeFileSync(join(into, 'digest'), await unpack(tar, join(realpathSync.native(into), 'root'), signal))
     if (!isInJobContainer()) return readFromEngine(image, save)
     const file = await connectToController().call('copyImage', image.id, signal)
     await save(createReadStream(file)).finally(() => rmSync(file))
   })
-  return { ...image, folder: join(entry, 'root') }
+  return { ...image, folder: join(entry, 'root'), digest: readFileSync(join(entry, 'digest'), 'utf8') }
 }
 
-/** All files belong to the current user, who may read and change them. Devices and set-user-ID bits are dropped. */
-const unpack = async (tar: NodeJS.ReadableStream, root: string, signal: AbortSignal) => {
+/** What package managers write about their own work. It has the date of the build, and no server reads it. */
+const BUILD_RECORDS =
+  /(?:^|\/)(?:var\/log\/(?:apt\/|dpkg\.log$|alternatives\.log$|apk\.log$)|var\/cache\/ldconfig\/|\.npm\/_(?:logs|cacache\/index-v5)\/)/
+
+/**
+ * All files belong to the current user, who may read and change them. Devices and set-user-ID bits are dropped.
+ * @returns the digest of the files
+ */
+const unpack = async (tar: NodeJS.ReadableStream, root: string, signal: AbortSignal): Promise<string> => {
+  const described: string[] = []
   const archive = extract()
   const times = new Map<string, Date | number>([[root, FILE_TIME]])
   const save = async (): Promise<void> => {
     for await (const entry of archive) {
-      const path = createEntry(root, entry.header, await buffer(entry))
+      const content = await buffer(entry)
+      const path = createEntry(root, entry.header, content)
+      const { name, type, mode, linkname } = entry.header
+      if (!BUILD_RECORDS.test(name))
+        described.push(JSON.stringify([name, type, mode, linkname, hash('sha256', content)]))
       // Python compiles a source again if its time has changed.
       if (path !== undefined) times.set(path, path.endsWith('.py') ? entry.header.mtime : FILE_TIME)
     }
@@ -91,6 +108,7 @@ const unpack = async (tar: NodeJS.ReadableStream, root: string, signal: AbortSig
   mkdirSync(root)
   await Promise.all([pipeline(tar, archive as unknown as NodeJS.WritableStream, { signal }), save()])
   for (const [path, time] of times) lutimesSync(path, time, time)
+  return computeDigest(described.toSorted().join())
 }
 
 /**

@@ -116,10 +116,10 @@ const usualSockets = ({ env, platform, home, temp, uid }: ControllerHost): reado
   ].map((path) => `unix://${path}`)
 }
 
-const configFolder = ({ env, home }: ControllerHost): string => env.DOCKER_CONFIG ?? join(home, '.docker')
+export const configFolder = ({ env, home }: ControllerHost): string => env.DOCKER_CONFIG ?? join(home, '.docker')
 
 /** Ignores an unreadable file, as `docker` does. */
-const readJson = (file: string) => {
+export const readJson = (file: string) => {
   try {
     return JSON.parse(decodeText(readFileSync(file)))
   } catch {

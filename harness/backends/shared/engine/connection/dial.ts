@@ -8,6 +8,8 @@ import { type Endpoint, NoEngineError, type TcpEndpoint } from './endpoint.ts'
 import { SshFailure, SshStream } from './ssh.ts'
 
 export interface Connection extends Duplex {
+  /** The newest API version of the engine. It is set by a ping. */
+  api?: string | undefined
   ref(): this
   unref(): this
   setTimeout(ms: number, onIdle: () => void): this
@@ -21,6 +23,13 @@ const deadlineMs = ({ kind }: Endpoint): number => (kind === 'ssh' ? 45_000 : 20
 
 /** The oldest API version that schism supports: that of Docker 20.10 and Podman 4. */
 const OLDEST_API = '1.41'
+/** The newest one that schism was tested with: that of Docker 28.5. */
+const NEWEST_API = '1.51'
+
+const isOlder = (api: string, other: string): boolean => api.localeCompare(other, 'en', { numeric: true }) < 0
+
+/** The version that requests name, so that a new release of the engine does not change its answers. */
+export const chooseApi = ({ api = OLDEST_API }: Connection): string => (isOlder(api, NEWEST_API) ? api : NEWEST_API)
 
 const openStream = (endpoint: Endpoint): Connection => {
   if (endpoint.kind === 'socket') return connect(endpoint.path)
@@ -90,15 +99,15 @@ const ping = (endpoint: Endpoint): Promise<Connection> =>
       const mayBeHttp = 'HTTP/'.startsWith(head.slice(0, 5)) && head.length < 16_384
       if (mayBeHttp && !head.includes('\r\n\r\n')) return
       stream.off('data', onData)
-      settle(findObjection(endpoint, head))
+      stream.api = /^api-version: *(\S+)/im.exec(head)?.[1]
+      settle(findObjection(endpoint, head, stream.api))
     }
     stream.on('data', onData).write('HEAD /_ping HTTP/1.1\r\nHost: localhost\r\n\r\n')
   })
 
-const findObjection = (endpoint: Endpoint, head: string): Error | undefined => {
+const findObjection = (endpoint: Endpoint, head: string, api: string | undefined): Error | undefined => {
   const status = /^HTTP\/1\.\d (\d+)/.exec(head)?.[1]
-  const api = /^api-version: *(\S+)/im.exec(head)?.[1]
-  if (api !== undefined && api.localeCompare(OLDEST_API, 'en', { numeric: true }) < 0)
+  if (api !== undefined && isOlder(api, OLDEST_API))
     return new NoEngineError(
       `the engine at ${describeEndpoint(endpoint)} has API version ${api}, but schism needs ${OLDEST_API}: ` +
         'upgrade to Docker 20.10, Podman 4, or later',

@@ -11,7 +11,7 @@ import { Agent, type ClientRequest, get, type IncomingMessage } from 'node:http'
 import { inspect } from 'node:util'
 import { describeEndpoint, explainConnectionError, readErrorCode } from './advice.ts'
 import type { EngineCandidates } from './choose.ts'
-import { type Connection, dial, dialAndPing } from './dial.ts'
+import { type Connection, chooseApi, dial, dialAndPing } from './dial.ts'
 import { type Endpoint, NoEngineError } from './endpoint.ts'
 import { MAX_SILENCE_MS, Watchdog } from './watchdog.ts'
 
@@ -43,6 +43,8 @@ const reportBreak = (request: ClientRequest, response: IncomingMessage): void =>
 export class ConnectionPool extends Agent {
   /** The chosen engine; undefined until a candidate has answered a ping. */
   endpoint: Endpoint | undefined
+  /** The API version for requests to it. */
+  api: string | undefined
   private finding: Promise<Endpoint> | undefined
   private readonly waiting: { readonly request: ClientRequest; readonly options: unknown }[] = []
   /** Connections that no request has used yet. */
@@ -82,7 +84,9 @@ export class ConnectionPool extends Agent {
     const failures: { readonly endpoint: Endpoint; readonly error: unknown }[] = []
     for (const endpoint of this.listCandidates())
       try {
-        this.keep(await dialAndPing(endpoint))
+        const connection = await dialAndPing(endpoint)
+        this.keep(connection)
+        this.api = chooseApi(connection)
         this.endpoint = endpoint
         return endpoint
       } catch (error) {
