@@ -40,6 +40,10 @@ install_missing() {
   say "installing ${missing[*]}"
   export DEBIAN_FRONTEND=noninteractive
   apt-get update -qq || fail 'apt-get update failed: see the lines above'
+  # Since Debian 13, the client and its builder are packages of their own.
+  if [[ ${missing[0]} == docker.io ]] && apt-cache show docker-cli docker-buildx 2>/dev/null | grep -c '^Package: docker-buildx' >/dev/null; then
+    missing+=(docker-cli docker-buildx)
+  fi
   apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null ||
     fail 'apt-get install failed: see the lines above'
 }

@@ -1,7 +1,7 @@
 /**
  * `node scripts/release/build-image.mjs [--remove]`: builds the image `schism:VERSION` from the Dockerfile, and finds a
  * bug with it. NODE_IMAGE names another base image. If no registry provides the usual one, the base is schism's own
- * Debian image with the Node of this machine. `--remove` removes the images afterwards.
+ * Debian image with the Node and the `docker` of this machine. `--remove` removes the images afterwards.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
@@ -21,20 +21,22 @@ const succeeds = (...argv) => spawnSync('docker', argv, { stdio: 'ignore', timeo
 /** The build must reach the packages as this machine does, so it also gets its registry and its certificates. */
 const buildLocalBase = () => {
   const folder = mkdtempSync(join(tmpdir(), 'schism-base-'))
-  const npm = realpathSync(execFileSync('sh', ['-c', 'command -v npm'], { encoding: 'utf8' }).trim())
+  const locate = (name) => realpathSync(execFileSync('sh', ['-c', `command -v ${name}`], { encoding: 'utf8' }).trim())
+  const npm = locate('npm')
   const registry = execFileSync(npm, ['config', 'get', 'registry'], { encoding: 'utf8' }).trim()
   const lines = [
     'FROM schism/base:bookworm',
     `LABEL ${LABEL}`,
     'RUN apt-get update && apt-get install -y --no-install-recommends libatomic1',
-    'COPY node /usr/local/bin/node',
+    'COPY node docker /usr/local/bin/',
     'COPY npm /usr/local/lib/npm',
-    'RUN ln -s ../lib/npm/bin/npm-cli.js /usr/local/bin/npm',
+    'RUN ln -s ../lib/npm/bin/npm-cli.js /usr/local/bin/npm && mkdir -p /usr/local/libexec/docker',
     `ENV npm_config_registry=${registry}`,
     ...(existsSync(CERTIFICATES) ? ['COPY certificates /opt/', 'ENV NODE_EXTRA_CA_CERTS=/opt/certificates'] : []),
   ]
   try {
     cpSync(process.execPath, join(folder, 'node'), { dereference: true })
+    cpSync(locate('docker'), join(folder, 'docker'))
     cpSync(dirname(dirname(npm)), join(folder, 'npm'), { recursive: true, verbatimSymlinks: true })
     if (existsSync(CERTIFICATES)) cpSync(CERTIFICATES, join(folder, 'certificates'))
     writeFileSync(join(folder, 'Dockerfile'), `${lines.join('\n')}\n`)
@@ -48,7 +50,9 @@ const buildLocalBase = () => {
 const image = `schism:${JSON.parse(readFileSync(join(root, 'package.json'))).version}`
 try {
   const base = process.env.NODE_IMAGE ?? (succeeds('pull', USUAL_BASE) ? USUAL_BASE : buildLocalBase())
-  docker('build', '--force-rm', '--network', 'host', '--build-arg', `NODE_IMAGE=${base}`, '--tag', image, '.')
+  const args = [`NODE_IMAGE=${base}`, ...(base === LOCAL_BASE ? [`DOCKER_IMAGE=${base}`] : [])]
+  docker('build', '--force-rm', '--network', 'host', ...args.map((one) => `--build-arg=${one}`), '--tag', image, '.')
+  docker('run', '--rm', '--network', 'none', '--entrypoint', 'docker', image, '--version')
   const replay =
     'hunt raft --option bug=RA3 --faults partition --shrink-runs 0 --budget 1h --expect violation:stale-read'
   docker('run', '--rm', '--network', 'none', '--workdir', '/work', image, ...replay.split(' '))
