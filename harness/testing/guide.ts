@@ -1,9 +1,10 @@
 /** Follows a page of the docs: writes each file that it shows, and runs each command in its `sh` blocks. */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { split } from 'shlex'
 import { expect } from 'vitest'
+import { createTestFolder } from '../../results/testing/folders.ts'
 import { withTempFolder } from '../base/temp-folder.ts'
 import { commandIn } from './command.ts'
 import { runInTerminal } from './terminal.ts'
@@ -100,4 +101,15 @@ export const runGuideStep = async ({ file, text, place }: Step, at: string): Pro
   if (exitCode === 1) expect(stdout).toMatch(violation)
   if (text.includes(' test ') && exitCode === 0) expect(stdout).toMatch(/^VALID /)
   return cwd
+}
+
+/** All steps of a page, in their order. */
+export const readSteps = (page: string) => readGuide(page).flatMap(({ steps }) => steps)
+
+/** An empty project in which `npx schism` is this checkout's. */
+export const createProject = (): string => {
+  const folder = createTestFolder()
+  mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
+  symlinkSync(join(import.meta.dirname, '../../bin/schism.mjs'), join(folder, 'node_modules/.bin/schism'))
+  return folder
 }

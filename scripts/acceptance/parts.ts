@@ -10,7 +10,7 @@ import type { Part } from './part.ts'
 import { plantedBugs } from './planted-bugs.ts'
 import { realApplications } from './real-applications.ts'
 import { shop } from './shop.ts'
-import { listTestChecks } from './tests.ts'
+import { defineTestCheck, listTestChecks } from './tests.ts'
 
 const listSystemParts = async (): Promise<readonly Part[]> =>
   [...(await loadPlugIns('systems'))]
@@ -20,6 +20,17 @@ const listSystemParts = async (): Promise<readonly Part[]> =>
       return { name, checks }
     })
 
+const HUNTS = 'harness/library/test/hunts.acceptance.test.ts'
+
+const longTests: Part = {
+  name: 'long-tests',
+  checks: [
+    { name: 'hunts of the shop', file: HUNTS, title: 'a hunt finds' },
+    { name: 'recipes', file: HUNTS, title: 'each recipe' },
+    { name: 'measurements', file: 'scripts/measure/measurements.acceptance.test.ts' },
+  ].map((tests) => defineTestCheck(tests)),
+}
+
 export const listParts = async (): Promise<readonly Part[]> => [
   ...(await listSystemParts()),
   deployments,
@@ -27,6 +38,7 @@ export const listParts = async (): Promise<readonly Part[]> => [
   otherSuites,
   arm64,
   shop,
+  longTests,
   realApplications,
   plantedBugs('planted-bugs'),
   plantedBugs('blind-bugs'),

@@ -95,7 +95,9 @@ export const TESTS: readonly Tests[] = [
 const listFailures = (stderr: string): readonly string[] =>
   [...stderr.matchAll(/^ FAIL .*?([^>\n]*)\n(?! FAIL)(.*)/gm)].map(([, title, error]) => `${title!.trim()}: ${error}`)
 
-const runTests = async ({ exec, folder }: Context, { file, title }: Tests, system: string): Promise<Outcome> => {
+type TestFile = Omit<Tests, 'covers'>
+
+const runTests = async ({ exec, folder }: Context, { file, title }: TestFile, system: string): Promise<Outcome> => {
   const report = join(folder, 'report.json')
   const { exitCode, stderr } = await exec(
     [
@@ -117,9 +119,11 @@ const runTests = async ({ exec, folder }: Context, { file, title }: Tests, syste
   return { passed: numPassedTests > 0, note: `${pluralize(numPassedTests, 'test')} passed` }
 }
 
+export const defineTestCheck = (tests: TestFile, system = ''): Check => ({
+  name: tests.name,
+  digest: digest([join(root, tests.file)]),
+  run: (context) => runTests(context, tests, system),
+})
+
 export const listTestChecks = (name: string, system: System): readonly Check[] =>
-  TESTS.filter((tests) => tests.covers(name, system)).map((tests) => ({
-    name: tests.name,
-    digest: digest([join(root, tests.file)]),
-    run: (context) => runTests(context, tests, name),
-  }))
+  TESTS.filter((tests) => tests.covers(name, system)).map((tests) => defineTestCheck(tests, name))

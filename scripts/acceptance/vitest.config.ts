@@ -6,7 +6,8 @@ export default defineConfig({
   test: {
     name: 'acceptance',
     root: join(import.meta.dirname, '../..'),
-    include: ['{harness,systems}/**/*.{acceptance,docker}.test.ts'],
+    include: ['{harness,systems,scripts/measure}/**/*.{acceptance,docker}.test.ts'],
+    globalSetup: './scripts/suite/test-folder.ts',
     // Node loads the built code itself.
     server: { deps: { external: [/\/dist\//] } },
     expect: { poll: { timeout: 30_000 } },

@@ -1,27 +1,13 @@
-/** Follows the tutorial and the recipes for applications, each in a new folder. */
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+/** Follows the tutorial for applications and the README, each in a new folder. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { listFindings } from '../../../results/finding.ts'
-import { readGuide, runGuideStep } from '../../testing/guide.ts'
+import { createProject, readSteps, runGuideStep } from '../../testing/guide.ts'
 import { installShop } from '../../testing/shop.ts'
-
-const root = mkdtempSync(join(tmpdir(), 'schism-guides-'))
-afterAll(() => rmSync(root, { recursive: true, force: true }))
 
 /** A hunt and its minimizing take about four minutes of a processor, which other tests share. */
 const TIMEOUT_MS = 30 * 60_000
-
-const createProject = (): string => {
-  const folder = mkdtempSync(join(root, 'project-'))
-  mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
-  const bin = join(import.meta.dirname, '../../../bin/schism.mjs')
-  symlinkSync(bin, join(folder, 'node_modules/.bin/schism'))
-  return folder
-}
-
-const readSteps = (page: string) => readGuide(page).flatMap(({ steps }) => steps)
 
 test(
   'the tutorial finds the double charge, shows its cause, and guards against it',
@@ -56,14 +42,3 @@ test('the test in the README finds the double charge', async () => {
   const text = `BUGS=no-payment-key npx schism test app.schism.js ${words}   # exit code 1: duplicated`
   await runGuideStep({ text }, at)
 })
-
-test(
-  'each recipe finds its mistake',
-  async () => {
-    let at = createProject()
-    const steps = readSteps('guides/applications.md')
-    expect(steps.filter(({ text }) => text.includes('# exit code 1'))).toHaveLength(4)
-    for (const step of steps) at = await runGuideStep(step, at)
-  },
-  TIMEOUT_MS,
-)

@@ -21,26 +21,6 @@ test('the test file has at most 60 lines', () => {
   expect(readFileSync(join(folder, 'shop.schism.js'), 'utf8').split('\n').length).toBeLessThan(61)
 })
 
-// The tutorial hunts the last mistake.
-test.each(SHOP_SEEDED_BUGS.slice(0, -1))(
-  'a hunt finds that $bug breaks the invariant that $invariant',
-  async ({ bug, invariant }) => {
-    // With one job and a seed, the runs come in the same order everywhere. The budget only allows for a slow machine.
-    const { stdout, all } = await schism(bug, 'hunt --jobs 1 --seed 1 --budget 1h --shrink-runs 1 -o settle=3s')
-    const output = stdout.replaceAll(/\s+/g, ' ')
-    expect(output, all).toMatch(new RegExp(`^VIOLATION \\S+ broke the invariant "${invariant}"`))
-    expect(output).toContain('exact in 2 of 2')
-    expect(output, all).toMatch(/what happened .* api → db #\d+/)
-    // The sample may already show a mistake without any fault, and so may a later run, with slow links or after a
-    // delay.
-    expect(output, all).toMatch(
-      /; no faults broken | slow #1 on |request:delay #1|the request "\w.*" from (api|worker) to \w+/,
-    )
-  },
-  // A hunt takes about two minutes of a processor, which other tests share.
-  30 * 60_000,
-)
-
 test('the correct shop passes the same faults, replays byte for byte, and can be checked again', async () => {
   const faults = SHOP_SEEDED_BUGS.map(({ fault }) => fault).join()
   const { stdout, all } = await schism('none', `test ${SHORT} --faults ${faults} -o settle=3s`)
