@@ -33,8 +33,16 @@ for (const output of [process.stdout, process.stderr])
 const entry = new URL('../dist/packed/harness/main.js', import.meta.url)
 // Build schism on first use in a git clone. The npm package is already built.
 if (!existsSync(entry)) {
+  const setup = new URL('../scripts/setup.mjs', import.meta.url)
+  if (!existsSync(setup)) {
+    console.error(
+      'schism: npm installed this copy without building it; install it again with --ignore-scripts=false, ' +
+        'or install the file that "npm pack --ignore-scripts=false GIT_URL" writes',
+    )
+    process.exit(253)
+  }
   console.error('schism: first use of this clone: installing its packages and building it')
-  const { build } = await import('../scripts/setup.mjs')
+  const { build } = await import(setup.href)
   build()
 }
 uncaught = await import(new URL('base/uncaught.js', entry).href)

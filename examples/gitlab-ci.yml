@@ -20,7 +20,7 @@ variables:
   image: node:26-bookworm
   before_script:
     - git clone --depth 1 --branch "$SCHISM_VERSION" "$SCHISM_SOURCE" /tmp/schism
-    - (cd /tmp/schism && npm ci --no-audit --no-fund && npm run build)
+    - (cd /tmp/schism && npm ci --ignore-scripts --no-audit --no-fund && npm run build)
 
 # All findings, tests and hunts in one job. The cache has what the hunts have covered.
 .schism:

@@ -33,6 +33,9 @@ export const run = (command, args, options) => {
  */
 const npm = (command, env) => run(`npm ${command}`, [], { shell: true, stdio: ['ignore', 2, 2], env })
 
+/** A script inherits the flags of the npm command that has called it, such as `npm pack --dry-run`. */
+const IN_THIS_CLONE = '--global=false --dry-run=false --package-lock-only=false'
+
 /** TypeScript's compiler is written in Go, and by default spends a fifth of its time on collecting garbage. */
 export const COMPILER_ENV = { GOGC: '400' }
 
@@ -44,10 +47,12 @@ const mayInstall = () =>
 
 /** Installs the dependencies if they are missing or outdated, then builds. */
 export const build = () => {
-  if (modified('node_modules/.package-lock.json') < modified('package-lock.json')) {
+  // An installation with `--omit=dev` is up to date, but has no compiler.
+  const installed = modified('node_modules/typescript') && modified('node_modules/.package-lock.json')
+  if (installed < modified('package-lock.json')) {
     console.error('installing dependencies…')
-    // The scripts would only compile optional native code for connections over SSH.
-    npm('ci --include=dev --ignore-scripts --no-audit --no-fund')
+    // The scripts would build schism a second time, and compile optional native code for connections over SSH.
+    npm(`ci ${IN_THIS_CLONE} --include=dev --ignore-scripts --no-audit --no-fund`)
   }
   console.error('building schism…')
   npm('run --silent build', COMPILER_ENV)

@@ -7,7 +7,7 @@ import { findPlugInFile, listPlugInNames } from '../base/catalog.ts'
 
 const root = join(import.meta.dirname, '../..')
 const packed = join(root, 'dist/packed')
-const drivers = ['amqplib', 'bullmq', 'ioredis', 'mysql2', 'nats', 'pg', 'tarantool-driver', 'undici']
+const drivers = ['amqplib', 'ioredis', 'mysql2', 'nats', 'pg', 'tarantool-driver', 'undici']
 
 /**
  * Runs code in a new process and lists the drivers that it loaded. They are CommonJS, so they all appear in
@@ -16,7 +16,7 @@ const drivers = ['amqplib', 'bullmq', 'ioredis', 'mysql2', 'nats', 'pg', 'tarant
 const listLoaded = (code: string): readonly string[] => {
   const text = `(async () => { ${code} })().then(() => console.log(Object.keys(require.cache).join('\\n')))`
   const files = execFileSync(process.execPath, ['-e', text], { cwd: root, encoding: 'utf8' })
-  return [...drivers, 'dockerode'].filter((name) => files.includes(`/node_modules/${name}/`))
+  return [...drivers, 'dockerode'].filter((name) => new RegExp(`/(node_modules|dist)/${name}/`).test(files))
 }
 
 /**

@@ -21,8 +21,7 @@ beforeAll(async () => {
   const pack = ['pack', '--ignore-scripts', '--json', '--pack-destination', folder]
   const { stdout } = await execa('npm', pack, { cwd: root })
   const [{ filename }] = JSON.parse(stdout)
-  // Some dependencies would compile optional native code. All tests below show that schism works without it.
-  const install = ['install', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund', `./${filename}`]
+  const install = ['install', '--prefer-offline', '--no-audit', '--no-fund', `./${filename}`]
   installed = (await execa('npm', install, { cwd: folder, all: true })).all
   await runGuideStep(sections[0]!.steps[0]!, folder)
 })
@@ -36,7 +35,7 @@ const followSection = async ({ title, steps }: (typeof sections)[number]): Promi
 describe('the guide to testing your own system', () => {
   test('uses a package that installs without scripts and has no dangling source maps', () => {
     expect(installed).toContain('added')
-    expect(installed).not.toMatch(/warn(?! install-scripts)/i)
+    expect(installed).not.toMatch(/warn/i)
     const own = join(folder, 'node_modules', 'schism')
     const names = readdirSync(own, { recursive: true, encoding: 'utf8' })
     expect(names).toContain(join('dist', 'packed', 'harness', 'main.js'))

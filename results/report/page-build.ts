@@ -94,7 +94,7 @@ const bundle = async (sources: string, entry: string) => {
  * Returns a comment with the licence of each bundled package. Reports are shared as single files, so they must include
  * them.
  */
-const quoteLicences = async (inputs: readonly string[]): Promise<string> => {
+export const quoteLicences = async (inputs: readonly string[]): Promise<string> => {
   const folders = inputs.flatMap((path) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? [])
   const comments = [...new Set(folders)].toSorted().map(async (folder) => {
     const file = (await readdir(folder)).find((name) => /^licen[cs]e/i.test(name))

@@ -14,7 +14,7 @@ schism=node_modules/schism/bin/schism.mjs
 # as in the Dockerfile.
 node $schism test etcd --nodes 3 --time-limit 2 --quiet >/dev/null
 node --input-type=module -e "
-  const folder = '$project/node_modules/schism/dist/harness/backends/shared/engine'
+  const folder = '$project/node_modules/schism/dist/packed/harness/backends/shared/engine'
   const [{ ensureBaseImage }, { openEngine }] = await Promise.all([import(folder + '/base-image.js'), import(folder + '/engine.js')])
   await ensureBaseImage(openEngine(), 'trixie', console.error, new AbortController().signal)"
 mkdir base && cp "$(node -p process.execPath)" base/node

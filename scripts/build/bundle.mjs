@@ -6,7 +6,7 @@
 import { dirname, join, relative, sep } from 'node:path'
 import { build } from 'rolldown'
 import { root } from '../setup.mjs'
-import { joinedModules } from './join-modules.mjs'
+import { dockerode, joinedModules } from './join-modules.mjs'
 
 const dist = join(root, 'dist')
 const library = (module) => join(dist, 'harness/library', `${module}.js`)
@@ -69,7 +69,7 @@ const esm = {
 
 // rolldown's own command would list every file that it writes.
 await build(
-  [joinedModules, browser, commonjs, esm].map(({ output, ...options }) => ({
+  [joinedModules, dockerode, browser, commonjs, esm].map(({ output, ...options }) => ({
     ...options,
     cwd: root,
     checks: { ineffectiveDynamicImport: false, pluginTimings: false },

@@ -59,7 +59,6 @@ const programs = listFiles('harness/backends')
   .filter((file) => COPIED.test(file) && !file.includes('testing/'))
   .map((file) => `harness/backends/${file}`)
 for (const path of [...programs, 'locks']) copy(path, `dist/${path}`)
-copy('node_modules/zod/LICENSE', 'dist/packed/joined/zod.LICENSE')
 for (const name of ['fast-check', 'pure-rand']) copy(`node_modules/${name}/LICENSE`, `dist/commonjs/${name}.LICENSE`)
 write('dist/json-schema.json', generateJsonSchema())
 

@@ -5,16 +5,29 @@
  * Every module keeps its path and has a single instance: the file of a joined module only re-exports it. A user's
  * plug-in therefore shares all classes and state with schism. See `harness/base/packed.ts` for how code finds files.
  *
- * Of the npm packages, only those in `BUNDLED` are joined too.
+ * Of the npm packages, only those in `BUNDLED` are joined too, and dockerode gets a bundle of its own.
  */
 import { existsSync, readdirSync } from 'node:fs'
-import { dirname, join, relative, sep } from 'node:path'
+import { basename, dirname, join, relative, sep } from 'node:path'
+import { quoteLicences } from '../../dist/results/report/page-build.js'
 import { root } from '../setup.mjs'
 
 const dist = join(root, 'dist')
 
-/** Most commands load these packages. Each has 40 to 150 files, which take four times as long to load as one bundle. */
-const BUNDLED = ['zod', 'yargs', 'execa']
+const BUNDLED = [
+  // Most commands load these packages. Each has 40 to 150 files, which take four times as long to load as one bundle.
+  'zod',
+  'yargs',
+  'execa',
+  // These depend on packages with install scripts, about which npm would warn. Users do not install them.
+  'bullmq',
+  '@grpc/grpc-js',
+]
+
+/** The bundled packages load these only if they need them. Of these, schism uses and installs only `ioredis`. */
+const OPTIONAL = ['ioredis', 'pg', 'redis', '@valkey/valkey-glide', 'msgpackr-extract']
+
+const isBundled = (name) => BUNDLED.some((one) => name === one || name.startsWith(`${one}/`))
 
 /**
  * The phases in which commands load code. Each pattern matches the modules that a phase loads, together with their
@@ -146,24 +159,54 @@ const schism = {
 
 const isZod = (file) => toModuleName(file).includes('/node_modules/zod/')
 
-/**
- * To import CommonJS, Node first parses every file that it re-exports. That doubles the time that bullmq takes to load.
- */
-const requireBullmq = {
-  name: 'require-bullmq',
-  transform: {
-    filter: { code: /from ['"]bullmq['"]/ },
-    handler: (code) => code.replace(/import (\{[^}]*\}) from ['"]bullmq['"]/, "const $1 = require('bullmq')"),
+/** Writes the licences of the packages in a bundle to a file. */
+const addLicences = (fileName) => ({
+  name: 'add-licences',
+  async generateBundle(_, bundle) {
+    const modules = Object.values(bundle)
+      .flatMap(({ moduleIds = [] }) => moduleIds)
+      .filter((id) => existsSync(id))
+    const source = await quoteLicences(modules.map((file) => file.replaceAll(sep, '/')))
+    this.emitFile({ type: 'asset', fileName, source })
   },
+})
+
+const DOCKERODE = 'dockerode/index.cjs'
+
+/** dockerode is required on first use, so it keeps a file of its own. */
+const requireDockerode = {
+  name: 'require-dockerode',
+  transform: {
+    filter: { code: "require('dockerode')" },
+    handler: (code, file) => {
+      const path = relative(dirname(`packed/${toModuleName(file)}`), DOCKERODE).replaceAll(sep, '/')
+      return code.replaceAll("require('dockerode')", `require('${path}')`)
+    },
+  },
+}
+
+/** schism opens the connections to the engine itself, also with SSH and TLS, and uses no session of BuildKit. */
+const UNUSED_BY_DOCKERODE = ['ssh2', 'split-ca', '@grpc/grpc-js', '@grpc/proto-loader', 'protobufjs']
+
+/** Users do not install dockerode, because some of these packages have install scripts. */
+export const dockerode = {
+  input: 'dockerode',
+  platform: 'node',
+  resolve: { alias: Object.fromEntries(UNUSED_BY_DOCKERODE.map((name) => [name, false])) },
+  plugins: [addLicences('packages.LICENSE')],
+  output: { dir: join('dist', dirname(DOCKERODE)), entryFileNames: basename(DOCKERODE), format: 'cjs' },
 }
 
 export const joinedModules = {
   input: Object.fromEntries(files.map((file) => [toModuleName(file), file])),
   platform: 'node',
   external: (name, from, isResolved) =>
-    from !== undefined && !isResolved && !name.startsWith('.') && !BUNDLED.includes(name) && !isInPackage(from),
+    from !== undefined &&
+    !isResolved &&
+    !name.startsWith('.') &&
+    (isInPackage(from) ? OPTIONAL.includes(name) : !isBundled(name)),
   preserveEntrySignatures: 'allow-extension',
-  plugins: [schism, requireBullmq],
+  plugins: [schism, requireDockerode, addLicences('joined/packages.LICENSE')],
   output: {
     dir: 'dist/packed',
     chunkFileNames: 'joined/[name].js',
