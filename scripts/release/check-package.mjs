@@ -1,6 +1,8 @@
 /**
  * `npm run release:check`: builds and packs both packages, and checks them with publint and attw ("Are the types
- * wrong?"). It also requires that every check of the acceptance run has passed on this engine, builds the image
+ * wrong?"). Then a user who is not root installs schism, from that file and from a git URL.
+ *
+ * It also requires that every check of the acceptance run has passed on this engine, builds the image
  * `schism:VERSION`, and finds a bug with it. `--only-packages` skips these steps.
  */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
@@ -31,8 +33,12 @@ for (const source of ['.', './packages/check']) {
   tool(`attw ${tarball} --profile esm-only --exclude-entrypoints ${dual.join(' ')}`)
 }
 
+const { version } = JSON.parse(readFileSync(join(root, 'package.json')))
+// It is loaded only now, because it needs the dependencies.
+const { installAsUser } = await import('./install-as-user.mjs')
+installAsUser(join(root, folder, `schism-${version}.tgz`))
+
 if (isRelease) {
-  const { version } = JSON.parse(readFileSync(join(root, 'package.json')))
   const image = `schism:${version}`
   run(process.execPath, ['scripts/release/build-image.mjs'])
   // Docker's default profile forbids the supervisor's namespaces, so this also tries virtual time in the engine.
