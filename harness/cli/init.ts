@@ -1,5 +1,7 @@
 /** `schism init`: writes a working example for testing your own system. */
 
+import { createRequire } from 'node:module'
+import { resolve } from 'node:path'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { UsageError } from '../base/errors.ts'
 import { findComposeFiles, scaffoldTest } from '../targets/first-test.ts'
@@ -49,6 +51,16 @@ export const initCommand = defineCommand({
   run: init,
 })
 
+/** In a project without schism, `npx schism` would ask the registry, where the name is not ours. */
+const listInstallSteps = (): readonly string[] => {
+  try {
+    createRequire(resolve('package.json')).resolve('schism/package.json')
+    return []
+  } catch {
+    return ['npm install --save-dev git+https://github.com/OWNER/schism.git   # unless schism is installed globally']
+  }
+}
+
 async function init(args: Arguments<typeof positional & typeof options>): Promise<readonly Conclusion[]> {
   const start = (args.start ?? 'compose') as TemplateName
   const languages = starterLanguages[start]
@@ -66,7 +78,7 @@ async function init(args: Arguments<typeof positional & typeof options>): Promis
   if (args.har !== undefined)
     throw new UsageError('--har: found no compose file to test; expected plain "init" beside one, or --compose')
   const names = writeTemplate(start, process.cwd(), language?.files)
-  const { next } = language ?? starterTemplates[start]
+  const next = [...listInstallSteps(), ...(language ?? starterTemplates[start]).next]
   if (args.json) {
     printJson({ start, files: names, next })
     return [VALID]
@@ -81,7 +93,12 @@ const initTest = (
   { json, quiet, har }: Arguments<typeof options>,
 ): readonly Conclusion[] => {
   const { file, applications, databases, jobs, variables } = scaffoldTest(process.cwd(), composeFiles, har)
-  const next = [...variables.map((name) => `export ${name}=…`), 'npx schism test', 'npx schism hunt']
+  const next = [
+    ...listInstallSteps(),
+    ...variables.map((name) => `export ${name}=…`),
+    'npx schism test',
+    'npx schism hunt',
+  ]
   const advice = [
     `  applications, which take faults: ${applications.join(', ')}`,
     `  databases, whose links take faults: ${databases.join(', ') || 'none'}`,

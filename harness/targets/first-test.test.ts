@@ -63,6 +63,16 @@ test('init tells applications from databases, and writes a test that "schism tes
   })
 })
 
+test('init gives the git URL as the first step, until the project has schism', async () => {
+  const listSteps = async (files: Record<string, string>, ...words: string[]): Promise<readonly string[]> =>
+    JSON.parse((await createProject(files).schism('init', ...words, '--json')).stdout).next
+  const install = /^npm install --save-dev git\+https:\S+\/schism\.git/
+  expect((await listSteps({}, 'system'))[0]).toMatch(install)
+  expect((await listSteps({ 'compose.yaml': COMPOSE }))[0]).toMatch(install)
+  const installed = { 'compose.yaml': COMPOSE, 'node_modules/schism/package.json': '{}' }
+  expect(await listSteps(installed)).toEqual(['npx schism test', 'npx schism hunt'])
+})
+
 test('a test without a list of services chooses the same ones', async () => {
   const text =
     "import { defineTest } from 'schism/test'\nexport default defineTest({ compose: 'c.yaml', actions: { a() {} } })"
