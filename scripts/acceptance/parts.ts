@@ -1,6 +1,7 @@
 /** Lists the parts of `npm run acceptance`. Systems come from the catalog, so a new one needs a record. */
 import { loadPlugIns } from '../../harness/base/catalog.ts'
 import { arm64 } from './arm64/part.ts'
+import { cgroupV2 } from './cgroup-v2/part.ts'
 import { deployments } from './deployments.ts'
 import { discoveryPages, listDiscoveryChecks } from './discoveries.ts'
 import { listKnownBugChecks } from './known-bugs.ts'
@@ -37,6 +38,7 @@ export const listParts = async (): Promise<readonly Part[]> => [
   defineOtherProjects(discoveryPages),
   otherSuites,
   arm64,
+  cgroupV2,
   shop,
   longTests,
   realApplications,

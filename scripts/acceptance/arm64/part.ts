@@ -1,10 +1,6 @@
 /** The tests of virtual time on arm64, in QEMU. No real processor of that kind, and so no Mac, takes part. */
-import { readdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { defineMachinePart } from '../emulator/part.ts'
 import type { Part } from '../part.ts'
-import { digest, root } from '../sources.ts'
-
-const BACKEND = join(root, 'harness/backends/virtual-time')
 
 const listFiles = (...names: readonly string[]) => names.map((name) => `${name}.virtual-time.test.ts`)
 
@@ -12,7 +8,7 @@ const listFiles = (...names: readonly string[]) => names.map((name) => `${name}.
 const LOOPS = 'would spin|a thread that loops'
 
 /**
- * The arguments of `machine.ts`. The tests of disks and the hunts start thousands of processes, for logic that is the
+ * The arguments of `main.ts`. The tests of disks and the hunts start thousands of processes, for logic that is the
  * same on every processor. So only a sample of them runs here.
  */
 const CHECKS = {
@@ -35,24 +31,4 @@ const CHECKS = {
   ],
 }
 
-/** The test files that these arguments name. */
-const listTests = (args: readonly string[]): readonly string[] =>
-  [BACKEND, import.meta.dirname].flatMap((folder) =>
-    readdirSync(folder, { recursive: true, encoding: 'utf8' })
-      .filter((file) => args.some((word) => word.endsWith('.test.ts') && file.endsWith(word)))
-      .map((file) => join(folder, file)),
-  )
-
-export const arm64: Part = {
-  name: 'arm64',
-  runsAlone: true,
-  checks: Object.entries(CHECKS).map(([name, args]) => ({
-    name,
-    digest: digest(listTests(args), args),
-    run: async ({ exec }) => {
-      const script = join(import.meta.dirname, 'machine.ts')
-      const { exitCode, stdout } = await exec([process.execPath, '--import', 'tsx', script, ...args])
-      return { passed: exitCode === 0, note: stdout.trim() }
-    },
-  })),
-}
+export const arm64: Part = defineMachinePart('arm64', CHECKS)

@@ -1,5 +1,5 @@
 /**
- * Real runtimes and servers repeat byte for byte, and go on exactly from a snapshot. `machine.ts` runs this on arm64.
+ * Real runtimes and servers repeat byte for byte, and go on exactly from a snapshot. `main.ts` runs this on arm64.
  */
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -36,7 +36,8 @@ export interface Options {
   readonly catalog: Catalog
   readonly system: string
   readonly nodes: number
-  readonly schedules: number
+  /** The number of schedules with random faults, or the faults that get one schedule each. */
+  readonly schedules: number | readonly string[]
   readonly seed: number
   readonly secondsEach: number
   readonly say: (line: string) => void
@@ -72,8 +73,7 @@ export const randomSchedules = async (options: Options): Promise<readonly Outcom
   try {
     await cluster.awaitReady(READY_MS, never)
     const clean = await readFaultTraces(place)
-    for (let nth = 0; nth < options.schedules; nth++) {
-      const chosen = choose(faults, random(options.seed + nth).fork('faults'))
+    for (const [nth, chosen] of chooseAll(options, faults).entries()) {
       const outcome = await play({ options, system, place, faults: chosen, nth, clean })
       outcomes.push(outcome)
       say(lineOf(nth, outcome))
@@ -122,6 +122,14 @@ const start = async (
     }
   }
 }
+
+const chooseAll = (
+  { schedules, seed }: Options,
+  faults: ReadonlyMap<string, Fault>,
+): readonly ReadonlyMap<string, Fault>[] =>
+  typeof schedules === 'number'
+    ? Array.from({ length: schedules }, (_, nth) => choose(faults, random(seed + nth).fork('faults')))
+    : schedules.map((name) => new Map([[name, requirePlugIn('available fault', faults, name)]]))
 
 /** Picks one to three faults at random. A fault that damages files is never combined with others. */
 const choose = (faults: ReadonlyMap<string, Fault>, draw: Random): ReadonlyMap<string, Fault> => {

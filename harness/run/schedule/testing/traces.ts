@@ -70,7 +70,8 @@ for p in /proc/[0-9]*; do
   sed -n 's/^State:[[:space:]]*\\([TtD]\\).*/stopped/p; s/^TracerPid:[[:space:]]*[1-9].*/traced/p' $p/status 2>/dev/null
 done | grep -v '^$' | sort | uniq
 cg=$(sed -n 's/^[0-9]*:freezer://p' /proc/$1/cgroup)
-cat "/host/cgroup/freezer$cg/freezer.state" 2>/dev/null || true`
+cat "/host/cgroup/freezer$cg/freezer.state" 2>/dev/null ||
+  grep frozen "/host/cgroup$(sed -n 's/^0:://p' /proc/$1/cgroup)/cgroup.events" 2>/dev/null || true`
 
 /** Limits of a process and of its cgroups, for both cgroup versions. */
 const limitsOf = `

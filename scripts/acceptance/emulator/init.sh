@@ -20,5 +20,14 @@ mount -t 9p -o trans=virtio,msize=512000,cache=loose,ro project /root/layers/hos
 mount -t overlay -o lowerdir=/root/layers/host,upperdir=/root/layers/changes,workdir=/root/layers/work project /root/project
 mount -t 9p -o trans=virtio,msize=512000 job /root/job
 
+cat >/root/main.sh <<'END'
 export HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin LANG=C.UTF-8 NO_COLOR=1
-exec /bin/switch_root /root /bin/sh -c 'cd /project; sh /job/run.sh </dev/null; busybox poweroff -f'
+cd /project; sh /job/run.sh </dev/null; busybox poweroff -f
+END
+[ -e /root/usr/lib/systemd/systemd ] || exec /bin/switch_root /root /bin/sh /main.sh
+
+# systemd manages the control groups, as on most users' machines. It starts no other service.
+printf '%s\n' '[Unit]' DefaultDependencies=no '[Service]' 'ExecStart=/bin/sh /main.sh' StandardOutput=tty \
+  TasksMax=infinity >/root/etc/systemd/system/job.service
+echo 0123456789abcdef0123456789abcdef >/root/etc/machine-id
+exec /bin/switch_root /root /usr/lib/systemd/systemd --unit=job.service

@@ -8,7 +8,7 @@ import { defineConfig } from 'vitest/config'
 export default defineConfig({
   test: {
     root: join(import.meta.dirname, '../../..'),
-    include: ['harness/backends/virtual-time/**/*.virtual-time.test.ts', 'scripts/acceptance/arm64/*.test.ts'],
+    include: ['{harness,nemesis}/**/*.{virtual-time,docker}.test.ts', 'scripts/acceptance/*/*.test.ts'],
     setupFiles: ['./scripts/suite/set-up.ts'],
     env: { SCHISM_HOSTILE_CALLS: '10000' },
     server: { deps: { external: [/\/dist\//] } },
