@@ -8,8 +8,9 @@ if [ -n "$path" ]; then
   group=/host/cgroup/blkio$path
 else
   group=/host/cgroup$(sed -n 's/^0:://p' "/proc/$3/cgroup")
-  [ -w "$group/io.max" ] || mount -o remount,bind,rw /host/cgroup
 fi
+# The agent gets the control groups read-only. Since Docker 25, that includes each hierarchy of version 1.
+[ -w "$group/cgroup.procs" ] || mount -o remount,bind,rw "$(findmnt -no TARGET -T "$group" | tail -1)"
 
 if [ "$1" = measure ]; then
   echo $$ > "$group/cgroup.procs"
