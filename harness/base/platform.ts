@@ -112,7 +112,7 @@ export const isNodePortable = (): boolean => {
 }
 
 /** The minor version of glibc in Debian 12. */
-const DEBIAN_GLIBC = 36
+export const DEBIAN_GLIBC = 36
 
 /** Called in a helper from `forkHelper`: kills it and its children, except those that are helpers themselves. */
 export const killOwnTree = (): void => void process.kill(isWindows ? process.pid : -process.pid, 'SIGKILL')

@@ -1,7 +1,9 @@
 /** Finds out what a `--program` or a client program needs in a job container, and refuses one that cannot run there. */
-import { closeSync, openSync, readSync } from 'node:fs'
-import { basename, dirname, extname, resolve } from 'node:path'
+import { accessSync, closeSync, constants, openSync, readSync } from 'node:fs'
+import { basename, delimiter, dirname, extname, isAbsolute, join, resolve } from 'node:path'
 import { splitCommand } from '../../../../results/command-line.ts'
+import { isInside } from '../../../../results/platform.ts'
+import { collectErrorMessages } from '../../../base/errors.ts'
 import { isFile } from '../../../base/platform.ts'
 import type { Target } from '../../backend.ts'
 
@@ -23,6 +25,9 @@ const RUNTIME_PACKAGES: ReadonlyMap<string, readonly string[]> = new Map(
   }),
 )
 
+/** These need their whole installation, and build a program that the user could give instead. */
+const BUILD_TOOLS = ['go', 'cargo', 'dotnet', 'zig', 'make']
+
 const RUNTIMES_BY_ENDING: Readonly<Record<string, string>> = { '.py': 'python3', '.rb': 'ruby' }
 
 /** The numbers by which an ELF header names the processors. */
@@ -33,8 +38,8 @@ const HEAD_BYTES = 4096
 
 /** The words of the user's own command that runs under the supervisor; empty if there is none. */
 export const listCommandWords = ({ spec: { userSystem }, source }: Target, cwd = process.cwd()): readonly string[] => {
-  const isProgram = typeof userSystem === 'object' && 'program' in userSystem
-  const command = isProgram ? userSystem.program : source?.protocol === 'stdio' && source.command
+  const hasProgram = typeof userSystem === 'object' && 'program' in userSystem
+  const command = hasProgram ? userSystem.program : source?.protocol === 'stdio' && source.command
   if (!command) return []
   const locate = (word: string): string => {
     // The container has its own runtime at that path.
@@ -44,8 +49,12 @@ export const listCommandWords = ({ spec: { userSystem }, source }: Target, cwd =
   }
   const words = (isFile(resolve(cwd, command)) ? [command] : splitCommand(command)).map(locate)
   // A wrapper script may start a program that was built for this host.
-  const wrapped = words.filter(isFile).flatMap((file) => readShellScript(file).match(/\.\.?\/[\w./-]+/g) ?? [])
-  return [...words, ...wrapped.map(locate).filter(isFile)]
+  const scripts = words.filter(isFile).map(expandShellScript)
+  const findAll = (pattern: RegExp) => scripts.flatMap((text) => text.match(pattern) ?? []).map(locate)
+  const installed = findAll(/(?<![\w./-])\/(?!(usr\/)?s?bin\/)[\w./+-]+/g).filter(
+    (path) => isProgram(path) && (isInside(cwd, path) || !RUNTIME_PACKAGES.has(basename(path))),
+  )
+  return [...words, ...findAll(/(?<![\w./-])\.\.?\/[\w./-]+/g).filter(isFile), ...installed]
 }
 
 const readHead = (file: string): Buffer => {
@@ -69,11 +78,34 @@ const findPlatform = (file: string): string | undefined => {
   return head.toString('latin1', 0, 2) === 'MZ' ? 'Windows' : undefined
 }
 
+const isProgram = (path: string): boolean =>
+  isFile(path) &&
+  collectErrorMessages(() => accessSync(path, constants.R_OK | constants.X_OK)).length === 0 &&
+  findPlatform(path) !== undefined
+
 const readFirstLine = (file: string): string => /^#!(.*)/.exec(readHead(file).toString())?.[1] ?? ''
 
 /** Returns the beginning of a shell script; empty for any other file. */
 const readShellScript = (file: string): string =>
   extname(file) === '.sh' || /\b(ba)?sh\b/.test(readFirstLine(file)) ? readHead(file).toString() : ''
+
+/**
+ * Guesses the paths in a shell script without running it. A command or an unknown variable, as in `$(dirname "$0")/lib`
+ * or `$HERE/lib`, is taken for the script's folder.
+ */
+const expandShellScript = (file: string): string =>
+  readShellScript(file)
+    .replace(/^\s*#.*/gm, '')
+    .replace(/\$\((?:[^()]|\([^()]*\))*\)|\$\{(\w+)[^}]*\}|\$(\w+)/g, (_, braced?: string, plain?: string) =>
+      String(process.env[braced ?? plain ?? ''] ?? dirname(resolve(file))),
+    )
+    .replace(/["']/g, '')
+
+/** The values of LD_LIBRARY_PATH that a command or its wrapper scripts set. */
+export const listLibraryPaths = (words: readonly string[]): readonly string[] =>
+  [...words, ...words.filter(isFile).map(expandShellScript)].flatMap(
+    (text) => text.match(/(?<=\bLD_LIBRARY_PATH=)[^\s;]+/g) ?? [],
+  )
 
 /** The words by which a script may start a runtime: those of its first line, or all those of a shell script. */
 const listScriptWords = (file: string): readonly string[] => [
@@ -92,6 +124,7 @@ export const listRuntimePackages = (words: readonly string[]): readonly string[]
  */
 export const usesHostPackages = (words: readonly string[]): boolean =>
   listRuntimePackages(words).length > 0 ||
+  listInstalledPrograms(words).length > 0 ||
   words.some((word) => /^(ba)?sh$/.test(word) || (isFile(word) && readShellScript(word) !== ''))
 
 /** Skips `env` and its variables. */
@@ -102,8 +135,30 @@ const findCommand = (words: readonly string[]): string | undefined =>
 const findInterpreter = (file: string): string | undefined => {
   const words = readFirstLine(file)
     .split(/\s+/)
-    .map((word) => basename(word))
+    .map((word) => word.replace(/^(\/usr)?\/bin\/(?=env$)/, ''))
   return findCommand(words.filter((word) => word !== '' && !word.startsWith('-')))
+}
+
+/** The name or the path of the program that a command starts, unless the command has its file as a word. */
+const findStarted = (words: readonly string[]): string | undefined => {
+  const first = findCommand(words)
+  return first !== undefined && isFile(first) ? findInterpreter(first) : first
+}
+
+/** Finds a program of this host by its name or path. Returns undefined if the container has its own. */
+const findInstalled = (command: string): string | undefined => {
+  if (RUNTIME_PACKAGES.has(command.replace(/^(\/usr)?\/bin\//, '')) || BUILD_TOOLS.includes(command)) return undefined
+  const folders = (process.env.PATH ?? '').split(delimiter).filter(isAbsolute)
+  const file = (command.includes('/') ? [command] : folders.map((folder) => join(folder, command))).find(isFile)
+  return file !== undefined && isProgram(file) && findPlatform(file)!.startsWith('Linux') ? resolve(file) : undefined
+}
+
+/** The programs of this host that a command starts without naming their files: from the PATH, or as interpreters. */
+export const listInstalledPrograms = (words: readonly string[]): readonly string[] => {
+  const files = words.filter(isFile)
+  const executed = files.flatMap((file) => readShellScript(file).match(/(?<=^\s*exec +)[\w.+-]+(?=\s|$)/gm) ?? [])
+  const commands = [findStarted(words), ...files.map(findInterpreter), ...executed]
+  return [...new Set(commands.flatMap((command) => (command && findInstalled(command)) || []))]
 }
 
 /**
@@ -125,9 +180,10 @@ export const whyCommandCannotRun = (words: readonly string[], processor: string)
       : `build it for ${wanted}, as "GOOS=linux GOARCH=${processor} go build" does`
     return refuse(`but ${file} was built for ${platform === wanted ? 'this host' : platform}: ${advice}`)
   }
-  const first = findCommand(words)
-  const command = first !== undefined && isFile(first) ? findInterpreter(first) : first
-  if (command === undefined || RUNTIME_PACKAGES.has(command)) return undefined
+  const started = findStarted(words)
+  if (started === undefined) return undefined
+  const [command, installed] = [basename(started), findInstalled(started)]
+  if (RUNTIME_PACKAGES.has(command) || (installed !== undefined && findPlatform(installed) === wanted)) return undefined
   const known = [...RUNTIME_PACKAGES.keys()].join(', ')
   return refuse(`which has no ${command}: give a program for ${wanted}, or use one of ${known}`)
 }

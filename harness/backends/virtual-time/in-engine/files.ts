@@ -3,12 +3,15 @@
  * here.
  */
 import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs'
-import { dirname, join, posix } from 'node:path'
+import { dirname, join, posix, resolve } from 'node:path'
 import { type ArchiveEntry, describeFile } from '../../shared/engine/archive.ts'
 
 /** Lists a folder and the folders above it, the nearest first. */
 export const listAncestors = (folder: string): readonly string[] =>
   dirname(folder) === folder ? [folder] : [folder, ...listAncestors(dirname(folder))]
+
+/** In Debian's images, /bin, /sbin, /lib and /lib64 are links to folders of /usr. */
+export const toMergedPath = (path: string): string => path.replace(/^\/(s?bin|lib|lib64)\//, '/usr$&')
 
 /** Decides whether a file or folder below a root is left out. */
 export type IsSkipped = (path: string, found: Stats) => boolean
@@ -66,6 +69,17 @@ export class FileSet {
     if (existsSync(path)) this.addTree(this.resolve(path), isSkipped)
   }
 
+  /** Adds a library by the path at which a loader has found it. That path may lead through `..`. */
+  addLibrary(path: string): void {
+    const real = realpathSync.native(path)
+    this.addTree(real)
+    if (resolve(path) !== real) this.links.set(resolve(path), real)
+    for (const { index } of path.matchAll(/\/\.\.(?=\/)/g)) {
+      const folder = realpathSync.native(path.slice(0, index))
+      this.files.set(folder, statSync(folder))
+    }
+  }
+
   private resolve(path: string): string {
     const real = realpathSync.native(path)
     if (real !== path) this.links.set(path, real)
@@ -101,6 +115,7 @@ export class FileSet {
       // The link above it leads to the real file, which this link would replace.
       if (listAncestors(dirname(path)).some(isLink)) continue
       const name = toName(path)
+      if (name === toName(folder)) continue
       const linkname = posix.relative(posix.dirname(name), toName(folder))
       yield { header: { name, type: 'symlink', linkname } }
     }

@@ -13,7 +13,7 @@ import { openEngine } from '../../shared/engine/engine.ts'
 import { ensureDebianImage } from '../../shared/engine/images.ts'
 import { RIGHTS } from './container.ts'
 import { tryRights } from './host.ts'
-import { BUILD_TOOLS, ensureJobImage } from './image.ts'
+import { BASIC_PACKAGES, BUILD_TOOLS, ensureJobImage } from './image.ts'
 
 const root = join(import.meta.dirname, '../../../..')
 const [cwd, tools] = ['project-', 'tools-'].map((name) => mkdtempSync(join(tmpdir(), name))) as [string, string]
@@ -30,19 +30,8 @@ const isolatedEngine = (action: string, ...images: readonly string[]) =>
 const docker = async (...words: readonly string[]): Promise<string> =>
   (await execa('docker', words, { env: engineVariables })).stdout
 
-const ENGINE_LIBRARY = join(tools, 'libstdc++.so.6')
-
-/**
- * Runs schism with the engine's C++ library in the place of the host's. With that of GCC 16, Node makes its first
- * system calls in another order, and so it is another program with other histories.
- */
-const onHost = (...words: readonly string[]) => {
-  const { sharedObjects } = process.report.getReport() as { sharedObjects: readonly string[] }
-  const own = sharedObjects.find((path) => path.includes('/libstdc++.'))!
-  const script = 'mount --bind "$0" "$1" && shift && exec "$@"'
-  const argv = ['--mount', 'sh', '-c', script, ENGINE_LIBRARY, own, ...command, ...words]
-  return execa('unshare', argv, { cwd, reject: false, all: true })
-}
+const onHost = (...words: readonly string[]) =>
+  execa(command[0], [command[1], ...words], { cwd, reject: false, all: true })
 
 const inEngine = (...words: readonly string[]) =>
   execa(join(tools, 'without-ptrace'), [...command, ...words], {
@@ -75,15 +64,12 @@ describe.skipIf(process.getuid?.() !== 0)('virtual time in the engine', () => {
     const images = [baseImage]
     for (const [label, packages] of [
       ['compiler', BUILD_TOOLS.packages],
-      ['runtimes', ['libstdc++6', 'libatomic1']],
-      ['runtimes', ['libstdc++6', 'libatomic1', 'gdb']],
-      ['runtimes', ['libstdc++6', 'libatomic1', 'perl']],
+      ['runtimes', BASIC_PACKAGES],
+      ['runtimes', [...BASIC_PACKAGES, 'gdb']],
+      ['runtimes', [...BASIC_PACKAGES, 'perl']],
       ['etcd', ['etcd-server']],
     ] as const)
       images.push((await ensureDebianImage(openEngine(), label, { packages }, building)).name)
-    const readLibrary = ['sh', '-c', 'cat /usr/lib/*/libstdc++.so.6']
-    const options = { stdout: { file: ENGINE_LIBRARY }, encoding: 'buffer' } as const
-    await execa('docker', ['run', '--rm', '--network=none', images[2]!, ...readLibrary], options)
     engineVariables = parseEnv((await isolatedEngine('up', ...images)).stdout)
   }, 1_200_000)
 
@@ -106,7 +92,7 @@ describe.skipIf(process.getuid?.() !== 0)('virtual time in the engine', () => {
     expect(exitCode, stderr).toBe(0)
     expect(stdout).toMatch(/^n2 \d+ .*once\.mjs\n.*gdb$/m)
     expect(stderr).toMatch(/stopped at .* event 5 .*stopped at .* event 3 /s)
-    // It also builds the images of the engine, which takes six minutes on a quiet host.
+    // It also builds the images of the engine, which takes minutes.
   }, 1_500_000)
 
   test('a known bug of a server gives the same history as on the host', async () => {

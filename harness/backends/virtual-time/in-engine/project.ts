@@ -18,7 +18,7 @@ import type { Target } from '../../backend.ts'
 import { hasOnlyOwnOutput } from '../../shared/own-output.ts'
 import { listPlaceholderSpecs } from '../../shared/placeholder-specs.ts'
 import { chooseVariables } from '../variables.ts'
-import { listCommandWords } from './commands.ts'
+import { listCommandWords, listInstalledPrograms } from './commands.ts'
 import { FileSet, type IsSkipped, listAncestors, walkTree } from './files.ts'
 
 /** A larger project is not sent as a whole. */
@@ -159,7 +159,8 @@ export interface Project {
 export const collectProject = async (target: Target, words: readonly string[], cwd: string): Promise<Project> => {
   const set = new FileSet()
   const paths = words.map((word) => resolve(cwd, word)).filter((path) => existsSync(path))
-  const named = paths.filter(isFile)
+  const installed = listInstalledPrograms(listCommandWords(target, cwd))
+  const named = [...paths.filter(isFile), ...installed]
   const systemFiles = listSystemFiles(target).map((path) => resolve(cwd, path))
   // Only code reads files that the run does not name.
   const code = paths.filter((path) => !systemFiles.includes(path)).map((path) => realpathSync.native(path))
@@ -171,7 +172,7 @@ export const collectProject = async (target: Target, words: readonly string[], c
     if (isInside(cwd, path) || isFile(path))
       set.addResolved(path, (inner, found) => isSkipped(inner, found) || isLarge(found))
   for (const path of code.filter(isFile)) addSiblings(set, path)
-  for (const path of systemFiles) set.addResolved(path)
+  for (const path of [...systemFiles, ...installed]) set.addResolved(path)
   for (const file of code.filter((path) => isFile(path) && JAVASCRIPT.test(path))) await addImports(set, file)
   const around = [...new Set(folders.flatMap(listAncestors))]
   const findAround = (names: readonly string[]): readonly string[] =>

@@ -20,9 +20,18 @@ export const containerPaths = {
   supervisor: '/opt/schism-supervisor',
   /** The value of XDG_CACHE_HOME. */
   cache: '/var/cache/job',
+  /** /etc/ld.so.cache leads here, so that the container's user can add the libraries of a program. */
+  loaderCache: '/var/cache/job/ld.so.cache',
   /** A volume that the job container shares with the containers that copy the files of images. */
   transfer: '/.schism-transfer',
 } as const
+
+/** The command that renews the loader's cache. Libraries in these folders take precedence over Debian's. */
+export const buildLdconfigCommand = (folders: readonly string[]): readonly [string, ...string[]] => [
+  '/sbin/ldconfig',
+  ...['-X', '-C', containerPaths.loaderCache],
+  ...folders,
+]
 
 /** A message between the executor and one of its runners. */
 export interface RunnerMessage {
@@ -54,6 +63,7 @@ export interface TrialResult {
 
 export type RelayMethods = {
   tryVirtualTime(): Promise<TrialResult>
+  renewLoaderCache(folders: readonly string[]): Promise<void>
   /** Starts a runner, and returns how it has ended. An abort kills it. */
   fork(request: ForkRequest, signal: AbortSignal): Promise<string>
   send(message: RunnerMessage): void

@@ -2,12 +2,13 @@
  * The main program of a job container. It forks runners for the controller, and ends when the controller's connection
  * closes.
  */
-import type { ChildProcess } from 'node:child_process'
+import { type ChildProcess, execFileSync } from 'node:child_process'
 import { createServer } from 'node:net'
 import { awaitEnd, forkHelper, killOwnTree, killTree } from '../../../base/platform.ts'
 import { whyNoSupervisedServers, whyNoVirtualTime } from '../environment.ts'
 import { SERVICES_SOCKET } from './controller.ts'
 import {
+  buildLdconfigCommand,
   type ControllerMethods,
   type ControllerServices,
   connectRpc,
@@ -23,10 +24,14 @@ const methods: RelayMethods = {
     whyNoPrograms: await whyNoVirtualTime(),
     whyNoServers: await whyNoSupervisedServers(),
   }),
+  renewLoaderCache: async (folders) => {
+    const [command, ...words] = buildLdconfigCommand(folders)
+    execFileSync(command, words, { stdio: 'pipe' })
+  },
   fork: ({ runner, module, cwd, env }, signal) => {
     const child = forkHelper(new URL(`../../../../${module}`, import.meta.url), {
       cwd,
-      env: { ...env, ...process.env, HOME: env.HOME },
+      env: { ...env, ...process.env, HOME: env.HOME, PATH: [env.PATH, process.env.PATH].filter(Boolean).join(':') },
       stderr: 'inherit',
     })
     runners.set(runner, child)

@@ -13,8 +13,10 @@ import { describeEngine, type Engine } from '../../shared/engine/engine.ts'
 import { listCommandWords, listRuntimePackages, whyCommandCannotRun } from './commands.ts'
 import { type Rights, startJobContainer } from './container.ts'
 import { WITHHELD_VARIABLE } from './controller.ts'
-import { FileSet, listAncestors } from './files.ts'
+import { FileSet, listAncestors, toMergedPath } from './files.ts'
+import { addHostPrograms } from './host-programs.ts'
 import { ensureJobImage } from './image.ts'
+import { isHostLike } from './libraries.ts'
 import { collectProject, listBuilds, type Project, pickVariables } from './project.ts'
 import { type ControllerMethods, containerPaths, packMessage, unpackMessage } from './protocol.ts'
 import { createServices } from './services.ts'
@@ -30,11 +32,17 @@ export const openWorkspace = async (
 ): Promise<RemoteWorkspace> => {
   const { target, isInspected, progress } = request
   const words = listCommandWords(target, request.cwd)
-  const refusal = whyCommandCannotRun(words, (await describeEngine(engine)).processor)
+  const { processor } = await describeEngine(engine)
+  const refusal = whyCommandCannotRun(words, processor)
   if (refusal !== undefined) throw new UsageError(`virtual time ${refusal}${request.advise()}`)
   const packages = [...listRuntimePackages(words), ...(isInspected ? ['gdb'] : [])]
   const image = await ensureJobImage(engine, packages, request)
-  const project = await collectProject(target, [...request.files, ...words], request.cwd)
+  const collected = await collectProject(target, [...request.files, ...words], request.cwd)
+  const variables = pickVariables(collected, request.run, process.env)
+  const brought = isHostLike(processor)
+    ? await addHostPrograms(collected, words, request.cwd, image.libraries)
+    : undefined
+  const project = { ...collected, withheld: collected.withheld.filter((path) => !collected.set.files.has(path)) }
   if (project.withheld.length > 0) progress(describeWithheld(project, request.cwd))
   const drivers: string[] = []
   for (const driver of target.system.drivers ?? []) drivers.push(await installNpmPackages(driver.packages, request))
@@ -59,8 +67,14 @@ export const openWorkspace = async (
     methods,
     signal: request.signal,
   })
+  if (brought?.cachedFolders !== undefined)
+    await job.relay.call('renewLoaderCache', brought.cachedFolders).catch(async (error: unknown) => {
+      await job.remove()
+      throw error
+    })
   const env = {
-    ...pickVariables(project, request.run, process.env),
+    ...variables,
+    ...brought?.variables,
     [WITHHELD_VARIABLE]: JSON.stringify(
       project.withheld.slice(0, MAX_COUNTED).map((path) => relativePath(request.cwd, path)),
     ),
@@ -102,7 +116,7 @@ const listFiles = async function* (
   for (const folder of [...folders, ...writableFolders])
     if (!set.files.has(folder) && listAncestors(folder).length > 1)
       yield { header: { name: toContainerPath(folder), type: 'directory', mode: 0o777 } }
-  yield* set.listEntries((path) => toContainerPath(path))
+  yield* set.listEntries((path) => toMergedPath(toContainerPath(path)))
   for (const folder of drivers) {
     const driver = new FileSet()
     driver.addTree(folder)
