@@ -37,7 +37,7 @@ export interface RunCost {
   /** How often the cluster was started, and how often a snapshot was restored. */
   readonly boots: number
   readonly restores: number
-  /** Why the run's start could not be saved, or why a restore has failed. */
+  /** Why the run's start could not be saved or restored: the node, the cause and a remedy. */
   readonly snapshotProblem?: string
 }
 

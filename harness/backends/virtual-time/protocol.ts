@@ -149,7 +149,7 @@ export const EVENTS = {
   stuck: { ...TREE, reason: 'text' },
   difference: { ...TREE, kind: 'text', cause: 'text', text: 'text' },
   dead_end: DEAD_END,
-  snapshots: { problem: 'text', bytes: 'integer' },
+  snapshots: { cause: 'text', remedy: 'text', tree: 'integer', program: 'text', bytes: 'integer' },
   request: { number: 'integer', connection: 'integer', ...REQUEST },
   answer: { number: 'integer', words: 'text' },
   trapped: { id: 'integer', ...REQUEST, packet: 'bytes' },

@@ -2,6 +2,7 @@
 import { availableParallelism, totalmem } from 'node:os'
 import { IdleProcessors } from './idle-processor.ts'
 import { type EventFields, encodeMessage } from './protocol.ts'
+import type { SnapshotObstacle } from './snapshot-obstacles.ts'
 import type { Step } from './steps.ts'
 import { SupervisorProcess } from './supervisor-process.ts'
 
@@ -53,7 +54,7 @@ export class SnapshottingSupervisor extends SupervisorProcess {
    * @param limit the most bytes that the state may take. It may exceed the budget, which applies only to further
    * snapshots.
    */
-  async save(step: Step, limit = Math.min(MAX_BYTES, Math.floor(totalmem() / 8))): Promise<string | undefined> {
+  async save(step: Step, limit = Math.min(MAX_BYTES, Math.floor(totalmem() / 8))): Promise<SnapshotObstacle | undefined> {
     const problem = await this.command(encodeMessage('snapshot', { id: ++this.lastId, limit }))
     if (problem !== undefined) return problem
     this.ids.set(step, this.lastId)
@@ -74,7 +75,7 @@ export class SnapshottingSupervisor extends SupervisorProcess {
   }
 
   /** Returns why the supervisor cannot go back to any of its snapshots, or undefined. */
-  restore(step: Step): Promise<string | undefined> {
+  restore(step: Step): Promise<SnapshotObstacle | undefined> {
     const id = this.ids.get(step)!
     this.ids.delete(step)
     this.ids.set(step, id)
@@ -83,8 +84,8 @@ export class SnapshottingSupervisor extends SupervisorProcess {
 
   private async command(message: readonly Buffer[]) {
     const [reply] = await this.exchange(message)
-    const { problem, bytes } = reply![0]!.values as EventFields<'snapshots'>
+    const { bytes, ...obstacle } = reply![0]!.values as EventFields<'snapshots'>
     this.bytes = bytes
-    return problem || undefined
+    return obstacle.cause === '' ? undefined : obstacle
   }
 }

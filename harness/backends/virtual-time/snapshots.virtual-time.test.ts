@@ -5,7 +5,7 @@ import { milliseconds } from '../../base/clock.ts'
 import { ensureSupervisor } from './build.ts'
 import { SnapshottingSupervisor } from './saving-supervisor.ts'
 import { Step } from './steps.ts'
-import type { Supervisor } from './supervisor.ts'
+import { MOUNTS, type Supervisor } from './supervisor.ts'
 import { type BranchOptions, openJournal, runBranch, runBranches, SHARED } from './testing/branches.ts'
 import { caseSources, ensureCases } from './testing/cases.ts'
 import { mountHostPrograms, runSupervised } from './testing/supervised.ts'
@@ -76,17 +76,40 @@ test('a restore keeps the terminal of a node, with its settings', async () => {
   expect(await runBranches(['sh', '-c', script], { jail, onJail: mountHostPrograms })).toEqual(SHARED)
 })
 
-test.each([
-  ['unsaved_inotify', 'anon_inode:inotify is open'],
-  ['unsaved_waiting_connection', 'a connection waits for its server'],
-  ['unsaved_hard_link', 'first has several names'],
-  ['unsaved_filter_of_thread', 'a thread has its own seccomp filter or rights'],
-  ['unsaved_full_pipe', 'a pipe is congested'],
-  ['unsaved_replaced_socket', 'several sockets have the same path'],
-])('%s is refused, and each run starts from the beginning', async (name, problem) => {
-  const counts = await runBranches(solo(name), { hasJail: true })
+/** Returns what a hunt would print about the last of four runs, none of which may have had a restore. */
+const explainRefusal = async (argv: readonly string[], options: BranchOptions): Promise<string | undefined> => {
+  let last: Supervisor | undefined
+  const onCheckpoint = (supervisor: Supervisor): void => {
+    last = supervisor
+  }
+  const counts = await runBranches(argv, { ...options, owner: { name: 'db', folder: '/tmp' }, onCheckpoint })
   expect(counts.restores).toBe(0)
-  expect(counts.problems).toContain(problem)
+  return last!.cost.snapshotProblem
+}
+
+test.each([
+  ['unsaved_inotify', 'cases on db: it watches files with inotify; turn off live reloading'],
+  ['unsaved_waiting_connection', "cases on db: a connection waits for its server; let the node's health check"],
+  ['unsaved_hard_link', '/tmp/first has several names; let the program copy'],
+  ['unsaved_filter_of_thread', 'cases on db: a thread has its own seccomp filter or rights; turn off'],
+  ['unsaved_full_pipe', 'cases on db: a pipe is congested; let the receiver read it'],
+  ['unsaved_replaced_socket', 'cases on db: several sockets have the same path; give each'],
+  ['unsaved_parent_in_new_session', 'cases on db: the parent of a process has left their session; let the parent'],
+])('%s is refused with a remedy, and each run starts from the beginning', async (name, problem) => {
+  expect(await explainRefusal(solo(name), { hasJail: true })).toContain(problem)
+})
+
+test.each(['/tmp', '/data'])('a refused file in %s has the path that its node sees', async (folder) => {
+  const image = mkdtempSync('/tmp/schism-image-')
+  onTestFinished(() => rmSync(image, { recursive: true }))
+  mkdirSync(join(image, 'tmp'))
+  const onJail = (supervisor: Supervisor): void => {
+    mountHostPrograms(supervisor)
+    supervisor.changeFiles('volume', () => mkdirSync(supervisor.toHostPath(`${MOUNTS}/volume`), { recursive: true }))
+    supervisor.send('mount', { node: 0, source: 'volume', target: '/data' })
+  }
+  const argv = ['sh', '-c', `cd ${folder}; mkdir inner; touch inner/a; ln inner/a inner/b; sleep 1`]
+  expect(await explainRefusal(argv, { jail: { image }, onJail })).toMatch(`db: ${folder}/inner/a has several names; `)
 })
 
 test.each(['leftover_segment', 'leftover_attribute'])(
@@ -105,7 +128,7 @@ test('a run goes on if a snapshot that it has asked for ends the supervisor', as
 test('a state that takes too much memory is refused', async () => {
   const supervisor = new SnapshottingSupervisor(await ensureSupervisor(), ['1', '1000'], '')
   onTestFinished(() => supervisor.close())
-  expect(await supervisor.save(new Step(), 0)).toBe('the run takes more than 0 MB')
+  expect(await supervisor.save(new Step(), 0)).toMatchObject({ cause: 'the run takes more than 0 MB' })
   expect(await supervisor.save(new Step())).toBeUndefined()
 })
 
@@ -166,15 +189,20 @@ test('a run that cannot repeat its remembered beginning fails, and says that it 
   const folder = mkdtempSync('/tmp/schism-input-')
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const journal = openJournal()
+  let problem: string | undefined
+  const onCheckpoint = (supervisor: Supervisor): void => {
+    problem = supervisor.cost.snapshotProblem
+  }
   const run = (text: string) => {
     writeFileSync(join(folder, 'file'), text)
     const mounts = [[folder, '/host']] as const
-    return runBranch(['sh', '-c', 'cat /host/file; read line'], text, { journal, mounts })
+    return runBranch(['sh', '-c', 'cat /host/file; read line'], text, { journal, mounts, onCheckpoint })
   }
   await run('a')
   await expect(run('b')).rejects.toThrow('did not repeat exactly')
   expect(journal.hasMisled).toBe(true)
   expect(await run('c')).toMatchObject({ output: 'c' })
+  expect(problem).toContain('have taken different courses; do not change the files')
 })
 
 test('a supervisor keeps a bounded number of snapshots, and frees the others', async () => {

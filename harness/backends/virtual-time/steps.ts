@@ -1,4 +1,5 @@
 /** The tree in which `journal.ts` remembers runs. */
+import type { SnapshotObstacle } from './snapshot-obstacles.ts'
 import type { Reply } from './supervisor-process.ts'
 
 /** The end of a `run`. */
@@ -51,4 +52,6 @@ export class InitialStep extends Step {
   failures = 0
   /** Whether even a new supervisor has not repeated a run. */
   isUnreliable = false
+  /** Why the runs from here have no snapshot to continue from. */
+  obstacle: SnapshotObstacle | undefined
 }

@@ -22,6 +22,7 @@ import {
   type SupervisorQuery,
 } from './protocol.ts'
 import { findSignalNumber, nameSignal, SIGNAL_EXIT_BASE } from './signals.ts'
+import { describeObstacle } from './snapshot-obstacles.ts'
 import { Timeline } from './timeline.ts'
 import type { ProcessTree, TreeListener, TreeSpec } from './trees.ts'
 
@@ -139,7 +140,9 @@ export class Supervisor implements ClockedProcess {
   }
 
   get cost(): RunCost {
-    return this.timeline.cost
+    const { cost, obstacle } = this.timeline
+    if (obstacle === undefined) return cost
+    return { ...cost, snapshotProblem: describeObstacle(obstacle, this.owners.get(obstacle.tree ?? 0)?.name) }
   }
 
   /**

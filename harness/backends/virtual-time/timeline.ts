@@ -8,6 +8,7 @@ import type { RunCost } from '../controls.ts'
 import { Journal } from './journal.ts'
 import { type EventFields, encodeMessage } from './protocol.ts'
 import { SnapshottingSupervisor } from './saving-supervisor.ts'
+import { type SnapshotObstacle, toSnapshotFailure, UNREPEATABLE_START } from './snapshot-obstacles.ts'
 import { SnapshotPolicy } from './snapshot-places.ts'
 import { type InitialStep, type RunStepResult, Step } from './steps.ts'
 import type { Reply } from './supervisor-process.ts'
@@ -54,7 +55,8 @@ export class Timeline {
   private deadEnds = ''
   /** The steps at which the supervisor could not sample a busy thread, once for each attempt. */
   private readonly failedSamples: number[] = []
-  private readonly starts: { boots: number; restores: number; snapshotProblem?: string } = { boots: 0, restores: 0 }
+  private readonly starts = { boots: 0, restores: 0 }
+  private ownObstacle: SnapshotObstacle | undefined
   /** The system calls of a start that an earlier run has had too. */
   private sharedCalls = 0
   private hasRemembered = false
@@ -95,6 +97,11 @@ export class Timeline {
 
   get cost(): RunCost {
     return { systemCalls: this.calls - this.sharedCalls, ...this.starts }
+  }
+
+  /** Why this run could not save its start, or has had to repeat it. */
+  get obstacle(): SnapshotObstacle | undefined {
+    return this.ownObstacle ?? (this.starts.boots > 0 ? this.start.obstacle : undefined)
   }
 
   /** Sends the commands and a `run`. @throws EnvironmentError if the supervisor fails, or cannot get here again */
@@ -145,7 +152,7 @@ export class Timeline {
     const { counts } = this.journal
     const before = counts.snapshots
     try {
-      return await this.takeSnapshot(this.last)
+      return (await this.takeSnapshot(this.last))?.cause
     } catch (error) {
       await this.recover(error)
       return messageOf(error)
@@ -238,14 +245,15 @@ export class Timeline {
     if (this.closing !== undefined) throw error
     if (this.supervisor?.hasTriedSnapshots) {
       this.journal.noteProblem(messageOf(error))
-      this.starts.snapshotProblem = messageOf(error)
+      this.ownObstacle = toSnapshotFailure(messageOf(error))
       this.journal.counts.failures++
-      this.start.failures++
+      if (++this.start.failures >= MAX_FAILURES) this.start.obstacle = this.ownObstacle
       this.avoidsSnapshots = true
       return this.dropSupervisor()
     }
     if (!(error instanceof Divergence)) throw error
     this.start.isUnreliable = true
+    this.start.obstacle = UNREPEATABLE_START
     this.journal.hasMisled = this.hasRemembered
     const spins = this.deadEnds === '' ? '' : 'a thread spins without a system call, and '
     throw new EnvironmentError(`${spins}the run did not repeat exactly up to there`, 'abandoned')
@@ -279,8 +287,8 @@ export class Timeline {
         this.starts.restores++
         return base
       }
-      this.journal.noteProblem(problem)
-      this.starts.snapshotProblem = problem
+      this.journal.noteProblem(problem.cause)
+      this.ownObstacle = problem
     }
     if (this.supervisor !== undefined) await this.dropSupervisor()
     this.requireOpen()
@@ -319,12 +327,13 @@ export class Timeline {
     return true
   }
 
-  private async takeSnapshot(step: Step): Promise<string | undefined> {
+  private async takeSnapshot(step: Step): Promise<SnapshotObstacle | undefined> {
     if (this.supervisor!.has(step)) return undefined
     const problem = await this.supervisor!.save(step)
     if (problem === undefined) this.journal.counts.snapshots++
-    else this.journal.noteProblem(problem)
-    if (problem !== undefined && step.isBranchPoint) this.starts.snapshotProblem = problem
+    else this.journal.noteProblem(problem.cause)
+    if (problem !== undefined && step.isBranchPoint) this.ownObstacle = problem
+    this.start.obstacle = this.supervisor!.hasSnapshots ? undefined : problem
     this.journal.counts.bytes = this.supervisor!.bytes
     step.isRefused = problem !== undefined
     return problem

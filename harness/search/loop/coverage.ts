@@ -168,7 +168,7 @@ export const describeCoverage = (coverage: Coverage): readonly string[] => {
       .slice(0, 3)
       .map(
         ([why, count]) =>
-          `  a snapshot failed in ${pluralize(count, 'run')}, which costs time: ${printableLine(why, 200)}`,
+          `  a snapshot failed in ${pluralize(count, 'run')}, which costs time: ${printableLine(why, 500)}`,
       ),
     ...(sweep
       ? ['searched systematically:', ...describeLevels(sweep.levels, sweep.scope), ...describeSweep(sweep.units)]

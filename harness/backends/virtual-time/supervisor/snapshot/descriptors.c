@@ -1,5 +1,5 @@
 /* Describes the kernel's objects behind all descriptors of a run, and builds new ones like them. */
-#include "snapshot/snapshot.h"
+#include "snapshot/sockets.h"
 #include <linux/kcmp.h>
 #include <linux/magic.h>
 #include <linux/major.h>
@@ -21,17 +21,17 @@ static void save_pipe(Object *object) {
   object->kind = PIPE;
   object->value = fcntl(object->fd, F_GETPIPE_SZ);
   if (find_file_system(object->fd) != PIPEFS_MAGIC || object->flags & O_DIRECT)
-    return refuse("a FIFO is open");
+    return refuse("start the server directly, or let it use a pipe or a file", "a FIFO is open");
   if ((object->flags & O_ACCMODE) == O_WRONLY || ioctl(object->fd, FIONREAD, &size) || !size)
     return;
   /* The bytes come back without the gaps between them, so a full pipe would have room. */
-  if (size > (long)object->value / 2) return refuse("a pipe is congested");
+  if (size > (long)object->value / 2) return refuse(READ_IT, "a pipe is congested");
   object->unread = (Bytes){allot(size), size};
   if (pipe2(ends, O_CLOEXEC)) fail("cannot create a pipe");
   if (fcntl(ends[0], F_SETPIPE_SZ, object->value) < 0 ||
       tee(object->fd, ends[1], size, SPLICE_F_NONBLOCK) != size ||
       read(ends[0], object->unread.data, size) != size)
-    refuse("a pipe cannot be copied");
+    refuse(READ_IT, "a pipe cannot be copied");
   close(ends[0]);
   close(ends[1]);
 }
@@ -43,19 +43,21 @@ static void describe_special(Object *object, const char *name, const char *info)
     object->eventfd_id = find_field(info, "eventfd-id:", 10);
     object->is_semaphore = find_field(info, "eventfd-semaphore:", 10);
     if (has_eventfd_semaphores && !find_line(info, "eventfd-semaphore:"))
-      refuse("only Linux 6.5 tells which eventfd is a semaphore");
+      refuse(UPGRADE_KERNEL, "only Linux 6.5 tells which eventfd is a semaphore");
   } else if (strstr(name, "[signalfd]")) {
     object->kind = SIGNALFD;
     object->value = find_field(info, "sigmask:", 16);
   } else if (strstr(name, "pidfd")) {
     object->kind = PIDFD;
     object->value = find_field(info, "Pid:", 10);
-    if ((long)object->value <= 0) refuse("the pidfd of an ended process is open");
+    if ((long)object->value <= 0) refuse(BECOME_IDLE, "the pidfd of an ended process is open");
   } else if (strstr(name, "[eventpoll]")) {
     object->kind = EPOLL;
     save_interests(object, info);
+  } else if (strstr(name, "inotify")) {
+    refuse("turn off live reloading, or let it poll", "it watches files with inotify");
   } else if (object->holder || find_file_system(object->fd) != NSFS_MAGIC)
-    refuse("%s is open", name);
+    refuse(CLOSE_IT, "%s is open", name);
 }
 
 /* The supervisor's side lasts as long as its jail. A program's side opens again by its name. */
@@ -73,7 +75,8 @@ static void describe(Object *object, const char *info) {
   mode_t mode = object->status.st_mode;
   object->flags = fcntl(object->fd, F_GETFL);
   bool is_path = object->flags & O_PATH;
-  if (object->flags & O_ASYNC) return refuse("a descriptor sends signals");
+  if (object->flags & O_ASYNC)
+    return refuse("run the server as one process, without O_ASYNC", "a descriptor sends signals");
   if (S_ISSOCK(mode) && !is_path) return save_socket(object);
   if (S_ISFIFO(mode) && !is_path) return save_pipe(object);
   if (S_ISCHR(mode) && save_terminal(object)) return;
@@ -81,8 +84,9 @@ static void describe(Object *object, const char *info) {
   object->kind = NAMED;
   object->place = (JailPath){object->jail, allot_text(name)};
   object->value = find_field(info, "pos:", 10);
-  if (S_ISDIR(mode) && object->value != 0) refuse("%s is being listed", name);
-  if (S_ISCHR(mode) && major(object->status.st_rdev) != MEM_MAJOR) refuse("%s is open", name);
+  if (S_ISDIR(mode) && object->value != 0) refuse(CLOSE_IT, "%s is being listed", name);
+  if (S_ISCHR(mode) && major(object->status.st_rdev) != MEM_MAJOR)
+    refuse(CLOSE_IT, "%s is open", name);
 }
 
 static Object *find_object(int copy, const struct stat *status) {
@@ -90,7 +94,7 @@ static Object *find_object(int copy, const struct stat *status) {
     if (object->status.st_ino != status->st_ino || object->status.st_dev != status->st_dev)
       continue;
     long order = syscall(SYS_kcmp, getpid(), getpid(), KCMP_FILE, copy, object->fd);
-    if (order < 0) refuse("the kernel cannot compare descriptors");
+    if (order < 0) refuse(UPGRADE_KERNEL, "the kernel cannot compare descriptors");
     if (order == 0) return object;
   }
   return NULL;
@@ -112,10 +116,12 @@ void save_table(Table *table, const Process *process) {
   EACH(slot, *table) {
     if (obstacle) return;
     if (process) snapshot->channel = later(snapshot->channel, slot->fd + 1);
-    else if (slot->fd > store) return refuse("the supervisor has too many descriptors");
+    else if (slot->fd > store)
+      return refuse("let the nodes open fewer connections and files, or raise `ulimit -n`",
+                    "the supervisor has too many descriptors");
     struct stat status;
     int copy = process ? borrow(process, slot->fd) : fcntl(slot->fd, F_DUPFD_CLOEXEC, 0);
-    if (fstat(copy, &status)) return refuse("a descriptor cannot be copied");
+    if (fstat(copy, &status)) return refuse("raise `ulimit -n`", "a descriptor cannot be copied");
     char *info = read_proc(process ? process->pid : getpid(), "fdinfo/%d", slot->fd);
     slot->closes_on_exec = find_field(info, "flags:", 8) & O_CLOEXEC;
     save_locks(slot, info);
@@ -131,15 +137,6 @@ void save_table(Table *table, const Process *process) {
     }
     free(info);
   }
-}
-
-static bool leads_to(JailPath place, const struct stat *wanted) {
-  struct stat status;
-  int fd = open_place(place, O_PATH | O_NOFOLLOW);
-  bool is_same =
-      !fstat(fd, &status) && status.st_dev == wanted->st_dev && status.st_ino == wanted->st_ino;
-  close(fd);
-  return is_same;
 }
 
 /* The supervisor may have a file from a jail's mounts, and those may be gone. */
@@ -165,7 +162,14 @@ static bool is_harmless_in_proc(const Object *object) {
   return is_known && !strstr(object->place.path, "/task/");
 }
 
+/* The supervisor holds the other end of a node's connections. */
+void suspect_holder(const Object *object) {
+  if (object->holder) suspect(find_saved(object->holder)->process);
+  else suspect_node(object->socket ? object->socket->node : NULL);
+}
+
 static void save_place(Object *object) {
+  suspect_holder(object);
   const char *path = object->place.path;
   bool is_written = S_ISREG(object->status.st_mode) && (object->flags & O_ACCMODE) != O_RDONLY;
   if (object->status.st_nlink == 0) {
@@ -175,10 +179,12 @@ static void save_place(Object *object) {
     /* A node's input is the sandbox's /dev/null (confine.c). */
     if (!strcmp(path, SANDBOX "/dev/null") && leads_to((JailPath){NULL, path}, &object->status))
       object->place.jail = NULL;
-    else if (object->holder || !find_own_place(object)) refuse("%s is open, and has moved", path);
-  } else if (is_in_proc(object->fd) && !is_harmless_in_proc(object)) refuse("%s is open", path);
+    else if (object->holder || !find_own_place(object))
+      refuse(CLOSE_IT, "%s is open, and has moved", path);
+  } else if (is_in_proc(object->fd) && !is_harmless_in_proc(object))
+    refuse(CLOSE_IT, "%s is open", path);
   else if (is_written && !find_saved_path(&snapshot->files, &object->status))
-    refuse("%s of the host is open for writing", path);
+    refuse(USE_VOLUME, "%s of the host is open for writing", path);
 }
 
 /* Call this after the files are saved. */

@@ -46,30 +46,32 @@ static void plan_to_disarm(Interest *interest, const Object *object) {
   interest->has_fired = is_ready || interest->empty_pipe;
   if (interest->has_fired) interest->events |= EPOLLIN | EPOLLOUT;
   else if (read_option(object->fd, SOL_SOCKET, SO_ACCEPTCONN) <= 0)
-    refuse("an epoll has reported its one event, and that is over");
+    refuse(USE_OTHER_LOOP, "an epoll has reported its one event, and that is over");
 }
 
 static void check_interest(const Object *epoll, Interest *interest, const Table *table) {
   pid_t pid = epoll->holder ?: getpid();
   struct kcmp_epoll_slot place = {epoll->holder_fd, interest->fd};
   if (syscall(SYS_kcmp, pid, pid, KCMP_EPOLL_TFD, interest->fd, &place))
-    refuse("an epoll watches a descriptor that has moved");
+    refuse(USE_OTHER_LOOP, "an epoll watches a descriptor that has moved");
   EACH(slot, *table) {
     if (slot->fd != interest->fd) continue;
-    if (slot->object->kind == EPOLL) refuse("an epoll watches another one");
+    if (slot->object->kind == EPOLL) refuse(USE_OTHER_LOOP, "an epoll watches another one");
     if (!(interest->events & EPOLLERR)) plan_to_disarm(interest, slot->object);
   }
   EACH(other, epoll->interests)
     if (other != interest && (other->data == interest->data || other->fd == interest->fd))
-      refuse("an epoll reports two descriptors alike");
+      refuse(USE_OTHER_LOOP, "an epoll reports two descriptors alike");
 }
 
 /* With NULL, this checks those of the supervisor. */
 void check_epolls(const Table *table, const Process *process) {
   FOR_EACH(Object, epoll, snapshot->objects) {
     if (!is_held_by(epoll, process ? process->pid : 0) || obstacle) continue;
-    if (epoll->interests.count > MAX_READY) refuse("an epoll watches too many descriptors");
-    if (is_at_work(process)) refuse("a process with an epoll is at work");
+    if (epoll->interests.count > MAX_READY)
+      refuse("let the program open fewer connections at its start",
+             "an epoll watches too many descriptors");
+    if (is_at_work(process)) refuse(BECOME_IDLE, "a process with an epoll is at work");
     EACH(interest, epoll->interests) check_interest(epoll, interest, table);
   }
 }

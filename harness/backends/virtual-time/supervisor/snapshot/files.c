@@ -34,6 +34,14 @@ static bool is_same_file(const struct stat *a, const struct stat *b) {
   return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
 }
 
+bool leads_to(JailPath place, const struct stat *wanted) {
+  struct stat status;
+  int fd = open_place(place, O_PATH | O_NOFOLLOW);
+  bool is_same = !fstat(fd, &status) && is_same_file(&status, wanted);
+  close(fd);
+  return is_same;
+}
+
 /* If this folder has the upper folder and the root of an overlay, returns the lower folder. */
 static const char *find_image(const Folder *folder) {
   char path[PATH_MAX];
@@ -119,14 +127,16 @@ static void save_leaf(int folder, SavedFile *file) {
   if (!S_ISREG(file->status.st_mode)) return;
   int fd = openat(folder, file->name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
   if (fd < 0) fail("cannot read %s", file->name);
-  if (has_attributes(fd)) refuse("%s has extended attributes", file->name);
+  if (has_attributes(fd)) refuse_file(NO_ATTRIBUTES, folder, file->name, "has extended attributes");
   file->content = save_content(fd);
   close(fd);
 }
 
 static void save_folder(const Folder *folder, SavedFile *saved) {
-  if (folder->depth > MAX_DEPTH) return refuse("folders are nested too deeply");
-  if (has_attributes(folder->fd)) return refuse("%s has extended attributes", saved->name ?: "/");
+  if (folder->depth > MAX_DEPTH)
+    return refuse_file("use a flatter tree of folders", folder->fd, NULL, "is nested too deeply");
+  if (has_attributes(folder->fd))
+    return refuse_file(NO_ATTRIBUTES, folder->fd, NULL, "has extended attributes");
   list_folder(folder, saved);
   EACH(file, saved->files) {
     if (file->is_mount || file->is_from_image || obstacle) continue;
@@ -136,7 +146,9 @@ static void save_folder(const Folder *folder, SavedFile *saved) {
       leave(&inner);
       continue;
     }
-    if (file->status.st_nlink > 1) refuse("%s has several names", file->name);
+    if (file->status.st_nlink > 1)
+      refuse_file("let the program copy the file instead of linking it", folder->fd, file->name,
+                  "has several names");
     const Region *content = find_content(&file->status);
     if (content) keep_region(file->content = *content);
     else save_leaf(folder->fd, file);

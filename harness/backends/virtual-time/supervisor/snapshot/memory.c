@@ -77,9 +77,10 @@ static void save_own_pages(const Source *source, Mapping *mapping) {
 static void check_mapped_file(MappedFile file) {
   struct stat status;
   int fd = open_place(file.place, O_PATH);
-  if (fstat(fd, &status) || !S_ISREG(status.st_mode)) refuse("%s is mapped", file.place.path);
+  if (fstat(fd, &status) || !S_ISREG(status.st_mode))
+    refuse(CLOSE_IT, "%s is mapped", file.place.path);
   else if (file.is_writable && !find_saved_path(&snapshot->files, &status))
-    refuse("%s of the host is mapped for writing", file.place.path);
+    refuse(USE_VOLUME, "%s of the host is mapped for writing", file.place.path);
   if (file.is_writable) doubt_content(fd);
   close(fd);
 }
@@ -102,7 +103,8 @@ static Mapping describe_mapping(const MapsLine *line, const char *details) {
   char flags[256] = "";
   sscanf(find_line(details, "VmFlags:") ?: "", "VmFlags:%255[^\n]", flags);
   if (strstr(flags, " ht") || strstr(flags, " sl") || strstr(flags, " ss"))
-    refuse("a mapping has the flags%s", flags);
+    refuse("turn off huge pages, sealed memory and shadow stacks", "a mapping has the flags%s",
+           flags);
   const char *key = find_line(details, "THPeligible:");
   key = key ? strchr(key, '\n') + 1 : "";
   return (Mapping){line->start,
@@ -123,7 +125,8 @@ static void save_mapping(const Source *source, const MapsLine *line, const char 
   if (!strcmp(line->path, "[vdso]")) memory->vdso = line->start;
   if (is_of_kernel(line)) return;
   if (line->start < WORK_ADDRESS + WORK_SIZE && line->end > WORK_ADDRESS)
-    return refuse("a process uses the addresses that a restore needs");
+    return refuse("build the program without a sanitizer, or let it reserve less memory",
+                  "a process uses the addresses that a restore needs");
   Mapping *mapping = ADD(memory->mappings);
   *mapping = describe_mapping(line, details);
   bool is_removed = strstr(line->path, " (deleted)"), is_swapped = find_field(details, "Swap:", 10);
@@ -132,7 +135,7 @@ static void save_mapping(const Source *source, const MapsLine *line, const char 
   if (is_removed && !strncmp(line->path, "/SYSV", strlen("/SYSV"))) {
     mapping->kind = SEGMENT;
     mapping->source = line->inode;
-    if (line->offset != 0) refuse("a segment of System V is mapped in parts");
+    if (line->offset != 0) refuse(USE_OTHER_MEMORY, "a segment of System V is mapped in parts");
     return;
   }
   if (is_removed) {

@@ -39,17 +39,18 @@ static void describe_family(SavedProcess *saved, pid_t pid, const char *status, 
   saved->parent = find_field(status, "PPid:", 10);
   if (read_stat_field(stat, 38) != SIGCHLD ||
       syscall(SYS_kcmp, pid, saved->parent, KCMP_VM, 0, 0) == 0)
-    refuse("a process is no ordinary child");
+    refuse(DROP_SANDBOX, "a process is no ordinary child");
   /* A restore gives the terminal to the group of process 1. */
   if (read_stat_field(stat, 7) && read_stat_field(stat, 8) != read_stat_field(stat, 6))
-    refuse("a job has the terminal");
+    refuse("remove `tty: true` from the service", "a job has the terminal");
 }
 
 static const char *read_path(const Process *process, const char *name) {
   char link[32], path[PATH_MAX] = "";
   snprintf(link, sizeof link, "/proc/%d/%s", process->pid, name);
   if (readlink(link, path, sizeof path - 1) < 0 || strstr(path, " (deleted)"))
-    refuse("the program or the folder of a process is gone");
+    refuse("leave both in place while the process runs",
+           "the program or the folder of a process is gone");
   /* The process itself will use this path. */
   const char *inner = process->tree->node->jail ? path : skip_sandbox(path);
   return allot_text(*inner ? inner : "/");
@@ -58,12 +59,13 @@ static const char *read_path(const Process *process, const char *name) {
 static void check_confinement(const Process *process, const char *status) {
   char *own = read_proc(getpid(), "status"), *personality = read_proc(process->pid, "personality");
   if (find_field(status, "Seccomp_filters:", 10) > find_field(own, "Seccomp_filters:", 10) + 1)
-    refuse("a process has its own seccomp filter");
-  if (strcmp(read_path(process, "root"), "/")) refuse("a process has changed its root");
+    refuse(DROP_SANDBOX, "a process has its own seccomp filter");
+  if (strcmp(read_path(process, "root"), "/"))
+    refuse(DROP_SANDBOX, "a process has changed its root");
   if (strtoul(personality, NULL, 16) != ADDR_NO_RANDOMIZE)
-    refuse("a process has another personality");
+    refuse("start the program without `setarch`", "a process has another personality");
   if (find_field(status, "CapAmb:", 16) || find_field(status, "Uid:", 10))
-    refuse("a process has changed its rights");
+    refuse(DROP_SANDBOX, "a process has changed its rights");
   free(own);
   free(personality);
 }
@@ -86,8 +88,9 @@ static struct prctl_mm_map read_layout(const char *stat) {
 void describe_process(SavedProcess *saved, Process *process) {
   pid_t pid = process->pid;
   *saved = (SavedProcess){process, process->tree->node};
+  suspect(process);
   if (!process->program || process->tree->status >= 0)
-    return refuse("a process is starting or ending");
+    return refuse(BECOME_IDLE, "a process is starting or ending");
   char *status = read_proc(pid, "status"), *stat = read_proc(pid, "stat");
   describe_family(saved, pid, status, stat);
   check_confinement(process, status);
@@ -124,10 +127,12 @@ void describe_zombies(void) {
     if (pid <= 1 || find_saved(pid)) continue;
     char *status = read_proc(pid, "status"), *stat = read_proc(pid, "stat");
     SavedProcess zombie = {.status = read_stat_field(stat, 52)};
+    const SavedProcess *parent = find_saved(find_field(status, "PPid:", 10));
+    suspect(parent ? parent->process : NULL);
     describe_family(&zombie, pid, status, stat);
-    const SavedProcess *parent = find_saved(zombie.parent);
     if (!strstr(status, "State:\tZ") || (!WIFEXITED(zombie.status) && zombie.status != SIGKILL))
-      refuse("a signal has ended a process, and its parent does not know yet");
+      refuse("let the parent wait for its children, or give the service `init: true`",
+             "a signal has ended a process, and its parent does not know yet");
     /* The supervisor's own children need no wait. */
     if (parent) zombie.node = parent->node;
     if (parent) *ADD(snapshot->processes) = zombie;
@@ -184,6 +189,7 @@ static void save_attributes(Attributes *attributes, pid_t pid) {
 void save_process(SavedProcess *saved) {
   pid_t pid = saved->id.outer;
   size_t count = 0;
+  suspect(saved->process);
   install_interpreter(pid, INTERPRETER_ADDRESS);
   save_signals(&saved->signals, pid, true);
   FOR_EACH(Thread, thread, threads)
@@ -194,7 +200,8 @@ void save_process(SavedProcess *saved) {
     save_signals(&place->signals, thread->tid, false);
     save_thread(place, thread);
   }
-  if (saved->threads.items->tid != pid) refuse("a process has lost its main thread");
+  if (saved->threads.items->tid != pid)
+    refuse("keep the main thread alive", "a process has lost its main thread");
   save_attributes(saved->attributes, pid);
   save_ready_events(pid);
   save_memory(&saved->memory, saved->process);

@@ -21,7 +21,7 @@ Nameless *save_nameless_file(int fd, const struct stat *status, JailPath place) 
   int own = S_ISREG(file.mode) ? reopen(fd, O_RDONLY) : -1;
   int seals = fcntl(own, F_GET_SEALS);
   file.may_be_sealed = seals == 0;
-  if (own < 0 || seals > F_SEAL_SEAL) refuse("%s is open", place.path);
+  if (own < 0 || seals > F_SEAL_SEAL) refuse(CLOSE_IT, "%s is open", place.path);
   else file.content = save_content(own);
   close(own);
   return add_nameless(file);
@@ -56,12 +56,12 @@ Nameless *save_nameless_memory(pid_t pid, Nameless wanted, long start, long end,
     if (file->inode != wanted.inode || !is_same) continue;
     if (file->is_complete || size <= file->content.size) return file;
     /* `mprotect` splits a mapping. PHP does that for the code of its JIT compiler. */
-    if (offset > file->content.size) refuse("shared memory is mapped with a gap");
+    if (offset > file->content.size) refuse(USE_OTHER_MEMORY, "shared memory is mapped with a gap");
     file->content = grow_region(file->content, size);
     if (!obstacle) save_mapped_part(pid, start, end, file->content.offset + offset, is_swapped);
     return file;
   }
-  if (offset != 0) refuse("shared memory is mapped with a gap");
+  if (offset != 0) refuse(USE_OTHER_MEMORY, "shared memory is mapped with a gap");
   wanted.mode = S_IFREG | 0777;
   wanted.content = reserve_region(size);
   if (!obstacle) save_mapped_part(pid, start, end, wanted.content.offset, is_swapped);
@@ -126,14 +126,17 @@ static const char *read_rows(const char *name) {
 /* With NULL, this looks at the namespace of the programs, which a restore does not replace. */
 void save_segments(const Jail *jail) {
   int own = enter_namespace(jail);
-  if (read_rows("sem") || read_rows("msg")) refuse("a semaphore or a queue of System V exists");
+  suspect_node(jail ? jail->first->tree->node : NULL);
+  if (read_rows("sem") || read_rows("msg"))
+    refuse("choose another kind of lock or queue in the program's settings",
+           "a semaphore or a queue of System V exists");
   for (const char *row = read_rows("shm"); row && row[1] && !obstacle;
        row = strchr(row + 1, '\n')) {
     Segment segment = {jail};
     long size = 0;
     sscanf(row, "%d %d %o %ld", &segment.key, &segment.id, (unsigned *)&segment.mode, &size);
     if (!jail || segment.mode & SHM_DEST || segment.id >= MAX_SEGMENT_ID) {
-      refuse("a segment of System V cannot get its ID again");
+      refuse(USE_OTHER_MEMORY, "a segment of System V cannot get its ID again");
       break;
     }
     char *memory = attach(segment.id);

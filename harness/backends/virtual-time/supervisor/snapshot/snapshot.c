@@ -2,28 +2,15 @@
 #include "snapshot/snapshot.h"
 #include "faults/faults.h"
 #include "scheduler/scheduler.h"
-#include <stdarg.h>
 #include <sys/statvfs.h>
 
 LASTING Snapshot *snapshot;
-LASTING const char *obstacle;
 static LASTING Snapshot *snapshots;
 /* The snapshot of the last restore. The running processes map its pages, so it must stay. */
 static LASTING const Snapshot *origin;
 /* The last one that was saved or restored. contents.c remembers its copies of the files. */
 static LASTING const Snapshot *last_passed;
 static LASTING LIST(Renewal) renewals;
-
-/* Keeps the first reason. */
-void refuse(const char *format, ...) {
-  static char reason[256];
-  if (obstacle) return;
-  va_list arguments;
-  va_start(arguments, format);
-  vsnprintf(reason, sizeof reason, format, arguments);
-  va_end(arguments);
-  obstacle = reason;
-}
 
 static int compare_regions(const void *first, const void *second) {
   const Region *a = first, *b = second;
@@ -62,7 +49,7 @@ static int compare_ages(const void *first, const void *second) {
 /* The checks that cost little come first, and change nothing. */
 static void describe_run(void) {
   if (!has_own_heap() || trace || !open_store())
-    return refuse("this supervisor cannot save itself");
+    return refuse("raise `ulimit -n`", "this supervisor cannot save itself");
   forget_dead_threads();
   FOR_EACH(Thread, thread, threads) check_thread(thread);
   list_descriptors(&snapshot->own_table, getpid());
@@ -79,6 +66,7 @@ static void describe_run(void) {
     save_table(&saved->table, saved->process);
     check_epolls(&saved->table, saved->process);
   }
+  suspect(NULL);
   save_table(&snapshot->own_table, NULL);
   check_epolls(&snapshot->own_table, NULL);
   check_sockets();
@@ -89,12 +77,20 @@ static void check_size(long limit) {
   struct statvfs files = {0};
   statvfs(SANDBOX, &files);
   long size = (files.f_blocks - files.f_bfree) * files.f_frsize;
+  long file_size = size, largest = 0;
   FOR_EACH(Process, process, processes) {
     char *status = read_proc(process->pid, "status");
-    size += find_field(status, "RssAnon:", 10) << 10;
+    long own = find_field(status, "RssAnon:", 10) << 10;
     free(status);
+    size += own;
+    if (own > later(largest, file_size)) suspect(process);
+    largest = later(largest, own);
   }
-  if (size > limit) refuse("the run takes more than %ld MB", limit >> 20);
+  if (size > limit)
+    refuse(largest > file_size ? "give this program a smaller heap or cache"
+                               : "let the nodes start with smaller files",
+           "the run takes more than %ld MB", limit >> 20);
+  suspect(NULL);
 }
 
 /* Returns whether saving has damaged the run. */
@@ -109,9 +105,11 @@ static bool save_run(long limit) {
     last_passed = snapshot;
   }
   save_places();
+  suspect(NULL);
   if (!obstacle) save_last_ids();
   EACH(saved, snapshot->processes)
     if (saved->process && !obstacle) save_process(saved);
+  suspect(NULL);
   if (!obstacle) save_ready_events(0);
   bool is_damaged = !obstacle && take_from_sockets();
   close_copies();
@@ -120,11 +118,10 @@ static bool save_run(long limit) {
   return is_damaged;
 }
 
-static void report(const char *problem) {
+static void report(void) {
   struct stat status = {0};
   fstat(store, &status);
-  SEND(snapshots, .problem = problem ?: "", .bytes = status.st_blocks * 512);
-  flush_events();
+  report_obstacle(status.st_blocks * 512);
 }
 
 /* Notes that a file, a pipe or a socket has another inode than at the time of the snapshot. */
@@ -207,7 +204,6 @@ static void restore_run(void) {
 
 SERVE(snapshot) {
   pool = NULL;
-  obstacle = NULL;
   snapshot = allot(sizeof *snapshot);
   *snapshot = (Snapshot){snapshots, in.id, .mount_count = mount_count, .channel = 3};
   bool is_damaged = save_run(in.limit);
@@ -215,12 +211,12 @@ SERVE(snapshot) {
   snapshot->is_complete = true;
   if (obstacle) {
     destroy(snapshot);
-    return report(obstacle);
+    return report();
   }
   qsort(snapshot->regions.items, snapshot->regions.count, sizeof(Region), compare_regions);
   snapshots = snapshot;
   if (is_damaged) restore_run();
-  report(NULL);
+  report();
 }
 
 static Snapshot *find_snapshot(long id) {
@@ -248,14 +244,17 @@ static void offer_processor(int idle) {
 SERVE(restore) {
   snapshot = find_snapshot(in.id);
   /* This includes every new jail. */
-  if (snapshot->mount_count != mount_count) return report("the mounts have changed");
+  if (snapshot->mount_count != mount_count) {
+    refuse("start all services before the test begins", "the mounts have changed");
+    return report();
+  }
   if (in.idle_processor >= 0) offer_processor(in.idle_processor);
   restore_run();
-  report(NULL);
+  report();
 }
 
 SERVE(forget) {
   find_snapshot(in.id)->is_forgotten = true;
   destroy_forgotten();
-  report(NULL);
+  report();
 }

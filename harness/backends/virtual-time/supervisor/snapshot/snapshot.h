@@ -15,6 +15,7 @@
 #include "files/files.h"
 #include "jails/jails.h"
 #include "network/network.h"
+#include "snapshot/obstacles.h"
 #include <dirent.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -133,6 +134,7 @@ typedef struct SavedFile {
 } SavedFile;
 
 int open_place(JailPath place, int flags);
+bool leads_to(JailPath place, const struct stat *wanted);
 void save_files(SavedFile *root);
 void restore_files(const SavedFile *root);
 const char *find_saved_path(const SavedFile *folder, const struct stat *status);
@@ -221,7 +223,6 @@ void clear_memory(pid_t pid, const Memory *memory);
 void restore_memory(pid_t pid, const Memory *memory);
 
 /* descriptors.c */
-
 /* What a socket is connected to, and its options (sockets.c). */
 typedef struct Socket Socket;
 
@@ -267,6 +268,7 @@ typedef LIST(Slot) Table;
 
 void list_descriptors(Table *table, pid_t pid);
 void save_table(Table *table, const Process *process);
+void suspect_holder(const Object *object);
 void save_places(void);
 void close_copies(void);
 void clear_own_table(const Table *table);
@@ -294,7 +296,6 @@ void restore_sockets(void);
 void claim_listener(Script *script, const Slot *slot);
 
 /* threads.c */
-
 typedef LIST(siginfo_t) Signals;
 
 /* What only a thread itself can ask the kernel for. */
@@ -349,8 +350,11 @@ const SavedProcess *find_saved(pid_t pid);
 void save_process(SavedProcess *saved);
 void restore_process(const SavedProcess *saved);
 
-/* spawn.c */
+/* spawn.c and families.c */
 void check_family(const SavedProcess *saved);
+bool is_first(const SavedProcess *saved);
+const SavedProcess *create_in_family(const SavedProcess *saved);
+void complete_families(void);
 void save_last_ids(void);
 void spawn_processes(void);
 void clone_as(Script *script, const Node *node, Id id, long flags);
@@ -388,10 +392,6 @@ typedef struct Snapshot {
 
 /* The one that is being saved or restored. */
 extern Snapshot *snapshot;
-/* Why the present state cannot be saved, or NULL. Each step of saving does nothing once it is set.
- */
-extern const char *obstacle;
-void refuse(const char *format, ...) __attribute__((format(printf, 1, 2)));
 void note_renewal(const struct stat *old, const struct stat *new);
 
 /* For the hooks: lazy.c and contents.c */

@@ -76,7 +76,7 @@ static void save_unread(Object *object) {
   int size = count_bytes(object->fd, SIOCINQ);
   object->unread = (Bytes){allot(size), size};
   if (size > 0 && recv(object->fd, object->unread.data, size, MSG_PEEK | MSG_DONTWAIT) != size)
-    refuse("the unread bytes of a socket cannot be copied");
+    refuse(READ_IT, "the unread bytes of a socket cannot be copied");
 }
 
 static void save_tcp(Object *object, short events) {
@@ -87,28 +87,31 @@ static void save_tcp(Object *object, short events) {
   socket->backlog = info.tcpi_sacked;
   socket->has_stopped_sending = socket->state == TCP_FIN_WAIT2;
   if (socket->has_error && (socket->state != TCP_CLOSE || !socket->peer.size))
-    return refuse("a socket has an error");
+    return refuse(BECOME_IDLE, "a socket has an error");
   switch (socket->state) {
   case TCP_LISTEN: return;
   case TCP_SYN_SENT:
-    if (port_of(&socket->peer) != SILENT_PORT) refuse("the queue of a listener is full");
+    if (port_of(&socket->peer) != SILENT_PORT)
+      refuse(BECOME_IDLE, "the queue of a listener is full");
     return;
   case TCP_CLOSE:
     if (!(events & POLLRDHUP)) return;
     /* Once the program has seen its error, a connection that was reset is like one that has ended.
      */
-    if (!socket->peer.size) return refuse("a socket is open after a failed attempt to connect");
+    if (!socket->peer.size)
+      return refuse("let the program close the socket, or start the service that it calls",
+                    "a socket is open after a failed attempt to connect");
     socket->has_ended = true;
     socket->has_stopped_sending = !socket->has_error;
     return save_unread(object);
   case TCP_ESTABLISHED:
   case TCP_CLOSE_WAIT:
   case TCP_FIN_WAIT2:
-    if (count_bytes(object->fd, SIOCOUTQ) > 0) refuse("a connection is congested");
+    if (count_bytes(object->fd, SIOCOUTQ) > 0) refuse(READ_IT, "a connection is congested");
     if (socket->state != TCP_CLOSE_WAIT && events & POLLRDHUP)
-      refuse("a socket has stopped reading");
+      refuse("let the program close the socket after `shutdown`", "a socket has stopped reading");
     return save_unread(object);
-  default: refuse("a connection is closing");
+  default: refuse(BECOME_IDLE, "a connection is closing");
   }
 }
 
@@ -124,8 +127,10 @@ static bool has_joined_group(pid_t pid) {
 
 static void save_udp(Object *object, short events) {
   object->socket->state = TCP_CLOSE;
-  if (events & (POLLIN | POLLRDHUP)) refuse("a datagram waits for its receiver");
-  if (has_joined_group(object->holder)) refuse("a socket has joined a multicast group");
+  if (events & (POLLIN | POLLRDHUP)) refuse(READ_IT, "a datagram waits for its receiver");
+  if (has_joined_group(object->holder))
+    refuse("list the peers in the settings instead of discovering them",
+           "a socket has joined a multicast group");
 }
 
 /* Only sock_diag(7) tells the peer of a Unix socket. */
@@ -145,7 +150,8 @@ static void diagnose_unix(const Object *object) {
   int kernel = open_any_socket(socket->node, AF_NETLINK, SOCK_RAW, NETLINK_SOCK_DIAG);
   int size = write(kernel, &request, sizeof request) < 0 ? 0 : read(kernel, &reply, sizeof reply);
   close(kernel);
-  if (reply.header.nlmsg_type != SOCK_DIAG_BY_FAMILY) return refuse("the kernel lacks unix_diag");
+  if (reply.header.nlmsg_type != SOCK_DIAG_BY_FAMILY)
+    return refuse(UPGRADE_KERNEL, "the kernel lacks unix_diag");
   socket->state = reply.body.udiag_state;
   size -= sizeof reply.header + sizeof reply.body;
   for (struct rtattr *one = (void *)reply.attributes; RTA_OK(one, size);
@@ -163,20 +169,24 @@ static void save_unix(Object *object, short events) {
   const char *path = socket->own.local.sun_path;
   diagnose_unix(object);
   bool has_name = socket->own.size > sizeof(sa_family_t) || socket->peer.size > sizeof(sa_family_t);
-  if (socket->state == TCP_ESTABLISHED && has_name) refuse("a connection to a Unix socket is open");
+  if (socket->state == TCP_ESTABLISHED && has_name)
+    refuse("connect through TCP on 127.0.0.1 instead", "a connection to a Unix socket is open");
   if (*path) {
     struct stat status;
     object->place = (JailPath){object->jail, path};
     int file = *path == '/' ? open_socket_file(object, O_PATH | O_NOFOLLOW) : -1;
-    if (fstat(file, &status) || !S_ISSOCK(status.st_mode)) refuse("the socket %s has moved", path);
+    if (fstat(file, &status) || !S_ISSOCK(status.st_mode))
+      refuse("give the socket an absolute path, and leave its file in place",
+             "the socket %s has moved", path);
     close(file);
   }
   char *info = read_proc(getpid(), "fdinfo/%d", object->fd);
-  if (find_field(info, "scm_fds:", 10)) refuse("descriptors are on their way through a socket");
+  if (find_field(info, "scm_fds:", 10))
+    refuse(BECOME_IDLE, "descriptors are on their way through a socket");
   free(info);
   if (socket->state == TCP_LISTEN) return;
   if (socket->type == SOCK_STREAM) save_unread(object);
-  else if (events & POLLIN) refuse("a datagram waits for its receiver");
+  else if (events & POLLIN) refuse(READ_IT, "a datagram waits for its receiver");
 }
 
 static void save_addresses(Socket *socket, int fd) {
@@ -205,6 +215,7 @@ void save_socket(Object *object) {
   /* Go listens with Multipath TCP since 1.24. With one path, plain TCP can take its place. */
   if (socket->protocol == MULTIPATH_TCP) socket->protocol = IPPROTO_TCP;
   object->kind = SOCKET;
+  suspect_holder(object);
   save_addresses(socket, fd);
   for (size_t i = 0; i < LENGTH(options); i++) {
     Option option = {options[i][0], options[i][1]};
@@ -217,13 +228,13 @@ void save_socket(Object *object) {
   socket->has_error = state.revents & POLLERR;
   socket->has_clients = listens && state.revents & POLLIN;
   bool is_internet = socket->domain == AF_INET || socket->domain == AF_INET6;
-  if (state.revents & POLLPRI) refuse("a socket has urgent data");
+  if (state.revents & POLLPRI) refuse(READ_IT, "a socket has urgent data");
   else if (is_internet && socket->protocol == IPPROTO_TCP) save_tcp(object, state.revents);
-  else if (socket->has_error) refuse("a socket has an error");
-  else if (socket->has_clients) refuse("a connection waits for its server");
+  else if (socket->has_error) refuse(BECOME_IDLE, "a socket has an error");
+  else if (socket->has_clients) refuse(BECOME_IDLE, "a connection waits for its server");
   else if (socket->domain == AF_UNIX) save_unix(object, state.revents);
   else if (is_internet && is_udp(fd)) save_udp(object, state.revents);
-  else refuse("a socket of the family %d is open", socket->domain);
+  else refuse(CLOSE_IT, "a socket of the family %d is open", socket->domain);
 }
 
 static bool is_same_endpoint(const Address *first, const Address *second) {
@@ -272,21 +283,25 @@ void check_sockets(void) {
     if (end->kind != SOCKET || obstacle) continue;
     Socket *socket = end->socket;
     bool may_wait = false;
+    suspect_holder(end);
     FOR_EACH(Object, other, snapshot->objects) {
       if (other->kind != SOCKET) continue;
       may_wait |= may_wait_at(socket, other->socket);
       if (is_other_end(end, other)) socket->other = other;
-      if (shares_port(end, other)) refuse("several sockets share a port");
-      if (shares_path(end, other)) refuse("several sockets have the same path");
+      if (shares_port(end, other))
+        refuse("turn off SO_REUSEPORT, or use one worker", "several sockets share a port");
+      if (shares_path(end, other))
+        refuse("give each socket its own path", "several sockets have the same path");
     }
-    if (lacks_other_end(socket) && !may_wait) refuse("the other end of a connection is missing");
+    if (lacks_other_end(socket) && !may_wait)
+      refuse(BECOME_IDLE, "the other end of a connection is missing");
   }
 }
 
 static void take_error(const Object *object) {
   int error = object->socket->error = read_option(object->fd, SOL_SOCKET, SO_ERROR);
   if (error != ECONNRESET && error != EPIPE && error != ECONNREFUSED)
-    refuse("a socket has the error %d", error);
+    refuse(BECOME_IDLE, "a socket has the error %d", error);
 }
 
 static void take_clients(const Object *listener) {
@@ -304,7 +319,7 @@ static void take_clients(const Object *listener) {
       end->socket->other = client;
       client->socket->other = end;
     }
-    if (lacks_other_end(end->socket)) refuse("a waiting connection has no client");
+    if (lacks_other_end(end->socket)) refuse(BECOME_IDLE, "a waiting connection has no client");
     close(end->fd);
   }
 }
@@ -323,7 +338,7 @@ bool take_from_sockets(void) {
   }
   FOR_EACH(Object, object, snapshot->objects)
     if (object->kind == SOCKET && lacks_other_end(object->socket))
-      refuse("the other end of a connection is missing");
+      refuse(BECOME_IDLE, "the other end of a connection is missing");
   if (obstacle) fail("cannot finish a snapshot, because %s", obstacle);
   return has_taken;
 }

@@ -1,6 +1,6 @@
 /*
- * Creates the processes of a snapshot with their old IDs, parents, sessions and groups. Each one
- * runs its old executable, so that the kernel lays out its memory as before, and then unmaps it.
+ * Creates the processes of a snapshot with their old IDs. Each one runs its old executable, so that
+ * the kernel lays out its memory as before, and then unmaps it.
  */
 #include "snapshot/snapshot.h"
 #include "calls/calls.h"
@@ -72,11 +72,12 @@ void restore_last_ids(void) {
 void save_last_ids(void) {
   char text[16];
   if (!read_text(text, sizeof text, LAST_ID) || access(LAST_ID, W_OK))
-    return refuse("this kernel cannot choose IDs");
+    return refuse(UPGRADE_KERNEL, "this kernel cannot choose IDs");
   snapshot->last_id = atoi(text);
   /* The agents take the IDs after the last one. */
   FOR_EACH(Thread, thread, threads)
-    if (thread->tid > snapshot->last_id) return refuse("the process IDs have wrapped around");
+    if (thread->tid > snapshot->last_id)
+      return refuse(START_FEWER, "the process IDs have wrapped around");
   for (int i = 0; i < MAX_NODES; i++)
     if (nodes[i].jail && nodes[i].jail->first)
       snapshot->last_inner_ids[i] = start_agent(&nodes[i], 0) - 1;
@@ -94,37 +95,6 @@ void clone_as(Script *script, const Node *node, Id id, long flags) {
   CALL(script, clone, flags);
   if (run_script(script) != id.inner) fail("cannot get the ID %d again", id.outer);
   await_tracee(id.outer);
-}
-
-static bool leads_session(const SavedProcess *saved) {
-  return saved->session.outer == saved->id.outer;
-}
-
-/* A daemon has left the session of its parent, and process 1 has adopted it. */
-static bool is_orphan(const SavedProcess *saved) {
-  const SavedProcess *parent = find_saved(saved->parent);
-  return saved->process && !leads_session(saved) && saved->session.outer != parent->session.outer;
-}
-
-/* Refuses the families that `spawn_processes` cannot build. */
-void check_family(const SavedProcess *saved) {
-  const SavedProcess *parent = find_saved(saved->parent), *leader = find_saved(saved->group.outer);
-  if (!saved->process) return;
-  if (!parent ? !leads_session(saved) : parent > saved) return refuse("a process has been adopted");
-  if (parent && is_orphan(saved)) {
-    bool is_alone = true;
-    EACH(other, snapshot->processes)
-      is_alone &=
-          other == saved ||
-          (other->id.outer != saved->session.outer &&
-           (other->session.outer != saved->session.outer || other->parent != saved->parent));
-    if (!is_process_1(parent->process) || !is_alone) refuse("a process has been adopted");
-  }
-  bool inherits_group =
-      parent && saved->group.outer == (is_orphan(saved) ? saved->session : parent->group).outer;
-  bool has_leader =
-      leader && leader->process && leader <= saved && leader->group.outer == leader->id.outer;
-  if (!inherits_group && !has_leader) refuse("a process group has lost its leader");
 }
 
 static _Noreturn void become_process(const SavedProcess *saved, int channel) {
@@ -174,60 +144,28 @@ static void spawn_first(const SavedProcess *saved, int channel) {
   start_agent(node, snapshot->last_inner_ids[node - nodes] + 1);
 }
 
-/* Ends a process that `clone_as` has just created. Its parent can then wait for it. */
-static void end_child(pid_t pid, int status) {
-  Registers registers;
-  read_registers(pid, &registers);
-  /* It stands behind the instruction of a system call. */
-  registers.pc -= CALL_INSTRUCTION_SIZE;
-  registers.next_call = SYS_exit_group;
-  registers.call = -1;
-  set_argument(&registers, 0, WEXITSTATUS(status));
-  write_registers(pid, &registers);
-  if (WIFEXITED(status)) ptrace(PTRACE_CONT, pid, 0, 0);
-  else kill(pid, SIGKILL);
-  TEMP_FAILURE_RETRY(waitpid(pid, NULL, __WALL));
-}
-
-/* The leader of the session exists again for a moment. */
-static void spawn_orphan(const SavedProcess *saved) {
-  Script adopter = start_long_script(saved->parent),
-         leader = start_long_script(saved->session.outer);
-  clone_as(&adopter, saved->node, saved->session, SIGCHLD);
-  CALL(&leader, setsid, 0);
-  clone_as(&leader, saved->node, saved->id, SIGCHLD);
-  end_child(saved->session.outer, SIGKILL);
-  CALL(&adopter, wait4, saved->session.inner);
-  run_script(&adopter);
-}
-
 static void spawn_child(const SavedProcess *saved) {
   pid_t pid = saved->id.outer;
-  Script script = start_long_script(saved->parent);
-  if (is_orphan(saved)) spawn_orphan(saved);
-  else clone_as(&script, saved->node, saved->id, SIGCHLD);
-  if (!saved->process) return end_child(pid, saved->status);
+  const SavedProcess *original = create_in_family(saved);
+  if (!saved->process) return;
   open_pidfd(saved->process);
-  script = start_long_script(pid);
-  if (leads_session(saved)) CALL(&script, setsid, 0);
-  else if (getpgid(pid) != saved->group.outer) CALL(&script, setpgid, 0, saved->group.inner);
-  const SavedProcess *parent = find_saved(saved->parent);
-  bool is_fork =
-      !strcmp(saved->program, parent->program) && saved->memory.vdso == parent->memory.vdso;
-  if (!is_fork) {
-    prlimit(pid, RLIMIT_STACK, &saved->limits[RLIMIT_STACK], NULL);
-    long argv[] = {add_data(&script, saved->program, strlen(saved->program) + 1), 0};
-    CALL(&script, execve, argv[0], add_data(&script, argv, sizeof argv));
-  }
+  if (original && !strcmp(saved->program, original->program) &&
+      saved->memory.vdso == original->memory.vdso)
+    return;
+  Script script = start_long_script(pid);
+  prlimit(pid, RLIMIT_STACK, &saved->limits[RLIMIT_STACK], NULL);
+  long argv[] = {add_data(&script, saved->program, strlen(saved->program) + 1), 0};
+  CALL(&script, execve, argv[0], add_data(&script, argv, sizeof argv));
   run_script(&script);
-  if (!is_fork) clear_memory(pid, &saved->memory);
+  clear_memory(pid, &saved->memory);
 }
 
 /* Leaves each process ready for long scripts, with all signals blocked. */
 void spawn_processes(void) {
   int channel = open_channel();
   EACH(saved, snapshot->processes) {
-    if (saved->parent == getpid()) spawn_first(saved, channel);
+    if (is_first(saved)) spawn_first(saved, channel);
     else spawn_child(saved);
   }
+  complete_families();
 }

@@ -42,7 +42,8 @@ void send_descriptors(Script *script, const int *fds, size_t count) {
 void save_locks(Slot *slot, const char *info) {
   const char *locks = find_line(info, "lock:");
   if (!locks) return;
-  if (strstr(locks, "LEASE") || strstr(locks, "DELEG")) refuse("a process has a lease on a file");
+  if (strstr(locks, "LEASE") || strstr(locks, "DELEG"))
+    refuse("turn off leases and oplocks", "a process has a lease on a file");
   slot->locks = allot_text(locks);
 }
 

@@ -42,11 +42,13 @@ static bool has_own_rights(const Thread *thread) {
 
 void check_thread(const Thread *thread) {
   pid_t pid = thread->process->pid;
-  if (!stands_plainly(thread)) refuse("a thread is in the middle of a signal, a fork or its end");
+  suspect(thread->process);
+  if (!stands_plainly(thread))
+    refuse(BECOME_IDLE, "a thread is in the middle of a signal, a fork or its end");
   if (syscall(SYS_kcmp, pid, thread->tid, KCMP_FILES, 0, 0) ||
       syscall(SYS_kcmp, pid, thread->tid, KCMP_FS, 0, 0))
-    refuse("a thread has its own descriptors or folders");
-  if (has_own_rights(thread)) refuse("a thread has its own seccomp filter or rights");
+    refuse(DROP_SANDBOX, "a thread has its own descriptors or folders");
+  if (has_own_rights(thread)) refuse(DROP_SANDBOX, "a thread has its own seccomp filter or rights");
 }
 
 static void save_registers(SavedThread *saved) {
@@ -79,7 +81,8 @@ void save_thread(SavedThread *saved, const Thread *thread) {
   CALL(&script, prctl, PR_GET_TID_ADDRESS, asked + offsetof(ThreadSettings, tid_address));
   CALL(&script, prctl, PR_GET_PDEATHSIG, asked + offsetof(ThreadSettings, death_signal));
   CALL(&script, prctl, PR_GET_NAME, asked + offsetof(ThreadSettings, name));
-  if (try_script(&script) < 0) refuse("this kernel does not tell the settings of a thread");
+  if (try_script(&script) < 0)
+    refuse(UPGRADE_KERNEL, "this kernel does not tell the settings of a thread");
   read_result(&script, asked, &saved->asked, sizeof saved->asked);
   saved->asked.signal_stack.ss_flags &= ~SS_ONSTACK;
 }
