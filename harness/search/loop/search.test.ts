@@ -39,6 +39,12 @@ test.each([
   expect(search.conclude([], undefined).outcome).toBe(outcome)
 })
 
+test('a violation that a replay has confirmed still counts the restore of its branch', async () => {
+  const search = createSearch([crashed, crashed], 1)
+  const result = await search.execute({ run, isSmall: true })
+  expect(result).toMatchObject({ verdict: crashed, cost: { restores: 2 } })
+})
+
 const lost = { ...crashed, anomalies: [{ checker: 'set', type: 'lost' }] }
 
 test.each([

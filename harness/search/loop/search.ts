@@ -126,6 +126,12 @@ const dismissTrial = (result: RunResult): RunResult => {
   return { ...result, verdict, isDismissed: true }
 }
 
+/** The cost of a replay, with the boots and restores of the branch that it confirms. */
+const addStarts = ({ cost }: RunResult, { cost: branch }: RunResult): RunResult['cost'] =>
+  cost && branch
+    ? { ...branch, ...cost, boots: cost.boots + branch.boots, restores: cost.restores + branch.restores }
+    : cost
+
 export class Search {
   readonly tally = new OutcomeTally()
   /** Counts all but the small runs. Those are many, and must not outvote the others. */
@@ -243,7 +249,7 @@ export class Search {
     if (result.folder !== undefined) rmSync(result.folder, { recursive: true, force: true })
     const part = await this.findViolatingPart(listParts?.(result) ?? [])
     const replay = part ?? (await executor.run(toFreshJob(run), signal))
-    const recorded = { ...replay, ...omitUndefined({ recording: result.recording }) }
+    const recorded = { ...replay, ...omitUndefined({ recording: result.recording, cost: addStarts(replay, result) }) }
     if (result.verdict.valid === false && replay.verdict.valid !== false) {
       const message = `a branch has a violation (${describeResult(result)}), but its replay is ${replay.verdict.outcome}`
       printLine(message)
