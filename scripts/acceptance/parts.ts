@@ -10,6 +10,7 @@ import { otherSuites } from './other-suites.ts'
 import type { Part } from './part.ts'
 import { plantedBugs } from './planted-bugs.ts'
 import { realApplications } from './real-applications.ts'
+import { runtimes } from './runtimes.ts'
 import { shop } from './shop.ts'
 import { defineTestCheck, listTestChecks } from './tests.ts'
 
@@ -42,6 +43,7 @@ export const listParts = async (): Promise<readonly Part[]> => [
   shop,
   longTests,
   realApplications,
+  runtimes,
   plantedBugs('planted-bugs'),
   plantedBugs('blind-bugs'),
 ]

@@ -54,7 +54,10 @@ export class SnapshottingSupervisor extends SupervisorProcess {
    * @param limit the most bytes that the state may take. It may exceed the budget, which applies only to further
    * snapshots.
    */
-  async save(step: Step, limit = Math.min(MAX_BYTES, Math.floor(totalmem() / 8))): Promise<SnapshotObstacle | undefined> {
+  async save(
+    step: Step,
+    limit = Math.min(MAX_BYTES, Math.floor(totalmem() / 8)),
+  ): Promise<SnapshotObstacle | undefined> {
     const problem = await this.command(encodeMessage('snapshot', { id: ++this.lastId, limit }))
     if (problem !== undefined) return problem
     this.ids.set(step, this.lastId)

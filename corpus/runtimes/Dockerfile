@@ -1,0 +1,2 @@
+FROM schism/base:bookworm
+COPY . /app
