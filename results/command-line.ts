@@ -14,6 +14,9 @@ const quoteForWindows = (word: string): string => {
   return SPECIAL_IN_DOUBLE_QUOTES.test(word) ? quoteForPowerShell(word) : `"${word}"`
 }
 
+/** For the shell of a container. */
+export { quoteForPosix }
+
 /** Quotes an argument of a command that the user may paste into a shell on this machine. */
 export const quote = (word: string): string => (isWindows ? quoteForWindows(word) : quoteForPosix(word))
 

@@ -111,6 +111,12 @@ export const isNodePortable = (): boolean => {
   return Number.parseInt(header.glibcVersionCompiler?.split('.')[1] ?? '', 10) <= DEBIAN_GLIBC
 }
 
+export const toNodeArchitecture = (processor: string): string => (processor === 'amd64' ? 'x64' : processor)
+
+/** Whether this host's programs can run in an engine with this processor. */
+export const isHostLike = (processor: string): boolean =>
+  process.platform === 'linux' && process.arch === toNodeArchitecture(processor)
+
 /** The minor version of glibc in Debian 12. */
 export const DEBIAN_GLIBC = 36
 

@@ -1,6 +1,6 @@
 /**
  * `tsx scripts/acceptance/cgroup-v2/main.ts SYSTEM ARGUMENT…`: runs Vitest in an emulated x86-64 machine, with the
- * Docker and systemd of Debian unstable, and cgroup v2 alone. The machine gets the images of SYSTEM, which may be `toy`.
+ * Docker and systemd of Debian unstable, and cgroup v2 alone. It gets the images of SYSTEM, which may be `toy`.
  */
 import { mkdirSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ import { root } from '../sources.ts'
 const [systemName = '', ...vitestArgs] = process.argv.slice(2)
 const system = systemName === 'toy' ? toySystem() : requirePlugIn('system', await loadPlugIns('systems'), systemName)
 
-/** Loading the images would take the emulator minutes. So an engine on the host does it, and its store becomes a disk. */
+/** The emulator would need minutes to load the images. An engine on the host does it, and its store becomes a disk. */
 const writeImageDisk = async (job: string, images: readonly string[]): Promise<void> => {
   const [folder, store] = [join(job, 'engine'), join(job, 'store')]
   const script = join(root, 'scripts/suite/isolated-engine.sh')

@@ -6,9 +6,9 @@ import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync, realpathSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { basename, dirname, join, posix } from 'node:path'
-import { quote } from 'shlex'
+import { quoteForPosix } from '../../../../results/command-line.ts'
 import { isInside, relativePath } from '../../../../results/platform.ts'
-import { isFile, isNodePortable } from '../../../base/platform.ts'
+import { isFile, isHostLike, isNodePortable, toNodeArchitecture } from '../../../base/platform.ts'
 import { withTempFolder } from '../../../base/temp-folder.ts'
 import { pathInPackage } from '../../../base/version.ts'
 import { CONDA_NODE } from '../../../plugin/container.ts'
@@ -22,7 +22,7 @@ import { downloadFromNpm } from '../../shared/engine/npm.ts'
 import { readPins } from '../../shared/engine/pins.ts'
 import { ensureSupervisor } from '../build.ts'
 import { FileSet, findPackageFolder, listAncestors, toMergedPath } from './files.ts'
-import { isHostLike, listCachedFolders, listLibraries, toNodeArchitecture } from './libraries.ts'
+import { listCachedFolders, listLibraries } from './libraries.ts'
 import { buildLdconfigCommand, containerPaths } from './protocol.ts'
 
 /** The Debian packages of each job image. A static busybox can run in the container of any image. */
@@ -112,7 +112,7 @@ const renderDockerfile = ({ base, compiler, bindingFolder, host }: Recipe): stri
   const { cache, loaderCache, supervisor, transfer } = containerPaths
   const finish = [
     `mkdir -p ${cache}/schism/servers ${transfer}`,
-    buildLdconfigCommand(listCachedFolders(host.libraries)).map(quote).join(' '),
+    buildLdconfigCommand(listCachedFolders(host.libraries)).map(quoteForPosix).join(' '),
     `ln -sf ${loaderCache} /etc/ld.so.cache`,
     `cp /bin/busybox ${transfer}`,
     ...(bindingFolder ? [`mkdir -p "${posix.dirname(bindingFolder)}"`, `mv /package "${bindingFolder}"`] : []),
@@ -167,7 +167,7 @@ const listContext = async function* (Dockerfile: string, parts: readonly Context
 
 /**
  * Builds the image if schism or this host's libraries have changed since its last use. Each installation of schism has
- * one name for each list of packages. So a new build takes the name from the old one, which `schism clean` then removes.
+ * one name for each list of packages. A new build takes the name from the old one, which `schism clean` then removes.
  * @param packages further Debian packages, such as the runtime of a program
  * @throws EnvironmentError
  */

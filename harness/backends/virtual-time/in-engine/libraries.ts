@@ -1,6 +1,6 @@
 /**
  * Finds the loaders and shared libraries of this host's programs. In a job container each gets its path from here, and
- * replaces Debian's file. Debian's own programs keep working, because they get a glibc that is at least as new as theirs.
+ * replaces Debian's file. Debian's own programs keep working, because their glibc never gets older.
  *
  * Each program's own loader does the search, as for `ldd`. So RPATH, LD_LIBRARY_PATH and the loader's cache count
  * exactly as they do when the program starts.
@@ -27,12 +27,6 @@ const LISTED_PATH = /^\t(?:.* => )?(.*\/.*) \(0x\w+\)$/gm
 /** Debian's `ldconfig` searches this folder by itself, after those that it is given. */
 const DEBIAN_FOLDER = /^\/usr\/lib\/\w+-linux-gnu$/
 const LOADER_CACHE = '/etc/ld.so.cache'
-
-export const toNodeArchitecture = (processor: string): string => (processor === 'amd64' ? 'x64' : processor)
-
-/** Whether this host's programs can run in an engine with this processor. */
-export const isHostLike = (processor: string): boolean =>
-  process.platform === 'linux' && process.arch === toNodeArchitecture(processor)
 
 /** Returns the loader that a file names; '' for a dynamic file without one, undefined for any other file. */
 const readLoader = (file: string): string | undefined => {
