@@ -8,7 +8,7 @@ import type Docker from 'dockerode'
 import { EnvironmentError } from '../../../base/errors.ts'
 import { writeUnguarded } from '../../../base/output-guard.ts'
 import { toContainerPath } from '../../../base/platform.ts'
-import type { ImageBuild } from '../../../plugin/container.ts'
+import type { ImageBuild, ImageSource } from '../../../plugin/container.ts'
 import { callEngine, type Engine } from '../../shared/engine/engine.ts'
 import { joinFrames } from '../../shared/engine/frames.ts'
 import { withScratchContainer } from '../../shared/engine/scratch-container.ts'
@@ -43,8 +43,15 @@ export const createServices = (context: ServiceContext): ControllerServices => {
   }
 }
 
-const identifyBuild = ({ folder, dockerfile, target, args }: ImageBuild): string =>
-  JSON.stringify([toContainerPath(folder), toContainerPath(dockerfile), target, args])
+const identifyContext = (context: string | ImageSource): unknown => {
+  if (typeof context === 'string') return toContainerPath(context)
+  return 'build' in context ? identifyBuild(context.build) : context
+}
+
+const identifyBuild = ({ folder, dockerfile, text, target, args, platform, contexts = {} }: ImageBuild): string => {
+  const further = Object.entries(contexts).map(([name, context]) => [name, identifyContext(context)])
+  return JSON.stringify([toContainerPath(folder), toContainerPath(dockerfile), text, target, args, platform, further])
+}
 
 /**
  * Replaces a build with the controller's own description of it. Otherwise the container could ask for any folder of
