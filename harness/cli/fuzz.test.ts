@@ -192,6 +192,7 @@ test('mutated compose files are accepted or refused, without a crash or a hang',
       b: { image: 'a', ports: ['1:1'], environment: ['A=1'] },
     },
     secrets: { s: { file: 'more.env' } },
+    volumes: { data: {} },
   }
   const more = ['.', 'c.yml', 'more.env/x', '/dev/zero', '/run:/x:ro', '${', '1-99999', 'a', 'b']
   await fuzz(160, mutatedData(project, more, stringify), (text) => {

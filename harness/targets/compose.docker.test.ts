@@ -31,6 +31,7 @@ services:
     build:
       context: .
       args: {GREETING: hello}
+      additional_contexts: {settings: conf}
     command: ["--own", "argument"]
     environment: {SIZE: 3}
     working_dir: /srv
@@ -45,12 +46,15 @@ services:
       - ./conf:/etc/own
       - ./read-only.txt:/read-only.txt:ro
     secrets: [password]
+volumes:
+  shared:
 secrets:
   password: {file: ./password.txt}
 `
 
 const dockerfile = `FROM ${baseImage}
 ARG GREETING
+COPY --from=settings own.conf /built.conf
 RUN echo $GREETING > /greeting && mkdir -p /var/lib/own && echo image > /var/lib/own/from-image
 ENTRYPOINT ["sh", "-c", "cp /shared/by-setup /var/lib/own/seen; echo $@ >> /var/lib/own/arguments; exec sleep 1000", "sh"]
 `
@@ -100,6 +104,7 @@ describe('services of a compose file in containers', () => {
 
   test('start with the configured build, command, working folder and environment', async () => {
     expect(await inNode('node-1', 'cat /greeting /var/lib/own/arguments')).toBe('hello\n--own argument')
+    expect(await inNode('node-1', 'cat /built.conf')).toBe('mine')
     expect(await inNode('node-1', 'pwd; echo $SIZE')).toBe('/srv\n3')
   })
 

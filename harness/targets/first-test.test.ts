@@ -6,6 +6,7 @@ import { expect, test } from 'vitest'
 import { createTestFolder } from '../../results/testing/folders.ts'
 import { buildTopology } from '../run/schedule/topology.ts'
 import { commandIn } from '../testing/command.ts'
+import { findComposeFiles } from './first-test.ts'
 import { format, web } from './kubernetes/testing/objects.ts'
 import { loadSystem } from './resolve.ts'
 
@@ -100,6 +101,11 @@ test('faults do not choose the links of a service that has ended before the run'
   const { system } = await loadSystem({ system: '', userSystem })
   expect(system.helpers!.map(({ name }) => name)).toEqual(['migrate'])
   expect(buildTopology(system, 1).helpers).toEqual([])
+})
+
+test('a project may list its compose files in COMPOSE_FILE', () => {
+  const { cwd } = createProject({ '.env': 'COMPOSE_PATH_SEPARATOR=,\nCOMPOSE_FILE=a.yaml,b.yaml', 'compose.yaml': '' })
+  expect(findComposeFiles(cwd)).toEqual(['a.yaml', 'b.yaml'])
 })
 
 test('a project may lie in a folder whose name has a colon', async () => {

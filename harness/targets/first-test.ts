@@ -4,9 +4,10 @@
  */
 
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname, join, relative } from 'node:path'
+import { delimiter, dirname, join, relative } from 'node:path'
 import { withFileError } from '../../results/store.ts'
 import { UsageError } from '../base/errors.ts'
+import { ComposeEnvironment } from './compose/environment.ts'
 import { ComposeProject } from './compose/read.ts'
 import { findEntryService, guessJobs, listByRole, type ServiceRole } from './compose/roles.ts'
 import { listTcpPorts } from './compose/spec.ts'
@@ -28,11 +29,14 @@ export interface ScaffoldedTest {
 }
 
 /**
- * The compose file of a project, followed by its override file if it has one. Empty if there is none.
+ * The files in `COMPOSE_FILE`, or else the compose file of a project and its override file. Empty if there is none.
  * @throws UsageError if the folder is a Helm chart instead, or if it has several compose files and none with a usual
  * name
  */
 export const findComposeFiles = (folder: string): readonly string[] => {
+  const environment = ComposeEnvironment.of(process.env).forProject(folder, [])
+  const listed = environment.value('COMPOSE_FILE')
+  if (listed) return listed.split(environment.value('COMPOSE_PATH_SEPARATOR') || delimiter)
   const exists = (name: string): boolean => existsSync(join(folder, name))
   const main = COMPOSE_FILES.find(exists) ?? findUnusualFile(folder)
   return main === undefined ? [] : [main, main.replace(/\.ya?ml$/, '.override$&')].filter(exists)

@@ -97,8 +97,8 @@ const service = (line: string): string => `services:\n  a:\n    image: a\n    ${
 
 test.each([
   [
-    `extends: ${'9'.repeat(30)}`,
-    `c0.yml:4:5: services.a.extends: expected the name of a service, found the number ${'9'.repeat(30)}`,
+    `extends: ${'9'.repeat(18)}`,
+    `c0.yml:4:5: services.a.extends: expected the name of a service, found the number ${'9'.repeat(18)}`,
   ],
   ['extends: constructor', 'c0.yml:4:5: services.a.extends: unknown service "constructor"'],
   ['secrets: [toString]', 'c0.yml:4:5: services.a.secrets: unknown secret "toString"'],
@@ -109,7 +109,7 @@ test.each([
   ['environment: [{A: 1}]', 'c0.yml:4:19: services.a.environment.0: expected text'],
   ['expose: [1-99999999999]', 'c0.yml:4:14: services.a.expose.0: "1-99999999999": expected a port'],
   ['scale: 1000000000', 'c0.yml:4:5: services.a.scale: Too big: expected number to be <=99'],
-  [`command: "$$'a\\\\'"`, 'c0.yml:4:5: services.a.command: expected'],
+  [`command: "echo 'a"`, 'c0.yml:4:5: services.a.command: expected'],
   ['volumes: [./more.env/x:/x]', 'c0.yml:4:5: services.a.volumes: expected a file or folder'],
 ])('a malformed service is rejected with its position (case %#)', (line, message) => {
   expect(describeProject(service(line)).slice(0, message.length)).toBe(message)

@@ -210,7 +210,7 @@ test('the variables of an untrusted run are not passed to the compose file that 
   const userSystem = { compose: ['c.yml'], services: ['a'], client: 'redis' }
   edit('got/run.json', { userSystem, variables: { IMAGE: 'evil' }, backend: 'docker', options: {} })
   const { stderr } = await schism('replay got --compose c.yml --service a --client redis')
-  expect(stderr).toMatch(/services.a.image: Too small/)
+  expect(stderr).toMatch(/services.a: expected image or build/)
 })
 
 describe('in an untrusted run folder', () => {

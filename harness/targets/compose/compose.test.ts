@@ -46,7 +46,7 @@ services:
     healthcheck: {test: curl -f localhost, interval: 1s}
   node1:
     <<: *node
-    command: ["serve", "--id", 1]
+    command: ["serve", "--id", "1"]
     environment: {<<: *env, ID: "1"}
     depends_on: {seed: {condition: service_healthy}}
     volumes: ["data1:/var/lib/node", "certs:/certs:ro", "/scratch"]
@@ -60,6 +60,8 @@ services:
     build: {context: ., dockerfile: Web, args: [A=1]}
     entrypoint: /start.sh
     volumes: [certs:/etc/certs]
+volumes: {data1: {}, certs: {}}
+networks: {back: {}}
 `
 
 describe('a compose file', () => {
@@ -179,7 +181,9 @@ describe('a compose file', () => {
   })
 
   test("the engine's socket and kernel files are left out, even if this machine lacks them", () => {
-    const one = compose('services: {a: {image: a, volumes: ["/run/none.sock:/s", "/sys:/sys:ro", "a:/data"]}}')
+    const one = compose(
+      'services: {a: {image: a, volumes: ["/run/none.sock:/s", "/sys:/sys:ro", "a:/data"]}}\nvolumes: {a: {}}',
+    )
     expect(start(one, 'a')).toMatchObject({
       dataFolder: '/data',
       settings: { binds: [], copies: [], volumes: [] },
@@ -203,12 +207,14 @@ secrets: {s: {file: ./secret.txt}}
   })
 
   test('ignored keys are reported once, with the reason', () => {
-    const one = compose('services: {a: {image: a, privileged: true, restart: "no", labels: [x], x-own: 1, gpu: all}}')
+    const one = compose(
+      'services: {a: {image: a, privileged: true, restart: "no", labels: [x], x-own: 1, pull_policy: always}}',
+    )
     one.service('a')
     one.service('a')
     expect(one.remarks.map((line) => line.replace(/^.*yml: /, ''))).toEqual([
       'service a: privileged is ignored: schism starts no privileged containers',
-      'service a: gpu is ignored: unknown key',
+      'service a: pull_policy is ignored: schism pulls an image only if the engine lacks it',
     ])
   })
 })
@@ -222,7 +228,8 @@ services:
     shm_size: 256m
     extra_hosts: ["six=[::1]", "four:127.0.0.1"]
     environment: {ID: 123456789012345678, UMASK: 0022, LIMIT: 1_000, PART: 1.5}
-    volumes: ["conf:/conf:ro"]`)
+    volumes: ["conf:/conf:ro"]
+volumes: {conf: {}}`)
   const { argv, env, settings } = start(file, 'one')
   expect(argv).toEqual(['serve', '--say', 'a && b'])
   expect(env).toEqual({ ID: '123456789012345678', UMASK: '18', LIMIT: '1000', PART: '1.5' })
@@ -234,10 +241,34 @@ services:
   expect(file.remarks.join()).toMatch(/containers can write to \/conf/)
 })
 
+test('a service that names an image of the project gets its build, with the platform and the contexts', () => {
+  writeFileSync(join(folder, 'Dockerfile'), '')
+  const file = compose(
+    `
+name: shop
+services:
+  base: {build: {tags: [tagged], platforms: [linux/arm64]}}
+  app: {build: {additional_contexts: {base: "service:base", docs: docs}}}
+  byTag: {image: tagged}
+  byName: {image: shop-base}
+  loop: {build: {additional_contexts: [self=service:loop]}}`,
+  )
+  const base = { build: { folder, dockerfile: 'Dockerfile', args: {}, platform: 'linux/arm64' } }
+  expect([resolveImage(file, 'byTag'), resolveImage(file, 'byName')]).toEqual([base, base])
+  expect(resolveImage(file, 'app')).toMatchObject({ build: { contexts: { base, docs: join(folder, 'docs') } } })
+  expect(refusal(() => resolveImage(file, 'loop'))).toMatch(/loop is built from itself/)
+})
+
+test('with COMPOSE_COMPATIBILITY, the name of a container has underscores', () => {
+  const file = compose('name: shop\nservices: {web: {image: a}}', { COMPOSE_COMPATIBILITY: 'true' })
+  expect(start(file, 'web').settings?.aliases).toEqual(['shop_web_1'])
+})
+
 test('reports each volume that the run mounts differently than the file says', () => {
   writeFileSync(join(folder, 'some.conf'), '')
   const file = compose(
-    'services: {a: {image: a, volumes: ["d:/d", "e:/e", "/dev/null:/s", "./some.conf:/c"]}, b: {volumes: ["e:/e"]}}',
+    `services: {a: {image: a, volumes: ["d:/d", "e:/e", "/dev/null:/s", "./some.conf:/c"]}, b: {volumes: ["e:/e"]}}
+volumes: {d: {}, e: {}}`,
   )
   reportVolumeDifferences(file, { service: 'a', node: 'a', participants: ['a', 'b'] })
   expect(file.remarks.map((line) => line.replace(/^.*yml: service a: /, ''))).toEqual([
@@ -253,8 +284,9 @@ describe('an invalid compose file is rejected with a precise message', () => {
     ['services:\n  a: {image: x}\n  a: {image: y}\n', /^file:3:3: Map keys must be unique/],
     ['services:\n  a: {image: x}\n  ports: [80]', /services\.ports: .*check the indentation/],
     ['services: [a]', /^file:1:1: services: expected a map from names to services/],
+    ['service: {a: {image: x}}', /^file:1:1: service: unknown key; did you mean "services"/],
     ['version: "3"\n', /^file: services: expected at least one service/],
-    ['', /^file: .*expected object/],
+    ['', /^file: .*found an empty file/],
     [`services:\n  a:\n    image: "\${NONE:?say which}"\n`, /^file:3:5: services\.a\.image: .*say which/],
   ])('the file %j is rejected', (text, message) => {
     expect(refusal(() => compose(text))).toMatch(message)
@@ -262,6 +294,9 @@ describe('an invalid compose file is rejected with a precise message', () => {
 
   test.each([
     ['command: {a: 1}', /^file:3:5: services\.a\.command: expected text or a list of words/],
+    ['gpu: all', /^file:3:5: services\.a\.gpu: unknown key; did you mean "gpus"/],
+    ['restart: sometimes', /^file:3:5: services\.a\.restart: expected no, always/],
+    ['pre_start: [{per_replica: true}]', /^file:3:18: services\.a\.pre_start\.0\.per_replica: expected false/],
     ['ports: [[1]]', /^file:3:13: services\.a\.ports\.0: expected PORT/],
     ['depends_on: {b: {condition: soon}}', /^file:3:22: services\.a\.depends_on\.b\.condition: /],
     ['extends: {file: other.yml, service: x}', /^file:3:5: services\.a\.extends: no file at /],
@@ -320,7 +355,8 @@ test('only the ignored keys and mounts that may bring an effect count as left ou
 services:
   a: {image: a, post_start: [{command: ls}], cpus: 1, network_mode: bridge}
   b: {image: a, volumes: ["/var/run/docker.sock:/run/docker.sock", "/proc:/host"]}
-  c: {image: a, volumes: [{type: volume, source: v, target: /v, volume: {subpath: q}}]}`)
+  c: {image: a, volumes: [{type: volume, source: v, target: /v, volume: {subpath: q}}]}
+volumes: {v: {}}`)
   expect(listOmittedParts(file, ['a', 'b', 'c'])).toEqual([
     'post_start of a',
     '/run/docker.sock of b',

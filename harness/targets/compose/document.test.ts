@@ -7,7 +7,7 @@ const readNested = (levels: number, times: number, isMerged = false): unknown =>
     const list = `[${Array(times).fill(level === 0 ? '{a: x}' : `*a${level - 1}`)}]`
     return `x-${level}: &a${level} ${isMerged ? `{<<: ${list}}` : list}`
   })
-  const document = new ComposeDocument('compose.yml', lines.join('\n'))
+  const document = ComposeDocument.parse('compose.yml', lines.join('\n'))[0]!
   return document.interpolated({ value: () => undefined, unset: () => {} })
 }
 

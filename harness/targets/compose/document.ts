@@ -3,6 +3,7 @@
  * keys.
  */
 import {
+  type Document,
   isAlias,
   isCollection,
   isMap,
@@ -11,24 +12,11 @@ import {
   isScalar,
   LineCounter,
   type Node,
-  parseDocument,
-  type ScalarTag,
-  visit,
+  parseAllDocuments,
 } from 'yaml'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import { interpolate, type VariableLookup } from './interpolate.ts'
-
-/** Parses integers as docker compose does: they may have underscores and any length, and a leading 0 means octal. */
-export const integerTag: ScalarTag = {
-  tag: 'tag:yaml.org,2002:int',
-  default: true,
-  test: /^[-+]?\d[\d_]*$/,
-  resolve: (written) => {
-    const digits = written.replaceAll('_', '')
-    const value = /^[-+]?0[0-7]+$/.test(digits) ? Number.parseInt(digits, 8) : Number(digits)
-    return Number.isSafeInteger(value) ? value : BigInt(digits)
-  },
-}
+import { scalarTags } from './scalars.ts'
 
 export type YamlPath = readonly PropertyKey[]
 
@@ -51,35 +39,63 @@ const countValues = (node: unknown, anchors = new Map<string, number>()): number
   return count
 }
 
+interface Tagged {
+  readonly isReset: boolean
+  /** The paths tagged `!reset` or `!override`, relative to the node. */
+  readonly cleared: readonly YamlPath[]
+}
+
+/**
+ * Removes the entries tagged `!reset`. The tags in an anchor apply wherever its alias stands. As in docker compose,
+ * those in a list clear no earlier value, not even in `<<: [*a, *b]`.
+ * @param anchors the results so far
+ */
+const applyTags = (node: unknown, anchors = new Map<string, Tagged>()): Tagged => {
+  if (isAlias(node)) return anchors.get(node.source) ?? { isReset: false, cleared: [] }
+  const { tag, anchor } = isNode(node) ? node : {}
+  const items: readonly unknown[] = isCollection(node) ? node.items : []
+  const inner = items.map((item) => applyTags(isPair(item) ? item.value : item, anchors))
+  const below = items.flatMap((item, at) => {
+    if (!isPair(item)) return []
+    const key = keyOf(item.key)
+    // The parser represents `<<` as a symbol.
+    return inner[at]!.cleared.map((path) => (typeof key === 'symbol' ? path : [String(key), ...path]))
+  })
+  if (isCollection(node)) node.items = items.filter((_, at) => !inner[at]!.isReset)
+  const tagged = { isReset: tag === '!reset', cleared: tag === '!reset' || tag === '!override' ? [[]] : below }
+  if (anchor !== undefined) anchors.set(anchor, tagged)
+  return tagged
+}
+
 export class ComposeDocument {
   /** The paths tagged `!reset` or `!override`. Values from earlier files are discarded at these paths. */
   readonly cleared: readonly YamlPath[]
   private readonly value: unknown
-  private readonly lines = new LineCounter()
-  private readonly document: ReturnType<typeof parseDocument>
 
-  /** @throws UsageError with line and column */
-  constructor(
-    private readonly file: string,
-    text: string,
-  ) {
-    this.document = parseDocument(text, {
-      lineCounter: this.lines,
+  /** Parses a file. Each of its documents overrides the earlier ones. @throws UsageError with line and column */
+  static parse(file: string, text: string): readonly ComposeDocument[] {
+    const lines = new LineCounter()
+    const documents = parseAllDocuments(text, {
+      lineCounter: lines,
       merge: true,
-      customTags: (tags) => [integerTag, ...tags],
+      customTags: (tags) => [...scalarTags, ...tags],
       prettyErrors: false,
       logLevel: 'error',
     })
+    return documents.map((document) => new ComposeDocument(file, lines, document))
+  }
+
+  private constructor(
+    private readonly file: string,
+    private readonly lines: LineCounter,
+    private readonly document: Document,
+  ) {
     const [first] = this.document.errors
-    if (first !== undefined) {
-      const isSecond = first.code === 'MULTIPLE_DOCS'
-      const what = isSecond ? 'expected one YAML document, found several: put each into its own file' : first.message
-      throw new UsageError(`${this.positionAt(first.pos[0])}: ${messageOf(what)}`)
-    }
+    if (first !== undefined) throw new UsageError(`${this.positionAt(first.pos[0])}: ${messageOf(first.message)}`)
     try {
-      this.cleared = this.removeReset()
       if (countValues(this.document.contents) > MAX_VALUES)
         throw new Error(`its aliases expand to more than ${MAX_VALUES} values: expected fewer`)
+      this.cleared = applyTags(this.document.contents).cleared
       // The parser's own limit rejects real files.
       this.value = this.document.toJS({ maxAliasCount: -1 })
     } catch (error) {
@@ -87,8 +103,11 @@ export class ComposeDocument {
     }
   }
 
-  /** Returns the data with variables interpolated. @throws UsageError with the position of an invalid expression */
-  interpolated(variables: VariableLookup): unknown {
+  /**
+   * Returns the data, or one of its top-level values, with variables interpolated.
+   * @throws UsageError with the position of an invalid expression
+   */
+  interpolated(variables: VariableLookup, only?: string): unknown {
     const fill = (value: unknown, path: YamlPath): unknown => {
       if (typeof value === 'string') {
         try {
@@ -109,22 +128,7 @@ export class ComposeDocument {
         throw this.errorAt([...path, '__proto__'], 'this name is reserved: expected another one')
       return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, fill(item, [...path, key])]))
     }
-    return fill(this.value, [])
-  }
-
-  /** Removes the entries tagged `!reset`. @returns the paths tagged `!reset` or `!override` */
-  private removeReset(): readonly YamlPath[] {
-    const cleared: YamlPath[] = []
-    visit(this.document, {
-      Pair: (_, { key, value }, around) => {
-        const tag = (value as Node | null)?.tag
-        if (tag !== '!reset' && tag !== '!override') return undefined
-        const keys = around.flatMap((one) => (isPair(one) ? [keyOf(one.key)] : []))
-        cleared.push([...keys, keyOf(key)] as YamlPath)
-        return tag === '!reset' ? visit.REMOVE : undefined
-      },
-    })
-    return cleared
+    return only === undefined ? fill(this.value, []) : fill(Object(this.value)[only], [only])
   }
 
   /** Builds a one-line error: `file:line:column: path: message`. */

@@ -17,14 +17,15 @@ export const readVariables = (text: string, lookUp: LookUp, earlier: EnvValues =
   const found = new Map<string, string>()
   const value = (name: string): string | undefined => lookUp(name) ?? found.get(name) ?? getOwnValue(earlier, name)
   const fill = (raw: string): string => interpolate(raw, { value, unset: () => {} })
-  let rest = text.replaceAll('\r\n', '\n')
+  let rest = text
   const lineOf = (end: string): number => text.split('\n').length - end.split('\n').length + 1
   for (;;) {
     rest = rest.replace(/^(\s+|#[^\n]*)+/, '')
     if (rest === '') return Object.fromEntries(found)
     const start = rest
     try {
-      const [head, name, sign] = /^(?:export[^\S\n]+)?([\w.[\]-]+)[^\S\n]*(?:([=:])[^\S\n]*|(?=\n|$))/.exec(rest) ?? []
+      const [head, name, sign] =
+        /^(?:export[^\S\n]+)?([\p{L}\p{N}_.[\]-]+)[^\S\n]*(?:([=:])[^\S\n]*|(?=\n|$))/u.exec(rest) ?? []
       if (name === undefined) throw new Error(`expected NAME=value, found ${quoteWithoutValue(rest)}`)
       rest = rest.slice(head!.length)
       if (sign === undefined) {
@@ -44,8 +45,11 @@ export const readVariables = (text: string, lookUp: LookUp, earlier: EnvValues =
 /** Reads a file whose values are taken literally (`format: raw`). */
 export const readRawVariables = (text: string, lookUp: LookUp, earlier: EnvValues = {}): EnvValues =>
   Object.fromEntries(
-    text.split(/\r?\n/).flatMap((line) => {
-      if (line.trim() === '' || line.startsWith('#')) return []
+    text.split(/\r?\n/).flatMap((indented, number) => {
+      const line = indented.trimStart()
+      if (line === '' || line.startsWith('#')) return []
+      if (!/^[^\s=]+(=|$)/.test(line))
+        throw new Error(`line ${number + 1}: expected NAME=value, found ${quoteWithoutValue(line)}`)
       const at = line.indexOf('=')
       const [name, value] =
         at < 0 ? [line, lookUp(line) ?? getOwnValue(earlier, line)] : [line.slice(0, at), line.slice(at + 1)]
@@ -83,9 +87,11 @@ const escapes: Readonly<Record<string, string>> = {
 }
 
 const unescaped = (text: string): string =>
-  text.replaceAll(/\\(?:([abfnrtv$"\\])|0([0-7]{1,3}))/g, (_, letter?: string, octal?: string) =>
-    letter === undefined ? String.fromCharCode(Number.parseInt(octal!, 8)) : escapes[letter]!,
-  )
+  text.replaceAll(/\\(?:([abfnrtv$"\\])|0([0-3][0-7]{2})?)/g, (_, letter?: string, octal?: string) => {
+    if (letter !== undefined) return escapes[letter]!
+    // docker compose drops the 0 of any other number.
+    return octal === undefined ? '\\' : String.fromCharCode(Number.parseInt(octal, 8))
+  })
 
 /** Quotes a line for an error message. Omits the value, which may be secret. */
 const quoteWithoutValue = (text: string): string => JSON.stringify(text.split('\n', 1)[0]!.replace(/([=:]).+/, '$1…'))

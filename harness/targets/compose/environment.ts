@@ -3,7 +3,7 @@
  * Variables read from schism's environment are recorded, because the command that repeats the run must set them.
  */
 
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { devNull } from 'node:os'
 import { dirname, join } from 'node:path'
 import { getOwnValue } from '../../../checkers/core/maps.ts'
@@ -41,14 +41,34 @@ export class ComposeEnvironment {
     return Object.fromEntries([...this.taken].toSorted(([a], [b]) => (a < b ? -1 : 1)))
   }
 
-  /** Adds variables from env files. Existing variables take precedence. */
-  with(paths: readonly string[], need: Need): ComposeEnvironment {
-    return this.withValues(this.read(paths, need))
+  /**
+   * Adds the variables of a project: those of the given files, else of the files in `COMPOSE_ENV_FILES`, else of its
+   * `.env`, unless `COMPOSE_DISABLE_ENV_FILE` is true.
+   */
+  forProject(folder: string, given: readonly string[]): ComposeEnvironment {
+    const paths = given.length > 0 ? given : (this.value('COMPOSE_ENV_FILES') ?? '').split(',').filter(Boolean)
+    if (paths.length > 0) return this.withValues(this.read(paths, 'required'))
+    const isDisabled = this.value('COMPOSE_DISABLE_ENV_FILE') ?? 'false'
+    if (/^(1|t|true)$/i.test(isDisabled)) return this
+    if (/^(0|f|false)$/i.test(isDisabled)) return this.withValues(this.readDefault(folder))
+    throw new UsageError(`COMPOSE_DISABLE_ENV_FILE: found ${JSON.stringify(isDisabled)}, expected true or false`)
+  }
+
+  /** Reads the `.env` in a folder. It may be missing, or be a folder itself, such as Python's virtual environment. */
+  readDefault(folder: string): EnvValues {
+    const path = join(folder, '.env')
+    return existsSync(path) && statSync(path).isDirectory() ? {} : this.read([path], 'optional')
   }
 
   /** Adds variables. Existing variables take precedence. */
   withValues(values: EnvValues): ComposeEnvironment {
     return new ComposeEnvironment(this.shell, { ...values, ...this.files }, this.taken)
+  }
+
+  /** Sets `COMPOSE_PROJECT_NAME`, which may have been empty. */
+  withProjectName(name: string): ComposeEnvironment {
+    const { COMPOSE_PROJECT_NAME: _, ...shell } = this.shell
+    return new ComposeEnvironment(shell, { ...this.files, COMPOSE_PROJECT_NAME: name }, this.taken)
   }
 
   /** Reads env files; a later file wins. @throws UsageError that names the file and the line */

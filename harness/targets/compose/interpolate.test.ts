@@ -1,7 +1,6 @@
 import { execa } from 'execa'
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { requireToolchain } from '../../testing/toolchains.ts'
 import { interpolate } from './interpolate.ts'
 
 const variables: Readonly<Record<string, string>> = { A: 'a', EMPTY: '', PORT: '6379' }
@@ -64,20 +63,6 @@ describe('variables of a compose file', () => {
     })
     expect(value).toBe('  a 3')
     expect(unset).toEqual(['NONE', 'ALSO'])
-  })
-
-  test('the examples expand as they do in docker compose', async (context) => {
-    await requireToolchain(context, 'docker-compose config --help | grep -- --format')
-    // Compose warns about a needed variable even if it is in an unused default.
-    const texts = expansions.map(([text]) => dollars(text)).filter((text) => !text.includes(':?'))
-    const input = JSON.stringify({ name: 'a', services: { a: { image: 'a', command: texts } } })
-    const { stdout } = await execa('docker-compose', ['-f', '-', 'config', '--format', 'json'], {
-      input,
-      env: variables,
-    })
-    // Its output is a compose file again, in which each `$` is doubled.
-    const { command } = JSON.parse(stdout.replaceAll('$$', '$')).services.a
-    expect(texts.map(filled)).toEqual(command)
   })
 
   test('random expressions expand as they do in bash', async () => {

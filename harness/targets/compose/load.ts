@@ -12,7 +12,8 @@ import { formatDidYouMean } from '../../base/suggestion.ts'
 import { findBestIssue } from '../../run/schedule/check.ts'
 import { ComposeDocument, type YamlPath } from './document.ts'
 import { type ComposeEnvironment, readProjectFile } from './environment.ts'
-import { mergeYamlMaps, normalizeService, type YamlMap } from './merge.ts'
+import { changeFields, mapValues, toLongForms } from './long-forms.ts'
+import { mergeYamlMaps, type YamlMap } from './merge.ts'
 import { withAbsoluteFile, withAbsolutePaths } from './paths.ts'
 
 const named = (what: string) =>
@@ -39,11 +40,14 @@ const paths = z
   .transform((found): readonly string[] => found)
 
 const schema = z.looseObject({
+  name: z.string().optional(),
+  version: z.unknown().optional(),
+  models: z.unknown().optional(),
   include: z
     .array(
       z.union([
         paths.transform((path) => ({ path, project_directory: undefined, env_file: undefined })),
-        z.object({
+        z.strictObject({
           path: paths,
           project_directory: z.string().optional(),
           env_file: paths.optional(),
@@ -52,7 +56,7 @@ const schema = z.looseObject({
       { error: 'expected a list of files' },
     )
     .nullish(),
-  services: named('services'),
+  services: emptyOrNamed('services'),
   networks: emptyOrNamed('networks'),
   volumes: emptyOrNamed('volumes'),
   configs: emptyOrNamed('configs'),
@@ -83,70 +87,101 @@ interface LoadContext {
 }
 
 /** Reads and merges compose files. @throws UsageError that names the file, line and column */
-export const loadProject = (files: readonly string[], context: LoadContext): ProjectSections =>
-  files.reduce((before, file) => mergeFile(file, before, context), emptySections)
+export const loadProject = (files: readonly string[], context: LoadContext): ProjectSections => {
+  const merged = files.reduce((before, file) => mergeFile(file, before, context), emptySections)
+  // Only now is it certain that no file names a context.
+  const withContext = changeFields({ build: (build) => (isRecord(build) ? { context: '.', ...build } : build) })
+  return {
+    ...merged,
+    services: mapValues(merged.services, (one) => withAbsolutePaths(withContext(one) as YamlMap, context.folder)),
+    configs: mapValues(merged.configs, (one) => withAbsoluteFile(one, context.folder)),
+    secrets: mapValues(merged.secrets, (one) => withAbsoluteFile(one, context.folder)),
+  }
+}
+
+const parseFile = (file: string): readonly ComposeDocument[] =>
+  ComposeDocument.parse(file, readProjectFile(file, 'required')!)
 
 /** Returns the project's `name` from the last file that sets it. */
 export const findProjectName = (files: readonly string[], environment: ComposeEnvironment): string | undefined =>
   files
-    .map((file) => {
-      const document = new ComposeDocument(file, readProjectFile(file, 'required')!)
-      const filled = document.interpolated({
-        value: (name) => environment.value(name),
-        unset: () => {},
-      })
-      return isRecord(filled) && typeof filled.name === 'string' ? filled.name : undefined
-    })
-    .findLast((name) => name !== undefined)
+    .flatMap(parseFile)
+    .map((document) => document.interpolated({ value: (name) => environment.value(name), unset: () => {} }, 'name'))
+    .findLast((name) => typeof name === 'string')
 
-const mergeFile = (file: string, before: ProjectSections, context: LoadContext): ProjectSections => {
-  const { document, found, own } = read(file, context)
-  const services = Object.fromEntries(
-    Object.keys(own.services).map((name) => [
-      name,
-      extendService(name, { services: own.services, file, document, context }, []),
-    ]),
-  )
-  const included = (found.include ?? []).reduce((known, { path, ...more }) => {
-    const all = path.map((one) => resolve(context.folder, one))
-    const again = path.find((one) => context.within.includes(resolve(context.folder, one)))
-    if (again !== undefined) throw document.errorAt(['include'], `${again} includes itself`)
-    const folder = resolve(context.folder, more.project_directory ?? dirname(all[0]!))
-    const files = more.env_file?.map((one) => resolve(context.folder, one))
-    const environment = context.environment.with(
-      files ?? [resolve(folder, '.env')],
-      files === undefined ? 'optional' : 'required',
+const mergeFile = (file: string, earlier: ProjectSections, context: LoadContext): ProjectSections =>
+  read(file, context).reduce((before, { document, include, own }) => {
+    const all = (include ?? []).reduce(
+      (known, entry) => mergeSections(clear(loadIncluded(entry, file, document, context), document, known), known),
+      own,
     )
-    const within = [...context.within, resolve(file)]
-    return mergeSections(known, loadProject(all, { ...context, environment, folder, within }))
-  }, emptySections)
-  const cleared = document.cleared.reduce(withoutPath, before)
-  return mergeSections(cleared, mergeSections(included, { ...own, services }))
+    const place = { services: all.services, file, document, context }
+    const services = mapValues(all.services, (_, name) => extendService(name, place, []))
+    return withLongForms(mergeSections(clear(before, document), { ...all, services }))
+  }, earlier)
+
+const withLongForms = (project: ProjectSections): ProjectSections => ({
+  ...project,
+  services: mapValues(project.services, toLongForms),
+})
+
+type Include = NonNullable<z.infer<typeof schema>['include']>[number]
+
+const loadIncluded = (
+  entry: Include,
+  file: string,
+  document: ComposeDocument,
+  context: LoadContext,
+): ProjectSections => {
+  const all = entry.path.map((one) => resolve(context.folder, one))
+  const again = entry.path.find((one) => context.within.includes(resolve(context.folder, one)))
+  if (again !== undefined) throw document.errorAt(['include'], `${again} includes itself`)
+  const folder = resolve(context.folder, entry.project_directory ?? dirname(all[0]!))
+  const files = entry.env_file?.map((one) => resolve(context.folder, one))
+  const values = files ? context.environment.read(files, 'required') : context.environment.readDefault(folder)
+  const environment = context.environment.withValues(values)
+  const project = loadProject(all, { ...context, environment, folder, within: [...context.within, resolve(file)] })
+  // The including project does not see these variables later.
+  const lookUp = (name: unknown): string | undefined =>
+    typeof name === 'string' && Object.hasOwn(values, name) ? environment.value(name) : undefined
+  const fillList = (list: unknown): unknown =>
+    Array.isArray(list) ? list.map((one) => (lookUp(one) === undefined ? one : `${one}=${lookUp(one)}`)) : list
+  const fillSource = (source: YamlMap): YamlMap =>
+    lookUp(source.environment) === undefined ? source : { content: lookUp(source.environment) }
+  return {
+    ...project,
+    services: mapValues(project.services, (one) => changeFields({ environment: fillList })(one) as YamlMap),
+    configs: mapValues(project.configs, fillSource),
+    secrets: mapValues(project.secrets, fillSource),
+  }
 }
 
-const read = (file: string, context: LoadContext) => {
-  const document = new ComposeDocument(file, readProjectFile(file, 'required')!)
-  context.documents.push(document)
-  const { environment, folder, unset } = context
-  const result = schema.safeParse(
-    document.interpolated({ value: (name) => environment.value(name), unset }) ?? undefined,
-  )
-  if (!result.success) {
-    const { path, message } = findBestIssue(result.error.issues)
-    throw document.errorAt(path, message)
-  }
-  const found = result.data
-  const each = (some: Readonly<Record<string, YamlMap>>, change: (one: YamlMap) => YamlMap) =>
-    Object.fromEntries(Object.entries(some).map(([name, one]) => [name, change(one)]))
-  const own: ProjectSections = {
-    services: each(found.services, (one) => withAbsolutePaths(normalizeService(one), folder)),
-    networks: found.networks,
-    volumes: found.volumes,
-    configs: each(found.configs, (one) => withAbsoluteFile(one, folder)),
-    secrets: each(found.secrets, (one) => withAbsoluteFile(one, folder)),
-  }
-  return { document, found, own }
-}
+const read = (file: string, { documents, environment, unset }: LoadContext) =>
+  parseFile(file).map((document) => {
+    documents.push(document)
+    const result = schema.safeParse(document.interpolated({ value: (name) => environment.value(name), unset }))
+    if (!result.success) {
+      const { path, message } = findBestIssue(result.error.issues)
+      throw document.errorAt(path, message)
+    }
+    const known = Object.keys(schema.shape)
+    const unknown = Object.keys(result.data).find((key) => !known.includes(key) && !key.startsWith('x-'))
+    if (unknown !== undefined) throw document.errorAt([unknown], `unknown key${formatDidYouMean(unknown, known)}`)
+    const { include, services, networks, volumes, configs, secrets } = result.data
+    const own: ProjectSections = { services, networks, volumes, configs, secrets }
+    return { document, include, own }
+  })
+
+/**
+ * Removes the values that a document has tagged `!reset` or `!override`.
+ * @param among if given, only the services and other entries that it has too are changed
+ */
+const clear = (project: ProjectSections, { cleared }: ComposeDocument, among?: ProjectSections): ProjectSections => ({
+  ...emptySections,
+  ...cleared
+    .filter(([section, name]) => !among || Object.hasOwn(Object(Object(among)[section!]), name!))
+    .reduce(withoutPath, project),
+})
 
 interface ExtendsContext {
   readonly services: Readonly<Record<string, YamlMap>>
@@ -180,11 +215,8 @@ const extendService = (name: string, place: ExtendsContext, chain: readonly stri
   if (chain.includes(step)) throw refuse(`${from} extends itself`)
   if (chain.length === MAX_EXTENDS) throw refuse(`expected a chain of at most ${MAX_EXTENDS} services`)
   const below = extendService(from, there, [...chain, step])
-  const cleared = place.document.cleared.reduce(withoutPath, {
-    ...emptySections,
-    services: { [name]: below },
-  })
-  return mergeYamlMaps(getOwnValue(cleared.services, name) ?? {}, own)
+  const { services } = clear({ ...emptySections, services: { [name]: below } }, place.document)
+  return mergeYamlMaps(getOwnValue(services, name) ?? {}, own)
 }
 
 /** Reads the services of another file, resolving its relative paths against its own folder. */
@@ -196,8 +228,18 @@ const readServicesFrom = (
   const path = resolve(context.folder, file)
   if (!existsSync(path)) throw refuse(`no file at ${path}`)
   const there = { ...context, folder: dirname(path) }
-  const { document, own } = read(path, there)
-  return { services: own.services, file: path, document, context: there }
+  const documents = read(path, there)
+  if (documents.length === 0) throw refuse(`${path} is empty`)
+  const { services } = documents.reduce(
+    (before, { document, own }) => withLongForms(mergeSections(clear(before, document), own)),
+    emptySections,
+  )
+  return {
+    services: mapValues(services, (one) => withAbsolutePaths(one, there.folder)),
+    file: path,
+    document: documents.at(-1)!.document,
+    context: there,
+  }
 }
 
 /** Merges two projects; `later` overrides `before`. */
@@ -217,9 +259,6 @@ const mergeSections = (before: ProjectSections, later: ProjectSections): Project
 const withoutPath = <T extends object>(from: T, [key, ...rest]: YamlPath): T => {
   const { [String(key)]: there, ...others } = from as YamlMap
   if (!Object.hasOwn(from, String(key))) return from
-  return (
-    rest.length > 0 && typeof there === 'object' && there !== null
-      ? { ...from, [String(key)]: withoutPath(there, rest) }
-      : others
-  ) as T
+  if (rest.length === 0) return others as T
+  return isRecord(there) ? { ...from, [String(key)]: withoutPath(there, rest) } : from
 }

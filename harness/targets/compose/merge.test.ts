@@ -37,7 +37,8 @@ describe('a second compose file', () => {
     volumes: ["old:/data", "logs:/logs"]
     healthcheck: {test: [CMD, old]}
     depends_on: [one]
-  one: {image: one}`,
+  one: {image: one}
+volumes: {old: {}, new: {}, logs: {}}`,
       'b.yml': `services:
   kv:
     image: kv:2
@@ -54,7 +55,10 @@ describe('a second compose file', () => {
     expect(file.service('kv')).toMatchObject({
       image: 'kv:2',
       command: ['serve', '--fast'],
-      volumes: ['new:/data', 'logs:/logs'],
+      volumes: [
+        { source: 'new', target: '/data' },
+        { source: 'logs', target: '/logs' },
+      ],
       healthcheck: { test: ['CMD', 'new'] },
       depends_on: { one: { until: 'started' }, two: { until: 'healthy' } },
     })
@@ -71,6 +75,26 @@ describe('a second compose file', () => {
     expect(file.service('kv').user).toBeUndefined()
     expect(listTcpPorts(file, 'kv')).toEqual([2])
     expect(file.variablesOf('kv')).toEqual({ A: '1' })
+  })
+
+  test('applies the tags of an anchor where it is merged', () => {
+    write({
+      'a.yml': 'services: {kv: {image: a, user: "1", ports: ["1"]}}',
+      'b.yml': 'x-own: &own {user: !reset null, ports: !override ["2"]}\nservices: {kv: {<<: *own}}',
+    })
+    const file = read(['a.yml', 'b.yml'])
+    expect([file.service('kv').user, listTcpPorts(file, 'kv')]).toEqual([undefined, [2]])
+  })
+
+  test('keeps the context of a build to which it adds an argument', () => {
+    write({
+      'a.yml': 'services: {kv: {build: ./src}}',
+      'b.yml': 'services: {kv: {build: {args: [A=1]}}}',
+      'src/Dockerfile': '',
+    })
+    expect(resolveImage(read(['a.yml', 'b.yml']), 'kv')).toMatchObject({
+      build: { folder: join(folder, 'src'), args: { A: '1' } },
+    })
   })
 
   test('resolves relative paths against the first file’s folder', () => {
@@ -121,7 +145,7 @@ describe('other compose files', () => {
     expect(read(['a.yml']).service('kv')).toMatchObject({
       image: 'x',
       user: '7',
-      volumes: [`${join(folder, 'common/conf')}:/conf`],
+      volumes: [{ source: join(folder, 'common/conf'), target: '/conf' }],
     })
   })
 })

@@ -3,7 +3,7 @@ import type { ComposeProject } from './read.ts'
 import { listMountedSockets, listSubpaths } from './volumes.ts'
 
 /** The ignored keys that run a command, or let two containers exchange data. */
-const ACTIVE_KEYS = ['pre_start', 'post_start', 'volumes_from', 'network_mode']
+const ACTIVE_KEYS = ['post_start', 'pre_stop', 'volumes_from', 'network_mode']
 
 export const listOmittedParts = (file: ComposeProject, services: readonly string[]): readonly string[] =>
   file.manifests?.omitted ??

@@ -1,21 +1,21 @@
 /** A project made of one or more compose files, or of Kubernetes manifests. Each service is validated on first use. */
 
-import { basename, dirname, join, resolve } from 'node:path'
+import { basename, dirname, resolve } from 'node:path'
 import type { z } from 'zod'
-import { isRecord } from '../../../checkers/core/js-values.ts'
 import { getOwnValue } from '../../../checkers/core/maps.ts'
-import { splitAtColons } from '../../../results/platform.ts'
 import { UsageError } from '../../base/errors.ts'
 import { addPasswordsIn, addPublicText, addSecretVariables } from '../../base/secrets.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'
 import { findBestIssue } from '../../run/schedule/check.ts'
 import { whyNameInvalid } from '../container-rules.ts'
 import { type Manifests, readManifests } from '../kubernetes/manifests.ts'
+import { findInconsistency } from './consistency.ts'
 import type { ComposeDocument, YamlPath } from './document.ts'
 import { type EnvValues, readRawVariables, readVariables } from './dotenv.ts'
 import { ComposeEnvironment } from './environment.ts'
-import { findIgnoredKeys } from './keys.ts'
+import { findIgnoredKeys, type SectionName } from './keys.ts'
 import { findProjectName, loadProject, type ProjectSections } from './load.ts'
+import type { YamlMap } from './merge.ts'
 import {
   type ComposeNetwork,
   type ComposeService,
@@ -60,15 +60,19 @@ export class ComposeProject {
       this.remark(line, about)
       for (const setting of ignored) this.leftOut.settings.add(setting)
     })
-    const around = ComposeEnvironment.of(shell).with(
-      envFiles.length > 0 || this.manifests ? envFiles : [join(folder, '.env')],
-      envFiles.length > 0 ? 'required' : 'optional',
-    )
+    const outside = ComposeEnvironment.of(shell).withValues({ PWD: process.cwd() })
+    const around = this.manifests
+      ? outside.withValues(outside.read(envFiles, 'required'))
+      : outside.forProject(folder, envFiles)
     const unset = new Set<string>()
-    const name =
-      around.value('COMPOSE_PROJECT_NAME') ?? findProjectName(this.manifests ? [] : files, around) ?? basename(folder)
-    this.name = name.toLowerCase().replaceAll(/[^a-z0-9_-]/g, '') || 'own'
-    this.environment = around.withValues({ COMPOSE_PROJECT_NAME: this.name })
+    const given = around.value('COMPOSE_PROJECT_NAME')
+    if (given && given !== normalizeName(given))
+      throw new UsageError(
+        `COMPOSE_PROJECT_NAME: found ${JSON.stringify(given)}, expected lowercase letters, digits, "_" and "-"`,
+      )
+    const written = given || findProjectName(this.manifests ? [] : files, around)
+    this.name = normalizeName(written ?? '') || normalizeName(basename(folder)) || 'own'
+    this.environment = around.withProjectName(this.name)
     this.sections =
       this.manifests?.sections ??
       loadProject(files, {
@@ -113,10 +117,15 @@ export class ComposeProject {
 
   /** Whether a service starts only on request. It is not validated for that, because it may never start. */
   hasProfile(name: string): boolean {
-    const profiles = [this.sections.services[name]!.profiles ?? []].flat()
+    const profiles =
+      this.parsed(serviceSchema.shape.profiles, this.sections.services[name]!.profiles, [
+        'services',
+        name,
+        'profiles',
+      ]) ?? []
     if (profiles.length === 0) return false
     const active = this.environment.value('COMPOSE_PROFILES')?.split(',') ?? []
-    return !profiles.some((profile) => active.includes(String(profile)))
+    return !active.some((one) => one.trim() === '*' || profiles.includes(one.trim()))
   }
 
   /** The service that builds an image and gives it this name. */
@@ -124,8 +133,21 @@ export class ComposeProject {
     const withTag = (name: unknown): string => (/:[^/]*$/.test(`${name}`) ? `${name}` : `${name}:latest`)
     return this.names.find((name) => {
       const { build, image: built } = this.sections.services[name]!
-      return (build ?? undefined) !== undefined && withTag(built) === withTag(image)
+      const names = [built || this.joinName(name), Object(build).tags ?? []].flat()
+      return Boolean(build) && names.some((one) => withTag(one) === withTag(image))
     })
+  }
+
+  /** The name that docker compose gives to a container or an image of this project. */
+  joinName(...parts: readonly string[]): string {
+    const isOld = /^(1|t|true|y)$/i.test(this.environment.value('COMPOSE_COMPATIBILITY')?.trim() ?? '')
+    return [this.name, ...parts].join(isOld ? '_' : '-')
+  }
+
+  /** Returns the first volume that has the same `name` as this one. They are one volume. */
+  identifyVolume(key: string): string {
+    const nameOf = (one: string): unknown => getOwnValue(this.sections.volumes, one)?.name || `${this.name}_${one}`
+    return Object.keys(this.sections.volumes).find((other) => nameOf(other) === nameOf(key)) ?? key
   }
 
   variable(name: string): string | undefined {
@@ -139,20 +161,17 @@ export class ComposeProject {
     const wrongName = whyNameInvalid(name)
     if (wrongName !== undefined) throw this.errorAt(['services', name], wrongName)
     const raw = this.sections.services[name]!
-    const service = this.parsed(serviceSchema, raw, ['services', name])
-    this.remarkKeys('', 'service', raw, name)
-    for (const part of ['build', 'deploy', 'healthcheck'] as const) this.remarkKeys(`${part}.`, part, raw[part], name)
-    for (const [network, membership] of Object.entries(service.networks ?? {}))
-      this.remarkKeys(`networks.${network}.`, 'membership', membership, name)
-    for (const mount of Array.isArray(raw.volumes) ? raw.volumes : [])
-      this.remarkKeys('volumes: ', 'mount', mount, name)
+    const service = withImpliedDependencies(this.parsed(serviceSchema, raw, ['services', name]), raw)
+    this.checkKeys('service', raw, ['services', name], name)
+    const problem = this.manifests ? undefined : findInconsistency(service, raw, this.sections)
+    if (problem !== undefined) throw this.errorAt(['services', name, ...problem.path], problem.message)
     this.read.set(name, service)
     this.addSecretsOf(service)
     return service
   }
 
   listIgnoredKeys(service: string): readonly string[] {
-    return findIgnoredKeys('service', this.sections.services[service]!).map(({ key }) => key)
+    return findIgnoredKeys('service', this.sections.services[service]!).map(({ path }) => path.join('.'))
   }
 
   /** Returns a network's definition. It is empty if the file does not define the network. */
@@ -177,14 +196,14 @@ export class ComposeProject {
     const used = (kind: 'networks' | 'volumes', name: string): boolean =>
       services.some((service) => {
         const { networks = {}, volumes = [] } = this.service(service)
-        return kind === 'networks' ? Object.hasOwn(networks, name) : volumes.some((one) => sourceOf(one) === name)
+        return kind === 'networks' ? Object.hasOwn(networks, name) : volumes.some(({ source }) => source === name)
       })
     for (const [kind, part] of [
       ['networks', 'network'],
       ['volumes', 'volume'],
     ] as const)
       for (const [name, raw] of Object.entries(this.sections[kind]))
-        if (used(kind, name)) this.remarkKeys(`${kind}.${name}.`, part, raw)
+        if (used(kind, name)) this.checkKeys(part, raw, [kind, name])
   }
 
   /** Builds a one-line error that starts with the position of `path`. */
@@ -192,7 +211,7 @@ export class ComposeProject {
     if (this.manifests) return this.manifests.errorAt(path, message)
     // Blame the file that contains the longest prefix of the path. On a tie, the later file wins.
     const [nearest] = this.documents.toReversed().toSorted((a, b) => b.matchedDepth(path) - a.matchedDepth(path))
-    return nearest!.errorAt(path, message)
+    return nearest?.errorAt(path, message) ?? new UsageError(`${this.file}: ${message}, found an empty file`)
   }
 
   /** Like `remark`, for a setting that the run lacks. */
@@ -215,7 +234,7 @@ export class ComposeProject {
     })
   }
 
-  /** The environment of a service's container. `environment` takes precedence over `env_file`. */
+  /** The environment of a service's container. `environment` takes precedence over `env_file`, even without a value. */
   variablesOf(name: string): EnvValues {
     const { environment = {}, env_file = [] } = this.service(name)
     const own = this.valuesOf(environment)
@@ -225,7 +244,7 @@ export class ComposeProject {
       const read = format === 'raw' ? readRawVariables : readVariables
       Object.assign(files, around.read([path], required ? 'required' : 'optional', read, files))
     }
-    return { ...files, ...own }
+    return { ...withoutKeys(files, environment), ...own }
   }
 
   /** Fills in variables without a value from the environment. Omits a variable if the environment lacks it too. */
@@ -243,14 +262,22 @@ export class ComposeProject {
     const { environment = {}, build, entrypoint = [], command = [], healthcheck } = service
     addSecretVariables(environment)
     addSecretVariables(build?.args ?? {})
+    for (const hook of service.pre_start ?? []) {
+      addSecretVariables(hook.environment ?? {})
+      addPasswordsIn((hook.command ?? []).join(' '))
+    }
     addPasswordsIn([...entrypoint, ...command, ...(healthcheck?.test ?? [])].join(' '))
   }
 
-  /** Tells the user which keys schism ignores in one section of the file. */
-  private remarkKeys(place: string, part: Parameters<typeof findIgnoredKeys>[0], raw: unknown, service?: string): void {
-    if (!isRecord(raw)) return
-    for (const { key, reason } of findIgnoredKeys(part, raw))
-      this.remarkIgnored(place + key, `${place}${key} is ignored: ${reason}`, service)
+  /** Tells the user which keys schism ignores in one section of the file. @throws UsageError for an unknown key */
+  private checkKeys(part: SectionName, raw: YamlMap, within: YamlPath, service?: string): void {
+    for (const found of findIgnoredKeys(part, raw)) {
+      const path = [...within, ...found.path]
+      if ('expected' in found)
+        throw this.errorAt(path, `unknown key${formatDidYouMean(String(path.at(-1)), found.expected)}`)
+      const key = (service === undefined ? path : found.path).join('.')
+      this.remarkIgnored(key, `${key} is ignored: ${found.reason}`, service)
+    }
   }
 
   private parsed<T extends z.ZodType>(type: T, value: unknown, path: YamlPath): z.output<T> {
@@ -261,6 +288,25 @@ export class ComposeProject {
   }
 }
 
-/** Returns the source of a mount: a volume name or a local path. */
-const sourceOf = (volume: NonNullable<ComposeService['volumes']>[number]): string | undefined =>
-  typeof volume === 'string' ? splitAtColons(volume)[0] : volume.source
+const normalizeName = (name: string): string =>
+  name
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9_-]/g, '')
+    .replace(/^[_-]+/, '')
+
+const withoutKeys = (values: EnvValues, keys: object): EnvValues =>
+  Object.fromEntries(Object.entries(values).filter(([name]) => !Object.hasOwn(keys, name)))
+
+/** A service starts after those whose namespaces or volumes it asks for. */
+const withImpliedDependencies = (service: ComposeService, raw: YamlMap): ComposeService => {
+  const namespaces = [raw.network_mode, raw.ipc, raw.pid, raw.uts].map(
+    (one) => typeof one === 'string' && /^service:(.*)/.exec(one),
+  )
+  const volumes = [raw.volumes_from].flat().map((one) => typeof one === 'string' && /^(?!container:)([^:]+)/.exec(one))
+  const implied = [...namespaces, ...volumes].flatMap((match) =>
+    match ? [[match[1]!, { until: 'started', required: true }] as const] : [],
+  )
+  return implied.length === 0
+    ? service
+    : { ...service, depends_on: { ...Object.fromEntries(implied), ...service.depends_on } }
+}

@@ -25,7 +25,8 @@ const testService = ({ ipam, ...service }: Record<string, unknown>, ...options: 
   const services = { a: { image: 'a', ...service } }
   const secrets = { socket: { file: 'sockets/deep/s' } }
   const networks = { default: { enable_ipv6: true, ipam } }
-  writeFileSync(join(cwd, 'c.yml'), JSON.stringify({ services, secrets, networks }))
+  const volumes = { data: {}, 'data/db': {}, 'v/../../etc': {} }
+  writeFileSync(join(cwd, 'c.yml'), JSON.stringify({ services, secrets, networks, volumes }))
   return commandIn({ cwd })(...split('test --compose c.yml --service a --client redis'), ...options)
 }
 

@@ -1,113 +1,67 @@
 /**
- * Schemas for the compose fields that schism uses. Where the Compose specification allows several syntaxes for a field,
- * the schema converts them to one.
+ * Schemas for the compose fields that schism uses, after `toLongForms`. They refuse the values that docker compose
+ * refuses.
  */
 
-import { split } from 'shlex'
 import { z } from 'zod'
-import { messageOf } from '../../base/errors.ts'
-import { parseAssignments } from './merge.ts'
+import { cleanPath } from './long-forms.ts'
+import {
+  assignments,
+  command,
+  durationMs,
+  fileMode,
+  flag,
+  hosts,
+  integer,
+  setting,
+  sizeBytes,
+  text,
+  textOrNumber,
+} from './values.ts'
 
-const scalar = z.union([z.string(), z.number(), z.bigint(), z.boolean()], {
-  error: 'expected text, a number or true or false',
-})
-const text = scalar.transform(String)
+const texts = z.array(text)
 
-/** A boolean field. It also accepts "true" and "false", because an interpolated variable is always a string. */
-const flag = z.union([z.boolean(), z.enum(['true', 'false']).transform((found) => found === 'true')], {
-  error: 'expected true or false',
-})
+const owner = text.regex(/^\d*$/, { error: 'expected a numeric ID' }).transform(Number)
 
-/** Makes a field optional. A key without a value (YAML null) counts as absent. */
-const optional = <T extends z.ZodType>(type: T) => type.nullish().transform((value) => value ?? undefined)
-
-const oneOrMore = z
-  .union([text.transform((one) => [one]), z.array(text)], { error: 'expected text or a list' })
-  .transform((list): readonly string[] => list)
-
-/** The text before the first unquoted `;`, `&`, `|`, `<` or `>`, where docker compose ends a command. */
-const beforeShellOperator = /^(?:[^\\'";&|<>]|\\[\s\S]|'[^']*'|"(?:[^"\\]|\\[\s\S])*")*/
-
-const splitCommand = (line: string, context: z.RefinementCtx): string[] => {
-  try {
-    return split(beforeShellOperator.exec(line)![0])
-  } catch (error) {
-    context.addIssue(`expected a shell command: ${messageOf(error)}`)
-    return []
-  }
-}
-
-/** A command: either a list of arguments, or a string that is split as a shell would split it. */
-const command = z.union([z.string().transform(splitCommand), z.array(text)], {
-  error: 'expected text or a list of words',
+export const grantSchema = z.object({
+  source: text,
+  target: setting,
+  mode: fileMode.optional(),
+  uid: owner.optional(),
+  gid: owner.optional(),
 })
 
-/** `NAME: value`, or a list of `NAME=value`. Missing values come from schism's environment. */
-const assignments = z
-  .union([z.record(z.string(), scalar.nullable()), z.array(text).transform(parseAssignments)], {
-    error: 'expected NAME: value or a list of NAME=value',
-  })
-  .transform((found) =>
-    Object.fromEntries(Object.entries(found).map(([name, value]) => [name, value === null ? null : String(value)])),
-  )
-
-/** `NAME:ADDRESS` lines for a hosts file. */
-const hosts = z.union([
-  z.array(z.string()).transform((lines) => lines.map((line) => line.replace('=', ':'))),
-  z
-    .record(z.string(), z.union([z.string(), z.array(z.string())]))
-    .transform((found) => Object.entries(found).flatMap(([name, at]) => [at].flat().map((one) => `${name}:${one}`))),
-])
-
-/** A file mode. YAML parses a bare `0440` as octal; a quoted one is parsed as octal here. */
-const octal = z
-  .union([z.number(), z.string().transform((digits) => Number.parseInt(digits.replace(/^0o/, ''), 8))])
-  .refine((mode) => Number.isInteger(mode) && mode >= 0 && mode <= 0o7777, {
-    error: 'expected a file mode such as 0440',
-  })
-
-const grantDefaults = { target: undefined, mode: undefined, uid: undefined, gid: undefined }
-
-const grant = z.union([
-  z.string().transform((source) => ({ source, ...grantDefaults })),
-  z.object({
-    source: z.string(),
-    target: optional(z.string()),
-    mode: optional(octal),
-    uid: optional(text),
-    gid: optional(text),
-  }),
-])
+const grants = z.array(z.preprocess((one) => (typeof one === 'string' ? { source: one } : one), grantSchema))
 
 export const buildSchema = z.object(
   {
-    context: z.string(),
-    dockerfile: optional(z.string()),
-    dockerfile_inline: optional(z.string()),
-    args: optional(assignments),
-    target: optional(z.string()),
-    extra_hosts: optional(hosts),
-    secrets: optional(z.array(grant)),
+    context: text,
+    dockerfile: setting,
+    dockerfile_inline: setting,
+    args: assignments.optional(),
+    target: setting,
+    extra_hosts: hosts.optional(),
+    secrets: grants.optional(),
+    platforms: texts.optional(),
+    tags: texts.optional(),
+    additional_contexts: z.record(z.string(), z.string({ error: 'expected NAME=CONTEXT' })).optional(),
   },
   { error: 'expected a folder, or context, dockerfile, args and target' },
 )
 
-const port = z.union([text, z.object({ target: text, protocol: optional(z.string()) })], {
-  error: 'expected PORT, HOST:PORT or target: PORT',
-})
+export const portSchema = z.object({ target: integer, protocol: setting })
 
-export const mountSchema = z.object({
-  type: z.string(),
-  source: optional(z.string()),
-  target: z.string(),
-  read_only: optional(flag),
-  volume: optional(z.object({ subpath: optional(z.string()) })),
-  tmpfs: optional(z.object({ size: optional(text), mode: optional(text) })),
-})
-
-const volume = z.union([z.string(), mountSchema], {
-  error: 'expected SOURCE:TARGET, a folder, or type, source and target',
-})
+export const mountSchema = z.object(
+  {
+    type: text,
+    source: setting,
+    target: text.min(1).transform(cleanPath),
+    read_only: flag.optional(),
+    volume: z.object({ subpath: setting }).optional(),
+    tmpfs: z.strictObject({ size: sizeBytes.optional(), mode: fileMode.optional() }).optional(),
+  },
+  { error: 'expected SOURCE:TARGET, a folder, or type, source and target' },
+)
 
 const conditions = {
   service_started: 'started',
@@ -115,25 +69,36 @@ const conditions = {
   service_completed_successfully: 'completed',
 } as const
 
+export const dependencySchema = z.object({
+  condition: z.enum(Object.keys(conditions) as (keyof typeof conditions)[]),
+  required: flag.default(true),
+})
+
 const dependencies = z.record(
   z.string(),
-  z
-    .object({
-      condition: z.enum(Object.keys(conditions) as (keyof typeof conditions)[]).default('service_started'),
-      required: flag.default(true),
-    })
-    .transform(({ condition, required }) => ({ until: conditions[condition], required })),
+  dependencySchema.transform(({ condition, required }) => ({ until: conditions[condition], required })),
   { error: 'expected a list of services, or a condition for each' },
 )
 
-const healthTest = z.union([z.string().transform((line) => ['CMD-SHELL', line]), z.array(z.string()).min(1)], {
-  error: 'expected text or a list that begins with CMD, CMD-SHELL or NONE',
+const HEALTH_TEST = { error: 'expected text or a list that begins with CMD, CMD-SHELL or NONE' }
+
+export const healthSchema = z.object({
+  test: z
+    .union([z.string().transform((line) => ['CMD-SHELL', line]), texts], HEALTH_TEST)
+    .refine(([kind = 'NONE']) => ['CMD', 'CMD-SHELL', 'NONE'].includes(kind), HEALTH_TEST)
+    .optional(),
+  disable: flag.optional(),
+  interval: durationMs.optional(),
+  timeout: durationMs.optional(),
+  retries: integer.pipe(z.number().min(0)).optional(),
+  start_period: durationMs.optional(),
+  start_interval: durationMs.optional(),
 })
 
 const membership = z.object({
-  aliases: optional(z.array(text)),
-  ipv4_address: optional(z.ipv4({ error: 'expected an IPv4 address' })),
-  ipv6_address: optional(z.ipv6({ error: 'expected an IPv6 address' })),
+  aliases: texts.optional(),
+  ipv4_address: setting.pipe(z.ipv4({ error: 'expected an IPv4 address' }).optional()),
+  ipv6_address: setting.pipe(z.ipv6({ error: 'expected an IPv6 address' }).optional()),
 })
 
 const networks = z.record(
@@ -142,118 +107,97 @@ const networks = z.record(
   { error: 'expected a list of networks' },
 )
 
-const integer = z.coerce.number().int()
-
-const UNITS_MS: Readonly<Record<string, number>> = {
-  ns: 1e-6,
-  us: 1e-3,
-  ms: 1,
-  s: 1e3,
-  m: 6e4,
-  h: 3.6e6,
-}
-const DURATION_PART = /([\d.]+)(ns|us|ms|s|m|h)/g
-
-/** A duration as Go writes it, in ms. */
-const durationMs = text
-  .refine((found) => /^0?$/.test(found.replaceAll(DURATION_PART, '')), {
-    error: 'expected a duration such as 5s or 1m30s',
-  })
-  .transform((found) =>
-    Math.ceil(
-      [...found.matchAll(DURATION_PART)].reduce((sum, [, count, unit]) => sum + Number(count) * UNITS_MS[unit!]!, 0),
-    ),
-  )
-
 /** A service's number of replicas. It has the same maximum as `--nodes`. */
-const replicas = integer.min(0).max(99)
+const replicas = integer.pipe(z.number().min(0).max(99))
 
 const limit = z.union([
   integer.transform((both) => ({ soft: both, hard: both })),
   z.object({ soft: integer, hard: integer }),
 ])
 
+const restartPolicy = text
+  .regex(/^(|no|none|always|any|unless-stopped|on-failure(:\d+)?)$/, {
+    error: 'expected no, always, unless-stopped or on-failure',
+  })
+  .optional()
+
+export const restartSchema = z.object({ condition: restartPolicy, max_attempts: integer.optional() })
+
+export const envFileSchema = z.object({
+  path: text,
+  required: flag.default(true),
+  format: z.enum(['raw', '']).optional(),
+})
+
+export const preStartSchema = z.object({
+  command,
+  image: setting,
+  user: setting,
+  working_dir: setting,
+  environment: assignments.optional(),
+  per_replica: flag
+    .refine((is) => !is, { error: 'expected false, because docker compose does not support it' })
+    .optional(),
+})
+export type PreStartHook = z.infer<typeof preStartSchema>
+
 /** One service, with `extends` resolved. */
 export const serviceSchema = z.object({
-  image: optional(z.string().min(1)),
-  build: optional(buildSchema),
-  command: optional(command),
-  entrypoint: optional(command),
-  environment: optional(assignments),
-  env_file: optional(
-    z.array(
-      z.union([
-        z.string().transform((path) => ({ path, required: true, format: undefined })),
-        z.object({
-          path: z.string(),
-          required: flag.default(true),
-          format: optional(z.enum(['raw'])),
-        }),
-      ]),
-      { error: 'expected files of variables' },
-    ),
-  ),
-  volumes: optional(z.array(volume)),
-  tmpfs: optional(oneOrMore),
-  ports: optional(z.array(port)),
-  expose: optional(z.array(text)),
-  user: optional(text),
-  working_dir: optional(z.string()),
-  hostname: optional(z.string()),
-  domainname: optional(z.string()),
-  container_name: optional(z.string()),
-  networks: optional(networks),
-  links: optional(z.array(z.string())),
-  depends_on: optional(dependencies),
-  healthcheck: optional(
-    z.object({
-      test: optional(healthTest),
-      disable: optional(flag),
-      interval: optional(durationMs),
-      timeout: optional(durationMs),
-      retries: optional(integer),
-      start_period: optional(durationMs),
-      start_interval: optional(durationMs),
-    }),
-  ),
-  deploy: optional(
-    z.object({
-      replicas: optional(replicas),
-      restart_policy: optional(z.object({ condition: optional(z.string()), max_attempts: optional(text) })),
-    }),
-  ),
-  scale: optional(replicas),
-  stop_signal: optional(z.string()),
-  stop_grace_period: optional(durationMs),
-  cap_add: optional(z.array(z.string())),
-  cap_drop: optional(z.array(z.string())),
-  group_add: optional(z.array(text)),
-  stdin_open: optional(flag),
-  tty: optional(flag),
-  sysctls: optional(assignments),
-  ulimits: optional(z.record(z.string(), limit)),
-  shm_size: optional(text),
-  restart: optional(text),
-  init: optional(flag),
-  read_only: optional(flag),
-  extra_hosts: optional(hosts),
-  configs: optional(z.array(grant)),
-  secrets: optional(z.array(grant)),
+  image: setting,
+  build: buildSchema.optional(),
+  platform: setting,
+  command,
+  // As in Docker, a single empty word removes the image's entry point.
+  entrypoint: command.transform((words) => (words?.length === 1 && words[0] === '' ? [] : words)).optional(),
+  environment: assignments.optional(),
+  env_file: z.array(envFileSchema, { error: 'expected files of variables' }).optional(),
+  volumes: z.array(mountSchema).optional(),
+  tmpfs: z.union([z.string().transform((one) => [one]), texts], { error: 'expected text or a list' }).optional(),
+  ports: z.array(z.union([textOrNumber, portSchema], { error: 'expected PORT, HOST:PORT or target: PORT' })).optional(),
+  expose: z.array(textOrNumber).optional(),
+  user: setting,
+  working_dir: setting,
+  hostname: setting,
+  domainname: setting,
+  container_name: text.regex(/[a-z\d][\w.-]/i, { error: 'expected a name of at least two characters' }).optional(),
+  networks: networks.optional(),
+  links: texts.optional(),
+  depends_on: dependencies.optional(),
+  profiles: texts.optional(),
+  pre_start: z.array(preStartSchema).optional(),
+  healthcheck: healthSchema.optional(),
+  deploy: z.object({ replicas: replicas.optional(), restart_policy: restartSchema.optional() }).nullish(),
+  scale: replicas.optional(),
+  stop_signal: setting,
+  // Docker counts it in whole seconds.
+  stop_grace_period: durationMs.transform((ms) => ms - (ms % 1000)).optional(),
+  cap_add: texts.optional(),
+  cap_drop: texts.optional(),
+  group_add: z.array(textOrNumber).optional(),
+  stdin_open: flag.optional(),
+  tty: flag.optional(),
+  sysctls: assignments.optional(),
+  ulimits: z.record(z.string(), limit).optional(),
+  shm_size: sizeBytes.optional(),
+  restart: restartPolicy,
+  init: flag.optional(),
+  read_only: flag.optional(),
+  extra_hosts: hosts.optional(),
+  configs: grants.optional(),
+  secrets: grants.optional(),
 })
 export type ComposeService = z.infer<typeof serviceSchema>
 
 /** The source of a config or a secret. */
-export const configSourceSchema = z.object({
-  file: optional(z.string()),
-  content: optional(z.string()),
-  environment: optional(z.string()),
-})
+export const configSourceSchema = z
+  .object({ file: text.optional(), content: text.optional(), environment: text.optional() })
+  .refine((source) => Object.keys(source).length <= 1, { error: 'expected only one of file, content and environment' })
 export type ConfigSource = z.infer<typeof configSourceSchema>
 
-const subnet = z.object({ subnet: optional(z.string()), gateway: optional(z.string()) })
+export const subnetSchema = z.object({ subnet: setting, gateway: setting })
 
 export const networkSchema = z.object({
-  enable_ipv6: optional(flag),
-  ipam: optional(z.object({ config: optional(z.array(subnet)) })),
+  enable_ipv6: flag.optional(),
+  ipam: z.object({ config: z.array(subnetSchema).optional() }).optional(),
 })
 export type ComposeNetwork = z.infer<typeof networkSchema>

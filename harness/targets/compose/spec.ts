@@ -2,7 +2,6 @@
 
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { posix, resolve } from 'node:path'
-import parseBytes from 'bytes'
 import { omitUndefined } from '../../../results/defined.ts'
 import { collectErrorMessages } from '../../base/errors.ts'
 import { addSecret } from '../../base/secrets.ts'
@@ -11,13 +10,15 @@ import type {
   BindMount,
   ContainerSettings,
   HealthTimes,
-  Image,
+  ImageSource,
   NodeSpec,
   OwnedText,
   StartsAfter,
 } from '../../plugin/container.ts'
 import { whyImageInvalid } from '../container-rules.ts'
+import type { YamlPath } from './document.ts'
 import { readProjectFile } from './environment.ts'
+import { mapValues } from './long-forms.ts'
 import { isRemoteBuildContext } from './paths.ts'
 import type { ComposeProject } from './read.ts'
 import type { ComposeService } from './schema.ts'
@@ -53,15 +54,50 @@ export const buildNodeSpec = (file: ComposeProject, place: ServiceContainer, con
   }
 }
 
-export const resolveImage = (file: ComposeProject, name: string): Image => {
-  const { image, build } = file.service(name)
+/** @param path the place of the reference in the file */
+export const resolveReference = (
+  file: ComposeProject,
+  reference: string,
+  path: YamlPath,
+  platform?: string,
+): ImageSource => {
+  const builder = file.findBuilder(reference)
+  if (builder !== undefined) return resolveImage(file, builder)
+  const problem = whyImageInvalid(reference)
+  if (problem !== undefined) throw file.errorAt(path, problem)
+  return { reference, ...omitUndefined({ platform: platform ?? findDefaultPlatform(file) }) }
+}
+
+const findDefaultPlatform = (file: ComposeProject): string | undefined =>
+  file.variable('DOCKER_DEFAULT_PLATFORM') || undefined
+
+/** Like `docker compose up`, schism builds for one platform. Of several, it takes that of the engine. */
+const choosePlatform = (file: ComposeProject, name: string): string | undefined => {
+  const { platform = findDefaultPlatform(file), build } = file.service(name)
+  const { platforms = [] } = build!
+  if (platform === undefined) return platforms.length === 1 ? platforms[0] : undefined
+  if (platforms.length === 0 || platforms.includes(platform)) return platform
+  throw file.errorAt(['services', name, 'build', 'platforms'], `expected ${platform}, on which the service runs`)
+}
+
+/** @param chain the services whose builds need this context, ending with the one that names it */
+const resolveContext = (file: ComposeProject, context: string, chain: readonly string[]): string | ImageSource => {
+  const [, other] = /^service:(.*)/.exec(context) ?? []
+  if (other === undefined) return context
+  const refuse = (message: string) => file.errorAt(['services', chain.at(-1)!, 'build', 'additional_contexts'], message)
+  if (!file.names.includes(other))
+    throw refuse(`unknown service ${JSON.stringify(other)}${formatDidYouMean(other, file.names)}`)
+  if (file.service(other).build === undefined) throw refuse(`expected a service with "build", found ${other}`)
+  if (chain.includes(other)) throw refuse(`${other} is built from itself: ${[...chain, other].join(' -> ')}`)
+  return resolveImage(file, other, chain)
+}
+
+/** @param chain the services whose builds need this image */
+export const resolveImage = (file: ComposeProject, name: string, chain: readonly string[] = []): ImageSource => {
+  const { image, build, platform } = file.service(name)
   if (build === undefined) {
     if (image === undefined) throw file.errorAt(['services', name], 'expected image or build')
-    const builder = file.findBuilder(image)
-    if (builder !== undefined) return resolveImage(file, builder)
-    const problem = whyImageInvalid(image)
-    if (problem !== undefined) throw file.errorAt(['services', name, 'image'], problem)
-    return { reference: image }
+    return resolveReference(file, image, ['services', name, 'image'], platform)
   }
   const path = ['services', name, 'build']
   const { context: folder, dockerfile = 'Dockerfile', dockerfile_inline: text, args = {} } = build
@@ -71,12 +107,21 @@ export const resolveImage = (file: ComposeProject, name: string): Image => {
   // Read these files now to reject named pipes, which would block the build.
   for (const name of [dockerfile, `${dockerfile}.dockerignore`, '.dockerignore'])
     readProjectFile(resolve(folder, name), 'optional')
+  const contexts =
+    build.additional_contexts &&
+    mapValues(build.additional_contexts, (one) => resolveContext(file, one, [...chain, name]))
   return {
     build: {
       folder,
       dockerfile,
       args: file.valuesOf(args),
-      ...omitUndefined({ text, target: build.target, hosts: build.extra_hosts }),
+      ...omitUndefined({
+        text,
+        target: build.target,
+        hosts: build.extra_hosts,
+        platform: choosePlatform(file, name),
+        contexts,
+      }),
       ...(build.secrets === undefined ? {} : { secrets: buildSecretsOf(file, name) }),
     },
   }
@@ -86,10 +131,13 @@ export const resolveImage = (file: ComposeProject, name: string): Image => {
 export const findHealthCommand = ({ healthcheck }: ComposeService): readonly string[] | undefined => {
   if (healthcheck?.test === undefined || healthcheck.disable === true) return undefined
   const [kind, ...words] = healthcheck.test
-  if (kind === 'NONE') return undefined
-  if (kind === 'CMD-SHELL') return ['sh', '-c', words.join(' ')]
-  return kind === 'CMD' ? words : [kind!, ...words]
+  if (kind === 'CMD-SHELL') return ['sh', '-c', ...words]
+  return kind === 'CMD' ? words : undefined
 }
+
+/** `[[ADDRESS:]HOST:]PORT[/PROTOCOL]`, where each port may be a range. */
+const PORT =
+  /^(?:(?:(?:[\d.]*|\[[^\]]+\]|[\da-f]*:[\da-f:]*):)?(?:\d+(?:-\d+)?)?:)?(\d+)(?:-(\d+))?(?:\/(tcp|udp|sctp))?$/
 
 const MAX_PORT = 65_535
 
@@ -102,7 +150,7 @@ export const listTcpPorts = (file: ComposeProject, name: string): readonly numbe
   ]
   const numbers = found.flatMap(({ port, at, key }) => {
     const entry = typeof port === 'string' ? port : `${port.target}/${port.protocol ?? 'tcp'}`
-    const [, first, last, protocol] = /(?:^|:)(\d+)(?:-(\d+))?(?:\/(tcp|udp|sctp))?$/.exec(entry) ?? []
+    const [, first, last, protocol] = PORT.exec(entry.toLowerCase()) ?? []
     const [from, to] = [Number(first), Number(last ?? first)]
     if (first === undefined || from > to || to > MAX_PORT)
       throw file.errorAt(
@@ -115,12 +163,6 @@ export const listTcpPorts = (file: ComposeProject, name: string): readonly numbe
   return [...new Set(numbers)]
 }
 
-/** Compose allows `256m`, but the `bytes` package needs `256mb`. */
-const withByteSuffix = (size: string): string => size.replace(/[kmgt]$/i, '$&b')
-
-/** Turns `name:[::1]` into `name:::1`. */
-const withoutBrackets = (host: string): string => host.replace(/\[(.*)\]$/, '$1')
-
 const settingsOf = (service: ComposeService): ContainerSettings => {
   const { sysctls, ulimits, healthcheck } = service
   const kernel = Object.entries(sysctls ?? {}).map(([key, value]) => [key, value ?? ''] as const)
@@ -128,7 +170,7 @@ const settingsOf = (service: ComposeService): ContainerSettings => {
     workingFolder: service.working_dir,
     hostname: service.hostname,
     domain: service.domainname,
-    hosts: service.extra_hosts?.map(withoutBrackets),
+    hosts: service.extra_hosts,
     capabilities: service.cap_add,
     withoutCapabilities: service.cap_drop,
     groups: service.group_add,
@@ -137,7 +179,7 @@ const settingsOf = (service: ComposeService): ContainerSettings => {
     terminal: service.tty || undefined,
     sysctls: sysctls && Object.fromEntries(kernel),
     limits: ulimits && Object.entries(ulimits).map(([name, limit]) => ({ name, ...limit })),
-    sharedMemoryBytes: parseBytes.parse(withByteSuffix(service.shm_size ?? '')) ?? undefined,
+    sharedMemoryBytes: service.shm_size || undefined,
     init: service.init || undefined,
     readOnly: service.read_only || undefined,
     health: findHealthCommand(service),
@@ -159,8 +201,8 @@ export const readHealthTimes = ({ healthcheck }: ComposeService): HealthTimes =>
   })
 
 export const readRestartPolicy = ({ restart, deploy }: ComposeService): NonNullable<ContainerSettings['restart']> => {
-  const policy = (deploy?.restart_policy && (deploy.restart_policy.condition ?? 'any')) ?? restart ?? 'no'
-  if (['no', 'none', 'false'].includes(policy)) return 'no'
+  const policy = (deploy?.restart_policy ? deploy.restart_policy.condition : restart) || 'no'
+  if (['no', 'none'].includes(policy)) return 'no'
   return policy.startsWith('on-failure') ? 'on-failure' : 'always'
 }
 
@@ -179,7 +221,7 @@ const aliasesOf = (file: ComposeProject, { service, node, participants }: Servic
   )
   const names = [
     service,
-    container_name ?? `${file.name}-${service}-${number}`,
+    container_name ?? file.joinName(service, number),
     hostname,
     ...Object.values(networks).flatMap(({ aliases = [] }) => aliases),
     ...links,
@@ -192,7 +234,7 @@ const afterOf = (file: ComposeProject, name: string, containersOf: ContainersOf)
   const waited = Object.entries(file.service(name).depends_on ?? {}).map(
     ([service, { until }]) => [service, until] as const,
   )
-  return [...linked, ...waited].flatMap(([service, until]) =>
+  return [...new Map([...linked, ...waited])].flatMap(([service, until]) =>
     containersOf(service).map((one) => ({ name: one, until })),
   )
 }
@@ -212,12 +254,12 @@ const listConfigFiles = (
   ]
   const texts: OwnedText[] = []
   const binds: BindMount[] = []
-  for (const { source, target = source, kind, folder, mode = 0o444, uid = 0, gid = 0 } of granted) {
+  const byTarget = new Map(granted.map((one) => [posix.resolve(one.folder, one.target ?? one.source), one]))
+  for (const [to, { source, kind, mode = 0o444, uid = 0, gid = 0 }] of byTarget) {
     const found = sourceOf(file, name, { kind, source })
     if (kind === 'secrets') addSecretOf(found)
-    const to = posix.resolve(folder, target)
     if ('path' in found) binds.push({ from: found.path, to })
-    else texts.push({ to, text: found.text, mode, uid: Number(uid), gid: Number(gid) })
+    else texts.push({ to, text: found.text, mode, uid, gid })
   }
   return { texts, binds }
 }

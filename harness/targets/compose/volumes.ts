@@ -6,8 +6,8 @@
 
 import { createHash } from 'node:crypto'
 import { type Stats, statSync } from 'node:fs'
-import { isAbsolute, posix } from 'node:path'
-import { isInside, relativePath, splitAtColons } from '../../../results/platform.ts'
+import { posix } from 'node:path'
+import { isInside, relativePath } from '../../../results/platform.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { BindMount, Copy, VolumeMount } from '../../plugin/container.ts'
 import { whyNameInvalid } from '../container-rules.ts'
@@ -45,7 +45,7 @@ export const planStorage = (file: ComposeProject, place: ServiceContainer) => {
   const dataFolder = own.find((folder) => !common.some(({ to }) => isBelow(folder, to)))
   const further = own.filter((folder) => folder !== dataFolder)
   const memory = (file.service(place.service).tmpfs ?? []).map((entry) => {
-    const [to, options = ''] = splitAtColons(entry)
+    const [to, options = ''] = entry.split(/:(.*)/)
     return { to: to!, options }
   })
   return {
@@ -100,7 +100,9 @@ const planMount = (file: ComposeProject, mount: Mount, place: ServiceContainer):
   if (shared !== undefined) return found ? shared : { shared: shared.shared, isMissing: true }
   if (found === undefined) return { own: to, isMissing: true }
   if (!found.isDirectory() && !found.isFile()) return { leftOut: 'it is neither a file nor a folder' }
-  if (found.isFile() && isWrittenAndShared(file, listSharers(file, mount, place)))
+  // The containers of `pre_start` get only mounts, and may edit the file.
+  const isPrepared = !readOnly && file.service(place.service).pre_start?.length
+  if (found.isFile() && (isPrepared || isWrittenAndShared(file, listSharers(file, mount, place))))
     return { bind: { from: from!, to, isShared: true, ...(!readOnly && { isWritable: true }) } }
   if (readOnly) return { bind: { from: from!, to } }
   return { ...(found.isDirectory() ? { own: to } : {}), copy: { from: from!, to } }
@@ -149,7 +151,7 @@ export const listMountedSockets = (file: ComposeProject, service: string): reado
 /** A service gets the whole volume instead. */
 export const listSubpaths = (file: ComposeProject, service: string): readonly string[] =>
   (file.service(service).volumes ?? []).flatMap((one) =>
-    typeof one !== 'string' && one.volume?.subpath ? [`the subpath ${one.volume.subpath}`] : [],
+    one.volume?.subpath ? [`the subpath ${one.volume.subpath}`] : [],
   )
 
 /** Tells the user how the run's volumes differ from the file. */
@@ -217,7 +219,7 @@ const listMounts = (file: ComposeProject, service: string, place: ServiceContain
 const listLocalMounts = (file: ComposeProject, service: string): readonly Mount[] =>
   mountsOf(file, service).filter(({ kind, from }) => kind === 'bind' && !HOST_SYSTEM_PATH.test(from!))
 
-const mountsOf = (file: ComposeProject, service: string): readonly Mount[] =>
+export const mountsOf = (file: ComposeProject, service: string): readonly Mount[] =>
   (file.service(service).volumes ?? []).map((volume, at) => {
     const refuse = (message: string): never => {
       throw file.errorAt(['services', service, 'volumes', at], message)
@@ -227,13 +229,12 @@ const mountsOf = (file: ComposeProject, service: string): readonly Mount[] =>
       if (problem) throw file.errorAt(['services', service, 'volumes'], problem)
       return mount
     }
-    if (typeof volume === 'string') return named(parseShortMount(volume))
     const { type, source, target, read_only: readOnly = false, tmpfs = {} } = volume
     switch (type) {
       case 'tmpfs':
-        return { kind: 'tmpfs', from: undefined, to: target, readOnly, options: optionsOf(tmpfs) }
+        return { kind: 'tmpfs', from: undefined, to: target, readOnly, options: formatTmpfsOptions(tmpfs, readOnly) }
       case 'volume':
-        return named({ kind: 'volume', from: source, to: target, readOnly })
+        return named({ kind: 'volume', from: source && file.identifyVolume(source), to: target, readOnly })
       case 'bind':
         if (source === undefined) return refuse('expected a source for the bind mount')
         return { kind: 'bind', from: source, to: target, readOnly }
@@ -242,15 +243,8 @@ const mountsOf = (file: ComposeProject, service: string): readonly Mount[] =>
     }
   })
 
-const parseShortMount = (entry: string): Mount => {
-  const [first, second, mode = ''] = splitAtColons(entry)
-  const readOnly = mode.split(',').includes('ro')
-  if (second === undefined) return { kind: 'volume', from: undefined, to: first!, readOnly }
-  return { kind: isAbsolute(first!) ? 'bind' : 'volume', from: first, to: second, readOnly }
-}
-
-/** Formats tmpfs mount options: `size=…,mode=…`. */
-const optionsOf = (tmpfs: Readonly<Record<string, string | undefined>>): string =>
-  Object.entries(tmpfs)
-    .flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${value}`]))
-    .join(',')
+/** The kernel reads the mode as octal. As in Docker, a size or mode of 0 means the default. */
+const formatTmpfsOptions = (
+  { size, mode }: { readonly size?: number | undefined; readonly mode?: number | undefined },
+  readOnly: boolean,
+): string => [readOnly && 'ro', size && `size=${size}`, mode && `mode=${mode.toString(8)}`].filter(Boolean).join(',')

@@ -6,8 +6,9 @@ import type { z } from 'zod'
 import { isRecord } from '../../../checkers/core/js-values.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import { findBestIssue, rewordIssue } from '../../run/schedule/check.ts'
-import { integerTag, type YamlPath } from '../compose/document.ts'
+import type { YamlPath } from '../compose/document.ts'
 import { readProjectFile } from '../compose/environment.ts'
+import { integerTag } from '../compose/scalars.ts'
 import { headerSchema } from './schema.ts'
 
 interface Source {
