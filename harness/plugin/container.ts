@@ -117,6 +117,8 @@ export interface ContainerSettings {
    * Makes this helper an init container or a sidecar of another container: it shares that one's network and host name.
    */
   readonly joins?: string
+  /** It also has the volumes and mounted files of the container that it joins, as with `--volumes-from`. */
+  readonly inheritsMounts?: true
   readonly capabilities?: readonly string[]
   readonly withoutCapabilities?: readonly string[]
   /** Additional groups of its user. */

@@ -9,13 +9,14 @@ import { READY_MS } from '../backends/cluster.ts'
 import { findHealthWindowMs } from '../backends/shared/lifecycle.ts'
 import type { Catalog } from '../base/catalog.ts'
 import type { NetworkPlan, NodeSpec } from '../plugin/container.ts'
-import type { Member, Peer } from '../plugin/members.ts'
+import { JOB_ROLE, type Member, type Peer } from '../plugin/members.ts'
 import type { Protocol } from '../plugin/protocol.ts'
 import type { System } from '../plugin/system.ts'
 import { describeTemplateDefaults, hasSeededRandomness, withAntithesisFiles } from './antithesis/containers.ts'
 import { type ClientChoice, chooseClient } from './client-choice.ts'
 import { planNetwork, reportNetworkDifferences } from './compose/networks.ts'
 import { listOmittedParts } from './compose/omitted.ts'
+import { addPreStart, buildPreStartSpec, listPreStarts, needsOwnPreStart, type PreStart } from './compose/pre-start.ts'
 import { ComposeProject } from './compose/read.ts'
 import { type GrantedPrivileges, listUnconfirmedSubnets, requireConsent } from './compose/rights.ts'
 import { completeSelection, mayFinish } from './compose/roles.ts'
@@ -88,7 +89,10 @@ export const createComposeSystem = (asked: ComposeSystem, catalog: Catalog, shel
   requireConsent(file, specs, asked)
   const { askLeader } = asked
   const canLead = selection.tested.some((name) => selection.serving.includes(name))
-  const directory = runs && describeDirectory(file, specs)
+  const directory = runs && [
+    ...describeDirectory(file, specs),
+    ...composed.preStarts.map(({ name }) => ({ name, aliases: [] })),
+  ]
   const probes = file.manifests && listProbes(file.manifests.containers, services)
   const data = {
     client: asked.client,
@@ -160,6 +164,7 @@ const withoutOtherProtocols = (
 
 class Composed {
   readonly participants: readonly string[]
+  readonly preStarts: readonly PreStart[]
 
   constructor(
     private readonly file: ComposeProject,
@@ -168,13 +173,18 @@ class Composed {
     private readonly runs: Protocol['runs'],
   ) {
     this.participants = [...selection.tested, ...selection.helpers]
+    this.preStarts = this.participants.flatMap((service) => listPreStarts(file, service))
   }
 
   system(clients: SystemClientFields): System {
     const { file, selection } = this
     const { tested } = selection
     const size = tested.reduce((sum, service) => sum + countReplicas(file, service), 0)
-    const helpers = selection.helpers.flatMap((service) => listContainers(file, service, selection))
+    const helpers = [
+      ...selection.helpers.flatMap((service) => listContainers(file, service, selection)),
+      ...this.preStarts.map(({ name }) => ({ name, role: JOB_ROLE, serves: false, service: name })),
+    ]
+    const isScalable = tested.length === 1 && !file.manifests && !needsOwnPreStart(file, tested[0]!)
     const image = resolveImage(file, tested[0]!)
     const readyMs = Math.max(
       ...this.participants.map((name) => findHealthWindowMs(readHealthTimes(file.service(name)))),
@@ -187,7 +197,7 @@ class Composed {
       sizes: {
         isDeclared: true,
         default: size,
-        allowed: tested.length === 1 && !file.manifests ? Array.from({ length: 99 }, (_, n) => n + 1) : [size],
+        allowed: isScalable ? Array.from({ length: 99 }, (_, n) => n + 1) : [size],
       },
       ...clients,
       ...(readyMs > READY_MS && { readyMs }),
@@ -201,14 +211,16 @@ class Composed {
       // A Service of Kubernetes keeps its address when its pods change.
       ...(!file.manifests && { hasDynamicAddresses: true }),
       network: (members) => this.network(members),
-      imageOf: ({ name }) => resolveImage(file, this.serviceOf(name)),
+      imageOf: ({ name }) => this.findPreStart(name)?.image ?? resolveImage(file, this.serviceOf(name)),
       spec: (node, peers) => this.spec(node.name, peers),
     }
   }
 
   private network(members: readonly Member[]): NetworkPlan {
     const { file, participants, consent } = this
-    const placed = members.map(({ name }) => ({ name, service: this.serviceOf(name) }))
+    const placed = members.flatMap(({ name }) =>
+      this.findPreStart(name) ? [] : [{ name, service: this.serviceOf(name) }],
+    )
     const unconfirmed = listUnconfirmedSubnets(file, participants, consent).map(({ subnet }) => subnet)
     return {
       ...planNetwork(file, placed, participants),
@@ -218,10 +230,16 @@ class Composed {
 
   private spec(node: string, all: readonly Peer[]): NodeSpec {
     const { file, participants } = this
-    const service = this.serviceOf(node)
+    const preStart = this.findPreStart(node)
+    const service = preStart?.service ?? this.serviceOf(node)
     const containersOf = (other: string): readonly string[] =>
       all.flatMap(({ name }) => (this.serviceOf(name) === other ? [name] : []))
-    const plain = buildNodeSpec(file, { service, node, participants }, containersOf)
+    const own = buildNodeSpec(file, { service, node, participants }, containersOf)
+    if (preStart) return buildPreStartSpec(preStart, own, containersOf(service)[0]!)
+    const plain = addPreStart(
+      own,
+      this.preStarts.findLast((one) => one.service === service),
+    )
     const spec = this.runs === 'commands' ? withAntithesisFiles(plain) : plain
     if (file.manifests) return completeSpec(spec, file.manifests.containers.get(service)!, all)
     const isHelper = this.selection.helpers.includes(service)
@@ -239,6 +257,10 @@ class Composed {
       ...(this.runs === 'actions' && mayBeJob && !isClientTarget && { mayBeJob: true as const }),
     }
     return { ...spec, settings, ...(settings.restart !== 'no' && { isSupervised: true }) }
+  }
+
+  private findPreStart(member: string): PreStart | undefined {
+    return this.preStarts.find(({ name }) => name === member)
   }
 
   private serviceOf(member: string): string {

@@ -259,6 +259,7 @@ const createContainer = (
       HostConfig: {
         ...hostSettings(settings),
         NetworkMode: `container:${holder}`,
+        ...(joins && settings.inheritsMounts && { VolumesFrom: [containerName(runId, joins)] }),
         // On Podman, share the holder's host name explicitly. Docker shares it along with the network, and rejects this
         // setting.
         ...((await isPodman(engine)) && { UTSMode: `container:${holder}` }),

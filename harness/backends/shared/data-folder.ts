@@ -10,7 +10,7 @@ export const chooseDataFolder = (
   { dataFolder, settings = {} }: NodeSpec,
   imageVolumes: object | undefined,
 ): string | undefined => {
-  if (dataFolder !== undefined) return dataFolder
+  if (dataFolder !== undefined || settings.inheritsMounts) return dataFolder
   const [first] = Object.keys(imageVolumes ?? {})
   const { volumes = [], binds = [], memoryFolders = {} } = settings
   const targets = [...[...volumes, ...binds].map(({ to }) => to), ...Object.keys(memoryFolders)]

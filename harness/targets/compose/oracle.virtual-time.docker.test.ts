@@ -139,6 +139,47 @@ const rows = (image: string): Record<string, readonly [services: object, said: r
     },
     ['own a /tmp 1'],
   ],
+  steps: [
+    {
+      prepared: service('steps', `say service $(cat /own/made /unnamed/made /edited) $(ls /tmp/made); ${STAY}`, {
+        // The name of the observer resolves only once it runs.
+        depends_on: {
+          before: { condition: 'service_completed_successfully' },
+          observer: { condition: 'service_started' },
+        },
+        image,
+        working_dir: '/tmp',
+        environment: { A: 'a', B: 'b' },
+        volumes: ['shared:/shared', 'prepared:/own', './edited:/edited'],
+        pre_start: [
+          {
+            command: service('steps', 'sleep 0.5; say first $A $B $PWD $BUILT; echo 1 | tee /own/made /tmp/made')
+              .command,
+            environment: { B: 'own' },
+          },
+          {
+            command: service(
+              'steps',
+              'say second $PWD $BUILT $(getent hosts observer | wc -l); echo 2 | tee /unnamed/made >> /edited',
+            ).command,
+            image: 'schism/base:bookworm',
+            working_dir: '/own',
+          },
+        ],
+      }),
+      before: service('steps', 'sleep 0.5; say before'),
+    },
+    ['before', 'first a own / yes', 'second /own 1', 'service 1 2 old 2'],
+  ],
+  once: [
+    {
+      several: service('once', `say $(cat /shared/once); ${STAY}`, {
+        deploy: { replicas: 2 },
+        pre_start: [{ command: 'sh -c "echo step >> /shared/once"' }],
+      }),
+    },
+    ['step', 'step'],
+  ],
   replicas: [
     {
       none: service('replicas', `say none; ${STAY}`, { deploy: { replicas: 0 } }),
@@ -192,21 +233,21 @@ test('the services of a project observe the same under Docker Compose, in contai
   const project = {
     name,
     services,
-    volumes: { shared: {}, twins: {} },
+    volumes: { shared: {}, twins: {}, prepared: {} },
     networks: { default: { internal: true } },
   }
   writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify(project))
-  writeFileSync(join(cwd, 'Dockerfile'), 'FROM schism/base:bookworm\nENV BUILT=yes\n')
+  writeFileSync(join(cwd, 'Dockerfile'), 'FROM schism/base:bookworm\nENV BUILT=yes\nVOLUME /unnamed\n')
   writeFileSync(join(cwd, 'test.mjs'), TEST)
   for (const folder of ['box', 'tree']) mkdirSync(join(cwd, folder))
-  writeFileSync(join(cwd, 'file'), 'old\n')
+  for (const file of ['file', 'edited']) writeFileSync(join(cwd, file), 'old\n')
   writeFileSync(join(cwd, 'box/old'), 'old')
   mkdirSync(join(cwd, 'node_modules'))
   symlinkSync(root, join(cwd, 'node_modules/schism'))
 
   const listLines = (log: string, row: string) => {
     const lines = log.match(new RegExp(`(?<=^${row}: ).*`, 'gm')) ?? []
-    return row === 'order' ? lines : lines.toSorted()
+    return ['order', 'steps'].includes(row) ? lines : lines.toSorted()
   }
   const byRow = (log: string) => Object.fromEntries(table.map(([row]) => [row, listLines(log, row)]))
   const expected = Object.fromEntries(table.map(([row, [, said]]) => [row, said]))

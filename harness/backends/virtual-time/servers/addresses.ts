@@ -12,8 +12,9 @@ export const createAddressChanger = (supervisor: Supervisor, first: readonly Jai
   return async (name: string): Promise<string> => {
     const node = jails.findIndex(({ peer }) => peer.name === name)
     const plan = jails[node]!
-    if (plan.spec.settings?.joins || jails.some(({ spec }) => spec.settings?.joins === name))
-      throw new Error(`${name} shares its address with another container`)
+    // An init container has ended before the first fault.
+    const hasSidecar = jails.some(({ spec }) => spec.settings?.joins === name && !spec.settings.isOneShot)
+    if (plan.spec.settings?.joins || hasSidecar) throw new Error(`${name} shares its address with another container`)
     if (lastIndex === LAST_INDEX) throw new Error('no unused address is left')
     jails[node] = { ...plan, peer: { ...plan.peer, address: addressOf(++lastIndex) } }
     for (const [node, jail] of jails.entries())

@@ -148,7 +148,9 @@ const planMounts = (plan: JailPlan, all: readonly JailPlan[]): readonly Mount[] 
     target,
     source: isEmpty ? undefined : findInImage(image, target),
   })
+  const inherited = spec.settings?.inheritsMounts ? planMounts(findPod(plan, all), all) : []
   const mounts: readonly Mount[] = [
+    ...inherited.filter(({ isEmptied }) => !isEmptied),
     { name: `memory-${node}-shm`, target: '/dev/shm', isEmptied: true },
     ...(data ? [fromImage(nameData(node), data)] : []),
     ...volumes.map((volume) => fromImage(nameVolume(volume, all), volume.to, volume.hidesImage)),
@@ -163,7 +165,12 @@ const planMounts = (plan: JailPlan, all: readonly JailPlan[]): readonly Mount[] 
       isEmptied: true as const,
     })),
   ]
-  return mounts
+  // The other volumes of an image need mounts of their own only if another jail inherits them.
+  const isInherited = all.some((other) => other.spec.settings?.inheritsMounts && findPod(other, all) === plan)
+  const unnamed = Object.keys((isInherited && image.settings.Volumes) || {})
+    .filter((path) => mounts.every(({ target }) => resolve('/', target) !== resolve('/', path)))
+    .map((path, nth) => fromImage(`unnamed-${node}-${nth}`, path))
+  return [...mounts, ...unnamed]
     .map((mount) => ({ ...mount, target: resolve('/', mount.target) }))
     .toSorted((a, b) => a.target.length - b.target.length)
 }
