@@ -11,6 +11,16 @@ test('doctor connects to a container, and sees the effect of each kind of fault'
   const { stdout } = await execa('node', [bin, 'doctor', '--json'], { reject: false })
   const document = JSON.parse(stdout)
   expect(jsonOutputSchemas.doctor!.parse(document)).toEqual(document)
-  for (const name of ['clients', ...testableAbilities])
+  for (const name of ['builds', 'clients', ...testableAbilities])
     expect(document.support).toContainEqual(expect.objectContaining({ name, state: 'ok' }))
+})
+
+test('doctor misses the docker command, although the images are built', async () => {
+  const { stdout, exitCode } = await execa(process.execPath, [bin, 'doctor', '--json'], {
+    env: { PATH: '' },
+    reject: false,
+  })
+  const says = expect.stringContaining('docker, which is not on the PATH')
+  expect(JSON.parse(stdout).support).toContainEqual({ name: 'builds', state: 'missing', says })
+  expect(exitCode).toBe(253)
 })

@@ -6,6 +6,8 @@ import { randomBytes } from 'node:crypto'
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { ClusterRequest, RunningCluster, SupportCheck } from '../cluster.ts'
+import { findClient } from '../shared/engine/client.ts'
+import { openEngine } from '../shared/engine/engine.ts'
 import { testableAbilities } from './abilities.ts'
 import { dockerCluster } from './docker.ts'
 import { abilityCheckGroups, measureRoundTripMs, type ProbeCluster, probeSystem } from './effects.ts'
@@ -22,7 +24,10 @@ export const examineEngine = async (
   const possible = testableAbilities.filter((ability) =>
     quick.some(({ name, state }) => name === ability && state === 'ok'),
   )
-  const [general, ofAbilities] = [quick.filter((one) => !isTried(one)), quick.filter(isTried)]
+  const [general, ofAbilities] = [
+    [...quick.filter((one) => !isTried(one)), await examineClient()],
+    quick.filter(isTried),
+  ]
   try {
     const { connection, failures } = await tryCluster(possible, request)
     const corrected = ofAbilities.map((one) => failures.find(({ name }) => name === one.name) ?? one)
@@ -32,6 +37,19 @@ export const examineEngine = async (
     if (!(error instanceof EnvironmentError)) throw error
     // No fault was tried on a node, so none is reported as working.
     return [...general, { name: 'containers', state: 'missing', says: error.message }]
+  }
+}
+
+/** Images that are already built would hide a missing client until the next build. */
+const examineClient = async (): Promise<SupportCheck> => {
+  const name = 'builds'
+  try {
+    const { program, builder } = await findClient(openEngine())
+    if (builder !== 'classic') return { name, state: 'ok', says: `${program} builds and pulls images` }
+    return { name, state: 'limited', says: `${program} builds without BuildKit: for RUN --mount, install buildx` }
+  } catch (error) {
+    if (!(error instanceof EnvironmentError)) throw error
+    return { name, state: 'missing', says: error.message }
   }
 }
 

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { parseEnv } from 'node:util'
 import { execa } from 'execa'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { findClient } from '../../shared/engine/client.ts'
 import { baseImage } from '../../shared/engine/dockerfile.ts'
 import { openEngine } from '../../shared/engine/engine.ts'
 import { ensureDebianImage } from '../../shared/engine/images.ts'
@@ -56,6 +57,7 @@ describe.skipIf(process.getuid?.() !== 0)('virtual time in the engine', () => {
   beforeAll(async () => {
     cpSync(join(root, 'corpus/programs/once.mjs'), join(cwd, 'once.mjs'))
     symlinkSync(process.execPath, join(tools, 'node'))
+    symlinkSync((await findClient(openEngine())).program, join(tools, 'docker'))
     symlinkSync('/usr/bin/perl', join(tools, 'perl'))
     writeFileSync(join(tools, 'Installed.pm'), '1')
     const source = join(import.meta.dirname, '../testing/without-ptrace.c')
