@@ -38,6 +38,8 @@ export interface FolderContext {
   readonly folder?: string
   /** The text of the Dockerfile. */
   readonly dockerfile: string
+  /** The user's file, if it has the same instructions. */
+  readonly original?: string | undefined
   /** The text that takes the place of the folder's `.dockerignore`. */
   readonly ignore?: string
 }
@@ -112,12 +114,14 @@ const listFlags = ({ name, args, labels, target, platform, hosts, secrets, conte
 /** Keeps the Dockerfile out of the user's folder. @returns the arguments that name it and the context */
 const writeDockerfile = async (
   own: string,
-  { folder = own, dockerfile, ignore = '' }: FolderContext,
+  { folder = own, dockerfile, original, ignore = '' }: FolderContext,
   builder: Client['builder'],
 ): Promise<readonly string[]> => {
   const file = join(own, 'Dockerfile')
   await writeFile(file, dockerfile)
-  // An empty file would count as missing.
-  await writeFile(`${file}.dockerignore`, `${ignore}\n#\n`)
-  return [`--file=${file}`, ...(builder === 'podman' ? [`--ignorefile=${file}.dockerignore`] : []), '--', folder]
+  // An empty file would count as missing. Podman would match no rule that starts with a slash.
+  await writeFile(`${file}.dockerignore`, `${ignore.replaceAll(/^([ \t]*!?)\/+(?=[^\s#!/])/gm, '$1')}\n#\n`)
+  if (builder !== 'podman') return [`--file=${file}`, '--', folder]
+  // Podman adds a Dockerfile from elsewhere to the context.
+  return [`--file=${original ?? file}`, `--ignorefile=${file}.dockerignore`, '--', folder]
 }

@@ -107,7 +107,7 @@ export const runClient = async (
       ),
     )
   using _ = setInterval(printLatest, PROGRESS_MS)
-  return await withLoginsOfVariable(async (logins) => {
+  return await withLoginsOfVariable(client.builder === 'podman', async (logins) => {
     const running = execa(client.program, argv, {
       // The platform is that of the image's settings alone. schism's own images must be native.
       env: { ...endpoint, ...logins, DOCKER_DEFAULT_PLATFORM: undefined, DOCKER_CLI_HINTS: 'false', ...env },

@@ -57,7 +57,9 @@ export const buildFolder = async (engine: Engine, build: FolderBuild, naming: Na
     const isNative = Object.keys(all).length === 0 || (await hasNamedContexts(engine))
     const content = isNative ? text : replaceSources(text, await buildContextImages(engine, all, naming))
     const options = { ...naming, ...settings, secrets, labels, contexts: isNative ? all : {} }
-    return buildImage(engine, { folder, dockerfile: content, ignore: survey.ignore }, options)
+    const isOriginal = build.text === undefined && content === withoutSyntaxLine(dockerfile)
+    const original = isOriginal ? resolve(folder, build.dockerfile) : undefined
+    return buildImage(engine, { folder, dockerfile: content, original, ignore: survey.ignore }, options)
   })
 }
 
@@ -78,11 +80,9 @@ const describeContexts = async (contexts: Readonly<Record<string, string>>): Pro
   )
 }
 
-/** The builder of Docker 20.10, with API 1.41, has no `--build-context`. */
-const hasNamedContexts = async (engine: Engine): Promise<boolean> => {
-  const { builder } = await findClient(engine)
-  return builder === 'podman' || (builder === 'buildx' && (await describeEngine(engine)).api !== '1.41')
-}
+/** Docker 20.10, with API 1.41, has no `--build-context`. Podman's does not read the context's `.dockerignore`. */
+const hasNamedContexts = async (engine: Engine): Promise<boolean> =>
+  (await findClient(engine)).builder === 'buildx' && (await describeEngine(engine)).api !== '1.41'
 
 /** For a builder without named contexts, makes an image of each. @returns their names */
 const buildContextImages = async (

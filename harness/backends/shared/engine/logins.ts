@@ -20,15 +20,20 @@ const parseLogins = (text: string): object => {
 }
 
 /** @param use gets the variables for the client */
-export const withLoginsOfVariable = <T>(use: (env: Readonly<Record<string, string>>) => Promise<T>): Promise<T> => {
+export const withLoginsOfVariable = <T>(
+  isPodman: boolean,
+  use: (env: Readonly<Record<string, string>>) => Promise<T>,
+): Promise<T> => {
   const { DOCKER_AUTH_CONFIG } = process.env
   if (!DOCKER_AUTH_CONFIG) return use({})
   const auths = parseLogins(DOCKER_AUTH_CONFIG)
   const own = resolve(configFolder(describeControllerHost()))
   return withTempFolder((folder) => {
     const config = readJson(join(own, 'config.json')) ?? {}
-    // An empty name of a helper makes the client read the file, whatever `credsStore` says.
-    const withoutHelper = Object.fromEntries(Object.keys(auths).map((registry) => [registry, '']))
+    // An empty name of a helper makes `docker` read the file, whatever `credsStore` says. Podman has no such
+    // store, and would try to run that helper.
+    const noHelper = isPodman ? undefined : ''
+    const withoutHelper = Object.fromEntries(Object.keys(auths).map((registry) => [registry, noHelper]))
     const merged = {
       ...config,
       auths: { ...config.auths, ...auths },
