@@ -135,6 +135,23 @@ test.each([
 })
 
 test.each([
+  ['its retry', 0.1, 'covered'],
+  ['the request of the first', 0.055, 'waiting'],
+])('the second of two faults should hit a retry, and hits %s', (_, trapS, state) => {
+  const retry = (s, secondS) => [
+    ...(s > 0 ? [{ type: 'checkpoint', at: s }] : []),
+    ...[0.055, 0.1].map((at) => ({ type: 'request', number: s + at, words: 'POST', at: s + at })),
+    ...[0.055, secondS].map((at) => toTrap('POST', s + at)),
+  ]
+  const { calls } = record([USUAL, USUAL])
+  const probed = { calls, events: retry(0, 0.1).slice(0, -1) }
+  const { agenda, learn } = packTwo(undefined, { ...script, episodes: [loss, episode] }, probed)
+  const recording = { calls, events: [...retry(0, 0.1), ...retry(1, trapS)] }
+  void learn({ ...toResult([]), activity: { effectiveEpisodes: [0, 1, 2, 3] }, recording })
+  expect(agenda.list().map((task) => task.state)).toEqual(['covered', state])
+})
+
+test.each([
   ['before', 0.1, 'covered'],
   ['after', 0.16, 'waiting'],
 ])('a request is held %s the restart that should overtake it', (_, trapS, state) => {

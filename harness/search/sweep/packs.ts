@@ -121,7 +121,8 @@ const findExchange = ({ events }: Recording, atS: number | undefined) => {
   if (request === undefined) return undefined
   const alike = requests.filter(({ words }) => words === request.words)
   const possible = new Set(alike.flatMap(({ number }) => answers.get(number)?.words ?? []))
-  return { words: request.words, answer: answers.get(request.number)?.words, isAmbiguous: possible.size > 1 }
+  const { number, words } = request
+  return { number, words, answer: answers.get(number)?.words, isAmbiguous: possible.size > 1 }
 }
 
 const listTraps = ({ events }: Recording) => events.flatMap((event) => (event.type === 'trap' ? event : []))
@@ -137,6 +138,9 @@ const isSameRequest = (probed: Recording, plannedS: number, seen: Recording, tra
   return answer === undefined ? Math.abs(trap.at - plannedS) <= TOLERANCE_S : answer === planned.answer
 }
 
+const isOneExchange = (recording: Recording, oneS: number, otherS: number): boolean =>
+  findExchange(recording, oneS)?.number === (findExchange(recording, otherS)?.number ?? -1)
+
 const hasHitSameRequest = ({ script, point: { actsAt = 0 }, probed }: PackedScript, seen: Recording): boolean => {
   // The traps of the probe are those of a first fault.
   const earlier = listTraps(probed).filter(({ at }) => at < actsAt)
@@ -146,6 +150,10 @@ const hasHitSameRequest = ({ script, point: { actsAt = 0 }, probed }: PackedScri
   if (findExchange(probed, actsAt) === undefined) return true
   const trap = traps[earlier.length]
   if (trap === undefined || !isSameRequest(probed, actsAt, seen, trap)) return false
+  // If the first request comes late, the fault that should wait for its retry meets it too.
+  const isShared = (at: number, nth: number): boolean =>
+    isOneExchange(seen, traps[nth]!.at, trap.at) && !isOneExchange(probed, at, actsAt)
+  if (earlier.some(({ at }, nth) => isShared(at, nth))) return false
   const holdS = findEndOfFaults(script) - actsAt
   // The rival is a call or a restart. Under load, rivals come throughout the hold.
   const rivals = script.isBusy ? [] : [...script.calls, ...script.episodes]
