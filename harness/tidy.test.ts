@@ -58,6 +58,7 @@ describe('access to the outside world', () => {
         'harness/base/controller.ts',
         'harness/backends/virtual-time/host-pids.ts',
         'harness/backends/virtual-time/stop-folder.ts',
+        'harness/backends/virtual-time/user-namespaces.ts',
         'harness/base/platform.ts',
         'harness/executor/queue/redis.ts',
       ].toSorted(),

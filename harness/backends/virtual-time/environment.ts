@@ -17,6 +17,7 @@ import { listWithheldFiles } from './in-engine/controller.ts'
 import type { Journal } from './journal.ts'
 import type { DiskRules } from './nodes.ts'
 import { Supervisor } from './supervisor.ts'
+import { withRemedy } from './user-namespaces.ts'
 
 /** The virtual time that a run may take beyond its time limit, to start and to recover. */
 const OVERTIME_S = 1800
@@ -199,7 +200,7 @@ let obstacle: Promise<string | undefined> | undefined
  */
 export const whyNoVirtualTime = (): Promise<string | undefined> => {
   obstacle ??= Promise.resolve(whyNotSupportedLinux()).then(
-    (why) => why ?? runTrial('sandbox').catch((error) => `does not work here (${messageOf(error)})`),
+    (why) => why ?? runTrial('sandbox').catch((error) => `does not work here (${withRemedy(messageOf(error))})`),
   )
   return obstacle
 }
