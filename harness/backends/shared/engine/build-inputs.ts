@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto'
 import type { ImageBuild } from '../../../plugin/container.ts'
 import { findClient, runClient } from './client.ts'
 import { callEngine, type Engine } from './engine.ts'
+import { findImageCache } from './image-cache.ts'
 import { listSources } from './sources.ts'
 
 export interface BuildInputs extends Pick<ImageBuild, 'args' | 'target' | 'hosts' | 'platform'> {
@@ -39,7 +40,8 @@ export const digestInputs = async (
 
 /** As the builder does, prefers the engine's image, and otherwise asks the registry what the name means today. */
 const identifyImage = async (engine: Engine, name: string, signal: AbortSignal): Promise<string | undefined> => {
-  if (name.includes('@sha256:')) return name
+  // The key of a cached image must depend on something that only those who may pull a private base image know.
+  if (name.includes('@sha256:') && findImageCache() === undefined) return name
   const local = await callEngine(`inspect image ${name}`, () => engine.getImage(name).inspect(), [400, 404])
   if (local !== undefined) return JSON.stringify([local.Architecture, local.RootFS, local.Config])
   if ((await findClient(engine)).builder !== 'buildx') return undefined

@@ -20,6 +20,7 @@ import { surveyContext } from './context.ts'
 import { HERE_DOCUMENTS, translateDockerfile, withoutSyntaxLine } from './dialect.ts'
 import { computeImageTag, listBaseReleases } from './dockerfile.ts'
 import { callEngine, describeEngine, type Engine } from './engine.ts'
+import { restoreOrBuild } from './image-cache.ts'
 import { labelKeys } from './labels.ts'
 import { replaceSources } from './sources.ts'
 
@@ -49,18 +50,21 @@ export const buildFolder = async (engine: Engine, build: FolderBuild, naming: Na
   const digest = await digestInputs(engine, inputs, signal)
   const known = await callEngine(`inspect image ${name}`, () => engine.getImage(name).inspect(), [404])
   if (digest !== undefined && known?.Config.Labels?.[labelKeys.inputs] === digest) return { name, id: known.Id }
-  progress(`image ${name}: building from ${folder}`, 'build')
-  // An image inherits the labels of its base, so each one is set, if only to nothing.
-  const labels = { [labelKeys.folder]: folder, [labelKeys.host]: hostname(), [labelKeys.inputs]: digest ?? '' }
-  return buildInAnyDialect(dockerfile, async (text, more) => {
-    const all = { ...contexts, ...more }
-    const isNative = Object.keys(all).length === 0 || (await hasNamedContexts(engine))
-    const content = isNative ? text : replaceSources(text, await buildContextImages(engine, all, naming))
-    const options = { ...naming, ...settings, secrets, labels, contexts: isNative ? all : {} }
-    const isOriginal = build.text === undefined && content === withoutSyntaxLine(dockerfile)
-    const original = isOriginal ? resolve(folder, build.dockerfile) : undefined
-    return buildImage(engine, { folder, dockerfile: content, original, ignore: survey.ignore }, options)
-  })
+  const buildAnew = (): Promise<PreparedImage> => {
+    progress(`image ${name}: building from ${folder}`, 'build')
+    // An image inherits the labels of its base, so each one is set, if only to nothing.
+    const labels = { [labelKeys.folder]: folder, [labelKeys.host]: hostname(), [labelKeys.inputs]: digest ?? '' }
+    return buildInAnyDialect(dockerfile, async (text, more) => {
+      const all = { ...contexts, ...more }
+      const isNative = Object.keys(all).length === 0 || (await hasNamedContexts(engine))
+      const content = isNative ? text : replaceSources(text, await buildContextImages(engine, all, naming))
+      const options = { ...naming, ...settings, secrets, labels, contexts: isNative ? all : {} }
+      const isOriginal = build.text === undefined && content === withoutSyntaxLine(dockerfile)
+      const original = isOriginal ? resolve(folder, build.dockerfile) : undefined
+      return buildImage(engine, { folder, dockerfile: content, original, ignore: survey.ignore }, options)
+    })
+  }
+  return digest === undefined ? buildAnew() : restoreOrBuild(engine, { ...naming, inputs: digest, secrets }, buildAnew)
 }
 
 /** Reads `<Dockerfile>.dockerignore`, or else the folder's `.dockerignore`. */

@@ -15,6 +15,7 @@ import { buildFromConda, renderCondaRecipe } from './conda.ts'
 import { agentPackages, baseImage, computeImageTag, renderDockerfile } from './dockerfile.ts'
 import { callEngine, type Engine } from './engine.ts'
 import { buildFolder, IMAGE_CONTEXT } from './folder.ts'
+import { restoreOrBuild } from './image-cache.ts'
 import { labelKeys } from './labels.ts'
 import { buildFromNpm, renderNpmDockerfile } from './npm.ts'
 import { findCondaFiles, readPins } from './pins.ts'
@@ -128,10 +129,11 @@ const installPackages = (
   image: DebianImage,
   options: Pick<BuildOptions, 'name' | 'labels'>,
   { progress, signal }: BuildRequest,
-): Promise<PreparedImage> => {
-  progress(`image ${options.name}: building with ${image.packages.join(', ')}`, 'build')
-  return buildImage(engine, { dockerfile: renderDockerfile(image) }, { ...options, args: {}, progress, signal })
-}
+): Promise<PreparedImage> =>
+  restoreOrBuild(engine, { name: options.name, progress, signal }, () => {
+    progress(`image ${options.name}: building with ${image.packages.join(', ')}`, 'build')
+    return buildImage(engine, { dockerfile: renderDockerfile(image) }, { ...options, args: {}, progress, signal })
+  })
 
 /**
  * Builds an image of Debian sid and saves it to a file, because sid's packages soon vanish from the mirror. The tag
@@ -175,8 +177,10 @@ const ensureDownloaded = async (
   const name = computeImageTag(label, download.recipe, baseId)
   const known = await findImageId(engine, name)
   if (known !== undefined) return { name, id: known }
-  progress(`image ${name}: building with ${download.source}${download.isPinned ? '' : ` ${NOT_PINNED}`}`, 'build')
-  return download.build(engine, { name, labels: { [labelKeys.base]: baseId }, progress, signal })
+  return restoreOrBuild(engine, { name, progress, signal }, () => {
+    progress(`image ${name}: building with ${download.source}${download.isPinned ? '' : ` ${NOT_PINNED}`}`, 'build')
+    return download.build(engine, { name, labels: { [labelKeys.base]: baseId }, progress, signal })
+  })
 }
 
 /** Adds npm packages to an image from conda-forge. All systems share that image, because it is the larger part. */
@@ -192,9 +196,11 @@ const ensureWithModules = async (
   const name = computeImageTag(label, Dockerfile, base.id)
   const known = await findImageId(engine, name)
   if (known !== undefined) return { name, id: known }
-  const folder = await installNpmPackages(modules, request)
-  progress(`image ${name}: building with ${listPinnedPackages(modules).join(', ')}`, 'build')
-  return buildImage(engine, { folder, dockerfile: Dockerfile }, { name, labels: {}, args: {}, progress, signal })
+  return restoreOrBuild(engine, { name, progress, signal }, async () => {
+    const folder = await installNpmPackages(modules, request)
+    progress(`image ${name}: building with ${listPinnedPackages(modules).join(', ')}`, 'build')
+    return buildImage(engine, { folder, dockerfile: Dockerfile }, { name, labels: {}, args: {}, progress, signal })
+  })
 }
 
 interface Download {
