@@ -8,7 +8,7 @@ inputs:
     description: How far each hunt goes, such as 2h or level-2. A time that ends before the least search gives exit code 2. Defaults to the value in the configuration file, or to level-1.
     default: ''
   cache:
-    description: Name of the cache with what the hunts have covered. If empty, each job begins anew. Jobs of a matrix other than shards need one each.
+    description: Name of the caches with the built images and what the hunts have covered. If empty, nothing is cached. Jobs of a matrix other than shards need one each.
     default: schism
   budget:
     description: Time limit for all tests, such as 10m. Defaults to the value in the configuration file.
@@ -42,11 +42,71 @@ outputs:
 runs:
   using: composite
   steps:
-    # With the job's own Node, which later steps still get. npm refuses one that is older than 26.
-    - name: Build schism
+    # Virtual time needs them, and Ubuntu restricts them. A self-hosted runner outlives the job, so it stays as it is.
+    - name: Allow user namespaces
+      id: namespaces
+      if: runner.environment == 'github-hosted' && runner.os == 'Linux' && inputs.merge == ''
+      shell: bash
+      run: |
+        setting=kernel.apparmor_restrict_unprivileged_userns
+        if [ "$(sysctl -n "$setting" 2>/dev/null)" = 1 ]; then
+          sudo -n sysctl -w "$setting=0" || echo 'User namespaces stay restricted, so virtual time runs in a container.'
+        fi
+    - name: Identify schism
+      id: schism
       shell: bash
       working-directory: ${{ github.action_path }}
-      run: npm ci --include=dev --ignore-scripts --no-audit --no-fund && npm run build
+      run: node scripts/action/identify.mjs >> "$GITHUB_OUTPUT"
+    - name: Restore the build of schism
+      id: restore-build
+      if: inputs.cache != ''
+      uses: actions/cache/restore@v6
+      with:
+        path: |
+          ${{ steps.schism.outputs.folder }}/dist
+          ${{ steps.schism.outputs.folder }}/node_modules
+        key: ${{ steps.schism.outputs.key }}
+    # With the job's own Node, which later steps still get. npm refuses one that is older than 26.
+    - name: Build schism
+      if: steps.restore-build.outputs.cache-hit != 'true'
+      shell: bash
+      working-directory: ${{ github.action_path }}
+      run: |
+        npm ci --include=dev --ignore-scripts --no-audit --no-fund
+        npm run build
+        npm prune --omit=dev --ignore-scripts --no-save --no-audit --no-fund
+        # Without a supervisor, schism runs virtual time in a container, or says what it lacks.
+        if [ "$RUNNER_OS" = Linux ] && command -v "${CC:-cc}" >/dev/null; then
+          mkdir -p dist/supervisor
+          sh harness/backends/virtual-time/supervisor/build.sh dist/supervisor || rm -r dist/supervisor
+        fi
+    - name: Save the build of schism
+      if: inputs.cache != '' && steps.restore-build.outputs.cache-hit != 'true'
+      uses: actions/cache/save@v6
+      with:
+        path: |
+          ${{ steps.schism.outputs.folder }}/dist
+          ${{ steps.schism.outputs.folder }}/node_modules
+        key: ${{ steps.schism.outputs.key }}
+    - name: Restore the built images
+      if: inputs.cache != '' && inputs.merge == ''
+      uses: actions/cache/restore@v6
+      with:
+        path: ${{ runner.temp }}/schism-images
+        key: ${{ inputs.cache }}-images-${{ github.job }}-${{ inputs.shard }}-${{ github.run_id }}-${{ github.run_attempt }}
+        restore-keys: |
+          ${{ inputs.cache }}-images-${{ github.job }}-${{ inputs.shard }}-
+          ${{ inputs.cache }}-images-
+    - name: List the restored images
+      id: images
+      if: inputs.cache != '' && inputs.merge == ''
+      shell: bash
+      run: |
+        folder=$RUNNER_TEMP/schism-images
+        mkdir -p "$folder"
+        # An image that schism could not load and has saved again has the same name, but another inode.
+        find "$folder" -type f -exec ls -i {} \; > "$folder.restored"
+        echo "folder=$folder" >> "$GITHUB_OUTPUT"
     # A job without a cache of its own takes that of any other, such as last night's, for the order of its search.
     - name: Restore what the hunts have covered
       if: inputs.cache != '' && inputs.merge == ''
@@ -62,6 +122,8 @@ runs:
       shell: bash
       env:
         SCHISM: ${{ github.action_path }}/bin/schism.mjs
+        SUPERVISOR: ${{ github.action_path }}/dist/supervisor
+        SCHISM_IMAGE_CACHE: ${{ steps.images.outputs.folder }}
         CONFIG: ${{ inputs.config }}
         HUNT: ${{ inputs.hunt }}
         BUDGET: ${{ inputs.budget }}
@@ -83,6 +145,7 @@ runs:
           [ -z "$BACKEND$CLUSTER" ] || words+=(--backend "${BACKEND:-$CLUSTER}")
           [ -z "$CONFIG" ] || words+=("$CONFIG")
         fi
+        [ ! -d "$SUPERVISOR" ] || export SCHISM_SUPERVISOR=$SUPERVISOR
         code=0
         node "$SCHISM" "${words[@]}" --output "$OUTPUT" || code=$?
         echo "code=$code" >> "$GITHUB_OUTPUT"
@@ -93,6 +156,24 @@ runs:
       with:
         path: ${{ inputs.output }}/runs/hunts
         key: ${{ inputs.cache }}-${{ github.job }}-${{ inputs.shard }}-${{ github.run_id }}-${{ github.run_attempt }}
+    # schism renews the time of each file that it uses.
+    - name: Drop the unused images
+      id: used
+      if: always() && steps.images.outputs.folder != ''
+      shell: bash
+      env:
+        FOLDER: ${{ steps.images.outputs.folder }}
+      run: |
+        find "$FOLDER" -type f \( ! -newer "$FOLDER.restored" -o ! -name '*.image' \) -delete
+        if find "$FOLDER" -type f -exec ls -i {} \; | grep -vxFf "$FOLDER.restored" >/dev/null; then
+          echo new=true >> "$GITHUB_OUTPUT"
+        fi
+    - name: Save the built images
+      if: always() && steps.used.outputs.new == 'true'
+      uses: actions/cache/save@v6
+      with:
+        path: ${{ runner.temp }}/schism-images
+        key: ${{ inputs.cache }}-images-${{ github.job }}-${{ inputs.shard }}-${{ github.run_id }}-${{ github.run_attempt }}
     - name: Keep reports and runs
       if: always() && inputs.artifact != ''
       uses: actions/upload-artifact@v7

@@ -1,12 +1,12 @@
 /** The life of a project that uses the GitHub action, with the packed package and no configuration. */
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { execa } from 'execa'
 import { beforeAll, expect, test } from 'vitest'
-import { parse } from 'yaml'
 import { readCiRecord } from '../../results/ci/record.ts'
 import { createTestFolder } from '../../results/testing/folders.ts'
 import { pathInPackage } from '../base/version.ts'
+import { playAction } from '../testing/github-action.ts'
 
 const [cwd, outside] = [createTestFolder(), createTestFolder()]
 const installed = join(cwd, 'node_modules/schism')
@@ -76,45 +76,28 @@ beforeAll(async () => {
   const pack = ['pack', '--ignore-scripts', '--json', '--pack-destination', outside]
   const [{ filename }] = JSON.parse((await execa('npm', pack, { cwd: pathInPackage('.') })).stdout)
   await execa('tar', ['-xf', join(outside, filename), '--strip-components=1', '-C', installed])
+  copyFileSync(pathInPackage('action.yml'), join(installed, 'action.yml'))
   symlinkSync(resolve(pathInPackage('node_modules')), join(installed, 'node_modules'))
 })
-
-const action = parse(readFileSync(pathInPackage('action.yml'), 'utf8'))
-const expand = (text: string): string =>
-  text.replaceAll(/\$\{\{ (\w+)\.(\w+) \}\}/g, (_, kind, name) =>
-    kind === 'inputs' ? action.inputs[name].default : installed,
-  )
 
 /** Commits the steps of an order, and executes the action in a workspace that has no results but those of its cache. */
 const push = async (steps: Readonly<Record<string, 'key' | 'no key'>>) => {
   const pairs = Object.entries(steps).map(([route, key]) => [route, Number(key === 'key')])
   writeFileSync(join(cwd, 'src/steps.py'), `STEPS = ${JSON.stringify(pairs)}`)
   rmSync(join(cwd, 'results'), { recursive: true, force: true })
-  const [cache, page, outputs] = [join(outside, 'cache'), join(outside, 'summary'), join(outside, 'outputs')]
-  writeFileSync(page, '')
-  let ended = { exitCode: undefined as number | undefined, all: '' }
-  for (const step of action.runs.steps) {
-    const path = join(cwd, expand(step.with?.path ?? ''))
-    if (step.uses?.includes('cache/restore') && existsSync(cache)) cpSync(cache, path, { recursive: true })
-    if (step.uses?.includes('cache/save') && existsSync(path)) cpSync(path, cache, { recursive: true })
-    if (step.id !== 'run') continue
-    const inputs = Object.entries<string>(step.env).map(([name, text]) => [name, expand(text)])
-    const env = { ...Object.fromEntries(inputs), GITHUB_OUTPUT: outputs, GITHUB_STEP_SUMMARY: page }
-    const { exitCode, all } = await execa('bash', ['-eo', 'pipefail', '-c', step.run], {
-      cwd,
-      env,
-      all: true,
-      reject: false,
-    })
-    ended = { exitCode, all }
-  }
-  expect(ended.exitCode, ended.all).toBeLessThan(2)
+  const ended = await playAction({
+    action: installed,
+    workspace: cwd,
+    runner: outside,
+    isPlayed: ({ id, name }) => id === 'run' || name.includes('hunts'),
+  })
+  expect(ended.exitCode, ended.log).toBeLessThan(2)
   const findings = readCiRecord(join(cwd, 'results/runs/ci/ci.json')).cases.flatMap((one) => one.findings ?? [])
   const result = `${ended.exitCode}: ${findings
     .map(({ state }) => state)
     .toSorted()
     .join(', ')}`
-  return { result, log: ended.all, file: findings.at(-1)?.file ?? '', summary: readFileSync(page, 'utf8') }
+  return { result, log: ended.log, file: findings.at(-1)?.file ?? '', summary: ended.summary }
 }
 
 /** Puts a finding into the project, and returns its new path. */

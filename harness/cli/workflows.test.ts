@@ -2,7 +2,7 @@
  * Tests the examples in docs/guides/ci.md: the workflows parse and use only existing inputs and options, the
  * configuration is valid, and the action's script passes its inputs to the command.
  */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { describe, expect, test, vi } from 'vitest'
@@ -10,6 +10,7 @@ import { parse, parseAllDocuments } from 'yaml'
 import { createTestFolder } from '../../results/testing/folders.ts'
 import { loadConfig } from '../commands/ci/file.ts'
 import { WITHOUT_ISOLATION } from '../testing/built.ts'
+import { type ActionJob, playAction } from '../testing/github-action.ts'
 import { ciCommand } from './ci.ts'
 
 /** The timeouts are long because these tests run whole matrices, possibly on a busy machine. */
@@ -74,28 +75,16 @@ describe('the example GitHub workflows', () => {
 describe('the GitHub action', () => {
   const step = action.runs.steps.find(({ id }) => id === 'run')!
 
-  /** Runs the action's script with the environment that these inputs produce. */
-  const run = async (inputs: Readonly<Record<string, string>>) => {
-    const env = Object.entries(step.env!).map(([name, text]) => {
-      const value = text
-        .replace(/\$\{\{ github\.action_path \}\}/, root)
-        .replace(/\$\{\{ inputs\.(\w+) \}\}/, (_, input: string) => inputs[input] ?? action.inputs[input]!.default)
-      return [name, value] as const
+  const play = (ids: readonly string[], job: Partial<ActionJob>) =>
+    playAction({
+      action: root,
+      workspace: folder,
+      runner: createTestFolder(),
+      isPlayed: ({ id = '' }) => ids.includes(id),
+      ...job,
     })
-    const outputs = join(folder, 'outputs')
-    writeFileSync(outputs, '')
-    const { exitCode, stdout } = await execa('bash', ['-e', '-o', 'pipefail', '-c', step.run!], {
-      reject: false,
-      cwd: folder,
-      env: {
-        ...Object.fromEntries(env),
-        ...WITHOUT_ISOLATION,
-        GITHUB_OUTPUT: outputs,
-        GITHUB_ACTIONS: '',
-      },
-    })
-    return { exitCode, stdout, outputs: readFileSync(outputs, 'utf8') }
-  }
+  const run = (inputs: Readonly<Record<string, string>>) =>
+    play(['run'], { inputs, env: { ...WITHOUT_ISOLATION, GITHUB_ACTIONS: '' } })
 
   test('is composite, and every input reaches its script or a step', () => {
     expect(action.runs.using).toBe('composite')
@@ -119,11 +108,42 @@ describe('the GitHub action', () => {
       budget: '5m',
       output: 'out 1',
     })
-    expect(good).toMatchObject({ exitCode: 0, outputs: 'code=0\n' })
-    expect(good.stdout).toMatch(/shard 1 of 2: 1 passed/)
+    expect(good).toMatchObject({ exitCode: 0, outputs: { code: '0' } })
+    expect(good.log).toMatch(/shard 1 of 2: 1 passed/)
     const half = await run({ merge: 'out 1', output: 'whole' })
-    expect(half).toMatchObject({ exitCode: 253, outputs: 'code=253\n' })
+    expect(half).toMatchObject({ exitCode: 253, outputs: { code: '253' } })
   })
+
+  test.each([
+    ['github-hosted', true],
+    ['self-hosted', false],
+  ])('on a %s runner, allows user namespaces: %s', async (environment, allowsUserNamespaces) => {
+    expect(await play(['namespaces'], { environment })).toMatchObject({ exitCode: 0, allowsUserNamespaces })
+  })
+
+  test.each([
+    ['uses one image', 'touch -d tomorrow a.image', false, ['a.image']],
+    ['builds an image', 'touch -d tomorrow c.image c.image.123', true, ['c.image']],
+    ['replaces a damaged image', 'touch -d tomorrow new && mv new a.image', true, ['a.image']],
+    ['is killed while it saves an image', 'touch -d tomorrow c.image.123', false, []],
+  ])(
+    'a job that %s keeps only the used images, and saves them only if one is new',
+    async (_, script, isSaved, kept) => {
+      const runner = createTestFolder()
+      const images = join(runner, 'temp/schism-images')
+      mkdirSync(images, { recursive: true })
+      for (const name of ['a.image', 'b.image']) writeFileSync(join(images, name), '')
+      const { steps } = await play([], {
+        runner,
+        isPlayed: ({ id, name }) => id === 'run' || name.includes('images'),
+        exec: ([file, ...argv], cwd, env) =>
+          'SCHISM' in env
+            ? execa('sh', ['-c', script], { cwd: env.SCHISM_IMAGE_CACHE!, all: true })
+            : execa(file!, argv, { cwd, env, all: true }),
+      })
+      expect([steps.includes('Save the built images'), readdirSync(images)]).toEqual([isSaved, kept])
+    },
+  )
 })
 
 describe('the GitLab template', () => {
@@ -143,7 +163,7 @@ describe('the GitLab template', () => {
   test('uses only options that schism has', () => {
     const options = [...`${textOf('examples/gitlab-ci.yml')}${blocksOf('yaml').at(-1)}`.matchAll(/ (--\w+)/g)]
       .map(([, name]) => name!.slice(2))
-      .filter((name) => !['depth', 'branch', 'no'].includes(name))
+      .filter((name) => !['depth', 'branch', 'ignore', 'no'].includes(name))
     for (const name of options) expect(Object.keys(ciCommand.options!)).toContain(name)
   })
 })
