@@ -4,6 +4,7 @@ import { arm64 } from './arm64/part.ts'
 import { cgroupV2 } from './cgroup-v2/part.ts'
 import { deployments } from './deployments.ts'
 import { discoveryPages, listDiscoveryChecks } from './discoveries.ts'
+import { hostedRunner } from './hosted-runner/part.ts'
 import { listKnownBugChecks } from './known-bugs.ts'
 import { defineOtherProjects } from './other-projects.ts'
 import { otherSuites } from './other-suites.ts'
@@ -36,6 +37,7 @@ const longTests: Part = {
 export const listParts = async (): Promise<readonly Part[]> => [
   ...(await listSystemParts()),
   deployments,
+  hostedRunner,
   defineOtherProjects(discoveryPages),
   otherSuites,
   arm64,

@@ -12,6 +12,7 @@
 #
 # If CURRENT_DOCKER is set for "up", the engine is that of Debian unstable, with the containerd image store. The printed
 # variables then also select its client and buildx. The packages are unpacked into a cache, and are not installed.
+# If REGISTRY_MIRROR is set, the engine pulls Docker Hub's images from that address.
 #
 # Its folder is /var/tmp/schism-engine-NAME, or NAME itself if that is an absolute path. If OWNER_PID is set for "up",
 # the engine is removed when that process ends, so a test that is killed leaves nothing behind.
@@ -125,7 +126,7 @@ inside() {
   exec env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LISTEN_FDS=1 \
     docker-init -- sh -c 'LISTEN_PID=$$ exec "$@"' sh \
     dockerd --data-root /engine/data -H unix:///engine/docker.sock -H fd:// --cgroup-parent "/$cgroup" \
-    --exec-opt native.cgroupdriver=cgroupfs "${store[@]}" \
+    --exec-opt native.cgroupdriver=cgroupfs "${store[@]}" ${REGISTRY_MIRROR:+--registry-mirror "$REGISTRY_MIRROR"} \
     --tlsverify --tlscacert /engine/server/ca.pem --tlscert /engine/server/cert.pem --tlskey /engine/server/key.pem
 }
 
