@@ -8,6 +8,7 @@ import type { PrintProgress } from '../../../plugin/packages.ts'
 import { findImageId } from './base-image.ts'
 import { findBuildError } from './build-log.ts'
 import { type Client, findClient, runClient } from './client.ts'
+import { copyContext } from './context.ts'
 import type { Engine } from './engine.ts'
 import { labelKeys } from './labels.ts'
 
@@ -35,7 +36,7 @@ export interface BuildOptions {
 
 export interface FolderContext {
   /** Default: an empty folder. */
-  readonly folder?: string
+  readonly folder?: string | undefined
   /** The text of the Dockerfile. */
   readonly dockerfile: string
   /** The user's file, if it has the same instructions. */
@@ -69,9 +70,15 @@ export const buildImage = async (
       onWait: (line) => progress?.(`image ${name}: ${line.replace(/^#\d+ ([\d.]+ )?/, '') || 'building'}`, 'build'),
       signal,
     })
-  const { failed, output } = await ('pipe' in context
-    ? build(['-'], context)
-    : withTempFolder(async (own) => build(await writeDockerfile(own, context, builder))))
+  const buildFrom = ({ folder, ignore = '', ...rest }: FolderContext) =>
+    withTempFolder(async (own) => {
+      const first = await build(await writeDockerfile(own, { ...rest, folder, ignore }, builder))
+      const copy = join(own, 'context')
+      const isRefused = first.failed && folder !== undefined && OPENS_IGNORED_FOLDER.test(first.output)
+      if (!isRefused || !copyContext(folder, ignore, copy)) return first
+      return build(await writeDockerfile(own, { ...rest, folder: copy, ignore }, builder))
+    })
+  const { failed, output } = await ('pipe' in context ? build(['-'], context) : buildFrom(context))
   // If two processes build the same image on the containerd store, one of them loses the race for its name.
   if (failed && !/image ".*": already exists/.test(output))
     throw new EnvironmentError(`image ${name} does not build: ${findBuildError(output)}`, 'build-failed')
@@ -79,6 +86,12 @@ export const buildImage = async (
   if (id === undefined) throw new EnvironmentError(`image ${name} was built but is not there`)
   return { name, id }
 }
+
+/**
+ * Without buildx, a client opens even the folders that it ignores, such as the data of a database's container. It
+ * then gets a copy of the context without them.
+ */
+const OPENS_IGNORED_FOLDER = /error from sender: open .*: permission denied|checking context: can't stat/
 
 const COMMANDS: Readonly<Record<Client['builder'], readonly string[]>> = {
   // Another builder, such as the one that a CI job has set up, would not see the engine's images.

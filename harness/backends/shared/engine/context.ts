@@ -4,10 +4,11 @@
  */
 
 import { createHash } from 'node:crypto'
-import { lstatSync, readdirSync, readFileSync, readlinkSync, type Stats } from 'node:fs'
+import { cpSync, lstatSync, readdirSync, readFileSync, readlinkSync, type Stats } from 'node:fs'
 import { join, posix } from 'node:path'
 import untypedIgnore from '@balena/dockerignore'
 import { execaSync } from 'execa'
+import { relativePath } from '../../../../results/platform.ts'
 import { isGitHistory } from '../git-history.ts'
 import { hasOnlyOwnOutput } from '../own-output.ts'
 
@@ -50,6 +51,21 @@ export const surveyContext = (folder: string, ignore: string): ContextSurvey => 
   visit('')
   const ownRules = ownOutput.map((name) => `/${name.replaceAll(/[*?[]/g, '[$&]')}`)
   return { ignore: [ignore, ...ownRules].join('\n'), digest: isSmall ? digestFiles(folder, found) : undefined }
+}
+
+/**
+ * Copies all that a builder could read of a context, and perhaps more.
+ * @returns false if a file that is not ignored cannot be read
+ */
+export const copyContext = (folder: string, ignore: string, to: string): boolean => {
+  const rules = parseIgnoreRules(ignore)
+  const isWanted = (path: string): boolean => {
+    const name = relativePath(folder, path)
+    if (name === '' || !rules.ignores(name)) return true
+    return rules.mayKeepBelow(name) && lstatSync(path).isDirectory() && !!unlessForbidden(() => readdirSync(path))
+  }
+  const options = { recursive: true, verbatimSymlinks: true, preserveTimestamps: true, filter: isWanted }
+  return unlessForbidden(() => cpSync(`${folder}/.`, to, options) ?? true) === true
 }
 
 const digestFiles = (folder: string, found: ReadonlyMap<string, Stats>): string => {

@@ -1,7 +1,7 @@
 /**
  * Tests building images from users' folders: newer Dockerfile syntax, reproducible images, and removal of stale ones.
  */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
@@ -11,6 +11,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { createRunFolder, files } from '../../../../results/store.ts'
 import { createTestFolder, writerIn } from '../../../../results/testing/folders.ts'
 import { decodeText } from '../../../../results/utf8.ts'
+import { pathInPackage } from '../../../base/version.ts'
 import { removeOldImages } from '../../docker/remove.ts'
 import { readFromEngine } from '../../virtual-time/servers/image-source.ts'
 import { ensureBaseImage, findImageId } from './base-image.ts'
@@ -162,3 +163,43 @@ test('an image whose folder is gone is removed, but not what a user builds on it
   await removeOldImages(engine)
   expect(await findImageId(engine, name)).toBeUndefined()
 })
+
+test.skipIf(process.getuid?.() !== 0)(
+  'a folder of another user breaks only a build that does not ignore it',
+  async () => {
+    const tree = {
+      Dockerfile: 'FROM scratch\nCOPY . /',
+      'src/a': '1',
+      'pgdata/file': '',
+      'data/pg/file': '',
+      'data/keep': '',
+    }
+    const { root, write } = createProject({ ...tree, '.dockerignore': 'pgdata\ndata\n!data/keep' })
+    chmodSync(join(root, 'src/a'), 0o751)
+    symlinkSync('a', join(root, 'src/link'))
+    await execa('chown', ['-R', '999', 'pgdata', 'data/pg'], { cwd: root })
+    await execa('chmod', ['700', 'pgdata', 'data/pg'], { cwd: root })
+    const script = `const [{ buildFolder }, { openEngine }] = await Promise.all([import('./folder.js'), import('./engine.js')])
+    const build = { folder: process.argv[1], dockerfile: 'Dockerfile', args: {} }
+    await buildFolder(openEngine(), build, { name: process.argv[2], signal: new AbortController().signal })`
+    const asUser = ['--bounding-set=-dac_override,-dac_read_search', '--inh-caps=-all']
+    const cwd = pathInPackage('dist/packed/harness/backends/shared/engine')
+    const make = () => execa('setpriv', [...asUser, 'node', '--input-type=module', '-e', script, root, name], { cwd })
+    await make()
+    const found = []
+    await readFromEngine({ name, id: await findImageId(engine, name) }, async (tar) => {
+      for await (const entry of tar.pipe(extract())) {
+        const { name, mode, linkname } = entry.header
+        if (/src\/.|data\/./.test(name)) found.push([name, linkname ?? mode & 0o777])
+        entry.resume()
+      }
+    })
+    expect(found).toEqual([
+      ['data/keep', 0o644],
+      ['src/a', 0o751],
+      ['src/link', 'a'],
+    ])
+    write('.dockerignore', 'data')
+    await expect(make()).rejects.toThrow(/pgdata: permission denied/)
+  },
+)
