@@ -64,6 +64,8 @@ const NATS = 'nats 2.15.1 --option sync=always'
 const POSTGRES = 'postgres 15.18 --option sql-without=by-tid-range'
 // No registry has a later version, and this one survives neither restarts nor pauses (`corpus/benchmark/README.md`).
 const TARANTOOL = 'tarantool 2.6.0 --option reads=confirmed --faults partition,slow'
+// A `sync` asks no quorum, so a leader that has been replaced may still answer it, as ZooKeeper's manual says.
+const ZOOKEEPER = 'zookeeper 3.9.6 --option reads=plain'
 
 const LOST_UPDATE = /^(wrong-total|lost-update|G-single):/
 const MISSING_DELETE = /^missing: .*without \S+=null of/
@@ -117,8 +119,8 @@ export const catalogBugs: readonly Bug[] = [
   defineBug('tarantool-dirty-read', 'replicated', 'tarantool 2.6.0', TARANTOOL, {
     anomaly: /^(dirty-read|G1a):/,
   }),
-  defineBug('zookeeper-stale-server', 'replicated', 'zookeeper 3.9.3', 'zookeeper 3.9.6', { anomaly: /^divergence:/ }),
-  defineBug('zookeeper-watch-misses-changes', 'replicated', 'zookeeper 3.8.0', 'zookeeper 3.9.6', {
+  defineBug('zookeeper-stale-server', 'replicated', 'zookeeper 3.9.3', ZOOKEEPER, { anomaly: /^divergence:/ }),
+  defineBug('zookeeper-watch-misses-changes', 'replicated', 'zookeeper 3.8.0', ZOOKEEPER, {
     anomaly: /^(undelivered|missing):/,
     options: [/^watches=mixed$/],
   }),
