@@ -129,7 +129,10 @@ export class OutcomeTally {
     if (counts.valid + counts.violation <= counts.unknown) {
       const why = examples.unknown ? `; ${examples.unknown.message}` : ''
       const judged = counts.valid + counts.violation
-      const message = `${judged} of ${runs} runs have a verdict, which is too few${why}`
+      // The totals of the search give the number of runs. A second one, without the small runs, would contradict it.
+      const noun = runs < this.runs ? 'full run' : 'run'
+      const some = `only ${pluralize(judged, noun)} got a verdict, which is too few`
+      const message = `${judged === 0 ? `no ${noun} got a verdict` : some}${why}`
       reasons.push({ code: 'too-few-verdicts', message })
     }
     const conclusion = applyExpectation(deriveConclusion(reasons, anomalies.size > 0), [...anomalies], expect)

@@ -135,7 +135,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
             unit: z.string().describe('what is counted, such as "kind of request"'),
             places: count.describe('how many distinct ones the runs have shown'),
             tried: z.record(z.string(), count).describe('way to fail → places at which it was tried'),
-            left: count.describe('pairs of a place and a way that are still untried'),
+            left: count.describe('its cases that are untried, or had no verdict'),
           }),
         )
         .exactOptional()

@@ -39,7 +39,7 @@ export interface UnitCoverage {
   readonly places: number
   /** For each way to fail, the places at which it was tried. */
   readonly tried: Readonly<Record<string, number>>
-  /** The pairs of a place and a way that no run has tried, or that had no verdict. */
+  /** Its cases that no run has tried, or that had no verdict. One place and one way may have several cases. */
   readonly left: number
 }
 
@@ -89,7 +89,8 @@ const measureUnits = (tasks: Tasks): readonly UnitCoverage[] => {
     const own = [...goals.values()].filter(({ goal }) => goal.unit === unit)
     const ways = own.flatMap(({ goal, state }) => (state === 'covered' ? (goal.way ?? 'tried') : []))
     const places = new Set(own.map(({ goal }) => goal.place)).size
-    return { unit, places, tried: Object.fromEntries(tally(ways)), left: own.length - ways.length }
+    const left = tasks.filter(({ goal, isLeft }) => goal.unit === unit && isLeft).length
+    return { unit, places, tried: Object.fromEntries(tally(ways)), left }
   })
 }
 

@@ -145,12 +145,15 @@ export class SweepQueue {
   listCases(): readonly MapCase[] {
     return [...this.tasks.values()].flatMap((task) => {
       const { goal, kind, isSecond = false } = task
-      const [state, attempt] = [this.done.get(task), this.attempts.get(task)]
-      if (kind === 'probe' || state === 'impossible') return []
-      const mark = attempt?.mark === 'survived' && state !== 'covered' ? 'undecided' : (attempt?.mark ?? 'untried')
+      if (kind === 'probe' || this.done.get(task) === 'impossible') return []
       const { row = goal.place, column = goal.way ?? 'fault' } = goal.label ?? {}
-      return { unit: goal.unit, row, column, isSecond, mark, attempt }
+      return { unit: goal.unit, row, column, isSecond, mark: this.mark(task), attempt: this.attempts.get(task) }
     })
+  }
+
+  private mark(task: Task): Mark {
+    const { mark = 'untried' } = this.attempts.get(task) ?? {}
+    return mark === 'survived' && this.done.get(task) !== 'covered' ? 'undecided' : mark
   }
 
   /** A task is `undecided` if its fault has missed its place, or if its run has no verdict or is still under way. */
@@ -159,6 +162,11 @@ export class SweepQueue {
       ...task,
       state: this.waiting.has(task) ? 'waiting' : (this.done.get(task) ?? 'undecided'),
       isSound: this.sound.has(task),
+      /** Whether the search still owes its result. The map shows such a fault as untried or undecided. */
+      isLeft:
+        task.kind === 'probe'
+          ? !this.done.has(task)
+          : this.done.get(task) !== 'impossible' && ['untried', 'undecided'].includes(this.mark(task)),
     }))
   }
 }
