@@ -133,7 +133,7 @@ export const createRunFolder = (store: string, id: string): string => {
 export const listRuns = (store: string): readonly StoredRun[] => {
   if (!existsSync(store)) return []
   return withFileError(store, 'is not a store', () => readdirSync(store, { withFileTypes: true }))
-    .filter((entry) => entry.isDirectory() && existsSync(join(store, entry.name, files.run)))
+    .filter((entry) => entry.isDirectory() && entry.name !== LATEST && existsSync(join(store, entry.name, files.run)))
     .map((entry) => ({ id: entry.name, folder: resolve(store, entry.name) }))
     .sort((a, b) => (a.id < b.id ? 1 : -1))
 }

@@ -43,7 +43,7 @@ describe('a comparison of two runs', () => {
         { field: 'system', values: ['redis-sentinel', 'etcd'] },
         { field: 'faults', values: ['partition', ''] },
         { field: 'options.reads', values: [null, 'linearizable'] },
-        { field: 'schedule', values: ['1 episodes: partition at 8 s', '0 episodes'] },
+        { field: 'schedule', values: ['1 episode: partition at 8 s', 'no episodes'] },
       ]),
     )
     expect(found.anomalies).toEqual([{ type: 'lost', checker: 'set', counts: [1, 0] }])

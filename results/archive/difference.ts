@@ -5,7 +5,7 @@
 import { basename } from 'node:path'
 import { z } from 'zod'
 import { omitUndefined } from '../defined.ts'
-import { formatValue } from '../report/text.ts'
+import { formatValue, pluralize } from '../report/text.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { tally } from '../tally.ts'
 import { type RunStats, runStatsSchema } from './numbers.ts'
@@ -158,8 +158,8 @@ const summarizeSchedule = (text: string | null): string | null => {
     return `${fault} ${start}`
   })
   const more = episodes.length > MAX_LISTED_EPISODES ? ', …' : ''
-  const given = calls === undefined ? '' : `, ${calls.length} calls`
-  return `${episodes.length} episodes${told.length === 0 ? '' : ': '}${told.join(', ')}${more}${given}`
+  const given = calls === undefined ? '' : `, ${pluralize(calls.length, 'call')}`
+  return `${pluralize(episodes.length, 'episode')}${told.length === 0 ? '' : ': '}${told.join(', ')}${more}${given}`
 }
 
 const MAX_LISTED_EPISODES = 6

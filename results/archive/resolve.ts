@@ -43,7 +43,8 @@ const asFolder = (path: string): string => {
 /** The target of the `latest` link: the most recently started run, even if it has no `run.json` yet. */
 const latest = (store: string): string => {
   const link = join(store, LATEST)
-  if (existsSync(link)) return runFolder(store, basename(realpathSync.native(link)))
+  const id = existsSync(link) ? basename(realpathSync.native(link)) : LATEST
+  if (id !== LATEST) return runFolder(store, id)
   const [newest] = listRuns(store)
   if (newest === undefined) throw new StoreError(`${store}: no run yet`)
   return newest.folder

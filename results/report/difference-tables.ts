@@ -21,7 +21,7 @@ export const buildDifferenceTables = (found: RunDifference) =>
     {
       title: 'plan',
       rows: found.plan.map(({ field, values }) => [
-        printableLine(field, 40),
+        printableLine(nameField(field), 40),
         ...values.map((value) => printableLine(value ?? '-', 400)),
       ]),
     },
@@ -34,6 +34,15 @@ export const buildDifferenceTables = (found: RunDifference) =>
       ]),
     },
   ].filter(({ rows }) => rows.length > 0)
+
+/** @example nameField('timeLimitS') // 'time limit (s)' */
+const nameField = (field: string): string =>
+  field.includes('.')
+    ? field.replace(/^options\./, 'option ').replace(/^environment\./, '')
+    : field
+        .replace(/(?<=[a-z])(S|Ms)$/, ' ($1)')
+        .replaceAll(/(?<=[a-z])[A-Z]/g, ' $&')
+        .toLowerCase()
 
 const verdicts: Readonly<Record<string, string>> = {
   true: 'valid',

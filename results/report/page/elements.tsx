@@ -3,7 +3,7 @@
  * HTML.
  */
 import type { ComponentChildren, VNode } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 
 export const OUTCOMES = ['ok', 'fail', 'info'] as const
 export type Outcome = (typeof OUTCOMES)[number]
@@ -132,10 +132,18 @@ const TYPING_MS = 200
 
 export const SearchField = ({ label, value, onChange, ...attributes }: SearchFieldProps) => {
   const [typed, setTyped] = useState(value)
-  useEffect(() => setTyped(value), [value])
+  // The field's own text comes back as `value` a moment later, and must not replace the letters typed since then.
+  const known = useRef(value)
+  useLayoutEffect(() => {
+    if (value !== known.current) setTyped(value)
+    known.current = value
+  }, [value])
   useEffect(() => {
-    if (typed === value) return
-    const timer = setTimeout(() => onChange(typed), TYPING_MS)
+    if (typed === known.current) return
+    const timer = setTimeout(() => {
+      known.current = typed
+      onChange(typed)
+    }, TYPING_MS)
     return () => clearTimeout(timer)
   }, [typed])
   return (
