@@ -14,9 +14,10 @@ describe('access to the outside world', () => {
     expect(users.toSorted()).toEqual([...homes].toSorted())
   }
 
-  test('only clock.ts and two parts of worker nodes read a clock', () => {
+  test('only clock.ts, two parts of worker nodes and the page of a hunt read a clock', () => {
     const homes = ['harness/base/clock.ts', 'systems/workers/shared/journal.ts', 'systems/workers/shared/locks.ts']
-    only(/\bDate\.now|\bnew Date\(\)|\bperformance\.now|\bhrtime/, homes)
+    // The script in the page of a hunt reads the clock of the browser.
+    only(/\bDate\.now|\bnew Date\(\)|\bperformance\.now|\bhrtime/, [...homes, 'results/report/render/hunt.ts'])
   })
 
   test('only the main programs of schism and of worker nodes call process.exit', () => {

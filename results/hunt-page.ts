@@ -49,6 +49,9 @@ const huntPage = z.object({
   system: z.string(),
   command: z.string(),
   updatedAt: z.iso.datetime(),
+  /** While it runs: the hunt's process, and the time of its last sign of life. */
+  controller: z.string().exactOptional(),
+  aliveAt: z.iso.datetime().exactOptional(),
   outcome: z.enum([...outcomes, 'running']),
   headline: z.string(),
   totals: z.string(),
@@ -65,9 +68,6 @@ const huntPage = z.object({
   workers: z.array(z.object({ name: z.string(), schism: z.string(), runs: count, now: z.string() })).optional(),
 })
 export type HuntPage = z.infer<typeof huntPage>
-
-/** A running hunt rewrites its page at least this often, ms. */
-export const REFRESH_MS = { usual: 10_000, longest: 60_000 } as const
 
 export const locatePages = (store: string): string => join(store, storeFolders.pages)
 

@@ -164,7 +164,7 @@ test('an entry may be a hunt, which fails with its minimized run', async () => {
   expect(broken).toMatchObject({ place: 'runs.0', result: 'violation' })
   expect(existsSync(join(folder, 'hunts', broken!.run!, 'report.html'))).toBe(true)
   expect(existsSync(join(folder, 'hunts', valid!.page!))).toBe(true)
-  expect(readFileSync(join(folder, 'hunts/summary.md'), 'utf8')).toContain('- Page: <code>runs&#47;pages&#47;')
+  expect(readFileSync(join(folder, 'hunts/summary.md'), 'utf8')).toContain(`- Page: \`${valid!.page}\``)
   expect(stdout).toMatch(/\nbroken .*\nrepeat .*new {2}hunts.new-findings.\S+json.*copy its file/s)
   expect(exitCode).toBe(1)
 })

@@ -1,8 +1,10 @@
 /** `schism merge`: merges the records of several shards into one report with one exit code. */
 import { resolve } from 'node:path'
+import { concludeMatrix } from '../../results/ci/record.ts'
 import { DEFAULT_STORE, storeFolders } from '../../results/store.ts'
+import { gatherFiles } from '../commands/ci/gather.ts'
 import { mergeRecords, readRecords } from '../commands/ci/merge.ts'
-import { openOutputFolder, publishReports } from '../commands/ci/reports.ts'
+import { collectFailures, openOutputFolder, publishReports } from '../commands/ci/reports.ts'
 import { type CommandOptions, defineCommand } from './command.ts'
 
 export const reportOptions = {
@@ -26,8 +28,11 @@ export const mergeCommand = defineCommand({
   examples: [['merge results/runs/ci-1 results/runs/ci-2 results/runs/ci-3', 'merge three shards']],
   async run(args) {
     const folder = resolve(args.output)
-    const record = mergeRecords(readRecords(args.folder), folder)
+    const shards = readRecords(args.folder)
+    const merged = mergeRecords(shards, folder)
     openOutputFolder(folder)
+    const failures = collectFailures(shards.map((shard) => () => gatherFiles(shard.folder, folder)))
+    const record = { ...merged, ...concludeMatrix(merged.matrix, merged.cases, [...merged.problems, ...failures]) }
     return publishReports(record, folder, args.json === true, process.env)
   },
 })

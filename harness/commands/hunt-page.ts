@@ -1,15 +1,17 @@
-/** Writes the page of a hunt: now and then while it runs, and once at its end. */
+/** Writes the page of a hunt: at its start, for each finding, now and then while it runs, and at its end. */
 
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
-import { type HuntPage, locatePages, type MapCell, REFRESH_MS } from '../../results/hunt-page.ts'
+import { HEARTBEAT_MS } from '../../results/heartbeat.ts'
+import { type HuntPage, locatePages, type MapCell } from '../../results/hunt-page.ts'
 import { formatReplayCommand } from '../../results/replay-command.ts'
 import { renderHuntPage } from '../../results/report/render/hunt.ts'
 import { pluralize } from '../../results/report/text.ts'
 import { claimFolder, files, withFileError, writeAtomically } from '../../results/store.ts'
 import { storedVersions } from '../../results/versions.ts'
 import { monotonicMs, wallTime } from '../base/clock.ts'
+import { identifyOwnController } from '../base/controller.ts'
 import { messageOf } from '../base/errors.ts'
 import { createSerialQueue } from '../base/promises.ts'
 import { maskSecrets } from '../base/secrets.ts'
@@ -22,6 +24,7 @@ import { buildMap, FULL_RUNS } from '../search/loop/map.ts'
 import type { RunChooser } from '../search/loop/search.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
 import type { Attempt, MapCase } from '../search/sweep/agenda.ts'
+import type { SingleHuntRequest } from './hunt-request.ts'
 import type { OpenedHunt } from './open-hunt.ts'
 
 export interface HuntPageOptions extends Pick<OpenedHunt, 'hunt' | 'store' | 'queue'> {
@@ -29,19 +32,22 @@ export interface HuntPageOptions extends Pick<OpenedHunt, 'hunt' | 'store' | 'qu
   readonly coverage: Coverage
   readonly chooser: RunChooser
   readonly campaign: Campaign | undefined
+  readonly onPage: SingleHuntRequest['onPage']
   readonly warn: (line: string) => void
 }
 
 type HuntEnd = Pick<HuntResult, 'summary' | 'violation'> & { readonly minimized: MinimizedFinding | undefined }
 type Findings = readonly (readonly [CampaignFinding, MinimizedFinding])[]
 
-/** The page of a large hunt is written less often, so that it takes at most this share of the time. */
-const MAX_SHARE = 0.002
+/** The content of the page is renewed this often, ms. For a large hunt, that takes at most this share of the time. */
+const REFRESH = { usualMs: 10_000, longestMs: 60_000, maxShare: 0.002 } as const
 
 export class HuntPageWriter {
   private readonly id: string
   private readonly inTurn = createSerialQueue()
-  private timer: NodeJS.Timeout | undefined
+  private readonly timer = setInterval(() => void this.inTurn(() => this.write()), HEARTBEAT_MS).unref()
+  private content: HuntPage | undefined
+  private refreshAtMs = 0
   private isStopped = false
   private hasWarned = false
 
@@ -50,7 +56,14 @@ export class HuntPageWriter {
       .toISOString()
       .replaceAll(/[-:.Z]/g, '')
     this.id = `${time}-${options.hunt.system.replaceAll(/\W+/g, '-').slice(0, 40)}-${randomBytes(2).toString('hex')}`
-    this.refreshAfter(REFRESH_MS.usual)
+  }
+
+  /** Writes the present state at once. A failure is only a warning. */
+  async refresh(): Promise<void> {
+    await this.inTurn(() => {
+      this.refreshAtMs = 0
+      return this.write()
+    })
   }
 
   /** Writes the final page, and returns its path. A failure is only a warning. */
@@ -61,31 +74,37 @@ export class HuntPageWriter {
 
   stop(): void {
     this.isStopped = true
-    clearTimeout(this.timer)
+    clearInterval(this.timer)
   }
 
-  private refreshAfter(ms: number): void {
-    const refresh = async (): Promise<void> => {
-      const begun = monotonicMs()
-      await this.inTurn(() => this.write())
-      const pauseMs = Math.max(REFRESH_MS.usual, (monotonicMs() - begun) / MAX_SHARE)
-      if (!this.isStopped) this.refreshAfter(Math.min(pauseMs, REFRESH_MS.longest))
-    }
-    this.timer = setTimeout(() => void refresh(), ms).unref()
+  private describe(end: HuntEnd | undefined): HuntPage {
+    const begun = monotonicMs()
+    const mask = (_: string, value: unknown) => (typeof value === 'string' ? maskSecrets(value) : value)
+    const content: HuntPage = JSON.parse(JSON.stringify(describeHunt(this.options, end), mask))
+    const { usualMs, longestMs, maxShare } = REFRESH
+    this.refreshAtMs = begun + Math.min(longestMs, Math.max(usualMs, (monotonicMs() - begun) / maxShare))
+    return content
   }
 
+  /** Between two refreshes, only the sign of life is new. */
   private async write(end?: HuntEnd): Promise<string | undefined> {
-    const folder = resolve(locatePages(this.options.store))
+    if (this.isStopped && !end) return undefined
+    const { store, campaign, onPage, warn } = this.options
+    const folder = resolve(locatePages(store))
+    const page = join(folder, `${this.id}.html`)
     try {
-      const mask = (_: string, value: unknown) => (typeof value === 'string' ? maskSecrets(value) : value)
-      const record = JSON.stringify(describeHunt(this.options, end), mask)
-      const { html } = await renderHuntPage(JSON.parse(record))
+      const isDue = end !== undefined || monotonicMs() >= this.refreshAtMs
+      if (isDue) this.content = this.describe(end)
+      const signOfLife = end ? {} : { controller: identifyOwnController(), aliveAt: wallTime().toISOString() }
+      const record = { ...this.content!, ...signOfLife }
+      const { html } = await renderHuntPage(record)
       withFileError(folder, 'cannot be made', () => claimFolder(folder))
-      writeAtomically(folder, `${this.id}.json`, record)
+      writeAtomically(folder, `${this.id}.json`, JSON.stringify(record))
       writeAtomically(folder, `${this.id}.html`, html)
-      return join(folder, `${this.id}.html`)
+      if (isDue && !this.isStopped) onPage?.({ page, found: [...(campaign?.findings.values() ?? [])] })
+      return page
     } catch (error) {
-      if (end || !this.hasWarned) this.options.warn(`could not write the page of this hunt: ${messageOf(error)}`)
+      if (!this.hasWarned) warn(`could not write the page of this hunt: ${messageOf(error)}`)
       this.hasWarned = true
       return undefined
     }
@@ -126,6 +145,8 @@ const describeHunt = (options: HuntPageOptions, end: HuntEnd | undefined): HuntP
     })),
     findings: findings.map(([{ plan, ...finding }, { folder, savedTo }]) => ({
       ...finding,
+      // A new finding gets its page before its run is counted.
+      count: Math.max(1, finding.count),
       summary: plan.violates.summary,
       replay: formatReplayCommand(savedTo ?? folder),
     })),

@@ -6,7 +6,14 @@ import { formatSystem } from '../../results/user-system.ts'
 import { formatPlugIns } from '../run/own-files.ts'
 import type { Hunt } from '../search/hunt/draw.ts'
 import type { Shard } from '../search/memory/order.ts'
+import type { MinimizedFinding } from '../search/minimize/minimize.ts'
 import type { HuntRequest } from './open-hunt.ts'
+
+export interface HuntProgress {
+  /** The absolute path of the hunt's page. */
+  readonly page: string
+  readonly found: readonly MinimizedFinding[]
+}
 
 export interface SingleHuntRequest extends HuntRequest {
   /** A range such as `1..1000`. Each seed generates one run. */
@@ -18,6 +25,8 @@ export interface SingleHuntRequest extends HuntRequest {
   readonly shard?: Shard | undefined
   /** Called after the request is validated, before the first run. */
   readonly onStart?: () => void
+  /** Called when the page of the running hunt has new content. */
+  readonly onPage?: (progress: HuntProgress) => void
 }
 
 /** The command that repeats a hunt. Its system and options come from `hunt`, because the request may have secrets. */
@@ -26,10 +35,13 @@ export const formatHuntCommand = (hunt: Hunt, request: SingleHuntRequest): strin
   const { expect } = parameters
   const budget = budgetMs && `${budgetMs / 1000}s`
   const search = Object.entries(omitUndefined({ plan, seeds, runs, budget, level }))
+  const { userSystem = hunt.system } = hunt
+  // A configuration names the workload of a program with the program, and the command line as a parameter.
+  const ofProgram = typeof userSystem === 'object' && 'program' in userSystem && { workload: userSystem.workload }
   const words = [
-    ...formatSystem(hunt.userSystem ?? hunt.system),
+    ...formatSystem(userSystem),
     ...formatPlugIns(hunt.plugIns),
-    ...formatParameters(parameters),
+    ...formatParameters({ ...ofProgram, ...parameters }),
     ...(parameters.faults?.length === 0 ? ['--faults', 'none'] : []),
     ...Object.entries(hunt.options).flatMap(([name, value]) => ['--option', `${name}=${value}`]),
     ...search.flatMap(([name, value]) => [`--${name}`, String(value)]),

@@ -55,8 +55,10 @@ export const executeHunt = async (request: SingleHuntRequest, context: CommandCo
   let writer: HuntPageWriter | undefined
   return withHunt({ ...request, runs }, context, async (opened) => {
     const { hunt, catalog, known, level, printLine, replicaAdvice } = opened
-    const { shard } = request
-    const campaign = request.all ? new Campaign({ ...opened, hasWorkers: opened.queue !== undefined }) : undefined
+    const { shard, onPage } = request
+    const onFinding = () => writer!.refresh()
+    const hasWorkers = opened.queue !== undefined
+    const campaign = request.all ? new Campaign({ ...opened, hasWorkers, onFinding }) : undefined
     request.onStart?.()
     const choosing = { level, isTimeLimitOpen: request.parameters.timeLimitS === undefined, hasFixedSeeds: !!seeds }
     const excuses = JSON.stringify(known.map(({ rule, run }) => [rule, run.schedule]))
@@ -69,7 +71,9 @@ export const executeHunt = async (request: SingleHuntRequest, context: CommandCo
     const status = new HuntStatus({ ...opened, chooser, coverage, jobs: opened.executor.backlog(opened.backend) })
     const hasStatusLine = context.progress?.showSearch(() => status.describe())
     const command = formatHuntCommand(hunt, request)
-    writer = new HuntPageWriter({ ...opened, command, coverage, chooser, campaign, warn: context.warn })
+    writer = new HuntPageWriter({ ...opened, command, coverage, chooser, campaign, onPage, warn: context.warn })
+    await writer.refresh()
+    let hasViolation = false
     let printedAt = monotonicMs()
     const hunted = await runHunt({
       ...opened,
@@ -82,6 +86,11 @@ export const executeHunt = async (request: SingleHuntRequest, context: CommandCo
         status.chosen = chosen
       },
       onProgress: () => {
+        // Minimizing takes long, and the hunt may be killed before it has a finding.
+        if (!hasViolation && coverage.runs.at(-1)?.outcome === 'violation') {
+          hasViolation = true
+          void writer!.refresh()
+        }
         // A queue has its own deadline, which must give way to the least search as well.
         if (opened.isBudgetOpen && level === undefined)
           opened.queue?.withdrawAfter(chooser.isBelowLeast!() ? Infinity : opened.budgetMs - coverage.tookMs)

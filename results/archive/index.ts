@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { readRegularFile } from '../regular-file.ts'
-import { files, INDEX_FILE, StoreError, storeFolders, withFileError, writeAtomically } from '../store.ts'
+import { files, INDEX_FILE, LATEST, StoreError, storeFolders, withFileError, writeAtomically } from '../store.ts'
 import { type RunRow, readRunRow } from './row.ts'
 
 /** The name of the index file in the store. */
@@ -35,9 +35,15 @@ export class RunIndex {
   private known = new Map<string, IndexEntry>()
   private sorted: readonly RunRow[] = []
 
-  /** @throws StoreError if the folder is not a store */
-  constructor(private readonly store: string) {
-    requireStore(store)
+  /**
+   * @param mayBeMissing whether the first run may make the store later
+   * @throws StoreError if the folder is not a store
+   */
+  constructor(
+    private readonly store: string,
+    mayBeMissing = false,
+  ) {
+    if (!mayBeMissing || existsSync(store)) requireStore(store)
     for (const one of read(join(store, INDEX_FILE))) this.known.set(one.row.id, one)
     this.sort()
   }
@@ -47,7 +53,7 @@ export class RunIndex {
     const before = this.known
     const now = new Map<string, IndexEntry>()
     let changed = false
-    for (const id of listRunFolders(this.store)) {
+    for (const id of existsSync(this.store) ? listRunFolders(this.store) : []) {
       const kept = before.get(id)
       const one = refreshEntry(join(this.store, id), kept)
       if (one !== undefined) now.set(id, one)
@@ -110,10 +116,10 @@ const read = (path: string): readonly IndexEntry[] => {
 
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex')
 
-/** The folders of a store that may be runs. */
+/** The folders of a store that may be runs. A tool that copies a store may turn the link `latest` into a folder. */
 const listRunFolders = (store: string): readonly string[] =>
   withFileError(store, 'is not a store', () => readdirSync(store, { withFileTypes: true }))
-    .filter((entry) => entry.isDirectory() && !entry.name.startsWith('.'))
+    .filter((entry) => entry.isDirectory() && !entry.name.startsWith('.') && entry.name !== LATEST)
     .map(({ name }) => name)
 
 /** Throws a StoreError if the path is not a store, so that a mistyped path does not look like an empty store. */

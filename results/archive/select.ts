@@ -2,7 +2,7 @@
 import type { RunRow } from './row.ts'
 
 export interface RunFilter {
-  /** Every word must occur somewhere in the run's row. Case is ignored. */
+  /** Every word must occur in the run's line of the table, or begin its ID or an `option=value`. Case is ignored. */
   readonly search?: string
   readonly systems?: readonly string[]
   readonly workloads?: readonly string[]
@@ -10,11 +10,13 @@ export interface RunFilter {
   readonly faults?: readonly string[]
   readonly outcomes?: readonly string[]
   readonly seed?: number
+  /** The first day, as `2026-03-01` in UTC. */
+  readonly since?: string
 }
 
 /** The matching runs, in their original order. O(runs). */
 export const selectRuns = (rows: readonly RunRow[], chosen: RunFilter): readonly RunRow[] => {
-  const { search = '', systems = [], workloads = [], faults = [], outcomes = [], seed } = chosen
+  const { search = '', systems = [], workloads = [], faults = [], outcomes = [], seed, since = '' } = chosen
   const words = search.toLowerCase().split(/\s+/).filter(Boolean)
   return rows.filter(
     (row) =>
@@ -23,27 +25,46 @@ export const selectRuns = (rows: readonly RunRow[], chosen: RunFilter): readonly
       faults.every((fault) => row.faults.includes(fault)) &&
       (outcomes.length === 0 || outcomes.includes(row.outcome)) &&
       (seed === undefined || row.seed === seed) &&
+      row.startedAt >= since &&
       (words.length === 0 || holdsAll(row, words)),
   )
 }
 
+/** The ID of a run begins with its date, so a shorter word would match runs that do not show it. */
+const MIN_ID_LENGTH = 8
+
 const holdsAll = (row: RunRow, words: readonly string[]): boolean => {
-  const options = Object.entries(row.options).map(([name, value]) => `${name}=${value}`)
-  const text = [row.id, row.system, row.workload, row.outcome, row.systemVersion, row.template ?? '', row.says]
-    .concat(row.faults, row.anomalies, options, row.promised)
+  const { startedAt, outcome, system, systemVersion, workload, faults, seed, says } = row
+  const shown = [
+    startedAt.slice(0, 19).replace('T', ' '),
+    outcome,
+    system,
+    systemVersion,
+    workload,
+    ...faults,
+    seed,
+    says,
+  ]
     .join(' ')
     .toLowerCase()
-  return words.every((word) => text.includes(word))
+  const options = Object.entries(row.options).map(([name, value]) => `${name}=${value}`.toLowerCase())
+  return words.every(
+    (word) =>
+      shown.includes(word) ||
+      (word.length >= MIN_ID_LENGTH && row.id.toLowerCase().startsWith(word)) ||
+      (word.includes('=') && options.some((option) => option.startsWith(word))),
+  )
 }
 
 /** A key for grouping runs by configuration. It ignores the seed, the start time and the versions. */
 export const configurationKey = (row: RunRow): string => {
-  const { system, workload, template, cluster, nodes, timeLimitS, rate, concurrency } = row
+  const { system, workload, template, cluster, nodes, timeLimitS, rate, concurrency, promised } = row
   const options = Object.entries(row.options).toSorted(([a], [b]) => (a < b ? -1 : 1))
   const faults = row.faults.toSorted()
   return JSON.stringify([
     system,
     workload,
+    promised,
     template ?? '',
     cluster,
     nodes,

@@ -33,7 +33,7 @@ export const formatConsoleReport = (record: CiRecord): string => {
     .slice(0, MAX_CASE_LINES)
     .map(({ label, file, says }) => `${chalk.bold(label)}  ${printableLine(file, 300)}\n  ${printableLine(says, 600)}`)
   const levels = record.cases.flatMap(({ name, levels = [], page }) => {
-    const lines = [...levels, ...(page ? [`page: ${page}`] : [])]
+    const lines = [...levels, ...(page ? [`page: ${record.output ?? '.'}/${page}`] : [])]
     return lines.length === 0 ? [] : [printableLine(name), ...lines.map((line) => `  ${printableLine(line, 300)}`)]
   })
   const shard = describeShard(record)

@@ -29,6 +29,9 @@ export const describeCounts = (cases: readonly CaseRecord[]): string => {
   return parts.filter((part) => part !== '').join(', ')
 }
 
+export const formatMinutes = (ms: number): string =>
+  ms < 120_000 ? `${Math.round(ms / 1000)} s` : `${(ms / 60_000).toFixed(1)} min`
+
 /** For example `shard 2 of 3`; empty if the run is not sharded. */
 export const describeShard = ({ shard }: CiRecord): string =>
   shard === undefined ? '' : `shard ${shard.index} of ${shard.of}`
@@ -104,7 +107,7 @@ const FINDING_LABELS: Readonly<Record<FindingState, string>> = {
 
 /** The findings of all cases, worst first. */
 export const listFindingRows = ({ cases }: CiRecord) => {
-  const found = cases.flatMap(({ findings = [] }) => findings)
+  const found = cases.flatMap(({ findings = [], run }) => findings.map((one) => ({ ...one, run: one.run ?? run })))
   // A file's name has a digest of its plan, so a hunt that finds a saved bug again gives it the same name.
   const identify = (file = ''): string => file.split('/').slice(-2).join('/')
   const saved = new Set(found.flatMap(({ state, file }) => (state === 'open' && file ? identify(file) : [])))
@@ -112,7 +115,7 @@ export const listFindingRows = ({ cases }: CiRecord) => {
   return Object.entries(FINDING_LABELS).flatMap(([wanted, label]) =>
     all
       .filter(({ state }) => state === wanted)
-      .map(({ file = '', says }) => ({ label, file, says: says.replace(/^fixed: /, '') })),
+      .map(({ file = '', says, copy, run }) => ({ label, file, copy, run, says: says.replace(/^fixed: /, '') })),
   )
 }
 

@@ -1,6 +1,6 @@
 /**
- * `ci.json`, the output of `schism ci`, with one record per case. All other reports (JUnit, Markdown, annotations) are
- * generated from it, including the merged reports of several shards.
+ * `ci.json`, the output of `schism ci`, with one record per case. All other reports (HTML, JUnit, Markdown,
+ * annotations) are generated from it, including the merged reports of several shards.
  */
 
 import { z } from 'zod'
@@ -22,6 +22,7 @@ export const ciFiles = {
   record: 'ci.json',
   junit: 'junit.xml',
   summary: 'summary.md',
+  page: 'index.html',
   /** The subfolder in which the runs are stored. */
   runs: 'runs',
   /** The subfolder that gets the findings of hunts. */
@@ -41,6 +42,11 @@ export const toCaseResult = (conclusion: Conclusion): CaseResult => {
   return hasReason(conclusion, 'not-reproduced') ? 'error' : 'unknown'
 }
 
+const caseFinding = findingStatus.extend({
+  run: z.string().optional().describe('for a new finding: folder of its minimized run, relative to this file'),
+  copy: z.string().optional().describe('for a new finding: its file, relative to this file'),
+})
+
 export const caseRecord = z.object({
   name: z.string().describe('unique name, also across shards'),
   place: z.string().describe('entry of the configuration, such as `runs.0`, or folder of the finding'),
@@ -59,7 +65,7 @@ export const caseRecord = z.object({
   rules: z.array(judgedRule).readonly().optional().describe('each rule, and whether it was tested and held'),
   excuses: usedExcuses.optional(),
   expected: z.string().optional().describe('expected violation, and whether it was found'),
-  findings: z.array(findingStatus).optional().describe('the finding that was checked, or those that a hunt has made'),
+  findings: z.array(caseFinding).optional().describe('the finding that was checked, or those that a hunt has made'),
   levels: z.array(z.string()).optional().describe('for a hunt: how far each level was searched'),
   page: z.string().optional().describe('for a hunt: its HTML page, relative to this file'),
   detail: z.string().optional().describe('text report, if the test did not pass'),
@@ -78,6 +84,7 @@ export const ciRecord = z.object({
   tookMs: z.number().nonnegative(),
   host: z.string(),
   config: z.string().describe('configuration file'),
+  output: z.string().optional().describe('folder of this file, as the commands name it'),
   shard: z.object({ index: count, of: count }).optional().describe('part of the tests that was run; the first is 1'),
   matrix: count.describe('number of tests in all shards'),
   matrixDigest: z.string().optional().describe('digest of the names of all tests; shards must agree on it'),

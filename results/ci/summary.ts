@@ -13,24 +13,31 @@ import {
   describeUntestedRules,
   describeUsedExcuses,
   describeVerdict,
+  formatMinutes,
   listFindingRows,
   truncateBytes,
 } from './describe.ts'
-import { type CaseRecord, type CiRecord, sortWorstFirst } from './record.ts'
+import { type CaseRecord, type CiRecord, ciFiles, sortWorstFirst } from './record.ts'
 
 /** The size limit of the summary. GitHub accepts at most 1,048,576 bytes from one step. */
 export const MAX_SUMMARY_BYTES = 1_000_000
 
-/** Renders the summary in at most `bytes` bytes. */
-export const formatMarkdownSummary = (record: CiRecord, bytes = MAX_SUMMARY_BYTES): string => {
-  const head = [`## ${titleOf(record)}`, '', factsOf(record), ...problemsOf(record), ''].join('\n')
+/**
+ * Renders the summary in at most `bytes` bytes. Paths are relative to the job's folder.
+ * @param isInFolder false for a page of the CI service, from which no link can lead into the folder
+ */
+export const formatMarkdownSummary = (record: CiRecord, bytes = MAX_SUMMARY_BYTES, isInFolder = true): string => {
+  const next = isInFolder
+    ? `[${ciFiles.page}](${ciFiles.page}) leads to all reports`
+    : `For all reports, download the job's folder and open ${code(ciFiles.page)}`
+  const head = [`## ${titleOf(record)}`, '', `${factsOf(record)}. ${next}.`, ...problemsOf(record), ''].join('\n')
   const cases = sortWorstFirst(record.cases)
   const bad = cases.filter(({ result }) => result !== 'passed' && result !== 'not-run')
   const passed = cases.filter(({ result }) => result === 'passed')
   const blocks = [
     ...listFindingRows(record).map(
-      ({ label, file, says }, nth) =>
-        `${nth === 0 ? FINDINGS_TABLE : ''}| **${label}** | ${code(file)} | ${escapeMarkdown(says, 600)} |\n`,
+      ({ label, file, copy, says }, nth) =>
+        `${nth === 0 ? FINDINGS_TABLE : ''}| **${label}** | ${code(copy ?? file)} | ${escapeMarkdown(says, 600)} |\n`,
     ),
     ...adviseOnFindings(record).map((text) => `\n${text}\n`),
     ...record.cases.flatMap(renderHunt),
@@ -72,12 +79,10 @@ const titleOf = (record: CiRecord): string => {
 }
 
 const factsOf = ({ schism, tookMs, config, cases, budgetMs }: CiRecord): string => {
-  const budget = budgetMs === undefined ? '' : ` of a budget of ${minutes(budgetMs)}`
-  return `${pluralize(cases.length, 'case')} of ${code(config)} in ${minutes(tookMs)}${budget}, schism ${schism.replaceAll(/[^\w.-]/g, '')}`
+  const budget = budgetMs === undefined ? '' : ` of a budget of ${formatMinutes(budgetMs)}`
+  const version = schism.replaceAll(/[^\w.-]/g, '')
+  return `${pluralize(cases.length, 'case')} of ${code(config)} in ${formatMinutes(tookMs)}${budget}, schism ${version}`
 }
-
-const minutes = (ms: number): string =>
-  ms < 120_000 ? `${Math.round(ms / 1000)} s` : `${(ms / 60_000).toFixed(1)} min`
 
 const problemsOf = ({ problems }: CiRecord): readonly string[] =>
   problems.flatMap(({ message }) => ['', `**${escapeMarkdown(message)}**`])
@@ -116,16 +121,18 @@ const FINDINGS_TABLE = '\n| finding | file | what was found |\n| --- | --- | ---
 const TABLE = '\n| passed | seed | took | what was found |\n| --- | --- | --- | --- |\n'
 
 const rowOf = ({ name, seed, tookMs, says, expected }: CaseRecord): string =>
-  `| ${escapeMarkdown(name)} | ${seed} | ${minutes(tookMs)} | ${escapeMarkdown(expected ?? says)} |\n`
+  `| ${escapeMarkdown(name)} | ${seed} | ${formatMinutes(tookMs)} | ${escapeMarkdown(expected ?? says)} |\n`
 
 /** Escapes untrusted text: every character that is special in Markdown or HTML becomes an entity. */
 const escapeMarkdown = (text: string, max?: number): string =>
-  printableLine(text, max).replaceAll(SPECIAL, (character) => `&#${character.codePointAt(0)};`)
+  printableLine(text, max).replaceAll(SPECIAL, (found) => `${found.slice(0, -1)}&#${found.at(-1)!.codePointAt(0)};`)
 
 /** Markup characters. Some are special only at the start of a line, in `www.` or before a word (`:smile:`). */
-const SPECIAL = /[&<>"`*_{}[\]#+!|~@/\\$^=]|:(?=\S)|^-|(?<=www)\.|(?<=^\d+)[.)]/gi
+const SPECIAL = /[&<>"`*_{}[\]#!|~@\\$^]|:(?=\S)|^ *[-+=]|(?<=www)\.|(?<=^\d+)[.)]/gi
 
-const code = (text: string): string => `<code>${escapeMarkdown(text)}</code>`
+/** A code span is readable as plain text too. A backtick would end it, and a bar would end its cell in a table. */
+const code = (text: string): string =>
+  /^[^`|]+$/.test(text) ? `\`${printableLine(text)}\`` : `<code>${escapeMarkdown(text)}</code>`
 
 /** A code block whose fence is longer than any run of backticks in the text. */
 const block = (text: string): string => {

@@ -12,9 +12,34 @@ import { describeViolation } from '../../search/guard/check.ts'
 import { describeCounts } from '../../search/loop/coverage.ts'
 import { describeFaultsHit, formatHeadline } from '../../search/loop/headline.ts'
 import { describeLevel } from '../../search/loop/levels.ts'
+import type { MinimizedFinding } from '../../search/minimize/minimize.ts'
 import type { HuntReport } from '../hunt.ts'
-import { formatHuntCommand, type SingleHuntRequest } from '../hunt-request.ts'
-import { deriveOutcomeFields, recordCase } from './case-record.ts'
+import { formatHuntCommand, type HuntProgress, type SingleHuntRequest } from '../hunt-request.ts'
+import type { Case } from './case.ts'
+import { deriveOutcomeFields, recordCase, recordCaseNotRun } from './case-record.ts'
+
+const recordNewFinding = (one: MinimizedFinding, folder: string | undefined) => {
+  const file = one.savedTo ?? join(one.folder, findingFiles.plan)
+  return {
+    state: 'new' as const,
+    says: describeViolation({ ...one, tookMs: 0 }),
+    file: relativePath(process.cwd(), file),
+    ...(folder !== undefined && { run: relativePath(folder, one.folder), copy: relativePath(folder, file) }),
+  }
+}
+
+/** Describes a hunt that has not ended, so that a job that is killed still has its page and its findings. */
+export const recordRunningHunt = (one: Case, { page, found }: HuntProgress, folder: string): CaseRecord => {
+  const [first] = found
+  const record = first
+    ? recordCase(one, { ...first, tookMs: 0 }, folder)
+    : recordCaseNotRun(one, 'not finished before the job was stopped')
+  return {
+    ...record,
+    page: relativePath(folder, page),
+    ...(record.outcome === 'violation' && { findings: found.map((finding) => recordNewFinding(finding, folder)) }),
+  }
+}
 
 /**
  * Describes a hunt by its minimized run, or by the totals of all runs.
@@ -42,11 +67,7 @@ export const recordHunt = (request: SingleHuntRequest, report: HuntReport, folde
     const record = recordCase({ ...identity, run: minimized.run }, { ...minimized, tookMs }, folder, summary)
     if (record.detail === undefined) return { ...record, ...identity, rules }
     const all = campaign ? [...campaign.findings.values()] : [minimized]
-    const findings = all.map((one) => ({
-      state: 'new' as const,
-      says: describeViolation({ ...one, tookMs }),
-      file: relativePath(process.cwd(), one.savedTo ?? join(one.folder, findingFiles.plan)),
-    }))
+    const findings = all.map((one) => recordNewFinding(one, folder))
     const reports = all.map(({ report }) => stripVTControlCharacters(formatBriefly(report)))
     const detail = [...reports, `found in ${pluralize(runs.length, 'run')} of ${place}`].join('\n\n')
     return { ...record, ...identity, rules, findings, detail }

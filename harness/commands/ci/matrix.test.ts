@@ -70,7 +70,7 @@ test('a job that is killed leaves its results so far, and never the pass of the 
   new UnfinishedReports(folder, 'c.json')
   expect(merge().code).toBe(253)
   expect(read('junit.xml')).toMatch(/<error .*has not finished/)
-  expect(read('summary.md')).toContain('has not finished')
+  for (const name of ['summary.md', 'index.html']) expect(read(name)).toContain('has not finished')
   const seen: CiRecord[] = []
   await play(['a', 'b'], 2, { again: 0 }, async () => {
     seen.push(merge())
@@ -80,9 +80,9 @@ test('a job that is killed leaves its results so far, and never the pass of the 
   expect(seen[1]!.cases.map(({ result }) => result)).toEqual(['violation', 'not-run'])
 })
 
-test('a ci.json of the user is not replaced', () => {
+test.each(['ci.json', 'index.html'])('a file %s of the user is not replaced', (name) => {
   const own = createTestFolder()
-  writeFileSync(join(own, 'ci.json'), '{"log": "quiet"}')
+  writeFileSync(join(own, name), '{"log": "quiet"}')
   expect(() => new UnfinishedReports(own, 'c.json')).toThrow('found a file that schism did not write')
-  expect(readdirSync(own)).toEqual(['ci.json'])
+  expect(readdirSync(own)).toEqual([name])
 })

@@ -4,6 +4,7 @@ import { hostname } from 'node:os'
 import { type CaseRecord, type CiRecord, concludeMatrix } from '../../../results/ci/record.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { INTERRUPTION, type Reason } from '../../../results/outcome.ts'
+import { shortenPath } from '../../../results/replay-command.ts'
 import { pluralize } from '../../../results/report/text.ts'
 import { storedVersions } from '../../../results/versions.ts'
 import { wallTime } from '../../base/clock.ts'
@@ -47,6 +48,7 @@ export const runMatrix = async (options: MatrixOptions): Promise<CiRecord> => {
     tookMs: Math.round(timeBudget.tookMs()),
     host: hostname(),
     config: source,
+    output: shortenPath(options.folder),
     matrixDigest,
     ...omitUndefined({ shard, budgetMs }),
     ...concludeMatrix(all.length, records, problems),

@@ -19,11 +19,11 @@ const shard = (index: number, of: number, given: Partial<CiRecord> = {}): CiReco
 const stored = (name: string, record: CiRecord) => ({ folder: join(folder, name), record })
 
 describe('merged shards', () => {
-  test('contain all cases, with correct paths to their runs', () => {
+  test('contain all cases, with the paths to which their runs are copied', () => {
     const record = mergeRecords([stored('a', shard(1, 2)), stored('b', shard(2, 2))], join(folder, 'all'))
     expect(record).toMatchObject({ code: 0, problems: [], matrix: 2 })
     expect(record.shard).toBeUndefined()
-    expect(record.cases.map(({ run }) => run)).toEqual(['../a/runs/1', '../b/runs/2'])
+    expect(record.cases.map(({ run }) => run)).toEqual(['runs/1', 'runs/2'])
   })
 
   test('return the worst exit code, and a violation outranks all others', () => {

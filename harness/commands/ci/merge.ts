@@ -6,9 +6,11 @@
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { type CaseRecord, type CiRecord, ciFiles, concludeMatrix, readCiRecord } from '../../../results/ci/record.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import { listSubfolders } from '../../../results/finding.ts'
 import type { Reason } from '../../../results/outcome.ts'
 import { relativePath } from '../../../results/platform.ts'
+import { formatReplayCommand, shortenPath } from '../../../results/replay-command.ts'
 import { storedVersions } from '../../../results/versions.ts'
 import { UsageError } from '../../base/errors.ts'
 import { deriveOutcomeFields } from './case-record.ts'
@@ -47,6 +49,7 @@ export const mergeRecords = (all: readonly StoredCiRecord[], folder: string): Ci
     tookMs: Math.max(...records.map(({ tookMs }) => tookMs)),
     host: [...new Set(records.map(({ host }) => host))].join(' '),
     config: configs.join(' '),
+    output: shortenPath(folder),
     ...(first.budgetMs === undefined ? {} : { budgetMs: first.budgetMs }),
     ...(needed.length === 0 ? {} : { neededMs: Math.max(...needed) }),
     ...concludeMatrix(matrix, cases, problems),
@@ -54,15 +57,36 @@ export const mergeRecords = (all: readonly StoredCiRecord[], folder: string): Ci
 }
 
 /**
- * Returns the cases with paths relative to another folder. Results and exit codes are recomputed from the outcomes.
+ * Returns the cases as they are once `gatherFiles` has copied their files to another folder. Results and exit codes are
+ * recomputed from the outcomes.
  */
-const collectCases = ({ folder: from, record }: StoredCiRecord, folder: string): readonly CaseRecord[] =>
-  record.cases.map((one) => ({
-    ...one,
-    ...deriveOutcomeFields(one),
-    ...(one.run !== undefined && { run: relativePath(folder, resolve(from, one.run)) }),
-    ...(one.page !== undefined && { page: relativePath(folder, resolve(from, one.page)) }),
-  }))
+const collectCases = ({ folder: from, record }: StoredCiRecord, folder: string): readonly CaseRecord[] => {
+  const move = (path: string | undefined): string | undefined =>
+    path?.startsWith('../') ? relativePath(folder, resolve(from, path)) : path
+  const moveReplay = (text: string, run: string | undefined): string =>
+    record.output === undefined || run === undefined
+      ? text
+      : text.replaceAll(formatReplayCommand(join(record.output, run)), () =>
+          formatReplayCommand(resolve(folder, move(run)!)),
+        )
+  return record.cases.map((one) => {
+    const runs = [one.run, ...(one.findings ?? []).map(({ run }) => run)]
+    const findings = one.findings?.map((finding) =>
+      finding.copy === undefined ? finding : { ...finding, file: shortenPath(resolve(folder, finding.copy)) },
+    )
+    return {
+      ...one,
+      ...deriveOutcomeFields(one),
+      command: moveReplay(one.command, one.run),
+      ...omitUndefined({
+        run: move(one.run),
+        page: move(one.page),
+        findings,
+        detail: one.detail && runs.reduce(moveReplay, one.detail),
+      }),
+    }
+  })
+}
 
 /** Appends a number to duplicate case names, which occur if a shard ran twice. No case is dropped. */
 const numberDuplicates = (cases: readonly CaseRecord[]): readonly CaseRecord[] => {

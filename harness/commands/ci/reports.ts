@@ -4,30 +4,50 @@
  */
 
 import { appendFileSync, existsSync, rmSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, sep } from 'node:path'
 import { z } from 'zod'
 import { readJson } from '../../../results/archive/read-json.ts'
 import { formatAnnotations } from '../../../results/ci/annotations.ts'
 import { formatConsoleReport } from '../../../results/ci/console.ts'
 import { junit } from '../../../results/ci/junit.ts'
+import { JOB_TITLE, renderJobPage } from '../../../results/ci/page.ts'
 import { type CiRecord, ciFiles, listConclusions } from '../../../results/ci/record.ts'
 import { formatMarkdownSummary, MAX_SUMMARY_BYTES } from '../../../results/ci/summary.ts'
 import { type Conclusion, deriveConclusion, type Reason } from '../../../results/outcome.ts'
+import { readTextFile } from '../../../results/regular-file.ts'
+import { shortenPath } from '../../../results/replay-command.ts'
+import { pageFiles } from '../../../results/report/page-files.ts'
 import { claimFolder, isSchismOutput, withFileError, writeAtomically } from '../../../results/store.ts'
 import { classifyError } from '../../base/classify-error.ts'
 import { collectErrorMessages, UsageError } from '../../base/errors.ts'
 
+/** Loaded beforehand, so that all reports are written in one step, with which no later result can interleave. */
+const reportFiles = await pageFiles()
+
 /** @throws StoreError if the folder cannot be created; UsageError if a report would replace a file of the user */
 export const openOutputFolder = (folder: string): void => {
   withFileError(folder, 'cannot be made', () => claimFolder(folder))
-  const [record, summary] = [join(folder, ciFiles.record), join(folder, ciFiles.summary)]
-  const path = [record, summary].find(existsSync)
-  if (isSchismOutput(folder) || path === undefined) return
-  if (collectErrorMessages(() => readJson(record, z.object({ schism: z.string(), cases: z.array(z.unknown()) })))[0])
+  const path = isSchismOutput(folder) ? undefined : findFileOfUser(folder)
+  if (path !== undefined)
     throw new UsageError(`${path}: found a file that schism did not write; expected another folder for --output`)
 }
 
-const collectFailures = (steps: readonly (() => void)[]): readonly Reason[] =>
+const findFileOfUser = (folder: string): string | undefined => {
+  const [record, summary, page] = [
+    join(folder, ciFiles.record),
+    join(folder, ciFiles.summary),
+    join(folder, ciFiles.page),
+  ]
+  const path = [record, summary].find(existsSync)
+  const ownRecord = z.object({ schism: z.string(), cases: z.array(z.unknown()) })
+  if (path !== undefined && collectErrorMessages(() => readJson(record, ownRecord))[0]) return path
+  if (!existsSync(page)) return undefined
+  return withFileError(page, 'cannot be read', () => readTextFile(page)).includes(`<title>${JOB_TITLE}`)
+    ? undefined
+    : page
+}
+
+export const collectFailures = (steps: readonly (() => void)[]): readonly Reason[] =>
   steps.flatMap((step): readonly Reason[] => {
     try {
       step()
@@ -55,8 +75,12 @@ export const writeReports = (record: CiRecord, folder: string): readonly Reason[
     write(ciFiles.record, () => `${JSON.stringify(record, null, 2)}\n`),
     write(ciFiles.junit, () => junit(record)),
     write(ciFiles.summary, () => formatMarkdownSummary(record)),
+    write(ciFiles.page, () => renderJobPage(record, reportFiles, (path) => locateInFolder(folder, path)).html),
   ])
 }
+
+const locateInFolder = (folder: string, path: string): string | undefined =>
+  existsSync(join(folder, path)) ? join('.', path).split(sep).map(encodeURIComponent).join('/') : undefined
 
 /**
  * Writes and prints all reports. If one cannot be written, the error is printed and the others are still written.
@@ -75,7 +99,7 @@ export const publishReports = (
   // GitHub also reads annotations from standard error; standard output is reserved for results.
   if (env.GITHUB_ACTIONS === 'true') for (const one of formatAnnotations(record)) console.error(one)
   if (isJson) console.log(JSON.stringify(record, null, 2))
-  else console.log(`${formatConsoleReport(record)}\nreports in ${folder}`)
+  else console.log(`${formatConsoleReport(record)}\nreports in ${shortenPath(folder)}; open ${ciFiles.page}`)
   for (const { message } of failures) console.error(`schism: ${message}`)
   return [...listConclusions(record), deriveConclusion(failures)]
 }
@@ -85,6 +109,6 @@ const stepSummary = (record: CiRecord, page: string | undefined): void => {
   if (page === undefined || page === '') return
   const written = existsSync(page) ? statSync(page).size : 0
   withFileError(page, 'cannot be written', () =>
-    appendFileSync(page, formatMarkdownSummary(record, Math.max(0, MAX_SUMMARY_BYTES - written))),
+    appendFileSync(page, formatMarkdownSummary(record, Math.max(0, MAX_SUMMARY_BYTES - written), false)),
   )
 }

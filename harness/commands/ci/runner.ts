@@ -15,11 +15,11 @@ import { describeResult, type Executor, failedResult, type RunResult } from '../
 import { measureReproduction, repeatJob } from '../../executor/reproduction.ts'
 import { KnownFindings } from '../../search/guard/known.ts'
 import type { HuntReport } from '../hunt.ts'
-import type { SingleHuntRequest } from '../hunt-request.ts'
+import type { HuntProgress, SingleHuntRequest } from '../hunt-request.ts'
 import type { Case } from './case.ts'
 import { recordCase, recordCaseNotRun } from './case-record.ts'
 import type { CiConfig } from './config.ts'
-import { recordHunt } from './hunt-case.ts'
+import { recordHunt, recordRunningHunt } from './hunt-case.ts'
 import { type CaseOutcome, runCase } from './run-case.ts'
 import type { TimeBudget } from './time-budget.ts'
 
@@ -37,7 +37,7 @@ export interface RunnerOptions {
   /** Folder of the record. */
   readonly folder: string
   readonly printLine: (line: string) => void
-  /** Gets the record of each case before its line is printed. */
+  /** Gets the record of each case before its line is printed, and that of a hunt also while it runs. */
   readonly onRecord?: (one: Case, record: CaseRecord) => void
 }
 
@@ -137,7 +137,9 @@ class Attempts {
     const { hunt, printLine, folder, signal } = this.running
     printLine(`starts     ${name}`)
     const begun = monotonicMs()
-    const record = await hunt(request, this.ending).then(
+    const onPage = (progress: HuntProgress) =>
+      this.running.onRecord?.(this.one, recordRunningHunt(this.one, progress, folder))
+    const record = await hunt({ ...request, onPage }, this.ending).then(
       (report) => ({ ...recordHunt(request, report, folder), name, place }),
       (error: unknown) =>
         recordCase(this.one, failedResult({ spec: this.one.run, keep: 'never' }, classifyError(error))),

@@ -1,10 +1,14 @@
 /** Sends HTTP responses, with headers that forbid caching, framing, content sniffing and referrers. */
 import type { ServerResponse } from 'node:http'
+import { pageFiles } from '../../../results/report/page-files.ts'
+import { renderStaticPage, type StaticPage, tag } from '../../../results/report/render/static-page.ts'
 
 /** An HTTP response. */
 export interface HttpResponse {
   readonly status?: number
   readonly type: string
+  /** Why the request has failed. */
+  readonly error?: string
   readonly headers?: Readonly<Record<string, string>>
   /** The body, or a function that streams it and ends the response. */
   readonly body: string | Buffer | ((response: ServerResponse) => void)
@@ -27,7 +31,27 @@ export const jsonResponse = (body: object, status = 200): HttpResponse => ({
   body: `${JSON.stringify({ version: 1, ...body })}\n`,
 })
 
-export const errorResponse = (status: number, error: string): HttpResponse => jsonResponse({ error }, status)
+export const errorResponse = (status: number, error: string): HttpResponse => ({
+  ...jsonResponse({ error }, status),
+  error,
+})
+
+export const htmlResponse = (body: string | Buffer, policy: string): HttpResponse => ({
+  type: 'text/html; charset=utf-8',
+  body,
+  headers: { 'Content-Security-Policy': policy },
+})
+
+export const pageResponse = ({ html, policy }: StaticPage): HttpResponse =>
+  htmlResponse(html, `frame-ancestors 'none'; ${policy}`)
+
+/** Turns an error into a page if a browser has navigated to the address. Programs get JSON. */
+export const toReadable = async (answer: HttpResponse, accept = ''): Promise<HttpResponse> => {
+  const { error, status } = answer
+  if (error === undefined || !accept.includes('text/html')) return answer
+  const body = ['<h1>schism cannot show this page</h1>', tag('p', error)]
+  return { ...answer, ...pageResponse(renderStaticPage(await pageFiles(), { title: `schism: error ${status}`, body })) }
+}
 
 /** Sends a response, omitting the body for HEAD. */
 export const respond = (

@@ -6,17 +6,19 @@ import { existsSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { HistoryEvent } from '../../../checkers/core/history/history.ts'
-import { type RunRow, readRunRow } from '../../../results/archive/row.ts'
+import type { RunRow } from '../../../results/archive/row.ts'
 import { files } from '../../../results/store.ts'
 import { wallTime } from '../../base/clock.ts'
+import { isRunLive } from '../../base/heartbeat.ts'
 import { type Progress, ProgressCounter } from './progress.ts'
+import { readCurrentRow } from './rows.ts'
 
 export interface RunProgress extends Progress {
   /** Seconds since the history last grew. */
   readonly quietS: number
   /** Events that could not be read. */
   readonly damaged: number
-  /** Present once there is a verdict; no more progress follows. */
+  /** Present once there is a verdict, or the run was killed; no more progress follows. */
   readonly ended?: RunRow
 }
 
@@ -78,8 +80,8 @@ class Follower {
   }
 
   private async report(): Promise<void> {
-    // Look for the verdict before reading events, so that the last report covers the whole history.
-    const hasVerdict = existsSync(join(this.folder, files.verdict))
+    // Look for the end before reading events, so that the last report covers the whole history.
+    const hasEnded = !isRunLive(this.folder) || existsSync(join(this.folder, files.verdict))
     await this.readNewEvents().catch(() => {
       this.damaged++
     })
@@ -89,10 +91,10 @@ class Follower {
       ...this.counter.progress,
       quietS: Math.max(0, Math.round((wallTime().getTime() - this.grewMs) / 1000)),
       damaged: this.damaged,
-      ...(hasVerdict ? { ended: readRunRow(this.folder) } : {}),
+      ...(hasEnded ? { ended: readCurrentRow(this.folder) } : {}),
     }
     for (const watcher of this.watchers) watcher(progress)
-    if (hasVerdict) this.stop()
+    if (hasEnded) this.stop()
     else this.timer = setTimeout(() => void this.report(), REPORT_MS)
   }
 

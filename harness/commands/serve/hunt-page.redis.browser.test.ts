@@ -43,7 +43,7 @@ test('shows workers and findings while the hunt runs, and leads to their reports
   await page.click('.hunt a')
   await page.waitForSelector('.badge:text("RUNNING")')
   await page.waitForSelector('td:text("<b>one</b>")')
-  await page.click('.hunt-finding a')
+  await page.click('.finding a')
   await page.waitForSelector('.badge:text("VIOLATION")')
   expect(complaints).toEqual([])
 })

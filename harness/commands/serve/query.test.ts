@@ -5,6 +5,7 @@ import { selectTablePage } from './query.ts'
 const rowOf = (id: string, p99Ms: number | undefined): RunRow =>
   ({
     id,
+    startedAt: '2026-01-01T00:00:00.000Z',
     outcome: 'valid',
     system: 'raft',
     workload: 'set',

@@ -2,6 +2,7 @@
 import { type RunRow, rowOutcomes } from '../../../results/archive/row.ts'
 import { type RunFilter, selectRuns } from '../../../results/archive/select.ts'
 import { tally } from '../../../results/tally.ts'
+import { findPageStart, PAGE_SIZE } from './paging.ts'
 
 /** Columns that the table can be sorted by. Missing values come last. */
 const orders = {
@@ -18,19 +19,16 @@ type Order = keyof typeof orders
 
 export type TablePage = ReturnType<typeof selectTablePage>
 
-const PAGE = 100
-
-/** Returns the page of the table that the query selects. Ignores invalid parameters. */
+/** Returns the page of the table that the query selects. Ignores an invalid order or position. */
 export const selectTablePage = (rows: readonly RunRow[], query: URLSearchParams) => {
   const matched = selectRuns(rows, selectionOf(query))
   const sorted = inOrder(matched, query.get('sort') ?? '')
-  const asked = Math.floor(Number(query.get('from') ?? 0))
-  const from = asked > 0 && asked < sorted.length ? asked : 0
+  const from = findPageStart(query, sorted.length)
   return {
     total: rows.length,
     matched: matched.length,
     from,
-    runs: sorted.slice(from, from + PAGE),
+    runs: sorted.slice(from, from + PAGE_SIZE),
     /** The possible values of each filter, with their run counts. */
     choices: {
       systems: counted(rows, ({ system }) => [system]),
@@ -43,14 +41,16 @@ export const selectTablePage = (rows: readonly RunRow[], query: URLSearchParams)
 
 const selectionOf = (query: URLSearchParams): RunFilter => {
   const all = (name: string): readonly string[] => query.getAll(name).filter(Boolean)
-  const seed = query.get('seed') ?? ''
+  const seed = (query.get('seed') ?? '').trim()
   return {
     search: query.get('search') ?? '',
     systems: all('system'),
     workloads: all('workload'),
     faults: all('fault'),
     outcomes: all('outcome'),
-    ...(/^\d+$/.test(seed) ? { seed: Number(seed) } : {}),
+    since: query.get('since') ?? '',
+    // No run has a seed that is not a number.
+    ...(seed === '' ? {} : { seed: Number(seed) }),
   }
 }
 

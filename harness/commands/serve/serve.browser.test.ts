@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { sampleRun } from '../../../results/report/sample.test-helper.ts'
 import { collectBrowserErrors, launchChromium, pollOptions } from '../../../results/report/testing/chromium.ts'
 import { createRunFolder, files, HistoryLog, writeRun, writeVerdict } from '../../../results/store.ts'
+import { markRunAsLive } from '../../base/heartbeat.ts'
 import type { RunningServer } from './server.ts'
 
 // Load the compiled code, because worker threads need it.
@@ -159,7 +160,7 @@ test('two runs can be selected and compared', async () => {
 test('the history of a configuration is drawn and listed over time', async () => {
   const page = await opened('/history/b-register-1')
   await expect.poll(() => cells(page, '#history', 3), pollOptions).toEqual(['3', '2', '1'])
-  expect(await page.innerText('#shares')).toBe('0 violations in 3 runs with a verdict')
+  expect(await page.innerText('#shares')).toBe('no violations in 3 runs with a verdict')
   expect(await page.locator('.chart .sign').count()).toBe(3)
   const points = await page.getAttribute('.chart polyline.p99', 'points')
   const heights = points!.split(' ').map((point) => Number(point.split(',')[1]))
@@ -173,6 +174,7 @@ test('the history of a configuration is drawn and listed over time', async () =>
 test('a live run updates until it has a verdict, and can then be checked again', async () => {
   const { run, verdict, history } = samples.register
   const folder = createRunFolder(store, 'c-live')
+  const mark = markRunAsLive(folder)
   writeRun(folder, { ...run, id: 'c-live', faults: [], schedule: { episodes: [] } })
   const log = new HistoryLog(join(folder, files.history))
   const events = [...history]
@@ -191,20 +193,23 @@ test('a live run updates until it has a verdict, and can then be checked again',
   const [report] = await Promise.all([context.waitForEvent('page'), page.click('a:text("Open the report")')])
   await expect.poll(() => report.title(), pollOptions).toMatch(/^UNKNOWN/)
   await report.close()
+  expect(await page.locator('#check').count()).toBe(0)
   writeVerdict(folder, { ...verdict, input: folder, outcome: 'unknown', valid: 'unknown' })
+  mark[Symbol.dispose]()
   await expect.poll(() => page.innerText('h1'), pollOptions).toMatch(/unknown/)
   expect(await page.locator('#live').count()).toBe(0)
   await page.click('#check')
   await expect.poll(() => page.innerText('h1'), pollOptions).toMatch(/(valid|violation) etcd/)
+  expect(await page.innerText('#checked')).toMatch(/^Checked again: (valid|violation)$/)
   expect(complaints).toEqual([])
   await page.close()
 })
 
-test('a browser without the token gets 401', async () => {
+test('a browser without the token gets 401, and a page that says what to do', async () => {
   const stranger = await browser.newContext()
   const page = await stranger.newPage()
   const response = await page.goto(new URL(served.url).origin)
   expect(response!.status()).toBe(401)
-  expect(await page.textContent('body')).toMatch(/the token is missing or wrong/)
+  expect(await page.innerText('main p')).toMatch(/^the token is missing or wrong: open the address/)
   await stranger.close()
 })

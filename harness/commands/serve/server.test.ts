@@ -16,6 +16,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { sampleRun } from '../../../results/report/sample.test-helper.ts'
 import { createRunFolder, files, HistoryLog, writeAtomically, writeRun, writeVerdict } from '../../../results/store.ts'
 import { createTestFolder } from '../../../results/testing/folders.ts'
+import { markRunAsLive } from '../../base/heartbeat.ts'
 import type { RunningServer, ServeOptions } from './server.ts'
 
 // Load the compiled code, because worker threads need it.
@@ -66,8 +67,9 @@ beforeAll(async () => {
   writeFileSync(secret, 'secret')
   keep('a-set', 'set')
   keep('b-register', 'register')
-  keep('c-unfinished', 'register', 'no verdict')
+  const mark = markRunAsLive(keep('c-unfinished', 'register', 'no verdict'))
   reader = await start()
+  return () => mark[Symbol.dispose]()
 })
 afterAll(() => Promise.all(served.map((one) => one.close())))
 
@@ -254,12 +256,17 @@ describe('writes to the store', () => {
   const check = (to: RunningServer, origin = `http://127.0.0.1:${to.port}`) =>
     send('/api/runs/g-again/check', { method: 'POST', headers: { origin } }, to)
 
-  test('are refused by default; if allowed, a run can be checked again', async () => {
+  test('are refused by default; if allowed, a run that has ended can be checked again', async () => {
     const folder = keep('g-again', 'register', 'no verdict')
     expect((await check(reader)).status).toBe(403)
     expect(existsSync(join(folder, files.verdict))).toBe(false)
     const writer = await start({ changes: 'allowed' })
     expect((await check(writer, 'http://evil.example')).status).toBe(403)
+    {
+      using _ = markRunAsLive(folder)
+      expect(String((await check(writer)).body)).toContain('still running')
+      expect(existsSync(join(folder, files.verdict))).toBe(false)
+    }
     const { status, body } = await check(writer)
     expect(status).toBe(200)
     const { verdict, row } = JSON.parse(String(body))
@@ -292,6 +299,7 @@ describe('a live run', () => {
   test('streams its progress and then its verdict', async () => {
     const id = 'h-live'
     const folder = createRunFolder(store, id)
+    using _ = markRunAsLive(folder)
     const { run, verdict, history } = samples.set
     writeRun(folder, { ...run, id })
     const log = new HistoryLog(join(folder, files.history))

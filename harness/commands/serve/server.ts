@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
-import { errorResponse, respond } from './answer.ts'
+import { errorResponse, type HttpResponse, respond, toReadable } from './answer.ts'
 import { authorizeRequest, type ServerIdentity } from './guard.ts'
 import { Site, type SiteOptions } from './site.ts'
 
@@ -36,7 +36,7 @@ export const serve = async (options: ServeOptions): Promise<RunningServer> => {
     gate = { token, host, port }
     return {
       port,
-      url: `http://${host.includes(':') ? `[${host}]` : host}:${port}/?token=${token}`,
+      url: `http://${host.includes(':') ? `[${host}]` : host}:${port}/${options.job === undefined ? '' : 'job'}?token=${token}`,
       close: async () => {
         const closed = new Promise((done) => server.close(done))
         server.closeAllConnections()
@@ -79,19 +79,20 @@ const handle = async (
   request.resume()
   const { host, origin, cookie } = headers
   const admission = authorizeRequest({ method, url, host, origin, cookie }, gate)
+  const send = async (answer: HttpResponse) => respond(response, method, await toReadable(answer, headers.accept))
   try {
-    if (admission.kind === 'refused') respond(response, method, errorResponse(admission.status, admission.says))
+    if (admission.kind === 'refused') await send(errorResponse(admission.status, admission.says))
     else if (admission.kind === 'welcome') {
       response.setHeader('Set-Cookie', admission.cookie)
       response.setHeader('Location', admission.location)
       respond(response, method, errorResponse(303, 'token accepted'))
     } else {
       const { path, query } = admission
-      respond(response, method, await site.answer({ method, path, query }))
+      await send(await site.answer({ method, path, query }))
     }
   } catch (error) {
     failed(error)
     if (response.headersSent) response.destroy()
-    else respond(response, method, errorResponse(500, messageOf(error)))
+    else await send(errorResponse(500, messageOf(error)))
   }
 }

@@ -19,18 +19,24 @@ import { renderHuntPage } from '../../../results/report/render/hunt.ts'
 import { files, writeAtomically } from '../../../results/store.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
+import { isRunLive } from '../../base/heartbeat.ts'
 import { workerPool } from '../../base/worker-pool.ts'
 import type { CheckLimits } from '../../judge/limits.ts'
 import { JudgePool } from '../../judge/pool.ts'
-import { errorResponse, type HttpResponse, jsonResponse } from './answer.ts'
+import { errorResponse, type HttpResponse, htmlResponse, jsonResponse, pageResponse } from './answer.ts'
+import { checkAgain } from './check-again.ts'
 import { resolveFileInRun, resolveRunInStore } from './confine.ts'
 import { HistoryFollowers } from './follow.ts'
 import { listHunts, readHunt } from './hunts.ts'
+import { answerForJob } from './job.ts'
 import { selectTablePage } from './query.ts'
+import { markIfKilled, readCurrentRow } from './rows.ts'
 import { fileResponse, listRunFiles, zipResponse } from './run-files.ts'
 
 export interface SiteOptions {
   readonly store: string
+  /** The folder of the CI job to which the store belongs. */
+  readonly job?: string | undefined
   readonly index: RunIndex
   /** Whether runs may be checked again, which writes their verdicts and reports. */
   readonly changes: 'allowed' | 'refused'
@@ -66,9 +72,11 @@ export class Site {
     if (parts.includes(undefined)) return errorResponse(400, 'invalid address: wrong percent-encoding')
     const [first, second, id = '', ...rest] = parts as string[]
     if (method === 'POST') return this.checkAgain(path, id)
-    if (path === '/') return indexPage()
+    const { job } = this.options
+    if (path === '/') return indexPage(job !== undefined)
+    if (first === 'job' && job !== undefined) return answerForJob(job, parts.slice(1) as string[])
     if (path === '/api/runs') return jsonResponse(selectTablePage(this.knownRows(), query))
-    if (path === '/api/hunts') return jsonResponse(listHunts(this.options.store))
+    if (path === '/api/hunts') return jsonResponse(listHunts(this.options.store, query))
     if (path === '/api/diff') return this.compare(query)
     if (first === 'api' && second === 'history') return this.configurationHistory(id)
     if (first === 'api' && second === 'runs') return this.runDetails(id, rest.join('/'))
@@ -88,13 +96,13 @@ export class Site {
     const { store } = this.options
     const id = listHuntIds(store).find((one) => `${one}.html` === name)
     if (id === undefined) return errorResponse(404, 'no such hunt in this store')
-    const { html, policy } = await renderHuntPage(readHunt(store, id))
-    return htmlAnswer(html, `frame-ancestors 'none'; ${policy}`)
+    return pageResponse(await renderHuntPage(readHunt(store, id), true))
   }
 
   private knownRows(): readonly RunRow[] {
     if (monotonicMs() - this.readMs < CACHE_MS) return this.rows
-    this.rows = this.options.index.rows()
+    const { index, store } = this.options
+    this.rows = index.rows().map((row) => (row.outcome === 'unfinished' ? markIfKilled(join(store, row.id), row) : row))
     this.readMs = monotonicMs()
     return this.rows
   }
@@ -110,10 +118,10 @@ export class Site {
 
   private runDetails(id: string, what: string): HttpResponse {
     const folder = resolveRunInStore(this.options.store, id)
-    const row = this.rowOf(id)
-    if (folder === undefined || row === undefined) return noRun
+    if (folder === undefined || !existsSync(join(folder, files.run))) return noRun
     if (what === 'live') return this.progress(folder)
     if (what !== '') return notFound
+    const row = readCurrentRow(folder)
     const { run, verdict, missing } = readStoredRun(folder)
     const { changes } = this.options
     return jsonResponse({ row, run, verdict, missing, files: listRunFiles(folder), changes })
@@ -171,7 +179,8 @@ export class Site {
   }
 
   /**
-   * Serves the stored report or renders a new one. Saves the new one if changes are allowed and the run has a verdict.
+   * Serves the stored report or renders a new one. Saves the new one if changes are allowed, and the run has ended with
+   * a verdict and a history.
    */
   private async report(folder: string): Promise<HttpResponse> {
     const path = join(folder, files.report)
@@ -179,10 +188,11 @@ export class Site {
     const stored = existsSync(path) ? readRegularFile(path) : undefined
     // The content security policy would block the script in a report from another schism version.
     if (stored?.includes(page.script) && stored.includes(page.style)) return reportPage(stored, page)
+    const isComplete =
+      !isRunLive(folder) && [files.verdict, files.history].every((name) => existsSync(join(folder, name)))
     return this.inBackground('makeReport', folder, (result) => {
       const html = result as string
-      const hasVerdict = existsSync(join(folder, files.verdict))
-      if (hasVerdict && this.options.changes === 'allowed') writeAtomically(folder, files.report, html)
+      if (isComplete && this.options.changes === 'allowed') writeAtomically(folder, files.report, html)
       return reportPage(html, page)
     })
   }
@@ -194,9 +204,10 @@ export class Site {
       return errorResponse(403, 'read-only: start "schism serve --allow-changes" to check runs again')
     const folder = resolveRunInStore(this.options.store, id)
     if (folder === undefined) return noRun
-    const { verdict } = await this.pool.judge({ path: folder })
+    const answer = await checkAgain(folder, this.pool)
+    if ('refusal' in answer) return errorResponse(409, answer.refusal)
     this.readMs = Number.NEGATIVE_INFINITY
-    return jsonResponse({ verdict, row: this.rowOf(id) })
+    return jsonResponse({ ...answer, row: readCurrentRow(folder) })
   }
 
   /** Runs a task on the worker thread. If the thread runs out of memory, only this request fails. */
@@ -212,25 +223,14 @@ export class Site {
 const notFound = errorResponse(404, 'no such page')
 const noRun = errorResponse(404, 'no such run in this store')
 
-const htmlAnswer = (body: string | Buffer, policy: string): HttpResponse => ({
-  type: 'text/html; charset=utf-8',
-  body,
-  headers: { 'Content-Security-Policy': policy },
-})
-
 /** The single-page app. Its inline script fetches all data from the API. */
-const indexPage = async (): Promise<HttpResponse> => {
+const indexPage = async (hasJob: boolean): Promise<HttpResponse> => {
   const page = await pageFiles(join(import.meta.dirname, 'page'))
-  const body = htmlPage(
-    'schism',
-    page.style,
-    [],
-    [
-      '<noscript>This page needs JavaScript; "schism show" lists the same on a terminal.</noscript>',
-      `<script>${checkInlineCode(page.script)}</script>`,
-    ],
-  )
-  return htmlAnswer(body, contentPolicy(page, [`connect-src 'self'`, `frame-ancestors 'none'`]))
+  const body = htmlPage('schism', page.style, hasJob ? ['<meta name="job" content="/job">'] : [], [
+    '<noscript>This page needs JavaScript; "schism show" lists the same on a terminal.</noscript>',
+    `<script>${checkInlineCode(page.script)}</script>`,
+  ])
+  return htmlResponse(body, contentPolicy(page, [`connect-src 'self'`, `frame-ancestors 'none'`]))
 }
 
 /**
@@ -238,7 +238,7 @@ const indexPage = async (): Promise<HttpResponse> => {
  * may run, in a sandboxed origin that cannot send requests to this server.
  */
 const reportPage = (body: string | Buffer, page: PageFiles): HttpResponse =>
-  htmlAnswer(body, `sandbox allow-scripts; frame-ancestors 'none'; ${reportPolicy(page)}`)
+  htmlResponse(body, `sandbox allow-scripts; frame-ancestors 'none'; ${reportPolicy(page)}`)
 
 const decodePart = (part: string): string | undefined => {
   try {

@@ -36,6 +36,8 @@ export interface CampaignOptions extends Pick<SearchOptions, 'executor' | 'excus
   readonly shrinkMs: number
   /** Whether the runs execute on the workers of a queue. */
   readonly hasWorkers: boolean
+  /** Called for a new or a smaller finding, before its line is printed. */
+  readonly onFinding: () => Promise<void>
 }
 
 /** How many violations may wait to be minimized. The limit saves memory: each violation holds all calls of its run. */
@@ -136,6 +138,7 @@ export class Campaign {
     const replaced = this.findings.get(finding)?.savedTo
     if (replaced !== undefined && replaced !== minimized.savedTo) rmSync(replaced, { recursive: true, force: true })
     this.findings.set(finding, minimized)
+    await this.options.onFinding()
     printLine(`${finding.id}: ${facts.anomalies.join(', ')} with ${facts.faults.join(', ') || 'no fault'}`)
     return finding
   }

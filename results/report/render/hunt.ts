@@ -1,23 +1,28 @@
-/**
- * Renders the page of a hunt as one HTML file. It has no script, and its Content-Security-Policy allows only its own
- * style. Every text is escaped, because it may come from the tested system.
- */
+/** Renders the page of a hunt as one HTML file. */
 
-import { type HuntPage, type MapCell, type MapTable, type Mark, marks, REFRESH_MS } from '../../hunt-page.ts'
+import { HEARTBEAT_MS, SILENCE_MS } from '../../heartbeat.ts'
+import { type HuntPage, type MapCell, type MapTable, type Mark, marks } from '../../hunt-page.ts'
 import { files } from '../../store.ts'
 import { describeExcuses } from '../excuses.ts'
-import { contentPolicy, htmlPage } from '../html-page.ts'
 import { pageFiles } from '../page-files.ts'
 import { ruleLabels } from '../rules.ts'
 import { formatCount, pluralize, printableLine } from '../text.ts'
+import {
+  escapeHtml,
+  formatUtc,
+  renderHeader,
+  renderLines,
+  renderList,
+  renderSection,
+  renderStaticPage,
+  type StaticPage,
+  tag,
+} from './static-page.ts'
 
-/** Adds to the style of a run's report, which defines the colours. */
 const STYLE = `
-main{max-width:1280px;padding-top:28px}h1{margin-bottom:10px;overflow-wrap:anywhere}a{color:var(--ok)}
-h2{margin-bottom:8px}h3{margin-top:28px}section{margin-top:26px;padding-top:18px}
-.hunt-levels li{display:flex;gap:14px;align-items:center}.hunt-levels meter{flex:none;width:140px}
-.hunt-finding{border-left:3px solid var(--bad);padding-left:14px;margin:12px 0;overflow-wrap:anywhere}
-.hunt-finding p{margin:2px 0}code,pre{font:12.5px/1.5 var(--mono)}pre{white-space:pre-wrap;overflow-wrap:anywhere}
+.hunt-levels li{display:flex;gap:14px;align-items:center}.hunt-levels meter{flex:none;width:min(140px,20vw)}
+.scroll{max-height:90vh}.hunt-map{overflow-wrap:normal}
+@media (min-width:1280px){.scroll:not(:has(thead th:nth-child(22))){max-height:none;overflow:visible}}
 .hunt-legend{display:flex;flex-wrap:wrap;gap:4px 22px;font-size:13.5px}
 .hunt-map{width:auto}.hunt-map th,.hunt-map td{border:1px solid var(--line);padding:3px 7px;vertical-align:middle}
 .hunt-map tr:last-child td{border-bottom:1px solid var(--line)}.hunt-map td{text-align:center;font-size:12.5px}
@@ -27,7 +32,7 @@ h2{margin-bottom:8px}h3{margin-top:28px}section{margin-top:26px;padding-top:18px
 .m-broken,.m-broken a{color:var(--bad);font-weight:700}.m-known{color:var(--broken)}.m-undecided{color:var(--unsure)}
 .m-survived,.m-held{color:var(--good)}.m-untried,.m-not-tested{color:var(--quiet)}
 td.m-broken,td.m-known,td.m-undecided,td.m-survived{background:color-mix(in srgb,currentColor 11%,transparent)}
-.hunt-text td{white-space:normal}.hunt-text td:first-child{white-space:nowrap}
+@media (max-width:700px){.hunt-map tbody th{min-width:150px}}
 `
 
 const MARKS: Readonly<Record<Mark, readonly [sign: string, text: string]>> = {
@@ -38,44 +43,50 @@ const MARKS: Readonly<Record<Mark, readonly [sign: string, text: string]>> = {
   untried: ['○', 'not tried'],
 }
 
-const TONES: Readonly<Record<HuntPage['outcome'], string>> = {
-  valid: 'good',
-  violation: 'bad',
-  unknown: 'unsure',
-  interrupted: 'unsure',
-  running: 'unsure',
-  error: 'broken',
+/** Shown in place of "running" once a hunt has stopped giving signs of life. */
+export const KILLED =
+  'The hunt has stopped without a result, probably because it was killed. This is what it had found.'
+
+/**
+ * Reloads the page of a running hunt. A killed hunt cannot rewrite its file, so the page itself notices that it is
+ * overdue. It keeps reloading for a while, because the hunt may only have stalled.
+ */
+const SCRIPT = `
+const note = document.getElementById('killed')
+const lateMs = note ? Date.now() - note.dataset.due : 0
+if (lateMs > 0) {
+  note.hidden = false
+  document.querySelector('.badge').textContent = 'INTERRUPTED'
 }
+if (lateMs < 120000) setTimeout(() => location.reload(), ${HEARTBEAT_MS})
+`
 
 /** A table with more columns than this turns their names sideways. */
 const MAX_WIDE_COLUMNS = 9
 
-const escapeHtml = (text: string): string =>
-  printableLine(text, 2000).replaceAll(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`)
-
-const tag = (name: string, text: string): string => `<${name}>${escapeHtml(text)}</${name}>`
-
 const linkReport = (text: string, run: string): string =>
   `<a href="../${encodeURIComponent(run)}/${files.report}">${escapeHtml(text)}</a>`
 
-const renderSection = (title: string, parts: readonly string[]): readonly string[] =>
-  parts.length === 0 ? [] : [`<section><h2>${title}</h2>`, ...parts, '</section>']
+const renderDeadline = ({ aliveAt, updatedAt }: HuntPage): string =>
+  `<p id="killed" data-due="${Date.parse(aliveAt ?? updatedAt) + SILENCE_MS}" hidden>${KILLED}</p>`
 
-const renderHead = ({ outcome, system, updatedAt, headline, totals, remarks, levels }: HuntPage): readonly string[] => [
-  `<header class="${TONES[outcome]}"><p class="eyebrow"><span class="badge">${outcome.toUpperCase()}</span>`,
-  `<span class="quiet">hunt of ${escapeHtml(system)}, as of ${updatedAt.slice(0, 19).replace('T', ' ')} UTC</span></p>`,
-  tag('h1', headline),
-  ...[totals, ...remarks].map((text) => tag('p', text)),
-  '<ul class="hunt-levels">',
-  ...levels.map(
-    ({ text, done, total }) => `<li><meter value="${done}" max="${total || 1}"></meter>${escapeHtml(text)}</li>`,
-  ),
-  '</ul></header>',
-]
+const renderHead = (page: HuntPage, hasDeadline: boolean): readonly string[] => {
+  const { outcome, system, updatedAt, headline, totals, remarks, levels } = page
+  return renderHeader(outcome, `hunt of ${system}, as of ${formatUtc(updatedAt)}`, headline, [
+    ...(hasDeadline ? [renderDeadline(page)] : []),
+    ...[totals, ...remarks].map((text) => tag('p', text)),
+    '<ul class="hunt-levels">',
+    ...levels.map(
+      ({ text, done, total }) =>
+        `<li><meter aria-hidden="true" value="${done}" max="${total || 1}"></meter>${escapeHtml(text)}</li>`,
+    ),
+    '</ul>',
+  ])
+}
 
 const renderFinding = ({ id, anomalies, faults, count, run, summary, replay }: HuntPage['findings'][0]): string =>
   [
-    `<div class="hunt-finding"><p><b>${linkReport(`${id}: ${anomalies.join(', ')}`, run)}</b>`,
+    `<div class="finding"><p><b>${linkReport(`${id}: ${anomalies.join(', ')}`, run)}</b>`,
     escapeHtml(` with ${faults.join(', ') || 'no fault'}, found by ${pluralize(count, 'run')}`),
     `</p>${tag('p', printableLine(summary, 400))}<p class="quiet">${tag('code', replay)}</p></div>`,
   ].join('')
@@ -95,10 +106,11 @@ const renderCell = (cell: MapCell | null): string => {
 const renderTable = ({ title, caption, columns, rows }: MapTable): string =>
   [
     `${tag('h3', title)}<p class="quiet">${escapeHtml(caption)}</p>`,
+    `<div class="scroll" tabindex="0" role="group" aria-label="${escapeHtml(title)}">`,
     `<table class="hunt-map${columns.length > MAX_WIDE_COLUMNS ? ' many' : ''}">`,
-    `<thead><tr><th></th>${columns.map((text) => `<th>${tag('span', text)}</th>`).join('')}</tr></thead><tbody>`,
+    `<thead><tr><td></td>${columns.map((text) => `<th>${tag('span', text)}</th>`).join('')}</tr></thead><tbody>`,
     ...rows.map(({ label, cells }) => `<tr>${tag('th', label)}${cells.map(renderCell).join('')}</tr>`),
-    '</tbody></table>',
+    '</tbody></table></div>',
   ].join('\n')
 
 const renderLegend = (tables: readonly MapTable[]): string => {
@@ -110,14 +122,6 @@ const renderLegend = (tables: readonly MapTable[]): string => {
   const note = '<li class="quiet">A number counts the cases of a cell. An empty cell has none.</li>'
   return `<ul class="hunt-legend">${items.join('')}${note}</ul>`
 }
-
-/** @param rows cells as HTML */
-const renderList = (heads: readonly string[], rows: readonly (readonly string[])[]): string =>
-  [
-    `<table class="hunt-text"><tr>${heads.map((text) => tag('th', text)).join('')}</tr>`,
-    ...rows.map((cells) => `<tr>${cells.map((cell) => `<td>${cell}</td>`).join('')}</tr>`),
-    '</table>',
-  ].join('\n')
 
 const renderRules = ({ rules }: HuntPage): readonly string[] => {
   const order = ['broken', 'not-tested', 'undecided', 'held']
@@ -135,18 +139,15 @@ const renderWorkers = ({ workers }: HuntPage): readonly string[] => {
   return [rows.length === 0 ? '<p>No worker has joined.</p>' : renderList(['worker', 'schism', 'runs', 'now'], rows)]
 }
 
-/** The page links to reports as `../RUN/report.html`. While the hunt runs, it reloads itself. */
-export const renderHuntPage = async (page: HuntPage): Promise<{ readonly html: string; readonly policy: string }> => {
+/**
+ * The page links to reports as `../RUN/report.html`. While the hunt runs, it reloads itself.
+ * @param isServed whether a server has found out if the hunt still runs, so that the browser's clock need not
+ */
+export const renderHuntPage = async (page: HuntPage, isServed = false): Promise<StaticPage> => {
   const { system, outcome, findings, tables, coverage, command } = page
-  const style = (await pageFiles()).style + STYLE
-  const policy = contentPolicy({ script: '', worker: '', style }, [])
-  const head = [
-    `<meta http-equiv="Content-Security-Policy" content="${policy}">`,
-    ...(outcome === 'running' ? [`<meta http-equiv="refresh" content="${REFRESH_MS.usual / 1000}">`] : []),
-  ]
+  const isRunning = outcome === 'running'
   const body = [
-    '<main>',
-    ...renderHead(page),
+    ...renderHead(page, isRunning && !isServed),
     ...renderSection('Findings by cause', findings.map(renderFinding)),
     ...renderSection(
       'Excused',
@@ -155,8 +156,8 @@ export const renderHuntPage = async (page: HuntPage): Promise<{ readonly html: s
     ...renderSection('Workers', renderWorkers(page)),
     ...renderSection('What was tried', tables.length === 0 ? [] : [renderLegend(tables), ...tables.map(renderTable)]),
     ...renderSection('Rules', renderRules(page)),
-    ...renderSection('Details', [tag('pre', command), `<pre>${coverage.map(escapeHtml).join('\n')}</pre>`]),
-    '</main>',
+    ...renderSection('Details', [tag('pre', command), renderLines(coverage)]),
   ]
-  return { html: htmlPage(`schism hunt: ${escapeHtml(system)}`, style, head, body), policy }
+  const script = isRunning ? SCRIPT : ''
+  return renderStaticPage(await pageFiles(), { title: `schism hunt: ${system}`, style: STYLE, script, body })
 }

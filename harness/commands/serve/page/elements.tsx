@@ -1,8 +1,11 @@
 /** Components and formatters shared by several views. */
 import type { ComponentChildren } from 'preact'
+import { useLayoutEffect } from 'preact/hooks'
 import type { RunRow } from '../../../../results/archive/row.ts'
 import { formatCount, formatDuration } from '../../../../results/report/text.ts'
+import { PAGE_SIZE, type Paging } from '../paging.ts'
 import type { RequestState } from './api.ts'
+import { restoreScrolling } from './scroll.ts'
 
 /** Each outcome has a symbol and a label, so readers do not depend on colour. */
 export const outcomeSigns: Readonly<Record<RunRow['outcome'], string>> = {
@@ -28,6 +31,27 @@ export const formatMilliseconds = (ms: number | undefined): string => (ms === un
 
 export const formatNumber = (n: number | undefined): string => (n === undefined ? '' : formatCount(n))
 
+interface PageLinksProps {
+  readonly path: string
+  readonly query: URLSearchParams
+  readonly page: Paging
+}
+
+export const PageLinks = ({ path, query, page: { from, matched } }: PageLinksProps) => {
+  const linkTo = (start: number): string => {
+    const next = new URLSearchParams(query)
+    next.set('from', String(start))
+    return `#${path}?${next}`
+  }
+  const end = Math.min(matched, from + PAGE_SIZE)
+  return end - from === matched ? null : (
+    <span>
+      {from > 0 ? <a href={linkTo(Math.max(0, from - PAGE_SIZE))}>previous</a> : null} {from + 1}–{end}{' '}
+      {end < matched ? <a href={linkTo(end)}>next</a> : null}
+    </span>
+  )
+}
+
 interface AwaitedProps<T> {
   readonly response: RequestState<T>
   readonly children: (answer: T) => ComponentChildren
@@ -35,6 +59,9 @@ interface AwaitedProps<T> {
 
 /** Renders a response, a placeholder while it loads, or the error. */
 export const WhenLoaded = <T,>({ response, children }: AwaitedProps<T>) => {
+  useLayoutEffect(() => {
+    if (response.state === 'answered') restoreScrolling()
+  }, [response])
   if (response.state === 'waiting') return <p class="quiet">…</p>
   if (response.state === 'failed') return <p role="alert">{response.error}</p>
   return <>{children(response.answer)}</>

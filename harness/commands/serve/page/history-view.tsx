@@ -1,6 +1,7 @@
 /** All runs with the same configuration over time: verdicts, number of violations, latencies. */
 import type { RunRow } from '../../../../results/archive/row.ts'
 import { Table } from '../../../../results/report/page/elements.tsx'
+import { pluralize } from '../../../../results/report/text.ts'
 import { type ConfigurationHistory, useRequest } from './api.ts'
 import {
   formatMilliseconds,
@@ -20,10 +21,11 @@ export const HistoryView = ({ id }: { readonly id: string }) => {
         {({ row, total, judged, violations, runs }) => (
           <>
             <p>
-              {row.system} with {row.workload}, {row.faults.join(', ') || 'no faults'}, {row.nodes} nodes, {row.cluster}
+              {row.system} with {row.workload}, {row.faults.join(', ') || 'no faults'}, {pluralize(row.nodes, 'node')},{' '}
+              {row.cluster}, promised: {row.promised}
             </p>
             <p id="shares">
-              {formatNumber(violations)} violations in {formatNumber(judged)} runs with a verdict
+              {pluralize(violations, 'violation')} in {pluralize(judged, 'run')} with a verdict
               {runs.length < total ? `; the last ${formatNumber(runs.length)} are shown` : ''}
             </p>
             <Chart runs={runs} />
@@ -40,7 +42,7 @@ export const HistoryView = ({ id }: { readonly id: string }) => {
                   formatNumber(run.counts?.ok),
                   formatMilliseconds(run.counts?.p50Ms),
                   formatMilliseconds(run.counts?.p99Ms),
-                  run.says,
+                  run.says && <bdi title={run.says}>{run.says}</bdi>,
                 ])}
             />
           </>

@@ -1,19 +1,25 @@
-/** Lists the latest hunts, each with a link to its page. */
+/** Lists the hunts, each with a link to its page. */
 import { LineList } from '../../../../results/report/page/elements.tsx'
+import { pluralize } from '../../../../results/report/text.ts'
 import type { HuntsResponse } from '../hunts.ts'
 import { useRequest } from './api.ts'
-import { OutcomeBadge, WhenLoaded } from './elements.tsx'
+import { OutcomeBadge, PageLinks, WhenLoaded } from './elements.tsx'
 
-export const HuntsView = () => (
-  <WhenLoaded response={useRequest<HuntsResponse>('/api/hunts', 5000)}>
-    {({ hunts, problems }) => (
+export const HuntsView = ({ query }: { readonly query: URLSearchParams }) => (
+  <WhenLoaded response={useRequest<HuntsResponse>(`/api/hunts?${query}`, 5000)}>
+    {({ hunts, problems, ...page }) => (
       <>
         <h1>Hunts</h1>
-        {hunts.length === 0 ? (
+        {page.matched === 0 ? (
           <p>
             No hunt has run here. Start one: <code>npx schism hunt raft --option bug=RA3</code>
           </p>
-        ) : null}
+        ) : (
+          <p class="bar">
+            <span id="counts">{pluralize(page.matched, 'hunt')}</span>
+            <PageLinks path="/hunts" query={query} page={page} />
+          </p>
+        )}
         {problems.length === 0 ? null : <LineList class="missing" texts={problems} />}
         {hunts.map(({ id, system, updatedAt, outcome, headline }) => (
           <p key={id} class="hunt">

@@ -1,11 +1,11 @@
-/** A run in progress: operations, rate and faults so far. */
+/** A run that is in progress or was killed: operations, rate and faults so far. */
 import { useEffect, useState } from 'preact/hooks'
 import { LineList, Table } from '../../../../results/report/page/elements.tsx'
 import { formatDuration } from '../../../../results/report/text.ts'
 import type { RunProgress } from '../follow.ts'
 import { formatNumber } from './elements.tsx'
 
-/** A run that records nothing for this many seconds may have been killed. */
+/** After this many seconds without an event, the page says why that can be. */
 const QUIET_S = 30
 
 interface LiveProps {
@@ -28,16 +28,20 @@ export const LiveView = ({ id, onEnd }: LiveProps) => {
   }, [id])
   if (progress === undefined) return <p class="quiet">…</p>
   const { atS, phase, kinds, open, faults, healed, leaders, warnings, quietS } = progress
+  const isKilled = progress.ended?.outcome === 'interrupted'
   const active = faults.map(({ fault, targets, sinceS }) => `${fault} on ${targets} since ${sinceS.toFixed(1)} s`)
   return (
     <section id="live" aria-live="off">
       <p>
-        <strong>{phase || 'set-up'}</strong> <span id="live-time">{atS.toFixed(1)} s</span>
+        {isKilled ? 'The history ends in the phase ' : ''}
+        <strong>{phase || 'set-up'}</strong>
+        {isKilled ? ' at' : ''} <span id="live-time">{atS.toFixed(1)} s</span>
         {leaders.length === 0 ? '' : `, leader: ${leaders.join(', ')}`}
       </p>
-      {quietS > QUIET_S ? (
+      {quietS > QUIET_S && !isKilled ? (
         <p>
-          Nothing was recorded for {formatDuration(1000 * quietS)}: the checkers are running, or the run was killed.
+          Nothing was recorded for {formatDuration(1000 * quietS)}, but the test is still running. It may be checking
+          the history.
         </p>
       ) : null}
       <Rate okPerSecond={progress.okPerSecond} />
@@ -47,7 +51,8 @@ export const LiveView = ({ id, onEnd }: LiveProps) => {
         rows={kinds.map(({ f, ok, fail, info }) => [f, formatNumber(ok), formatNumber(fail), formatNumber(info)])}
       />
       <p>
-        {formatNumber(open)} operations in flight. Active faults:{' '}
+        Operations {isKilled ? 'that never ended' : 'in flight'}: {formatNumber(open)}.{' '}
+        {isKilled ? 'Faults that were not healed' : 'Active faults'}:{' '}
         <span id="live-faults">{active.join('; ') || 'none'}</span>; {formatNumber(healed)} healed.
       </p>
       {warnings.length === 0 ? null : <LineList class="missing" texts={warnings} />}

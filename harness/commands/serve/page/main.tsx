@@ -7,6 +7,7 @@ import { CompareView } from './compare-view.tsx'
 import { HistoryView } from './history-view.tsx'
 import { HuntsView } from './hunts-view.tsx'
 import { RunView } from './run-view.tsx'
+import { trackScrolling } from './scroll.ts'
 import { RunTable } from './table-view.tsx'
 
 /** Parses the URL fragment as a path and a query. */
@@ -21,6 +22,8 @@ const useRoute = (): URL => {
   return place
 }
 
+const job = document.querySelector<HTMLMetaElement>('meta[name=job]')?.content
+
 const App = () => {
   const { pathname, searchParams } = useRoute()
   const [, view, id = ''] = pathname.split('/')
@@ -28,11 +31,17 @@ const App = () => {
     <>
       <nav>
         <a href="#/">schism: all runs</a> · <a href="#/hunts">hunts</a>
+        {job === undefined ? null : (
+          <>
+            {' '}
+            · <a href={job}>CI job</a>
+          </>
+        )}
       </nav>
       <main>
         {view === 'run' ? <RunView id={id} key={id} /> : null}
         {view === 'compare' ? <CompareView a={searchParams.get('a') ?? ''} b={searchParams.get('b') ?? ''} /> : null}
-        {view === 'hunts' ? <HuntsView /> : null}
+        {view === 'hunts' ? <HuntsView query={searchParams} /> : null}
         {view === 'history' ? <HistoryView id={id} /> : null}
         {view === '' ? <RunTable query={searchParams} /> : null}
       </main>
@@ -40,4 +49,5 @@ const App = () => {
   )
 }
 
+trackScrolling()
 render(<App />, document.body)

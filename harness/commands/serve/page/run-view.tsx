@@ -3,7 +3,7 @@
 import { useState } from 'preact/hooks'
 import { listErrorReasons } from '../../../../results/outcome.ts'
 import { FactList, LineList } from '../../../../results/report/page/elements.tsx'
-import { formatCount } from '../../../../results/report/text.ts'
+import { formatCount, pluralize } from '../../../../results/report/text.ts'
 import { type RunDetails, request, useRequest } from './api.ts'
 import { formatStartTime, OutcomeBadge, WhenLoaded } from './elements.tsx'
 import { LiveView } from './live-view.tsx'
@@ -12,7 +12,7 @@ export const RunView = ({ id }: { readonly id: string }) => {
   // Incrementing this changes the URL, which fetches the run again.
   const [version, setVersion] = useState(0)
   const response = useRequest<RunDetails>(`/api/runs/${encodeURIComponent(id)}?${version}`)
-  const reload = () => setVersion(version + 1)
+  const reload = () => setVersion((last) => last + 1)
   return <WhenLoaded response={response}>{(details) => <Details details={details} reload={reload} />}</WhenLoaded>
 }
 
@@ -25,7 +25,10 @@ const Details = ({ details, reload }: DetailsProps) => {
   const { row, run, verdict, missing, files, changes } = details
   const folder = `/runs/${encodeURIComponent(row.id)}`
   const isUnfinished = row.outcome === 'unfinished'
-  const problems = [...(verdict ? listErrorReasons(verdict) : []).map(({ message }) => message), ...missing]
+  const isKilled = row.outcome === 'interrupted' && verdict === undefined
+  // The heading already says why these two have no verdict.
+  const unread = isUnfinished || isKilled ? [] : missing
+  const problems = [...(verdict ? listErrorReasons(verdict) : []).map(({ message }) => message), ...unread]
   return (
     <>
       <h1>
@@ -34,12 +37,12 @@ const Details = ({ details, reload }: DetailsProps) => {
       <p class="id">
         <code>{row.id}</code>
       </p>
-      {isUnfinished ? <LiveView id={row.id} onEnd={reload} /> : null}
       {row.says === '' || isUnfinished ? null : (
         <p id="says">
           <bdi>{row.says}</bdi>
         </p>
       )}
+      {isUnfinished || isKilled ? <LiveView id={row.id} onEnd={reload} /> : null}
       <p class="bar">
         <a href={`${folder}/report`} target="_blank" rel="noreferrer">
           Open the report
@@ -48,7 +51,7 @@ const Details = ({ details, reload }: DetailsProps) => {
         <a href={`${folder}/zip`} download>
           Download as zip
         </a>
-        {changes === 'allowed' ? <CheckButton id={row.id} onEnd={reload} /> : null}
+        {changes === 'allowed' && !isUnfinished ? <CheckButton id={row.id} onEnd={reload} /> : null}
       </p>
       <FactList class="facts" facts={factsOf(details)} />
       {verdict === undefined ? null : (
@@ -90,7 +93,7 @@ const factsOf = ({ row, run }: RunDetails) => {
     promised: run === undefined ? row.promised : `${row.promised}: ${run.claim.says}`,
     faults: row.faults.join(', ') || 'none',
     options: options.join(', ') || 'none',
-    cluster: `${row.nodes} nodes, ${row.cluster}`,
+    cluster: `${pluralize(row.nodes, 'node')}, ${row.cluster}`,
     clients: `${row.concurrency}, ${row.rate} operations per second, ${row.timeLimitS} s`,
     seed: String(row.seed),
     started: `${formatStartTime(row)} UTC`,
@@ -99,25 +102,30 @@ const factsOf = ({ row, run }: RunDetails) => {
   return Object.entries(facts).map(([name, text]) => ({ name, text }))
 }
 
-/** Runs the checkers again. */
+/** Runs the checkers again, and shows the new verdict or why there is none. */
 const CheckButton = ({ id, onEnd }: { readonly id: string; readonly onEnd: () => void }) => {
-  const [label, setLabel] = useState('Check again')
+  const [answer, setAnswer] = useState('')
   const [isBusy, setBusy] = useState(false)
   const check = async (): Promise<void> => {
     setBusy(true)
-    setLabel('Checking …')
+    setAnswer('Checking …')
     try {
-      await request(`/api/runs/${encodeURIComponent(id)}/check`, { method: 'POST' })
-      setLabel('Checked')
+      const { row } = await request<Pick<RunDetails, 'row'>>(`/api/runs/${encodeURIComponent(id)}/check`, {
+        method: 'POST',
+      })
+      setAnswer(`Checked again: ${row.outcome}`)
       onEnd()
     } catch (error) {
-      setLabel((error as Error).message)
+      setAnswer(`Not checked: ${(error as Error).message}`)
     }
     setBusy(false)
   }
   return (
-    <button type="button" id="check" onClick={() => void check()} disabled={isBusy}>
-      {label}
-    </button>
+    <>
+      <button type="button" id="check" onClick={() => void check()} disabled={isBusy}>
+        Check again
+      </button>
+      <output id="checked">{answer}</output>
+    </>
   )
 }

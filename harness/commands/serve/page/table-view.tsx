@@ -1,12 +1,16 @@
 /** The table of all runs. The server searches, filters and sorts it according to the URL's query. */
 import { useState } from 'preact/hooks'
 import { SearchField, Select, Table } from '../../../../results/report/page/elements.tsx'
+import { pluralize } from '../../../../results/report/text.ts'
 import type { TablePage } from '../query.ts'
 import { useRequest } from './api.ts'
-import { formatMilliseconds, formatNumber, formatStartTime, OutcomeBadge, WhenLoaded } from './elements.tsx'
+import { formatMilliseconds, formatNumber, formatStartTime, OutcomeBadge, PageLinks, WhenLoaded } from './elements.tsx'
 
 /** How often to poll for new runs. */
 const REFRESH_MS = 5000
+
+/** The key of the ticked runs in the tab's storage, where they outlast a visit to another page. */
+const CHOSEN = 'chosen'
 
 interface QueryProps {
   readonly query: URLSearchParams
@@ -18,9 +22,12 @@ interface PageProps extends QueryProps {
 
 export const RunTable = ({ query }: QueryProps) => {
   const response = useRequest<TablePage>(`/api/runs?${query}`, REFRESH_MS)
-  const [chosen, setChosen] = useState<readonly string[]>([])
-  const toggle = (id: string): void =>
-    setChosen(chosen.includes(id) ? chosen.filter((one) => one !== id) : [...chosen, id].slice(-2))
+  const [chosen, setChosen] = useState<readonly string[]>(() => JSON.parse(sessionStorage.getItem(CHOSEN) ?? '[]'))
+  const toggle = (id: string): void => {
+    const next = chosen.includes(id) ? chosen.filter((one) => one !== id) : [...chosen, id].slice(-2)
+    sessionStorage.setItem(CHOSEN, JSON.stringify(next))
+    setChosen(next)
+  }
   return (
     <>
       <h1>Runs</h1>
@@ -30,9 +37,10 @@ export const RunTable = ({ query }: QueryProps) => {
             <Filters query={query} page={page} />
             <p class="bar">
               <span id="counts">
-                {formatNumber(page.matched)} of {formatNumber(page.total)} runs
+                {page.total === 0 ? '' : `${formatNumber(page.matched)} of `}
+                {pluralize(page.total, 'run')}
               </span>
-              <PageLinks query={query} page={page} />
+              <PageLinks path="/" query={query} page={page} />
               {chosen.length === 2 ? (
                 <a id="compare" href={`#/compare?a=${chosen[0]}&b=${chosen[1]}`}>
                   Compare the selected runs
@@ -41,6 +49,12 @@ export const RunTable = ({ query }: QueryProps) => {
                 <span class="quiet">Select two runs to compare them.</span>
               )}
             </p>
+            {page.total === 0 ? (
+              <p id="empty">
+                No run is here yet. Start one, and it appears in this table:{' '}
+                <code>npx schism test raft --backend sim</code>
+              </p>
+            ) : null}
             <Rows query={query} page={page} chosen={chosen} toggle={toggle} />
           </>
         )}
@@ -49,9 +63,9 @@ export const RunTable = ({ query }: QueryProps) => {
   )
 }
 
-/** Sets one query parameter and returns to the first page. */
-const change = (query: URLSearchParams, name: string, value: string): void => {
-  const next = new URLSearchParams(query)
+/** Sets one query parameter and returns to the first page. It reads the address, because a field may call it late. */
+const change = (name: string, value: string): void => {
+  const next = new URL(location.hash.slice(1) || '/', location.origin).searchParams
   next.delete('from')
   if (value === '') next.delete(name)
   else next.set(name, value)
@@ -62,7 +76,7 @@ const Filters = ({ query, page: { choices } }: PageProps) => {
   const field = (name: string) => ({
     name,
     value: query.get(name) ?? '',
-    onChange: (value: string) => change(query, name, value),
+    onChange: (value: string) => change(name, value),
   })
   const selects = [
     { label: 'Verdict', values: choices.outcomes, ...field('outcome') },
@@ -72,7 +86,7 @@ const Filters = ({ query, page: { choices } }: PageProps) => {
   ]
   return (
     <form class="filters" onSubmit={(event) => event.preventDefault()}>
-      <SearchField label="Search" {...field('search')} />
+      <SearchField label="Search" placeholder="words, or option=value" {...field('search')} />
       {selects.map((select) => (
         <Select
           key={select.name}
@@ -86,26 +100,12 @@ const Filters = ({ query, page: { choices } }: PageProps) => {
         Since
         <input
           type="date"
+          name="since"
           value={query.get('since') ?? ''}
-          onChange={({ currentTarget }) => change(query, 'since', currentTarget.value)}
+          onChange={({ currentTarget }) => change('since', currentTarget.value)}
         />
       </label>
     </form>
-  )
-}
-
-const PageLinks = ({ query, page: { from, runs, matched } }: PageProps) => {
-  const linkTo = (start: number): string => {
-    const next = new URLSearchParams(query)
-    next.set('from', String(start))
-    return `#/?${next}`
-  }
-  const end = from + runs.length
-  return runs.length === matched ? null : (
-    <span>
-      {from > 0 ? <a href={linkTo(Math.max(0, from - 100))}>previous</a> : null} {from + 1}–{end}{' '}
-      {end < matched ? <a href={linkTo(end)}>next</a> : null}
-    </span>
   )
 }
 
@@ -148,7 +148,7 @@ const Rows = ({ query, page, chosen, toggle }: RowsProps) => (
       String(row.seed),
       formatNumber(row.counts?.ok),
       formatMilliseconds(row.counts?.p99Ms),
-      row.says,
+      row.says && <bdi title={row.says}>{row.says}</bdi>,
     ])}
   />
 )
@@ -164,7 +164,7 @@ const Head = ({ query, name }: QueryProps & { readonly name: string }) => {
   const next = isSorted ? (isDown ? field : `-${field}`) : order
   return (
     <th scope="col" aria-sort={isSorted ? (isDown ? 'descending' : 'ascending') : 'none'}>
-      <button type="button" onClick={() => change(query, 'sort', next)}>
+      <button type="button" onClick={() => change('sort', next)}>
         {name}
         {isSorted ? <span aria-hidden="true">{isDown ? ' ▾' : ' ▴'}</span> : null}
       </button>
