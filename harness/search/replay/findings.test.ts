@@ -1,15 +1,18 @@
 /**
  * Regression tests for the simulated findings under corpus/findings/. The plan of a seeded bug must still reproduce it,
  * and must pass on the correct build. A bug that was found in the correct build must stay fixed. If a plan no longer
- * reproduces its bug, `node scripts/measure/findings.mjs --again SYSTEM:BUG` hunts for a new one.
+ * reproduces its bug, `node scripts/measure/findings.mjs --again SYSTEM:BUG` hunts for a new one. If only its
+ * history has changed, `npx vitest run harness/search/replay/findings.test.ts -u` records that again.
  */
+import { readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../../checkers/core/checker.ts'
 import { listAnomalies } from '../../../checkers/testing/verdicts.ts'
 import { findingFiles, listFindings } from '../../../results/finding.ts'
 import { readHistory } from '../../../results/formats/read.ts'
-import { files } from '../../../results/store.ts'
+import { files, HistoryLog } from '../../../results/store.ts'
+import { createTestFolder } from '../../../results/testing/folders.ts'
 import { loadCatalog, requirePlugIn } from '../../base/catalog.ts'
 import { planWorkload } from '../../judge/plan-workload.ts'
 import { planRun } from '../../run/plan.ts'
@@ -21,6 +24,7 @@ import { hasSeededBug } from '../minimize/finding.ts'
 const SEEDS = 48
 
 const root = join(import.meta.dirname, '../../../corpus/findings')
+const scratch = createTestFolder()
 const catalog = await loadCatalog()
 /** Skips findings of systems that run only in containers, because the simulation cannot replay them. */
 const folders = listFindings(root).filter(
@@ -42,9 +46,9 @@ describe.each(folders.map((folder) => folder.slice(root.length + 1)))('%s', (nam
   const folder = join(root, name)
   const plan = readFinding(join(folder, findingFiles.plan))!
   const request = { ...findingToRequest(plan, catalog), backend: 'sim' } as const
-  const judge = async (nth: number, options = {}) => {
+  const simulate = (nth: number, options = {}) => {
     const asked = { ...request, seed: plan.seed + nth, options: { ...request.options, ...options } }
-    return (await runInMemory(planRun(asked, catalog), catalog)).verdict
+    return runInMemory(planRun(asked, catalog), catalog)
   }
 
   test('the recorded history still shows the same anomaly', () => {
@@ -59,15 +63,20 @@ describe.each(folders.map((folder) => folder.slice(root.length + 1)))('%s', (nam
 
   // A finding without a seeded bug records a real bug that has since been fixed.
   if (hasSeededBug(plan))
-    test('the plan reproduces exactly the recorded anomaly types', async () => {
+    test('the plan reproduces exactly the recorded history and anomaly types', async () => {
       const { anomaly, others = [] } = plan.violates
-      const types = (await judge(0)).anomalies.map(({ type }) => type)
-      expect(new Set(types)).toEqual(new Set([anomaly, ...others]))
+      const { verdict, history } = await simulate(0)
+      expect(new Set(verdict.anomalies.map(({ type }) => type))).toEqual(new Set([anomaly, ...others]))
+      const replayed = join(scratch, name.replace('/', '-'))
+      const log = new HistoryLog(replayed)
+      for (const event of history) log.append(event)
+      log.close()
+      await expect(readFileSync(replayed, 'utf8')).toMatchFileSnapshot(join(folder, files.history))
     })
 
   test('the correct build is valid', async () => {
     const options = hasSeededBug(plan) ? { bug: 'none' } : {}
     for (let nth = 0; nth < (hasSeededBug(plan) ? 1 : SEEDS); nth++)
-      expect(await judge(nth, options)).toMatchObject({ anomalies: [], reasons: [] })
+      expect((await simulate(nth, options)).verdict).toMatchObject({ anomalies: [], reasons: [] })
   })
 })
