@@ -23,7 +23,8 @@ export const explainViolation = async (
     verdict.checkers[name]?.valid === false && model !== undefined ? [{ name, model }] : [],
   )
   if (found === undefined) return verdict
-  const partial = verdict.witness === undefined ? await findPartialOrder(found.model, history, limits) : {}
+  const suspect = verdict.anomalies.find(({ checker }) => checker === found.name)?.ops.at(-1)
+  const partial = verdict.witness === undefined ? await findPartialOrder(found.model, history, limits, suspect) : {}
   return { ...verdict, ...partial, ...(await findPlacement(found.model, history, limits)) }
 }
 
@@ -31,9 +32,10 @@ const findPartialOrder = async (
   model: Model,
   history: History,
   limits: Limits,
+  suspect: number | undefined,
 ): Promise<Pick<VerdictRecord, 'witness'>> => {
   const { findWitness } = await import('../../checkers/strong-consistency/linearizable/witness.ts')
-  const found = findWitness(history, model, limits)
+  const found = findWitness(history, model, limits, suspect)
   return found.valid === false ? { witness: { ...found, partial: bounded(found.partial) } } : {}
 }
 

@@ -20,16 +20,20 @@ export type Witness =
 /**
  * Every order is verified by verify-order.ts. Takes O(operations) for registers whose values are unique and whose
  * failed compare-and-sets report the value they saw; other histories need a search.
+ * @param suspect the `index` of an operation of a proof. Its key comes first, because others may be too hard to search
  */
-export const findWitness = <S, O>(history: History, model: Model<S, O>, limits: Limits): Witness => {
+export const findWitness = <S, O>(history: History, model: Model<S, O>, limits: Limits, suspect?: number): Witness => {
+  const position = suspect === undefined ? -1 : history.columns.index.indexOf(suspect)
   try {
     const { orders, left } =
       model.registers === undefined
         ? {
             orders: [],
-            left: splitIntoParts(history, model).map((part) => () => createProblem(part, model)),
+            left: putFirst(splitIntoParts(history, model), ({ start }) => start.includes(position)).map(
+              (part) => () => createProblem(part, model),
+            ),
           }
-        : orderRegisters(history, model, model.registers, limits)
+        : orderRegisters(history, model, model.registers, limits, position)
     for (const begin of left) {
       const one = begin()
       const { found, order } = searchToEnd(one, limits)
@@ -47,6 +51,11 @@ export const findWitness = <S, O>(history: History, model: Model<S, O>, limits: 
   }
 }
 
+const putFirst = <T>(items: readonly T[], isFirst: (item: T) => boolean): readonly T[] => {
+  const at = items.findIndex(isFirst)
+  return at <= 0 ? items : [items[at]!, ...items.toSpliced(at, 1)]
+}
+
 /**
  * Returns linearizations of the keys that the block algorithm (blocks.ts) decides, and search problems for the other
  * keys.
@@ -56,6 +65,7 @@ const orderRegisters = <S, O>(
   model: Model<S, O>,
   settings: RegisterSettings,
   limits: Limits,
+  suspect: number,
 ): { orders: Linearization[]; left: (() => SearchProblem<S, O>)[] } => {
   const all = toRegisterColumns(history, settings)
   const chains = new VersionChains(all, limits)
@@ -68,6 +78,8 @@ const orderRegisters = <S, O>(
   for (const key of byKey.keys()) left.delete(key)
   return {
     orders: [...byKey].map(([key, ops]) => ({ key: getKeyName(all, key), ops })),
-    left: groupByKey(all, left).map((one) => () => createClassifiedProblem(buildKeyPart(all, model, one), model)),
+    left: putFirst(groupByKey(all, left), ({ ops }) => ops.some((op) => all.start[op] === suspect)).map(
+      (one) => () => createClassifiedProblem(buildKeyPart(all, model, one), model),
+    ),
   }
 }
