@@ -26,14 +26,10 @@ export const noteAssumptions = async (
 ): Promise<VerdictRecord> => {
   const { choice } = input
   if (verdict.valid !== false || choice?.model === undefined) return verdict
-  const judgedBy = async (other: CheckerChoice): Promise<Verdict['valid']> => {
-    const checkers = Object.values(await selectCheckers({ ...input, choice: other }))
-    const verdicts = checkers.map((check) => check(history, { ...limits, isProofUnread: true }))
-    // A vacuous check (one with too few operations to judge) counts as passed here, because it found no violation.
-    return combineValidity(
-      verdicts.map((one) => (one.valid === 'unknown' && one.code === 'vacuous' ? true : one.valid)),
-    )
-  }
+  const checkWith = async (other: CheckerChoice, within = limits): Promise<readonly Verdict[]> =>
+    Object.values(await selectCheckers({ ...input, choice: other })).map((check) => check(history, within))
+  const judgedBy: JudgedBy = async (other) =>
+    combineVerdicts(await checkWith(other, { ...limits, isProofUnread: true }))
   const other = findWeakerModel(asked, choice)
   if (other !== undefined && (await judgedBy(other)) !== false) {
     const message =
@@ -46,7 +42,7 @@ export const noteAssumptions = async (
   }
   const doubts = [
     await doubtOnFailures(choice, history, judgedBy),
-    await doubtOnBeginning(choice, history, judgedBy),
+    await doubtOnBeginning(choice, history, verdict, checkWith),
     noteIndefiniteFailure(history),
     noteMismatchedTypes(history),
   ].filter((doubt) => doubt !== undefined)
@@ -67,6 +63,10 @@ export const findWeakerModel = (
 const describeChoice = ({ model, options = {} }: CheckerChoice): string =>
   [`--model ${model}`, ...Object.entries(options).map((pair) => `--option ${pair.join('=')}`)].join(' ')
 
+/** A vacuous check (one with too few operations to judge) counts as passed here, because it found no violation. */
+const combineVerdicts = (verdicts: readonly Verdict[]): Verdict['valid'] =>
+  combineValidity(verdicts.map((one) => (one.valid === 'unknown' && one.code === 'vacuous' ? true : one.valid)))
+
 type JudgedBy = (choice: CheckerChoice) => Promise<Verdict['valid']>
 
 const doubtOnFailures = async (
@@ -83,15 +83,20 @@ const doubtOnFailures = async (
   )
 }
 
+/** Suggests an initial value only if the reported proof is then gone. The model may already begin with that value. */
 const doubtOnBeginning = async (
   choice: CheckerChoice,
   history: History,
-  judgedBy: JudgedBy,
+  { anomalies: [reported] }: VerdictRecord,
+  checkWith: (choice: CheckerChoice) => Promise<readonly Verdict[]>,
 ): Promise<string | undefined> => {
   const value = choice.initial === undefined ? inferInitialValue(history) : undefined
   if (value === undefined) return undefined
   try {
-    const valid = await judgedBy({ ...choice, initial: { value } })
+    const verdicts = await checkWith({ ...choice, initial: { value } })
+    const valid = combineVerdicts(verdicts)
+    const remaining = verdicts.flatMap((one) => (one.valid === false ? one.anomalies : []))
+    if (valid === 'unknown' || remaining.some(({ ops }) => ops.join() === reported?.ops.join())) return undefined
     const text = JSON.stringify(value)
     return (
       `reads returned ${text} before any write of it; if that was the initial value, use ` +
