@@ -44,6 +44,8 @@ export interface JudgeInput extends ReadOptions {
   readonly withHtml?: boolean
   /** An existing verdict. If set, the checkers are skipped and only the report is made. */
   readonly verdict?: VerdictRecord
+  /** Whether `verdict` comes from a check that was terminated. It then replaces no stored verdict. */
+  readonly wasStopped?: boolean
 }
 
 export interface UserPlugInFiles {

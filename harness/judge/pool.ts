@@ -45,9 +45,11 @@ export class JudgePool {
     const { port1: steps, port2: port } = new MessageChannel()
     const expired = new AbortController()
     let verdict: VerdictRecord | undefined
+    let hasLoaded = false
     let timer: NodeJS.Timeout | undefined
     const hear = (step: JudgeStep): void => {
       if ('verdict' in step) verdict = step.verdict
+      hasLoaded ||= step.kind === 'loaded'
       if (step.kind === 'violation') return
       clearTimeout(timer)
       const ms = step.kind === 'loaded' ? limits.timeoutMs * GRACE : LOAD_AND_REPORT_MS
@@ -69,15 +71,15 @@ export class JudgePool {
       // report.
       hearAll()
       const reason = isOutOfMemory ? outOfMemory(limits) : outOfTime(limits)
-      verdict ??= input.verdict
-      return {
-        verdict: verdict ?? withReasons(makeUnjudgedVerdict(input.path, reason), input.reasons ?? []),
-      }
+      verdict ??= input.verdict ?? withReasons(makeUnjudgedVerdict(input.path, reason), input.reasons ?? [])
     } finally {
       clearInterval(polling)
       clearTimeout(timer)
       steps.close()
     }
+    const needsReport = hasLoaded && !input.isGrowing && (reportMode !== 'verdict' || input.withHtml)
+    // The report would have come from the terminated worker, so another one makes it.
+    return needsReport ? this.judge({ ...input, verdict, wasStopped: true }, timeoutMs, reportMode) : { verdict }
   }
 
   /** Stops all threads. Pending checks never resolve. */

@@ -65,7 +65,7 @@ const judgeTask = async (task: JudgeTask): Promise<JudgeResult> => {
   const { history, notes } = await loadHistory(input)
   if (input.isGrowing) return judgeGrowing(task, history, say)
   const { verdict, replaces } = input.verdict
-    ? { verdict: input.verdict, replaces: true }
+    ? { verdict: input.verdict, replaces: !input.wasStopped || (await findStoredVerdict(input)) === undefined }
     : await runCheckers(task, history, notes, say)
   const drawn = input.withHtml && { page: await drawPage(input, verdict, history) }
   if (reportMode === 'verdict') return { verdict, ...drawn }
@@ -158,7 +158,7 @@ const withWitness = async (
 ): Promise<VerdictRecord> => {
   const { findWitness } = await import('../../checkers/strong-consistency/linearizable/witness.ts')
   const model = await selectModel(input, history)
-  return { ...verdict, witness: findWitness(history, model, limits) }
+  return { ...verdict, witness: findWitness(history, model, limits, verdict.anomalies[0]?.ops.at(-1)) }
 }
 
 /** Time limit for explanations in reports; ms. */
