@@ -27,6 +27,14 @@ export { formatCount }
 export const pluralize = (n: number, noun: string, plural = `${noun}s`): string =>
   `${n === 0 ? 'no' : formatCount(n)} ${n === 1 ? noun : plural}`
 
+/** A rate: `0.25`, `2.5`, `1,200`. */
+export const formatRate = (n: number): string =>
+  n < 10 ? String(Number(n.toPrecision(2))) : formatCount(Math.round(n))
+
+/** Keeps the first lines of a list, and counts the others in one more line: `and 3 more faults`. */
+export const keepFirstLines = (lines: readonly string[], max: number, noun: string): readonly string[] =>
+  lines.length <= max ? lines : [...lines.slice(0, max), `and ${pluralize(lines.length - max, `more ${noun}`)}`]
+
 /** Nanoseconds since the run began as seconds: `14.203`. */
 export const formatSeconds = (ns: number, digits = 3): string => (ns / 1e9).toFixed(digits)
 

@@ -36,6 +36,7 @@ export const FateChart = ({ fates, timeline, view, height }: FateChartProps) => 
     ...buildTimeChartOptions(place, timeline, {
       format: formatCount,
       scale: zeroBasedScale,
+      isCount: true,
       height,
     }),
     series: [{}, ...groups.toReversed().map(areaStyle)],

@@ -7,6 +7,7 @@ import { readThemeColour } from '../canvas.ts'
 import { Legend } from '../elements.tsx'
 import type { View, Window } from '../view-state.ts'
 import { type Axis, buildTimeChartOptions } from './plot.ts'
+import { closeSteps } from './series.ts'
 import { type ChartText, TimeChart } from './time-chart.tsx'
 
 /** The line styles, which match the CSS classes `line-0`, `line-1` and so on. Further lines reuse them in order. */
@@ -35,7 +36,7 @@ export interface LineData {
   readonly y: readonly (readonly (number | null)[])[]
 }
 
-interface LineChartProps extends ChartText, ChartContext, Pick<Axis, 'format'> {
+interface LineChartProps extends ChartText, ChartContext, Pick<Axis, 'format' | 'isCount'> {
   readonly scale?: Axis['scale']
   readonly height?: number
   /** The name of each line. */
@@ -50,9 +51,9 @@ interface LineChartProps extends ChartText, ChartContext, Pick<Axis, 'format'> {
 
 export const LineChart = (props: LineChartProps) => {
   const { timeline, names, data, inputs, marks, children, ...rest } = props
-  const { format, scale = zeroBasedScale, height = 190 } = props
+  const { format, scale = zeroBasedScale, height = 190, isCount } = props
   const options = (place: HTMLElement): uPlot.Options => {
-    const common = buildTimeChartOptions(place, timeline, { format, scale, height })
+    const common = buildTimeChartOptions(place, timeline, { format, scale, height, isCount })
     const [bottom, left] = common.axes!
     return {
       ...common,
@@ -61,15 +62,7 @@ export const LineChart = (props: LineChartProps) => {
     }
   }
   return (
-    <TimeChart
-      {...rest}
-      options={options}
-      inputs={inputs}
-      data={(window) => {
-        const { x, y } = data(window)
-        return [[...x], ...y.map((line) => [...line])]
-      }}
-    >
+    <TimeChart {...rest} options={options} inputs={inputs} data={(window) => closeSteps(data(window))}>
       {children}
       <Legend
         entries={names.map((name, at) => [<span class={`stroke line-${at % LINES.length}`} />, <bdi>{name}</bdi>])}

@@ -11,14 +11,18 @@ export interface Axis {
   /** Formats a tick label. */
   readonly format: (value: number) => string
   readonly scale: uPlot.Scale
+  /** Whether the values are counts, so that only integers get a tick. */
+  readonly isCount?: boolean | undefined
   /** The chart's height in px. */
   readonly height: number
 }
 
+const INTEGER_STEPS = Array.from({ length: 12 }, (_, power) => [1, 2, 5].map((digit) => digit * 10 ** power)).flat()
+
 export const buildTimeChartOptions = (
   place: HTMLElement,
   timeline: TimelineData,
-  { format, scale, height }: Axis,
+  { format, scale, height, isCount }: Axis,
 ): Omit<uPlot.Options, 'series'> => {
   const axis = {
     stroke: () => readThemeColour('quiet'),
@@ -42,6 +46,7 @@ export const buildTimeChartOptions = (
       {
         ...axis,
         size: 60,
+        ...(isCount && { incrs: INTEGER_STEPS }),
         ...(scale.distr === 3 && { splits: logarithmicTicks }),
         grid: { stroke: () => readThemeColour('line'), width: 1, filter: gridLines },
         values: (_, at) => at.map((value) => (value === null ? '' : format(value))),

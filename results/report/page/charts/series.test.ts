@@ -3,7 +3,14 @@ import { describe, expect, test } from 'vitest'
 import { type EventInput, History } from '../../../../checkers/core/history/history.ts'
 import type { Operations } from '../../operations/operations.ts'
 import { roundTripOperations } from '../../testing/operations.ts'
-import { computeAvailability, computeThroughput, findRowsInWindow, latencyQuantiles, type Series } from './series.ts'
+import {
+  closeSteps,
+  computeAvailability,
+  computeThroughput,
+  findRowsInWindow,
+  latencyQuantiles,
+  type Series,
+} from './series.ts'
 
 const ms = 1e6
 const all = ({ columns }: Operations, f?: number) => ({ columns, f, endNs })
@@ -62,17 +69,6 @@ describe('over the whole run', () => {
     })
   })
 
-  test('availability is the share of invocations per bin that were ok or failed without an error', async () => {
-    await property((drawn, operations) => {
-      const { x, y, stepS } = computeAvailability(all(operations), whole)
-      x.slice(0, -1).forEach((from, bin) => {
-        const begun = drawn.filter(({ at }) => Math.floor(at / 1e3 / stepS) === Math.round(from / stepS))
-        const good = begun.filter(({ end }) => end === 'ok' || end === 'refused').length
-        expect(y[0]![bin]).toEqual(begun.length === 0 ? null : (100 * good) / begun.length)
-      })
-    })
-  })
-
   test('quantiles are ordered, the median is an observed latency, and max is the slowest one', async () => {
     await property((drawn, operations) => {
       const { y } = latencyQuantiles(all(operations), whole, 'ok')
@@ -88,6 +84,20 @@ describe('over the whole run', () => {
       })
     })
   })
+})
+
+test.each(['ok', 'info', 'never'] as const)('an outage is at 0 %% while the only client waits, until %s', (end) => {
+  const quick = [0, 100, 200, 300].map((at) => ({ at, took: 5, end: 'ok', f: 'read' }) as const)
+  const operations = roundTripOperations(historyOf([...quick, { at: 1000, took: 9000, end, f: 'read' }]))
+  const { x, y } = computeAvailability(all(operations), whole, operations)
+  expect(new Set(y[0]!.filter((_, bin) => x[bin]! >= 1 && x[bin]! < 10))).toEqual(new Set([0]))
+  expect(y[0]![0]).toBe(100)
+})
+
+test('a step before a gap keeps its width', () => {
+  const [x, y] = closeSteps({ x: [0, 1, 2, 3], y: [[5, null, 7, null]] })
+  expect(x.map(Math.round)).toEqual([0, 1, 1, 2, 3, 3])
+  expect(y).toEqual([5, 5, null, 7, 7, null])
 })
 
 test('bin boundaries stay fixed when the window is panned', () => {

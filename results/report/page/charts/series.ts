@@ -2,9 +2,10 @@
  * Computes chart series from the operations in a time window. Bins are aligned to multiples of their width, so that a
  * chart does not jitter while it is panned.
  */
+import { NO_REASON_GIVEN } from '../../../../checkers/core/history/history.ts'
 import { findQuantile } from '../../../../checkers/shared/quantiles.ts'
 import { lowerBound, roundStep } from '../../numbers.ts'
-import { FAIL, NONE, OK, type OperationColumns } from '../../operations/operations.ts'
+import { FAIL, NONE, OK, type OperationColumns, type Operations } from '../../operations/operations.ts'
 import type { Outcome } from '../elements.tsx'
 import type { Window } from '../view-state.ts'
 
@@ -32,27 +33,27 @@ const BINS = 160
 /** Bins that cover the window plus one window length on each side, clipped to the run. */
 class Bins {
   readonly stepS: number
+  readonly stepNs: number
   readonly first: number
   readonly size: number
 
   constructor({ from, to }: Window, endNs: number) {
     const span = Math.max(1, to - from)
     this.stepS = Math.max(1e-3, roundStep(span / 1e9 / BINS))
-    const stepNs = this.stepS * 1e9
-    this.first = Math.max(0, Math.floor((from - span) / stepNs))
-    const last = Math.ceil(Math.min(endNs, to + span) / stepNs)
-    this.size = Math.max(1, last - this.first)
+    this.stepNs = Math.round(this.stepS * 1e9)
+    this.first = Math.max(0, Math.floor((from - span) / this.stepNs))
+    this.size = Math.max(1, this.at(Math.min(endNs, to + span)) + 1)
   }
 
   /** Returns the index of the bin that contains a time. The index may be out of range. */
   at(ns: number): number {
-    return Math.floor(ns / 1e9 / this.stepS) - this.first
+    return Math.floor(ns / this.stepNs) - this.first
   }
 
   /** Calls `visitor` for each matching operation that was invoked within the bins. */
   visit(shown: OperationsOfKind, visitor: (place: number, bin: number) => void): void {
-    const { first, size, stepS } = this
-    const window = { from: first * stepS * 1e9, to: (first + size) * stepS * 1e9 }
+    const { first, size, stepNs } = this
+    const window = { from: first * stepNs, to: (first + size) * stepNs }
     const [start, end] = findRowsInWindow(shown.columns, window)
     for (let place = start; place < end; place++) {
       const bin = this.at(shown.columns.from[place]!)
@@ -80,20 +81,69 @@ export const computeThroughput = (shown: OperationsOfKind, window: Window): Seri
   return bins.series(counts.map((column) => column.map((n) => n / bins.stepS)))
 }
 
+/** An operation stalls if it takes this many times the median of its kind, and at least this long. */
+const STALL = { factor: 10, leastNs: 1e8 }
+
+const stallTimes = new WeakMap<OperationColumns, readonly number[]>()
+
+/** Returns, for each kind, after how many ns an operation stalls. O(n log n) for the first call. */
+const findStallTimes = ({ columns, fs }: Operations): readonly number[] => {
+  const known = stallTimes.get(columns)
+  if (known !== undefined) return known
+  const { from, to, f, outcome } = columns
+  const latencies = fs.map((): number[] => [])
+  for (let place = 0; place < from.length; place++)
+    if (outcome[place] === OK) latencies[f[place]!]!.push(to[place]! - from[place]!)
+  const medians = latencies.map((some) => (some.length === 0 ? 0 : findQuantile(Float64Array.from(some).sort(), 0.5)))
+  const found = medians.map((median) => Math.max(STALL.leastNs, STALL.factor * median))
+  stallTimes.set(columns, found)
+  return found
+}
+
 /**
- * Returns the percentage of operations answered, by invocation time. As in the `availability` checker, answered means
- * ok, or fail without an error. Empty bins are null. O(operations in the bins).
+ * Returns the percentage of the operations open in a bin that were answered. As in the `availability` checker, answered
+ * means ok, or fail without an error. One that stalls counts as unanswered until the bin of its answer, because clients
+ * that wait for a dead cluster invoke nothing. Only a bin without an open operation is null. O(operations).
  */
-export const computeAvailability = (shown: OperationsOfKind, window: Window): Series => {
+export const computeAvailability = (shown: OperationsOfKind, window: Window, operations: Operations): Series => {
   const bins = new Bins(window, shown.endNs)
-  const all = new Array<number>(bins.size).fill(0)
-  const good = new Array<number>(bins.size).fill(0)
-  const { outcome, error } = shown.columns
-  bins.visit(shown, (place, bin) => {
-    all[bin]!++
-    if (outcome[place] === OK || (outcome[place] === FAIL && error[place] === NONE)) good[bin]!++
+  // Each operation adds 1 where its range of bins begins, and takes it away after the end.
+  const [all, good] = [new Int32Array(bins.size + 1), new Int32Array(bins.size + 1)]
+  const addRange = (changes: Int32Array, first: number, last: number): void => {
+    if (last < 0 || first >= bins.size) return
+    changes[Math.max(0, first)]!++
+    changes[Math.min(bins.size, last + 1)]!--
+  }
+  const { from, to, f, outcome, error } = shown.columns
+  const stallNs = findStallTimes(operations)
+  for (let place = 0; place < from.length; place++) {
+    if (!matchesKind(shown, place)) continue
+    const [first, last] = [bins.at(from[place]!), bins.at(to[place]!)]
+    addRange(all, first, last)
+    const isRefusal =
+      outcome[place] === FAIL && (error[place] === NONE || operations.textOf(error[place]!) === NO_REASON_GIVEN)
+    if (outcome[place] === OK || isRefusal)
+      addRange(good, to[place]! - from[place]! > stallNs[f[place]!]! ? last : first, last)
+  }
+  let [open, answered] = [0, 0]
+  const percentages = Array.from({ length: bins.size }, (_, bin) => {
+    open += all[bin]!
+    answered += good[bin]!
+    return open === 0 ? null : (100 * answered) / open
   })
-  return bins.series([all.map((n, bin) => (n === 0 ? null : (100 * good[bin]!) / n))])
+  return bins.series([percentages])
+}
+
+/**
+ * Converts steps to uPlot's data. uPlot draws a step only up to the next value, so one before a gap would have no
+ * width. It gets a second point at its end.
+ */
+export const closeSteps = ({ x, y }: Pick<Series, 'x' | 'y'>): [number[], ...(number | null)[][]] => {
+  const points = x.flatMap((from, at) => {
+    const endsAtGap = y.some((line) => line[at] !== null && line[at + 1] === null)
+    return [{ at, time: from }, ...(endsAtGap ? [{ at, time: x[at + 1]! - (x[at + 1]! - from) / 1e4 }] : [])]
+  })
+  return [points.map(({ time }) => time), ...y.map((line) => points.map(({ at }) => line[at] ?? null))]
 }
 
 const QUANTILES = [0.5, 0.95, 0.99, 1]

@@ -1,7 +1,7 @@
 /** The charts panel: latency, throughput and availability, plus clocks, replicas and elements if the run has them. */
 import { useMemo, useState } from 'preact/hooks'
 import type { Operations } from '../../operations/operations.ts'
-import { formatCount, printableLine } from '../../text.ts'
+import { formatCount, formatRate, printableLine } from '../../text.ts'
 import { FateChart } from '../charts/fate-chart.tsx'
 import { formatLatency, LatencyChart, latencyRange } from '../charts/latency.tsx'
 import { type ChartContext, ClockChart, LineChart } from '../charts/line-chart.tsx'
@@ -30,6 +30,7 @@ export const Charts = ({ data: { page, operations, loading }, view }: PanelProps
           says="replicas have converged where the lines meet."
           names={replicas.nodes.map(({ name }) => name)}
           format={formatCount}
+          isCount
           inputs={[replicas]}
           data={() => ({ x: replicas.x, y: replicas.nodes.map(({ values }) => values) })}
         >
@@ -87,7 +88,7 @@ const OperationCharts = (props: ChartContext & { readonly operations: Operations
         title="Completions per second"
         says="ok, fail and info."
         names={OUTCOMES}
-        format={formatCount}
+        format={formatRate}
         inputs={[shown]}
         data={(window) => computeThroughput(shown, window)}
       />
@@ -95,14 +96,16 @@ const OperationCharts = (props: ChartContext & { readonly operations: Operations
         {...context}
         id="availability"
         title="Availability"
-        says="the percentage of operations that were answered: ok, or fail without an error."
-        names={['answered: ok, or refused without an error']}
+        says="the percentage of open operations that were answered: ok, or fail without an error."
+        names={[
+          'answered: ok, or refused without an error. An operation that stalls counts as unanswered while it waits',
+        ]}
         format={(percent) => `${percent} %`}
         scale={{ range: [0, 140] }}
         height={150}
         marks={[0, 50, 100]}
         inputs={[shown]}
-        data={(window) => computeAvailability(shown, window)}
+        data={(window) => computeAvailability(shown, window, operations)}
       />
     </>
   )
