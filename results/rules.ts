@@ -15,7 +15,8 @@ export const judgedRule = z.object({
     .number()
     .nonnegative()
     .exactOptional()
-    .describe('how often that happened, at least; absent if the history does not show it'),
+    .describe('how often that happened; absent if the history does not show it'),
+  isLowerBound: z.literal(true).exactOptional().describe('it may have happened more often than `tested`'),
   status: z.enum(ruleStatuses),
   headline: z.string().exactOptional().describe('for a broken rule: what the system did'),
   isOfModel: z.literal(true).exactOptional().describe('for a broken rule: it follows from the promised model'),

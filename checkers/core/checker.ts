@@ -148,6 +148,8 @@ export interface Situation {
    * @param stats the numbers in the checker's verdict
    */
   count(history: History, stats: Stats): number | undefined
+  /** Whether `count` examines only a part of this history. Absent if it is always exact. */
+  isLowerBound?(history: History): boolean
 }
 
 /** One sentence of a promise. */

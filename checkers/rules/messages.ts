@@ -3,7 +3,7 @@
 import type { Anomaly } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
 import { defineRules, type Situation, situationFromStat, withOption } from '../core/rule.ts'
-import { countAccesses, ifInvoked, operations } from './situations.ts'
+import { countOutcomes, ifInvoked, operations } from './situations.ts'
 
 const polled = situationFromStat('polled', 'a message that a poll returned')
 const sends = situationFromStat('acknowledged', 'an acknowledged message')
@@ -123,7 +123,7 @@ export const broadcastRules = defineRules(
       situation: {
         text: 'a broadcast that named the messages that it follows',
         count: (history) =>
-          countAccesses(history, ({ isOk, end }) => isOk && Object(history.columns.value.at(end)).after?.length > 0),
+          countOutcomes(history, ({ isOk, end }) => isOk && Object(history.columns.value.at(end)).after?.length > 0),
       },
     },
     'total-order': {

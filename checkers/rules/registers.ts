@@ -10,9 +10,8 @@ import { asMainRule, defineRules, MATCH_ANY_ANOMALY, type Rule, type Situation }
 import { isAnswered } from '../shared/answered.ts'
 import { pluralize } from '../shared/format.ts'
 import {
-  countAccesses,
+  countOutcomes,
   ifInvoked,
-  listAccesses,
   operations,
   overlappingWrites,
   reads,
@@ -60,8 +59,8 @@ const falseConditions = operations('a compare-and-set whose condition was false'
 const trueConditions: Situation = {
   text: 'a compare-and-set that succeeded, and one that was refused without an error',
   count: (history) =>
-    listAccesses(history).some(({ f, isOk, start }) => f === 'cas' && !isOk && isAnswered(history, start))
-      ? countAccesses(history, ({ f, isOk }) => f === 'cas' && isOk)
+    countOutcomes(history, ({ f, isOk, start }) => f === 'cas' && !isOk && isAnswered(history, start)) > 0
+      ? countOutcomes(history, ({ f, isOk }) => f === 'cas' && isOk)
       : 0,
 }
 
@@ -84,7 +83,7 @@ export const objectRules = defineRules(
         'delete',
         ifInvoked('cas', {
           text: 'a conditional delete (--option deletes=conditional)',
-          count: (history) => countAccesses(history, ({ start }) => deletesIf(history.columns.value.at(start))),
+          count: (history) => countOutcomes(history, ({ start }) => deletesIf(history.columns.value.at(start))),
         }),
       ),
       anomalies: byProof(

@@ -2,11 +2,11 @@
  * Counts the situations that test the rules of several checkers, such as a read after a write, or two writes that
  * overlap. A plain operation reads or writes its key, and a transaction the keys of its steps.
  *
- * Only the first `MAX_OPERATIONS` are examined, so that counting takes no noticeable time. A count is therefore a lower
- * bound.
+ * A count by kind and outcome is exact. One that needs the keys examines only the first `MAX_OPERATIONS`, so that it
+ * takes no noticeable time, and says if it is a lower bound.
  */
 
-import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../core/history/history.ts'
+import { FAIL, type History, NEMESIS, NONE, OK } from '../core/history/history.ts'
 import type { Situation } from '../core/rule.ts'
 import { isAnswered } from '../shared/answered.ts'
 import { readEpisodes } from '../shared/fault-events.ts'
@@ -19,18 +19,23 @@ const MAX_RIVALS = 16
 const READS: ReadonlySet<string> = new Set(['read', 'list', 'scan', 'poll'])
 
 /** An operation whose outcome is certain. */
-export interface DefiniteOperation {
+interface DefiniteOutcome {
   readonly f: string
   readonly process: number
   readonly isOk: boolean
   /** The history positions of its invocation and its completion. */
   readonly start: number
   readonly end: number
+}
+
+export interface DefiniteOperation extends DefiniteOutcome {
   /** What it read and wrote, in order, with repetitions. */
   readonly reads: readonly string[]
   readonly writes: readonly string[]
   /** Whether it read a key that it had read or written before. */
   readonly readsAgain: boolean
+  /** Whether it has more steps than were examined. */
+  readonly isCut: boolean
 }
 
 const readAccess = ({ columns, fs }: History, start: number): DefiniteOperation => {
@@ -46,40 +51,83 @@ const readAccess = ({ columns, fs }: History, start: number): DefiniteOperation 
     ;(kind === 'r' ? reads : writes).push(name)
   }
   const [process, isOk] = [columns.process[start]!, columns.type[end] === OK]
-  return { f, process, isOk, start, end, reads, writes, readsAgain }
+  const isCut = Array.isArray(value) && value.length > MAX_STEPS
+  return { f, process, isOk, start, end, reads, writes, readsAgain, isCut }
+}
+
+const startsByHistory = new WeakMap<History, Int32Array>()
+
+/**
+ * Lists the invocations of the operations that succeeded or failed for certain. It leaves out those that failed with an
+ * error during a fault, because they may never have reached the system. O(events).
+ */
+const listDefiniteStarts = (history: History): Int32Array => {
+  const known = startsByHistory.get(history)
+  if (known !== undefined) return known
+  const { type, process, partner, time } = history.columns
+  const episodes = readEpisodes(history)
+  const starts = new Int32Array(history.length)
+  let [count, begun, faultyUntil] = [0, 0, -Infinity]
+  for (let end = 0; end < history.length; end++) {
+    if ((type[end] !== OK && type[end] !== FAIL) || process[end] === NEMESIS || partner[end] === NONE) continue
+    while (begun < episodes.length && episodes[begun]!.requestedAt <= time[end]!)
+      faultyUntil = Math.max(faultyUntil, episodes[begun++]!.healedAt ?? Infinity)
+    if (time[end]! > faultyUntil || isAnswered(history, partner[end]!)) starts[count++] = partner[end]!
+  }
+  const sorted = starts.slice(0, count).sort()
+  startsByHistory.set(history, sorted)
+  return sorted
+}
+
+/** Counts in the whole history. */
+export const countOutcomes = (history: History, isCounted: (one: DefiniteOutcome) => boolean): number => {
+  const { f, type, process, partner } = history.columns
+  let count = 0
+  for (const start of listDefiniteStarts(history)) {
+    const end = partner[start]!
+    if (isCounted({ f: history.fs[f[start]!]!, process: process[start]!, isOk: type[end] === OK, start, end })) count++
+  }
+  return count
 }
 
 const accessesByHistory = new WeakMap<History, readonly DefiniteOperation[]>()
 
-/**
- * Lists the first operations that succeeded or failed for certain, in the order of their invocations. It leaves out
- * those that failed with an error during a fault, because they may never have reached the system.
- */
-export const listAccesses = (history: History): readonly DefiniteOperation[] => {
-  const known = accessesByHistory.get(history)
-  if (known !== undefined) return known
-  const { type, process, partner, time } = history.columns
-  const episodes = readEpisodes(history)
-  const isDuringFault = (at: number): boolean =>
-    episodes.some(({ requestedAt, healedAt = Infinity }) => requestedAt <= time[at]! && time[at]! <= healedAt)
-  const accesses: DefiniteOperation[] = []
-  for (let start = 0; start < history.length && accesses.length < MAX_OPERATIONS; start++) {
-    if (type[start] !== INVOKE || process[start] === NEMESIS || partner[start] === NONE) continue
-    const outcome = type[partner[start]!]
-    const isRefusal = outcome === FAIL && (isAnswered(history, start) || !isDuringFault(partner[start]!))
-    if (outcome === OK || isRefusal) accesses.push(readAccess(history, start))
-  }
-  accessesByHistory.set(history, accesses)
-  return accesses
+/** Lists the first definite operations, in the order of their invocations. */
+const listAccesses = (history: History): readonly DefiniteOperation[] => {
+  const found =
+    accessesByHistory.get(history) ??
+    Array.from(listDefiniteStarts(history).subarray(0, MAX_OPERATIONS), (start) => readAccess(history, start))
+  accessesByHistory.set(history, found)
+  return found
 }
 
-export const countAccesses = (history: History, isCounted: (one: DefiniteOperation) => boolean): number =>
+const countAccesses = (history: History, isCounted: (one: DefiniteOperation) => boolean): number =>
   listAccesses(history).reduce((sum, one) => sum + Number(isCounted(one)), 0)
 
-/** The situation that an operation passes a test. */
-export const operations = (text: string, isCounted: (one: DefiniteOperation) => boolean): Situation => ({
+/** Whether `listAccesses` lacks an operation or a step. */
+const lacksAccesses = (history: History): boolean =>
+  listDefiniteStarts(history).length > MAX_OPERATIONS || listAccesses(history).some(({ isCut }) => isCut)
+
+/** Whether an operation began while more than `MAX_RIVALS` others were open. */
+const isCrowded = (history: History): boolean => {
+  let ends: number[] = []
+  return listAccesses(history).some(({ start, end }) => {
+    ends = ends.filter((other) => other > start)
+    return ends.push(end) > MAX_RIVALS + 1
+  })
+}
+
+/** The situation that the kind and the outcome of an operation pass a test. */
+export const operations = (text: string, isCounted: (one: DefiniteOutcome) => boolean): Situation => ({
+  text,
+  count: (history) => countOutcomes(history, isCounted),
+})
+
+/** The situation that the reads and writes of an operation pass a test. */
+export const accesses = (text: string, isCounted: (one: DefiniteOperation) => boolean): Situation => ({
   text,
   count: (history) => countAccesses(history, isCounted),
+  isLowerBound: lacksAccesses,
 })
 
 /** Returns a copy of a situation for a rule that applies only to histories with an operation `f`. */
@@ -95,6 +143,7 @@ export const ifInvoked = (f: string, situation: Situation): Situation => ({
 export const overlaps = (text: string, isPair: (a: DefiniteOperation, b: DefiniteOperation) => boolean): Situation => ({
   text,
   needsTwoClients: true,
+  isLowerBound: (history) => lacksAccesses(history) || isCrowded(history),
   count(history) {
     let open: DefiniteOperation[] = []
     return countAccesses(history, (b) => {
@@ -117,6 +166,7 @@ export const readsAfter = (
   scope?: 'process',
 ): Situation => ({
   text,
+  isLowerBound: lacksAccesses,
   count(history) {
     const endByKey = new Map<string, number>()
     return countAccesses(history, (one) => {
@@ -134,6 +184,7 @@ export const readsAfter = (
  */
 const readsAfterWriteThatFollows = (text: string, kind: 'reads' | 'writes'): Situation => ({
   text,
+  isLowerBound: lacksAccesses,
   count(history) {
     const processes = new Set<number>()
     let from = Infinity
@@ -153,7 +204,7 @@ export const intersect = (some: readonly string[], others: readonly string[]): s
 
 export const successfulOperations = operations('an operation that succeeded', ({ isOk }) => isOk)
 
-export const reads = operations('a read that succeeded', (one) => one.isOk && one.reads.length > 0)
+export const reads = accesses('a read that succeeded', (one) => one.isOk && one.reads.length > 0)
 
 export const readsAfterWrite = readsAfter('a read after an acknowledged write', (one) => (one.isOk ? one.writes : []))
 

@@ -6,9 +6,9 @@ import type { Anomaly } from '../core/checker.ts'
 import { asMainRule, defineRules, onlyIfBroken, type Rule } from '../core/rule.ts'
 import { isForbiddenAtLevel } from '../shared/isolation-lattice.ts'
 import {
+  accesses,
   type DefiniteOperation,
   intersect,
-  operations,
   overlaps,
   reads,
   readsAfter,
@@ -43,7 +43,7 @@ export const isolationRules = defineRules(
   {
     'real-time': {
       says: 'a transaction sees the transactions that were acknowledged before it began',
-      broken: 'ordered transactions against real time: one missed or preceded another that had already ended',
+      broken: 'ordered transactions against real time: one missed or preceded another that had ended',
       source: 'Papadimitriou 1979',
       situation: readsAfterWrite,
       anomalies: endsWith('-realtime', 'causal-reverse'),
@@ -95,7 +95,7 @@ export const isolationRules = defineRules(
       says: 'a read agrees with the earlier reads and writes of its own transaction',
       broken: 'answered a read that contradicts its own transaction',
       source: 'Cerone, Bernardi and Gotsman 2015',
-      situation: operations(
+      situation: accesses(
         'a transaction that read a key that it had already read or written',
         ({ isOk, readsAgain }) => isOk && readsAgain,
       ),

@@ -36,7 +36,8 @@ interface Counts {
   okInMain: number
 }
 
-const countOperations = (history: History): Counts => {
+/** Counts the operations of each `f` by outcome. One that never completed is an info. O(events). */
+export const countOperations = (history: History): Counts => {
   const { type, process, f, partner, time } = history.columns
   const { timed } = history
   const [from, to] = findMainPhase(history)
@@ -75,6 +76,21 @@ const findMainPhase = (history: History): readonly [from: number, to: number] =>
   return [from, to]
 }
 
+/**
+ * Returns the ok completions per second of the main phase, or of the whole history if it records no phases. Undefined
+ * if that took no time.
+ */
+export const measureOkPerSecond = (history: History): number | undefined => {
+  const { type, process, time } = history.columns
+  if (history.length === 0 || !history.timed) return undefined
+  const main = findMainPhase(history)
+  const [from, to] = [Math.max(main[0], time[0]!), Math.min(main[1], time[history.length - 1]!)]
+  let ok = 0
+  for (let position = 0; position < history.length; position++)
+    if (type[position] === OK && process[position] !== NEMESIS && from <= time[position]! && time[position]! <= to) ok++
+  return to > from ? roundToThousandths(ok / ((to - from) / 1e9)) : undefined
+}
+
 const explainTooFew = ({ byF }: Counts, needs: readonly string[]): string | undefined => {
   const missing = needs.find((f) => (byF.get(f)?.ok ?? 0) === 0)
   if (missing === undefined) return undefined
@@ -105,9 +121,8 @@ const makeStats = (history: History, counts: Counts): Stats => {
     Object.assign(numbers, summarizeQuantiles(`latencyMs.${f}`, entry.latenciesMs))
     for (const latency of entry.latenciesMs) all.push(latency)
   }
-  const { time } = history.columns
-  const seconds = history.length === 0 || !history.timed ? 0 : (time[history.length - 1]! - time[0]!) / 1e9
-  if (seconds > 0) numbers.okPerSecond = roundToThousandths(counts.ok / seconds)
+  const okPerSecond = measureOkPerSecond(history)
+  if (okPerSecond !== undefined) numbers.okPerSecond = okPerSecond
   return Object.assign(numbers, summarizeQuantiles('latencyMs', all))
 }
 

@@ -127,7 +127,9 @@ export const adaptModel = (given: unknown, options: AdaptOptions = {}): CheckerM
       if (step === false) return `${where} does not allow ${op.call}`
       if (op.result === BLOCKED.$js) return `${where} lets ${op.call} return`
       const expected = step.expected === 'undefined' ? 'no result' : truncateText(step.expected)
-      return `${where} expects ${expected} from ${op.call}`
+      // The description of a call leaves out a result of null, which here is the wrong one.
+      const got = op.result === 'undefined' ? `, which returned ${options.isForFiles ? 'null' : 'nothing'}` : ''
+      return `${where} expects ${expected} from ${op.call}${got}`
     },
   }
   return adapted as CheckerModel

@@ -41,6 +41,7 @@ export const judgeRules = (rules: readonly Rule[], verdict: Verdict, history: Hi
       source,
       situation: situation.text,
       ...omitUndefined({ options: situation.options, tested }),
+      ...(tested !== undefined && situation.isLowerBound?.(history) && { isLowerBound: true as const }),
     }
     const anomaly = anomalies[broken.indexOf(rule)]
     if (anomaly === undefined) return tested === undefined ? [] : [{ ...common, status: findStatus(verdict, tested) }]

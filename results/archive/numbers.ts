@@ -51,7 +51,7 @@ export const computeRunStats = (history: History): RunStats => {
   return {
     operations,
     ok,
-    okPerSecond: roundToThousandths(okPerSecond),
+    okPerSecond,
     seconds: roundToThousandths(endNs / 1e9),
     kinds: kinds.map(({ latency, ...kind }) => {
       if (latency === undefined) return kind

@@ -1,6 +1,6 @@
 /** Compares two runs in tables with one column per run. The console and the server's page share these tables. */
 import type { RunDifference } from '../archive/difference.ts'
-import { formatCount, formatDuration, pluralize, printableLine } from './text.ts'
+import { formatCount, formatDuration, formatRate, pluralize, printableLine } from './text.ts'
 
 /** Each row holds a label, followed by its value in each run. */
 export const buildDifferenceTables = (found: RunDifference) =>
@@ -58,7 +58,7 @@ const operationRows = ({ kinds, totals }: RunDifference) => {
   ]
   return [
     ...kinds.map(({ f, values }) => [printableLine(f, 40), ...values.map(describeKind)]),
-    total('ok per second', ({ okPerSecond }) => formatCount(Math.round(okPerSecond))),
+    total('ok per second', ({ okPerSecond }) => formatRate(okPerSecond)),
     total('leader changes', ({ leaderChanges }) =>
       leaderChanges === undefined ? 'unknown' : formatCount(leaderChanges),
     ),

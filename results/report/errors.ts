@@ -22,9 +22,6 @@ interface OperationPlace {
   readonly fromNs: number
 }
 
-/** Caps the number of groups, because a system may word every error differently. */
-const GROUPS_MAX = 500
-
 const VARIABLE_PARTS = /0x[\da-f]+|\b[\da-f]{8,}\b|\d+(?:[.:]\d+)*/gi
 
 /** Groups the history's errors and returns the most frequent group first. O(events). */
@@ -48,7 +45,7 @@ export const groupErrors = (history: History): readonly ErrorGroup[] => {
       group.count++
       group.last = place
       if (group.error !== example) group.error = pattern
-    } else if (groups.size < GROUPS_MAX)
+    } else
       groups.set(id, {
         f: printableLine(history.fs[f[position]!]!, 60),
         outcome,

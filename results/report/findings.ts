@@ -4,7 +4,7 @@ import type { Reason, ReasonCode } from '../outcome.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { groupErrors } from './errors.ts'
 import { knownVersion } from './known-version.ts'
-import { type HistoryMetrics, measureHistory } from './measure.ts'
+import { type HistoryMetrics, measureHistory, readStoredMetrics } from './measure.ts'
 import { type RunEvents, readRunEvents } from './run-events.ts'
 import { printableLine } from './text.ts'
 
@@ -14,17 +14,36 @@ export interface ReportInput {
   readonly verdict: VerdictRecord
   readonly measures: HistoryMetrics
   readonly events: RunEvents
+  /** Whether the history that the verdict has judged is gone. The numbers then come from the verdict. */
+  readonly lacksHistory: boolean
+  /** Undefined if the faults are not known. */
+  readonly faultCounts: { readonly installed: number; readonly planned: number } | undefined
   /** The commonest error of each operation that has never succeeded. */
   readonly lastingErrors: readonly string[]
 }
 
 /** Measures the history and reads its cluster events. O(events). */
 export const buildReportInput = (run: RunRecord | undefined, verdict: VerdictRecord, history: History): ReportInput => {
-  const measures = measureHistory(history)
+  const lacksHistory = history.length === 0 && (verdict.events ?? 0) > 0
+  const measures = lacksHistory ? readStoredMetrics(verdict) : measureHistory(history)
   const failing = measures.kinds.filter(({ ok }) => ok === 0).map(({ f }) => printableLine(f, 60))
   const groups = failing.length === 0 ? [] : groupErrors(history)
   const lastingErrors = failing.flatMap((f) => groups.find((one) => one.f === f)?.example ?? [])
-  return { run, verdict, measures, events: readRunEvents(history), lastingErrors }
+  const events = readRunEvents(history)
+  const isKnown = run !== undefined || events.isRecorded
+  const faultCounts = lacksHistory ? readStoredFaultCounts(run, verdict) : isKnown ? countFaults(events) : undefined
+  return { run, verdict, measures, events, lacksHistory, faultCounts, lastingErrors }
+}
+
+const countFaults = ({ faults, skipped }: RunEvents): ReportInput['faultCounts'] => ({
+  installed: faults.filter(({ installed }) => installed).length,
+  planned: faults.length + skipped.length,
+})
+
+const readStoredFaultCounts = (run: RunRecord | undefined, { checkers }: VerdictRecord): ReportInput['faultCounts'] => {
+  const { effective, planned } = checkers['run-faults']?.stats ?? {}
+  if (typeof effective === 'number' && typeof planned === 'number') return { installed: effective, planned }
+  return run?.schedule.episodes.length === 0 ? { installed: 0, planned: 0 } : undefined
 }
 
 /** These reasons mean that the run tested too little. The others mean that a checker could not decide. */
@@ -41,11 +60,12 @@ export const findVacuousRunReason = ({ verdict }: ReportInput): Reason | undefin
   verdict.outcome === 'unknown' ? verdict.reasons.find(({ code }) => VACUOUS.includes(code)) : undefined
 
 /** Whether the run failed before its first client operation, which leaves nothing to check. */
-export const neverStarted = ({ verdict, measures }: ReportInput): boolean =>
-  verdict.outcome === 'error' && measures.operations === 0
+export const neverStarted = ({ verdict, measures, lacksHistory }: ReportInput): boolean =>
+  verdict.outcome === 'error' && !lacksHistory && measures.operations === 0
 
-/** Whether the faults of the run are known: a history from another tool may not record them. */
-export const hasFaultRecords = ({ run, events }: ReportInput): boolean => run !== undefined || events.isRecorded
+/** Whether the history has the faults of the run: one from another tool may not record them. */
+export const hasFaultRecords = ({ faultCounts, lacksHistory }: ReportInput): boolean =>
+  faultCounts !== undefined && !lacksHistory
 
 /** Names what was checked: `the register test of etcd`, or the name of the history file. */
 export const describeTestSubject = ({ run, verdict }: ReportInput): string =>

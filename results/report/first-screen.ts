@@ -19,8 +19,8 @@ import {
   listPassedCheckers,
 } from './headline.ts'
 import type { LogLine } from './log-excerpt.ts'
-import { listBrokenRules, listRuleTexts, mergeRules, ruleLabels } from './rules.ts'
-import { formatCount, printableLine } from './text.ts'
+import { formatTimesTested, listBrokenRules, listRuleTexts, mergeRules, ruleLabels } from './rules.ts'
+import { keepFirstLines, printableLine } from './text.ts'
 
 /** The consistency levels that the history satisfies and violates. An absent field is unknown. */
 export interface LevelSummary {
@@ -52,11 +52,11 @@ export const buildVerdictOverview = (findings: ReportInput, lastLines: readonly 
     brokenRules: listBrokenRules(verdict),
     untestedRules: hasStarted && !isViolated ? listRuleTexts(verdict.rules, 'not-tested') : [],
     /** The rows of the table of all rules. */
-    rules: mergeRules(hasStarted ? (verdict.rules ?? []) : []).map(({ status, says, situation, tested, source }) =>
-      [ruleLabels[status], says, situation, tested === undefined ? '' : formatCount(tested), source].map((text) =>
-        printableLine(text, 400),
-      ),
-    ),
+    rules: mergeRules(hasStarted ? (verdict.rules ?? []) : []).map((rule) => {
+      const { status, says, situation, tested, source } = rule
+      const cells = [ruleLabels[status], says, situation, tested === undefined ? '' : formatTimesTested(rule), source]
+      return cells.map((text) => printableLine(text, 400))
+    }),
     // Omit the consistency levels of a failed run, because such a run does not show that the system satisfies any
     // level.
     standing: isSettled || isViolated ? summarizeLevels(findings) : {},
@@ -70,10 +70,11 @@ export const buildVerdictOverview = (findings: ReportInput, lastLines: readonly 
 }
 
 const someLines = (texts: readonly string[]): readonly string[] =>
-  texts.slice(0, LINES_MAX).map((text) => printableLine(text, 1000))
+  keepFirstLines(texts, LINES_MAX, 'line').map((text) => printableLine(text, 1000))
 
 /** Returns the verdict's notes and the history's warnings, except warnings already reported as problems. */
 export const collectVerdictNotes = (findings: ReportInput): readonly string[] => [
+  ...(findings.lacksHistory ? ['this report lacks the history of the run, and has the numbers of its verdict'] : []),
   ...findings.verdict.notes.map((note) => omitRepeatedQuote(findings, note)),
   ...findings.events.warnings.filter(
     (text) => !listErrorReasons(findings.verdict).some(({ message }) => text.endsWith(printableLine(message))),

@@ -190,8 +190,8 @@ const findTitle = ({ run, verdict: { anomalies } }: ReportInput): string | undef
 }
 
 const describeValid = (findings: ReportInput): string => {
-  const { run, measures, events, verdict } = findings
-  const installed = events.faults.filter((fault) => fault.installed).length
+  const { run, measures, events, verdict, faultCounts } = findings
+  const installed = faultCounts?.installed ?? 0
   const changes = events.leaderChanges.length
   const through = [
     ...(installed === 0 ? [] : [pluralize(installed, 'fault')]),
@@ -207,8 +207,8 @@ const describeValid = (findings: ReportInput): string => {
   )
   if (invariants > 0) kept.unshift(`kept ${pluralize(invariants, 'invariant')}`)
   return (
-    `${printableLine(run?.system ?? verdict.input, 120)} ${formatList(kept) || 'was not judged by any checker'} over ` +
-    pluralize(measures.operations, 'operation') +
+    `${printableLine(run?.system ?? verdict.input, 120)} ${formatList(kept) || 'was not judged by any checker'}` +
+    (findings.lacksHistory && measures.operations === 0 ? '' : ` over ${pluralize(measures.operations, 'operation')}`) +
     (through.length === 0 ? '' : `, with ${formatList(through)}`) +
     (verdict.notes.some((note) => note.includes(': no invocations: '))
       ? ', but without invocations, it hardly shows what came first'

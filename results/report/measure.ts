@@ -3,57 +3,54 @@
  * only measure the timeout, and a failed one may have done no work.
  */
 
-import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../checkers/core/history/history.ts'
-import { readObservations } from '../../checkers/shared/fault-events.ts'
+import type { History } from '../../checkers/core/history/history.ts'
+import { countOperations, measureOkPerSecond } from '../../checkers/run/stats.ts'
 import { findQuantile } from '../../checkers/shared/quantiles.ts'
 import type { VerdictRecord } from '../run.ts'
 import { formatCount, formatDuration, printableLine } from './text.ts'
 
-export type HistoryMetrics = ReturnType<typeof measureHistory>
+export type HistoryMetrics = ReturnType<typeof sumUp>
+
+interface KindMetrics {
+  readonly f: string
+  readonly ok: number
+  readonly fail: number
+  readonly info: number
+  /** Latency quantiles in ms. Undefined if no operation was ok or the history has no timestamps. */
+  readonly latency: ReturnType<typeof quantiles> | undefined
+}
+
+const sumUp = (kinds: readonly KindMetrics[], okPerSecond: number, endNs: number) => ({
+  kinds,
+  operations: kinds.reduce((sum, { ok, fail, info }) => sum + ok + fail + info, 0),
+  ok: kinds.reduce((sum, { ok }) => sum + ok, 0),
+  /** The throughput of the main phase. */
+  okPerSecond,
+  /** Time of the last event of a client or of the nemesis. */
+  endNs,
+})
 
 /** Computes the outcome counts, latencies and throughput of a history. O(events + n log n) for n ok operations. */
-export const measureHistory = (history: History) => {
-  const { time, type, process, partner, f } = history.columns
-  const { timed } = history
-  const recovery = readObservations(history).find((one) => one.kind === 'phase' && one.phase === 'recovery')
-  const until = recovery?.time ?? Number.POSITIVE_INFINITY
-  const tallies = history.fs.map(() => ({ ok: 0, fail: 0, info: 0, latencies: [] as number[] }))
-  let first = -1
-  let last = 0
-  let done = 0
-  for (let position = 0; position < history.length; position++) {
-    if (process[position] === NEMESIS) continue
-    if (first < 0) first = time[position]!
-    if (time[position]! <= until) {
-      last = time[position]!
-      if (type[position] === OK) done++
-    }
-    if (type[position] !== INVOKE) continue
-    const tally = tallies[f[position]!]!
-    const end = partner[position]!
-    if (end !== NONE && type[end] === OK) {
-      tally.ok++
-      tally.latencies.push((time[end]! - time[position]!) / 1e6)
-    } else if (end !== NONE && type[end] === FAIL) tally.fail++
-    else tally.info++
-  }
-  const kinds = tallies
-    .map(({ latencies, ...counts }, id) => ({
-      f: history.fs[id]!,
-      ...counts,
-      /** Latency quantiles in ms. Undefined if no operation was ok or the history has no timestamps. */
-      latency: timed && latencies.length > 0 ? quantiles(latencies) : undefined,
-    }))
-    .filter(({ ok, fail, info }) => ok + fail + info > 0)
-  return {
-    kinds,
-    operations: kinds.reduce((sum, { ok, fail, info }) => sum + ok + fail + info, 0),
-    ok: kinds.reduce((sum, { ok }) => sum + ok, 0),
-    /** Throughput up to the recovery phase or, without one, up to the last client event. */
-    okPerSecond: timed && last > first ? done / ((last - first) / 1e9) : 0,
-    /** Time of the last event of a client or of the nemesis. */
-    endNs: history.length === 0 ? 0 : time[history.length - 1]!,
-  }
+export const measureHistory = (history: History): HistoryMetrics => {
+  const kinds = [...countOperations(history).byF].map(([f, { latenciesMs, ...counts }]) => ({
+    f,
+    ...counts,
+    latency: latenciesMs.length > 0 ? quantiles(latenciesMs) : undefined,
+  }))
+  return sumUp(kinds, measureOkPerSecond(history) ?? 0, history.columns.time[history.length - 1] ?? 0)
+}
+
+/** Reads the same numbers from a verdict, for a run whose history is gone. */
+export const readStoredMetrics = ({ checkers }: VerdictRecord): HistoryMetrics => {
+  const stats = checkers.stats?.stats ?? {}
+  const read = (name: string): number => Number(stats[name] ?? 0)
+  const fs = Object.keys(stats).flatMap((name) => (name.startsWith('ok.') ? name.slice('ok.'.length) : []))
+  const kinds = fs.map((f) => {
+    const [p50, p99, max] = ['p50', 'p99', 'max'].map((name) => read(`latencyMs.${f}.${name}`))
+    const latency = `latencyMs.${f}.max` in stats ? { p50: p50!, p99: p99!, max: max! } : undefined
+    return { f, ok: read(`ok.${f}`), fail: read(`fail.${f}`), info: read(`info.${f}`), latency }
+  })
+  return sumUp(kinds, read('okPerSecond'), 0)
 }
 
 const quantiles = (latencies: readonly number[]) => {

@@ -16,8 +16,6 @@ export interface NodeSeries {
   readonly nodes: readonly { readonly name: string; readonly values: readonly (number | null)[] }[]
 }
 
-const NODES_MAX = 12
-
 const toSeconds = (ns: number): number => Number((ns / 1e9).toFixed(3))
 
 /**
@@ -38,7 +36,7 @@ export const clockOffsets = (history: History, limit: number): NodeSeries | unde
   )
   return {
     x: groups.map(([first]) => toSeconds(first!.time)),
-    nodes: names.slice(0, NODES_MAX).map((name) => ({
+    nodes: names.map((name) => ({
       name: printableLine(name, 40),
       values: groups.map((group) => furthest(group.map(({ offsets }) => offsets.get(name)))),
     })),
@@ -88,9 +86,7 @@ export const buildConvergenceSeries = (
   const convergenceMs = checkers.eventual?.stats?.convergenceMs
   return {
     x,
-    nodes: names
-      .slice(0, NODES_MAX)
-      .map((name, number) => ({ name: printableLine(name, 40), values: values[number]! })),
+    nodes: names.map((name, number) => ({ name: printableLine(name, 40), values: values[number]! })),
     ...(restS === undefined ? {} : { restS }),
     ...(restS === undefined || typeof convergenceMs !== 'number' ? {} : { agreedS: restS + convergenceMs / 1e3 }),
   }

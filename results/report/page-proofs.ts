@@ -5,6 +5,7 @@
  */
 import type { History } from '../../checkers/core/history/history.ts'
 import type { FoundAnomaly, VerdictRecord } from '../run.ts'
+import { Cuts } from './cuts.ts'
 import { type Drawing, layOutProof } from './drawing.ts'
 import { buildCycleGraph, findMarkedOperation, type Graph } from './graph.ts'
 import { buildPrefixView } from './partial-view.ts'
@@ -13,7 +14,7 @@ import { describeProofContext } from './proof-context.ts'
 import type { RunEvents } from './run-events.ts'
 import { buildSessionViews } from './session-view.ts'
 import { listSentStatements } from './statements.ts'
-import { countLeadingSpaces, formatCount, printableLine } from './text.ts'
+import { countLeadingSpaces, formatCount, keepFirstLines, printableLine } from './text.ts'
 
 export type PageProof = ReturnType<typeof pageProof>
 
@@ -27,11 +28,13 @@ export const pageProofs = (
   { anomalies, witness, placement }: VerdictRecord,
   events: RunEvents,
   replayCommand?: string,
+  cuts = new Cuts(),
 ) => {
   const partial = witness?.valid === false ? witness.partial : undefined
   const view = (anomaly: FoundAnomaly) => pageProof(history, anomaly, events, { stuck: partial?.stuck, replayCommand })
-  const shown = anomalies.slice(0, PROOFS_MAX)
+  const shown = cuts.keep(anomalies, PROOFS_MAX, 'anomalies', 'proof')
   const shownOperations = new Set(shown.map(({ ops }) => ops.join()))
+  const others = placement?.anomalies.filter(({ ops }) => !shownOperations.has(ops.join())) ?? []
   return {
     proofs: omitRepeatedContext(shown.map(view)),
     partial: partial && buildPrefixView(history, partial),
@@ -40,9 +43,8 @@ export const pageProofs = (
       strongest: printableLine(placement.strongest),
       weakestBroken: printableLine(placement.weakestBroken),
       undecided: printableLine(placement.undecided ?? ''),
-      proofs: placement.anomalies
-        .filter(({ ops }) => !shownOperations.has(ops.join()))
-        .slice(0, PROOFS_MAX)
+      proofs: cuts
+        .keep(others, PROOFS_MAX, 'proofs of consistency levels', 'proof')
         .map((anomaly) => view({ ...anomaly, checker: 'spectrum' })),
     },
   }
@@ -96,11 +98,13 @@ const pageProof = (
     /** The reason for each edge, if there is no graph to show them. */
     order:
       cycle === undefined
-        ? edges
-            .slice(0, LINES_MAX)
-            .map(({ why, relation }) => `${printableLine(why, 1000)} (${printableLine(relation, 24)})`)
+        ? keepFirstLines(
+            edges.map(({ why, relation }) => `${printableLine(why, 1000)} (${printableLine(relation, 24)})`),
+            LINES_MAX,
+            'step',
+          )
         : [],
-    reasoning: reasoning.slice(0, ELEMENTS_MAX).map((step) => ({
+    reasoning: keepFirstLines(reasoning, ELEMENTS_MAX, 'step').map((step) => ({
       text: printableLine(step.trimStart(), 1000),
       indent: countLeadingSpaces(step),
     })),
@@ -111,8 +115,12 @@ const pageProof = (
     context: {
       heading: quiet ?? (faults.length > 0 ? heading : ''),
       texts: [
-        ...faults.slice(0, LINES_MAX).map(({ says, evidence }) => `${says}: ${evidence}`),
-        ...leaderChanges.slice(0, LINES_MAX),
+        ...keepFirstLines(
+          faults.map(({ says, evidence }) => `${says}: ${evidence}`),
+          LINES_MAX,
+          'fault',
+        ),
+        ...keepFirstLines(leaderChanges, LINES_MAX, 'leader change'),
       ],
     },
   }

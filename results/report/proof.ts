@@ -51,7 +51,10 @@ export const buildProof = (
     const view = isOfTest
       ? actionView(history, operation, width)
       : operationView(history, operation, width, findProofRelevantParts(operation, shown, anomaly))
-    const element = view.index === wrong?.invoke.index ? pointAtElement(operation, all, anomaly) : undefined
+    if (view.index !== wrong?.invoke.index) return view
+    // A result of null is left out as a rule, but here it is the wrong answer.
+    if (hasNullResult(operation)) return { ...view, value: formatNullResult(operation, width), shortValue: undefined }
+    const element = pointAtElement(operation, all, anomaly)
     return element === undefined ? view : { ...view, value: element, shortValue: element }
   })
   // An anomaly such as a crash has a time instead of operations.
@@ -143,6 +146,13 @@ export const operationAt = (history: History, index: number): Operation | undefi
   return type === 'invoke' && process !== 'nemesis' ? history.operation(place) : undefined
 }
 
+const hasNullResult = ({ outcome, completion }: Pick<Operation, 'outcome' | 'completion'>): boolean =>
+  outcome === 'ok' && completion!.value == null
+
+/** The input alone would look like the result. */
+const formatNullResult = ({ invoke }: Pick<Operation, 'invoke'>, width: number): string =>
+  invoke.value == null ? 'null' : `${formatValue(invoke.value, width)} → null`
+
 /** Formats an operation, truncating its value to about `width` characters. */
 export const operationView = (
   history: History,
@@ -155,7 +165,10 @@ export const operationView = (
   f: printableLine(invoke.f, 48),
   key: invoke.key === undefined ? '' : printableLine(String(invoke.key), 24),
   // A read is invoked with null; a write may complete without a value.
-  value: valueText(invoke.f, completion?.value ?? invoke.value, width, focus),
+  value:
+    READ.test(invoke.f) && hasNullResult({ outcome, completion })
+      ? formatNullResult({ invoke }, width)
+      : valueText(invoke.f, completion?.value ?? invoke.value, width, focus),
   /** A transaction's value, shortened for the labels of drawings. Undefined for other operations. */
   shortValue: formatTransaction(completion?.value ?? invoke.value, LABEL_WIDTH, focus),
   outcome,
@@ -175,6 +188,7 @@ export const operationView = (
  */
 export const actionView = (history: History, operation: Operation, width: number): OperationView => {
   const { invoke, completion, outcome } = operation
+  if (READ.test(invoke.f) && hasNullResult(operation)) return operationView(history, operation, width)
   const result = outcome === 'ok' ? completion!.value : null
   // The answer to a step of a visit also lists the steps that it has used.
   const { $uses, ...answer } = Object(result)

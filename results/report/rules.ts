@@ -11,7 +11,7 @@ const PRECEDENCE: readonly JudgedRule['status'][] = ['broken', 'held', 'not-test
 
 /**
  * Merges the entries with the same sentence, such as those of each channel of a broadcast, or of each run of a hunt. It
- * keeps the highest count.
+ * keeps the highest count, which is a lower bound if the entries differ.
  */
 export const mergeRules = (rules: Iterable<JudgedRule>): readonly JudgedRule[] => {
   const merged = new Map<string, JudgedRule>()
@@ -19,7 +19,10 @@ export const mergeRules = (rules: Iterable<JudgedRule>): readonly JudgedRule[] =
     const known = merged.get(rule.says)
     const order = known && PRECEDENCE.indexOf(rule.status) - PRECEDENCE.indexOf(known.status)
     if (known === undefined || order! < 0) merged.set(rule.says, rule)
-    else if (order === 0 && (rule.tested ?? 0) > (known.tested ?? 0)) merged.set(rule.says, rule)
+    else if (order === 0 && rule.tested !== known.tested) {
+      const [fewer, more] = (rule.tested ?? 0) > (known.tested ?? 0) ? [known, rule] : [rule, known]
+      merged.set(rule.says, fewer.tested ? { ...more, isLowerBound: true } : more)
+    }
   }
   return [...merged.values()]
 }
@@ -40,13 +43,18 @@ export const ruleLabels = {
   'not-tested': 'not tested',
 } as const
 
+/** How often a rule was tested: `120`, or `at least 20,000`. */
+export const formatTimesTested = ({ tested = 0, isLowerBound }: JudgedRule): string =>
+  `${isLowerBound ? 'at least ' : ''}${formatCount(tested)}`
+
 /** The sentence of a rule, with its source if it is broken, and otherwise with what has tested it or would have. */
-export const describeRule = ({ says, source, situation, tested = 0, status }: JudgedRule): string => {
+export const describeRule = (rule: JudgedRule): string => {
+  const { says, source, situation, isLowerBound, status } = rule
   const detail = {
     broken: ` (${source})`,
-    held: ` (${formatCount(tested)}×)`,
+    held: ` (${formatTimesTested(rule)}×)`,
     undecided: '',
-    'not-tested': ` (needs ${situation})`,
+    'not-tested': ` (needs ${situation}${isLowerBound ? '; only a part of the history was searched for it' : ''})`,
   }[status]
   return printableLine(says + detail, 400)
 }

@@ -5,6 +5,7 @@
 import type { History } from '../../checkers/core/history/history.ts'
 import { type Episode, type Json, readEpisodes, readObservations } from '../../checkers/shared/fault-events.ts'
 import { readSkippedEpisodes } from '../../checkers/shared/idle-episodes.ts'
+import { readJepsenEpisodes } from './jepsen-faults.ts'
 import { readPowerLosses } from './power-losses.ts'
 import { formatSeconds, formatValue, pluralize, printableLine } from './text.ts'
 
@@ -40,7 +41,8 @@ export interface RunEvents {
 /** O(events). */
 export const readRunEvents = (history: History): RunEvents => {
   const endNs = history.length === 0 ? 0 : history.columns.time[history.length - 1]!
-  const faults = readEpisodes(history).map((episode) => faultView(episode, endNs))
+  const own = readEpisodes(history).map((episode) => faultView(episode, endNs))
+  const faults = own.length > 0 ? own : readJepsenFaults(history, endNs)
   const seen = readObservations(history)
   const skipped = readSkippedEpisodes(history).map(({ fault, episode, reason }) => ({
     name: faultName(fault, episode),
@@ -75,6 +77,12 @@ export const readRunEvents = (history: History): RunEvents => {
     ),
   }
 }
+
+const readJepsenFaults = (history: History, endNs: number): readonly FaultView[] =>
+  readJepsenEpisodes(history).map((episode) => {
+    const view = faultView(episode, episode.doneAt ?? endNs)
+    return view.nodes.length > 0 ? view : { ...view, targets: 'unnamed nodes' }
+  })
 
 /** Formats the number of leader changes: `2 leader changes`, or `leader changes unknown`. */
 export const countLeaderChanges = ({ leaders, leaderChanges, isLeaderInferred }: RunEvents): string =>

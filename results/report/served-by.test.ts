@@ -7,8 +7,12 @@ import { readHistoryFrom } from '../formats/read.ts'
 import { HistoryLog } from '../store.ts'
 import { createTestFolder } from '../testing/folders.ts'
 import { layOutProof } from './drawing.ts'
+import { chunkMessageLog } from './message-pieces.ts'
 import { buildProof } from './proof.ts'
+import { pageData } from './render/page-data.ts'
 import { readRunEvents } from './run-events.ts'
+import { sampleRun } from './sample.test-helper.ts'
+import { withServers } from './servers.ts'
 import { roundTripOperations } from './testing/operations.ts'
 
 const history = History.from([
@@ -43,4 +47,24 @@ test('a proof and its drawing name the node that served an operation, or else th
 test('the timeline names the same nodes as the proof', () => {
   const operations = roundTripOperations(history)
   expect([0, 1].map((place) => operations.facts(place).node)).toEqual(['r1', 'r3'])
+})
+
+test('after a redirect that only the messages show, the story, the proof and the timeline name the same node', () => {
+  const read = { process: 0, f: 'read', value: null, node: 'n2' }
+  const redirected = History.from([
+    { ...read, type: 'invoke', time: 1e9 },
+    { ...read, type: 'ok', value: 16, time: 1.003e9 },
+  ])
+  const log = '1.001000 n2 -> c10 (0.7 ms) error {"leader":"n1"}\n1.003000 n1 -> c11 (0.7 ms) read_ok {"value":16}\n'
+  const { run, verdict } = sampleRun('register', { seconds: 1 })
+  const input = {
+    run: { ...run, schedule: { ...run.schedule, calls: [] } },
+    verdict: { ...verdict, anomalies: [{ checker: 'linearizable', type: 'stale-read', summary: 'stale', ops: [0] }] },
+    history: redirected,
+    messages: chunkMessageLog(Buffer.from(log)),
+  }
+  const { story, proofs } = pageData(input)
+  expect(story!.rows.at(-1)!.text).toContain('process 0 at n1:')
+  expect([proofs[0]!.operations[0]!.node, proofs[0]!.drawing!.lanes]).toEqual(['n1', ['n1, process 0']])
+  expect(roundTripOperations(withServers(input).history).facts(0).node).toBe('n1')
 })

@@ -187,6 +187,18 @@ export class History<C extends Call = Call> implements Iterable<HistoryEvent<C>>
     return part
   }
 
+  /** Returns a copy in which the events at these positions have a `servedBy`. */
+  withServers(servers: ReadonlyMap<number, string>): History<C> {
+    const { length, columns, fs, keys, node, errors } = this
+    const servedBy = new NameColumnBuilder()
+    for (let position = 0; position < length; position++)
+      servedBy.set(position, servers.get(position) ?? this.servedBy.at(position))
+    const copy = new History<C>(length, columns, fs, keys, node, servedBy.build(length), errors)
+    copy.hasTimes = this.timed
+    copy.hasRealTime = this.hasRealTime
+    return copy
+  }
+
   /** Iterates over all events in order. Checkers read `columns` instead, which is faster. */
   *[Symbol.iterator](): IterableIterator<HistoryEvent<C>> {
     for (let position = 0; position < this.length; position++) yield this.event(position)

@@ -21,6 +21,11 @@ const Page = () => {
         shows === undefined || shows(data) ? (
           <section id={id} key={id}>
             {title === undefined ? null : <h2>{title}</h2>}
+            {page.cuts[id]?.map((text) => (
+              <p class="quiet cut" key={text}>
+                {text}
+              </p>
+            ))}
             <Panel data={data} view={view} />
           </section>
         ) : null,

@@ -24,9 +24,10 @@ import { formatOutcomeRows, listPerformanceFigures, outcomeTableHeaders } from '
 import { MESSAGE_LOG } from '../message-lines.ts'
 import { listBrokenRules, listRuleTexts, ruleLabels } from '../rules.ts'
 import { countLeaderChanges, type FaultView } from '../run-events.ts'
+import { withServers } from '../servers.ts'
 import { buildStory, type Evidence } from '../story/story.ts'
 import { joinBlocks, textTable, wrap } from '../terminal.ts'
-import { formatCount, formatDuration, pluralize, printableLine } from '../text.ts'
+import { formatCount, formatDuration, formatRate, keepFirstLines, pluralize, printableLine } from '../text.ts'
 import {
   buildConsoleProof,
   contextLines,
@@ -60,7 +61,8 @@ const QUOTED_MAX = 60
 const QUOTED_WIDTH = 240
 
 /** The report as text, without a newline at its end. Colours follow chalk's level, hence NO_COLOR. */
-export const consoleReport = (report: ConsoleReport): string => {
+export const consoleReport = (given: ConsoleReport): string => {
+  const report = withServers(given)
   const { run, verdict, history, folder, reportPath } = report
   const findings = buildReportInput(run, verdict, history)
   const { sentence } = headline(findings)
@@ -106,10 +108,11 @@ export const consoleReport = (report: ConsoleReport): string => {
 }
 
 const quotedLogLines = ({ reasons }: VerdictRecord): readonly string[] =>
-  reasons
-    .flatMap(({ log = [] }) => log)
-    .slice(0, QUOTED_MAX)
-    .map((text) => `  ${printableLine(text, QUOTED_WIDTH)}`)
+  keepFirstLines(
+    reasons.flatMap(({ log = [] }) => log),
+    QUOTED_MAX,
+    'line',
+  ).map((text) => `  ${printableLine(text, QUOTED_WIDTH)}`)
 
 const summaryLines = (findings: ReportInput): readonly string[] => {
   const { run, verdict } = findings
@@ -147,16 +150,15 @@ const describeRun = (run: RunRecord): string => {
 }
 
 const numberLines = (findings: ReportInput): readonly string[] => {
-  const { measures, events, verdict } = findings
-  const { faults, skipped, recoveryMs } = events
-  const installed = faults.filter((fault) => fault.installed)
-  const planned = faults.length + skipped.length
-  const isKnown = hasFaultRecords(findings)
-  const speed = Math.round(measures.okPerSecond)
+  const { measures, events, verdict, faultCounts } = findings
+  const { faults, recoveryMs } = events
+  const { installed = 0, planned = 0 } = faultCounts ?? {}
+  const isKnown = faultCounts !== undefined
+  const names = countNames(faults.filter((fault) => fault.installed))
   const facts = [
-    ...(speed === 0 && !isKnown ? [] : [`${formatCount(speed)} ok operations a second`]),
+    ...(measures.okPerSecond === 0 && !isKnown ? [] : [`${formatRate(measures.okPerSecond)} ok operations a second`]),
     ...(planned > 0
-      ? [`${formatCount(installed.length)} of ${pluralize(planned, 'fault')} installed${countNames(installed)}`]
+      ? [`${formatCount(installed)} of ${pluralize(planned, 'fault')} installed${names}`]
       : isKnown
         ? ['no faults']
         : []),
@@ -225,6 +227,5 @@ const noteTexts = (findings: ReportInput): readonly string[] => {
   // Put the note about the kind of cluster first, so that nobody mistakes a simulation for the real system.
   const cluster = run?.environment.cluster
   if (cluster !== undefined) notes.unshift(`the cluster was ${printableLine(cluster, 60)}`)
-  const more = notes.length - NOTES_MAX
-  return more <= 0 ? notes : [...notes.slice(0, NOTES_MAX), `and ${pluralize(more, 'more note')}`]
+  return keepFirstLines(notes, NOTES_MAX, 'note')
 }

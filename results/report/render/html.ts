@@ -8,12 +8,14 @@ import { checkInlineCode, contentPolicy, htmlPage } from '../html-page.ts'
 import { operationBlocks } from '../operations/encode.ts'
 import type { PageFiles } from '../page-build.ts'
 import { pageFiles } from '../page-files.ts'
+import { withServers } from '../servers.ts'
 import { type PageInput, pageData } from './page-data.ts'
 
 export const reportPolicy = (files: PageFiles): string => contentPolicy(files, ['worker-src blob:'])
 
 /** Renders the report of a run, which may still be in progress. O(events); under 40 MB for a million operations. */
-export const htmlReport = async (input: PageInput): Promise<string> => {
+export const htmlReport = async (given: PageInput): Promise<string> => {
+  const input = withServers(given)
   const files = await pageFiles()
   const policy = reportPolicy(files)
   const operations = operationBlocks(input.history)

@@ -11,7 +11,7 @@ import { listSentStatements } from '../statements.ts'
 import { describeActor, describeRow, describeStory, type Story, type StoryRow } from '../story/story-text.ts'
 import { shortenAroundTerms } from '../story/terms.ts'
 import { findOutputWidth, textTable, wrap, wrapHard } from '../terminal.ts'
-import { countLeadingSpaces, formatCount, formatSeconds, pluralize, printableLine } from '../text.ts'
+import { countLeadingSpaces, formatCount, formatSeconds, keepFirstLines, pluralize, printableLine } from '../text.ts'
 
 export const WIDTH = findOutputWidth()
 const LABEL_WIDTH = 11
@@ -92,7 +92,7 @@ export const contextLines = (found: Proof, isRecorded: boolean): readonly string
       .flatMap(({ says, evidence }) => [...indented(says, 2), ...indented(evidence, 4).map((text) => chalk.dim(text))]),
     ...(more > 0 ? [`  and ${pluralize(more, 'more fault')}`] : []),
     ...(quiet === undefined ? [] : wrap(quiet, WIDTH)),
-    ...leaderChanges.slice(0, FAULTS_MAX).flatMap((change) => wrap(change, WIDTH)),
+    ...keepFirstLines(leaderChanges, FAULTS_MAX, 'leader change').flatMap((change) => wrap(change, WIDTH)),
   ]
 }
 

@@ -10,11 +10,12 @@ import { formatPromise, headline } from '../headline.ts'
 import { buildProof, formatOperationCells, operationHeaders, type Proof } from '../proof.ts'
 import { describeProofContext } from '../proof-context.ts'
 import { listBrokenRules } from '../rules.ts'
+import { withServers } from '../servers.ts'
 import { listSentStatements } from '../statements.ts'
 import { buildStory } from '../story/story.ts'
 import { describeRow, describeStory } from '../story/story-text.ts'
 import { joinBlocks, textTable } from '../terminal.ts'
-import { formatSeconds, pluralize, printableLine } from '../text.ts'
+import { formatSeconds, keepFirstLines, pluralize, printableLine } from '../text.ts'
 import type { ConsoleReport } from './console.ts'
 
 const WIDTH = 160
@@ -40,12 +41,15 @@ const listProofLines = (proof: Proof): readonly string[] => {
     one.index === findMarkedOperation(proof) ? '← wrong' : '',
   ])
   const table = textTable([...operationHeaders, ''], rows, { width: WIDTH })
-  const reasoning = (proof.anomaly.reasoning ?? []).slice(0, 40).map((step) => printableLine(step))
-  return [...table.map(stripVTControlCharacters), ...reasoning]
+  const reasoning = keepFirstLines(proof.anomaly.reasoning ?? [], 40, 'step').map((step) => printableLine(step))
+  const left = proof.total - rows.length
+  const more = left > 0 ? [`and ${pluralize(left, 'more operation')}`] : []
+  return [...table.map(stripVTControlCharacters), ...more, ...reasoning]
 }
 
 /** Renders the first anomaly of a run. The verdict must have one. */
-export const markdownReport = (report: ConsoleReport & { readonly run: RunRecord }): string => {
+export const markdownReport = (given: ConsoleReport & { readonly run: RunRecord }): string => {
+  const report = withServers(given)
   const { run, verdict, history } = report
   const anomaly = verdict.anomalies[0]!
   const findings = buildReportInput(run, verdict, history)
@@ -78,7 +82,11 @@ export const markdownReport = (report: ConsoleReport & { readonly run: RunRecord
         ),
     toSection(
       heading,
-      faults.slice(0, 10).flatMap(({ says, evidence }) => [says, `  ${evidence}`]),
+      keepFirstLines(
+        faults.map(({ says, evidence }) => `${says}\n  ${evidence}`),
+        10,
+        'fault',
+      ).flatMap((text) => text.split('\n')),
     ),
     toSection('repeat it', [printableLine(run.command, 10_000)]),
   ])

@@ -4,19 +4,22 @@
  */
 import type { History } from '../../../checkers/core/history/history.ts'
 import type { LongestPrefix } from '../../../checkers/strong-consistency/linearizable/longest-prefix.ts'
+import { backendTraits } from '../../backends.ts'
 import { type BranchesRecord, describeBranches } from '../../branches.ts'
 import type { RunRecord, VerdictRecord } from '../../run.ts'
+import { Cuts } from '../cuts.ts'
 import { groupErrors } from '../errors.ts'
 import { buildFatePlot } from '../fates.ts'
-import { buildReportInput, hasFaultRecords, neverStarted, type ReportInput } from '../findings.ts'
+import { buildReportInput, neverStarted, type ReportInput } from '../findings.ts'
 import { buildVerdictOverview } from '../first-screen.ts'
 import { formatOutcomeRows, listPerformanceFigures, outcomeTableHeaders } from '../measure.ts'
 import { selectLastLogLines } from '../node-logs.ts'
-import { buildConvergenceSeries, clockOffsets } from '../node-series.ts'
+import { buildConvergenceSeries, clockOffsets, type NodeSeries } from '../node-series.ts'
 import { pageProofs } from '../page-proofs.ts'
 import { buildPlanView, environment, type Fact, listRunSettings } from '../plan-view.ts'
+import { withServers } from '../servers.ts'
 import { buildStory, type Evidence } from '../story/story.ts'
-import { formatCount, formatDuration, printableLine } from '../text.ts'
+import { formatCount, formatDuration, formatRate, printableLine } from '../text.ts'
 
 export type PageData = ReturnType<typeof pageData>
 
@@ -32,91 +35,112 @@ export interface PageInput extends Evidence {
   readonly branches?: BranchesRecord
 }
 
-const FAULTS_MAX = 1000
-const SIGHTINGS_MAX = 2000
+const FAULTS_MAX = 20_000
 const NODES_MAX = 50
 const VIOLATIONS_MAX = 100
 const VIOLATION_OPS_MAX = 200
 const POINTS_MAX = 500
+const LINES_MAX = 12
 const KINDS_MAX = 50
 const ERRORS_MAX = 100
 
 /** Computes everything that the page shows except the history itself. O(events). */
-export const pageData = (input: PageInput) => {
+export const pageData = (given: PageInput) => {
+  const input = withServers(given)
   const { run, verdict, history, logs = [], messages = [], replayCommand, branches } = input
   const findings = buildReportInput(run, verdict, history)
   const hasStarted = !neverStarted(findings)
-  const proofs = pageProofs(history, verdict, findings.events, replayCommand)
+  const cuts = new Cuts()
+  const proofs = pageProofs(history, verdict, findings.events, replayCommand, cuts)
   return {
     ...buildVerdictOverview(findings, selectLastLogLines(logs)),
     ...proofs,
     story: buildStory(findings, history, input, 150),
     branches: branches && {
       says: printableLine(describeBranches(branches), 400),
-      moments: branches.moments.slice(0, POINTS_MAX),
+      moments: cuts.keep(branches.moments, POINTS_MAX, 'moments', 'branches'),
     },
     /** Whether the run failed before its first client operation, which leaves nothing to draw. */
     neverStarted: !hasStarted,
+    lacksHistory: findings.lacksHistory,
     figures: hasStarted ? figures(findings, history) : [],
-    timeline: timelineData(history, findings),
+    timeline: timelineData(history, findings, cuts),
     /** Each node's clock offset over time. Undefined if no clock was sampled. */
-    clocks: clockOffsets(history, POINTS_MAX),
+    clocks: limitLines(clockOffsets(history, POINTS_MAX), 'clocks', cuts),
     /** The number of elements on each replica over time. Undefined if reads do not reveal it. */
-    replicas: buildConvergenceSeries(history, verdict, POINTS_MAX),
+    replicas: limitLines(buildConvergenceSeries(history, verdict, POINTS_MAX), 'replicas', cuts),
     /** The counts of kept and lost elements over time. Undefined if the workload does not add elements. */
     fates: buildFatePlot(history, verdict),
     kinds: {
       heads: outcomeTableHeaders,
-      rows: formatOutcomeRows(findings.measures).slice(0, KINDS_MAX),
+      rows: cuts.keep(formatOutcomeRows(findings.measures), KINDS_MAX, 'kinds of operations', 'operations'),
     },
-    errors: groupErrors(history).slice(0, ERRORS_MAX),
+    errors: cuts.keep(groupErrors(history), ERRORS_MAX, 'kinds of errors', 'errors'),
     /** Metadata of the node logs. The lines themselves are in the `logs` attachment. */
     logs: logs.map(({ lines, ...log }) => log),
     /** Whether the logs and the operations share a clock. If not, their times may differ by a second or two. */
     logsAligned: run?.clockOrigin !== undefined || run?.environment.cluster !== undefined,
     /** The start time, in ns, of each piece of the `messages` attachment. */
     messages: messages.map(({ fromNs }) => fromNs),
+    /** If a simulated run has no messages: how to get them. */
+    messagesAdvice:
+      hasStarted && !findings.lacksHistory && messages.length === 0 ? adviseOnMessages(findings) : undefined,
     plan: buildPlanView(run),
     settings: listRunSettings(run),
     environment: environment(run),
     stats: hasStarted ? checkerStats(verdict) : [],
+    /** For each panel, a sentence on each list that is cut. */
+    cuts: cuts.byPanel,
   }
 }
 
+const limitLines = <T extends NodeSeries>(series: T | undefined, noun: string, cuts: Cuts): T | undefined =>
+  series && { ...series, nodes: cuts.keep(series.nodes, LINES_MAX, noun, 'charts') }
+
+const adviseOnMessages = ({ run, verdict }: ReportInput): string | undefined => {
+  if (run === undefined || backendTraits[run.backend].runsProcesses || run.schedule.calls) return undefined
+  const how =
+    verdict.valid === false
+      ? `"npx schism shrink ${printableLine(run.id, 120)}" minimizes this one, and its report has them`
+      : 'To see those of another run, use --backend virtual-time'
+  return `A simulation records its messages only in a minimized run. ${how}.`
+}
+
 const figures = (findings: ReportInput, { timed }: History): readonly Fact[] => {
-  const { measures, events } = findings
-  const { faults, leaders, leaderChanges, recoveryMs } = events
-  const installed = faults.filter((fault) => fault.installed).length
+  const { measures, events, faultCounts, lacksHistory } = findings
+  const { leaders, leaderChanges, recoveryMs } = events
+  const { installed = 0, planned = 0 } = faultCounts ?? {}
   const changes = leaders.length > 0 ? formatCount(leaderChanges.length) : 'unknown'
+  const isCounted = !lacksHistory || measures.operations > 0
   return [
-    { name: 'operations', text: formatCount(measures.operations) },
-    ...(timed ? [{ name: 'ok per second', text: formatCount(Math.round(measures.okPerSecond)) }] : []),
-    ...(hasFaultRecords(findings)
-      ? [
+    ...(isCounted ? [{ name: 'operations', text: formatCount(measures.operations) }] : []),
+    ...((lacksHistory ? isCounted : timed) ? [{ name: 'ok per second', text: formatRate(measures.okPerSecond) }] : []),
+    ...(faultCounts === undefined
+      ? []
+      : [
           {
             name: 'faults installed',
-            text: faults.length === 0 ? 'none' : `${installed} of ${faults.length}`,
+            text: planned === 0 ? 'none' : `${formatCount(installed)} of ${formatCount(planned)}`,
           },
           { name: 'leader changes', text: changes },
-        ]
-      : []),
+        ]),
     ...listPerformanceFigures(findings.verdict),
     ...(recoveryMs === undefined ? [] : [{ name: 'recovery', text: formatDuration(recoveryMs) }]),
   ]
 }
 
-const timelineData = (history: History, { run, verdict, ...findings }: ReportInput) => {
+const timelineData = (history: History, { run, verdict, ...findings }: ReportInput, cuts: Cuts) => {
   const { faults, skipped, leaders, leaderChanges, phases } = findings.events
-  const { operations, endNs } = findings.measures
-  const [first] = history.operations()
-  const startNs = first?.invoke.time ?? 0
+  const { endNs } = findings.measures
+  const operations = findings.lacksHistory ? 0 : findings.measures.operations
+  const startNs = history.length === 0 ? 0 : history.columns.time[0]!
   const members = run?.members.map(({ name }) => printableLine(name, 40)) ?? []
   const others = [...faults.flatMap(({ nodes }) => nodes), ...leaders.flatMap((one) => one.leaders)]
   return {
-    faults: faults.slice(0, FAULTS_MAX),
-    skipped: skipped.slice(0, FAULTS_MAX),
-    leaders: leaders.slice(0, SIGHTINGS_MAX),
-    leaderChanges: leaderChanges.slice(0, FAULTS_MAX),
+    faults: cuts.keep(faults, FAULTS_MAX, 'faults', 'timeline', 'charts', 'faults'),
+    skipped: cuts.keep(skipped, FAULTS_MAX, 'faults that never began', 'faults'),
+    leaders: cuts.keep(leaders, FAULTS_MAX, 'reports of the leader', 'timeline'),
+    leaderChanges: cuts.keep(leaderChanges, FAULTS_MAX, 'leader changes', 'timeline', 'charts'),
     phases,
     operations,
     /**
@@ -126,17 +150,17 @@ const timelineData = (history: History, { run, verdict, ...findings }: ReportInp
     isTimed: history.timed,
     endNs,
     /**
-     * Where the time axis starts: at the first operation, because a cluster may take minutes to start. It is 0 if the
-     * first operation falls within the first 1 % of the run.
+     * Where the time axis starts: at the first event, because a cluster may take minutes to start. It is 0 if the
+     * first event falls within the first 1 % of the run.
      */
     startNs: startNs < endNs / 100 ? 0 : startNs,
-    nodes: [...new Set([...members, ...others.toSorted()])].slice(0, NODES_MAX),
+    nodes: cuts.keep([...new Set([...members, ...others.toSorted()])], NODES_MAX, 'nodes', 'timeline'),
     /** The number of client threads, if known. After an info, a thread continues as a new process. */
     threads: run?.concurrency,
     /** Some operations of each violation, by the `index` of their invocations. */
-    violations: verdict.anomalies.slice(0, VIOLATIONS_MAX).map(({ type, ops }) => ({
+    violations: cuts.keep(verdict.anomalies, VIOLATIONS_MAX, 'anomalies', 'timeline').map(({ type, ops }) => ({
       type: printableLine(type, 60),
-      ops: ops.slice(0, VIOLATION_OPS_MAX),
+      ops: cuts.keep(ops, VIOLATION_OPS_MAX, `operations that prove ${printableLine(type, 60)}`, 'timeline'),
     })),
     /** The model's state before and after each operation, where the checker recorded it. */
     states: verdict.witness?.valid === false ? knownStates(verdict.witness.partial) : [],

@@ -14,6 +14,7 @@ import { buildReportInput, describeSystem, hasFaultRecords, type ReportInput } f
 import { collectVerdictNotes } from '../first-screen.ts'
 import { listFindingSummaries } from '../headline.ts'
 import { listBrokenRules } from '../rules.ts'
+import { withServers } from '../servers.ts'
 import { buildStory } from '../story/story.ts'
 import { joinBlocks, wrapHard } from '../terminal.ts'
 import { pluralize, printableLine } from '../text.ts'
@@ -110,7 +111,8 @@ const noteLines = (findings: ReportInput): readonly (readonly string[])[] => [
 ]
 
 /** Undefined unless the verdict has an anomaly. */
-export const screenReport = (report: ConsoleReport): Screen | undefined => {
+export const screenReport = (given: ConsoleReport): Screen | undefined => {
+  const report = withServers(given)
   const { run, verdict, history, folder, reportPath } = report
   if (verdict.anomalies.length === 0) return undefined
   const findings = buildReportInput(run, verdict, history)

@@ -2,7 +2,7 @@
 import type { FoundAnomaly } from '../../run.ts'
 import type { OperationView } from '../proof.ts'
 import type { FaultView, LeaderChange } from '../run-events.ts'
-import { formatDuration, formatList, formatSeconds } from '../text.ts'
+import { formatDuration, formatList, formatSeconds, printableLine } from '../text.ts'
 import type { Step } from './steps.ts'
 import type { StoryRow } from './story-text.ts'
 
@@ -40,5 +40,10 @@ export const toLeaderRow = ({ timeNs, to }: LeaderChange): StoryRow => ({
   text: `${formatList(to)} ${to.length === 1 ? 'now leads' : 'now claim to lead'}`,
 })
 
-export const toCrashRows = ({ type, node, time }: FoundAnomaly): readonly StoryRow[] =>
-  type === 'crash' && time !== undefined ? [{ at: time, kind: 'wrong', from: '', text: `${node} crashes` }] : []
+/** An anomaly that no operation shows, such as a crash or a failed assertion, is the wrong row itself. */
+export const toFailureRows = ({ type, ops, node = 'a node', time, summary }: FoundAnomaly): readonly StoryRow[] => {
+  if (time === undefined || (type !== 'crash' && ops.length > 0)) return []
+  return [
+    { at: time, kind: 'wrong', from: '', text: printableLine(type === 'crash' ? `${node} crashes` : summary, 200) },
+  ]
+}

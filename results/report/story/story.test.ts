@@ -302,3 +302,13 @@ test('the story of a whole run has its planned calls, and not those of its warm 
     'read',
   ])
 })
+
+test('a failure without operations is the wrong row of its story, and a story without rows is not told', () => {
+  const minimized = { ...run, schedule: { ...run.schedule, calls: [] } }
+  const quiet = History.from([{ type: 'info', process: 'nemesis', f: 'observe', value: {}, time: 9e9 }])
+  const failure = { checker: 'run-assertions', type: 'assertion', summary: 'n1 failed an assertion', ops: [] }
+  const [timed, untimed] = [{ ...failure, time: 8e9 }, failure].map((one) =>
+    buildStory(buildReportInput(minimized, { ...verdict, anomalies: [one] }, quiet), quiet, {}, 80),
+  )
+  expect([timed!.rows.map(describeRow), untimed]).toEqual([['n1 failed an assertion ← wrong'], undefined])
+})

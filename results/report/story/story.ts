@@ -12,10 +12,9 @@ import { isClient } from '../message-lines.ts'
 import type { MessageLogChunk } from '../message-pieces.ts'
 import { actionView, buildProof, type OperationView, operationAt, operationView, type Proof } from '../proof.ts'
 import type { FaultView } from '../run-events.ts'
-import { printableLine } from '../text.ts'
 import { selectCrashLines } from './crash-lines.ts'
 import { findHitRequest, findRepetition, markLostWrites, weighEffects } from './effects.ts'
-import { toCallRow, toCrashRows, toFaultRow, toLeaderRow } from './frame.ts'
+import { toCallRow, toFailureRows, toFaultRow, toLeaderRow } from './frame.ts'
 import { compareRuns } from './passing.ts'
 import { type FocusCall, findRoutine, rankSteps } from './relevance.ts'
 import { type Entry, toPlainJson, toRows } from './rows.ts'
@@ -127,7 +126,7 @@ const analyze = (anomaly: FoundAnomaly, input: ReportInput, history: History, ev
   const isRoutine = findRoutine(all, span[0])
   const comparison = compareRuns({ steps, faults, span, isRoutine }, evidence)
   const frame = [
-    ...calls.map((call) => ({ row: toCallRow(withServer(call, steps), call.index === findMarkedOperation(proof)) })),
+    ...calls.map((call) => ({ row: toCallRow(call, call.index === findMarkedOperation(proof)) })),
     ...faults.map((fault) => ({
       row: toFaultRow(fault, findHitRequest(fault, steps)),
       ...(fault === comparison?.fault && { comparison }),
@@ -135,7 +134,7 @@ const analyze = (anomaly: FoundAnomaly, input: ReportInput, history: History, ev
     ...pickNearest(proof.leaderChanges, ({ timeNs }) => timeNs, proof, LEADERS_MAX).map((change) => ({
       row: toLeaderRow(change),
     })),
-    ...toCrashRows(anomaly).map((row) => ({ row })),
+    ...toFailureRows(anomaly).map((row) => ({ row })),
   ].filter(({ row }) => row.at <= span[1])
   const focus = {
     terms: weights,
@@ -168,7 +167,7 @@ const analyze = (anomaly: FoundAnomaly, input: ReportInput, history: History, ev
     entries: [...frame, ...chosen.map((step) => ({ step, ...(step === parting && { comparison: comparison! }) }))],
     omitted: steps.filter((step) => isTold(step) && !chosen.includes(step)).length,
     terms,
-    isWorthTelling: chosen.length > 0 || isWholeRun,
+    isWorthTelling: chosen.length > 0 || (isWholeRun && frame.length > 0),
   }
 }
 
@@ -200,15 +199,6 @@ const chooseSteps = (
     if (toRows([...frame, ...more.map((one) => ({ step: one }))], () => '').length <= room) chosen = more
   }
   return chosen
-}
-
-/** A client may follow a redirect. The node that has answered matters more than the one that it has asked first. */
-const withServer = (call: OperationView, steps: readonly Step[]): OperationView => {
-  const answers = steps.filter(({ to = '', at }) => isClient(to) && Math.abs(at - (call.toNs ?? -1)) < ROUNDING_NS)
-  const [server, ...others] = new Set(answers.map(({ from }) => from))
-  return call.outcome === 'ok' && server !== undefined && others.length === 0
-    ? { ...call, node: printableLine(server, 24) }
-    : call
 }
 
 /** A call without an input is mostly a read. It shows the harm, and seldom causes it. */

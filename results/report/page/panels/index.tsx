@@ -13,7 +13,7 @@ import { Messages } from './messages.tsx'
 import { Proofs } from './proofs.tsx'
 import { Verdict } from './verdict.tsx'
 
-const hasStarted: Panel['shows'] = ({ page }) => !page.neverStarted
+const hasHistory: Panel['shows'] = ({ page }) => !page.neverStarted && !page.lacksHistory
 
 const RULE_HEADS = ['result', 'rule', 'tested by', 'times', 'source']
 
@@ -26,19 +26,24 @@ export const panels: readonly Panel[] = [
     Panel: Branches,
     shows: ({ page }) => page.branches !== undefined,
   },
-  { id: 'timeline', title: 'Timeline', Panel: Timeline, shows: hasStarted },
+  { id: 'timeline', title: 'Timeline', Panel: Timeline, shows: hasHistory },
   {
     id: 'messages',
     title: 'Messages',
-    Panel: Messages,
-    shows: ({ page }) => page.messages.length > 0,
+    Panel: (props) =>
+      props.data.page.messages.length > 0 ? (
+        <Messages {...props} />
+      ) : (
+        <p class="quiet">{props.data.page.messagesAdvice}</p>
+      ),
+    shows: ({ page }) => page.messages.length > 0 || page.messagesAdvice !== undefined,
   },
   { id: 'logs', title: 'Node logs', Panel: Logs, shows: ({ page }) => page.logs.length > 0 },
   {
     id: 'charts',
     title: 'Charts',
     Panel: Charts,
-    shows: ({ page }) => !page.neverStarted && page.timeline.isTimed,
+    shows: ({ page }) => !page.neverStarted && !page.lacksHistory && page.timeline.isTimed,
   },
   {
     id: 'fates',
@@ -52,13 +57,13 @@ export const panels: readonly Panel[] = [
     Panel: ({ data }) => <Table heads={RULE_HEADS} rows={data.page.rules} />,
     shows: ({ page }) => page.rules.length > 0,
   },
-  { id: 'errors', title: 'Errors', Panel: Errors, shows: hasStarted },
-  { id: 'faults', title: 'Faults', Panel: Faults, shows: hasStarted },
+  { id: 'errors', title: 'Errors', Panel: Errors, shows: hasHistory },
+  { id: 'faults', title: 'Faults', Panel: Faults, shows: hasHistory },
   {
     id: 'operations',
     title: 'Operations by kind',
     Panel: ({ data }) => <Table {...data.page.kinds} />,
-    shows: hasStarted,
+    shows: ({ page }) => !page.neverStarted,
   },
   { id: 'facts', title: 'Run settings', Panel: Facts },
 ]

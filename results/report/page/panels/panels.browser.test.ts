@@ -73,7 +73,7 @@ describe('the report of a Redis run that lost acknowledged writes', () => {
   })
 
   test.each([800, 1280, 1920])(
-    'has the fate chart and the fault on a first screen %d px wide, and does not cut off the contradicting read',
+    'has the fault, the wrong read and the command on a first screen %d px wide, and does not cut off the read',
     async (width) => {
       await page.setViewportSize({ width, height: 900 })
       const boxOf = async (what: string) => (await page.locator(what).boundingBox())!
@@ -86,8 +86,8 @@ describe('the report of a Redis run that lost acknowledged writes', () => {
           return [cross, name].every((box) => box.x + box.width <= right)
         }, pollOptions)
         .toBe(true)
-      const chart = await boxOf('#verdict #fate-plot')
-      expect(chart.y + chart.height).toBeLessThan(900)
+      for (const what of ['.story .wrong', '.command'])
+        expect((await boxOf(`#verdict ${what}`)).y, what).toBeLessThan(900)
       expect((await boxOf('#verdict .story :text("partition #1 on r1")')).y).toBeLessThan(900)
       expect(await page.textContent('#verdict .contradicts .bar-name')).toBe('read without 218')
       await page.setViewportSize({ width: 1200, height: 900 })

@@ -53,9 +53,6 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
       </h1>
       {isSettled ? null : reasons}
       <FactList class="claims" facts={claims.filter(({ text }) => text !== undefined)} />
-      {page.fates !== undefined && page.timeline.isTimed && showsLoss(page) ? (
-        <FateChart timeline={page.timeline} view={view} fates={page.fates} height={150} />
-      ) : null}
       {isStoryFirst ? cause : null}
       {drawn === undefined ? null : (
         <figure class="evidence">
@@ -89,6 +86,9 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
       {/* A crash has no operations to draw, but its faults still belong on the first screen. */}
       {proof === undefined || drawn !== undefined ? null : <ProofContext {...proof.context} />}
       {isStoryFirst ? null : cause}
+      {page.fates !== undefined && page.timeline.isTimed && showsLoss(page) ? (
+        <FateChart timeline={page.timeline} view={view} fates={page.fates} height={150} />
+      ) : null}
       <FactList class="figures" facts={figures} />
       {isSettled ? reasons : null}
       {excuses.length === 0 ? null : (
@@ -105,7 +105,7 @@ const listIfAny = (texts: readonly string[]) => (texts.length === 0 ? undefined 
 
 type Page = PanelProps['data']['page']
 
-/** Whether elements were lost, in which case the first screen includes the chart of element fates. */
+/** Whether elements were lost, in which case the verdict ends with the chart of element fates. */
 export const showsLoss = ({ outcome, fates }: Page): boolean =>
   outcome === 'violation' && fates !== undefined && fates.totals.lost + fates.totals.divergent > 0
 

@@ -1,7 +1,7 @@
 /** The details panel for the selected operation or fault. */
 import type { TimelineData } from '../../render/page-data.ts'
 import type { FaultView } from '../../run-events.ts'
-import { formatCount, formatDuration, formatSeconds, printableLine } from '../../text.ts'
+import { formatCount, formatDuration, formatSeconds, pluralize, printableLine } from '../../text.ts'
 import { FactList, OutcomeIcon } from '../elements.tsx'
 import { describeWithEvidence } from './describe.ts'
 import type { Scene } from './scene.ts'
@@ -56,6 +56,9 @@ export const OperationDetails = ({ scene, place, onFault }: OperationDetailsProp
                 <bdi>{describeWithEvidence(fault).join('; ')}</bdi>
               </li>
             ))}
+            {active.length > FAULTS_MAX ? (
+              <li>{`and ${pluralize(active.length - FAULTS_MAX, 'more fault')}`}</li>
+            ) : null}
           </ul>
         </div>
       )}
