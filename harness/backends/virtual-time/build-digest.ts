@@ -7,9 +7,11 @@ import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { basename, delimiter, isAbsolute, join, resolve } from 'node:path'
 import { computeDigest } from '../../base/digest.ts'
 import { collectErrorMessages } from '../../base/errors.ts'
+import { isFile } from '../../base/platform.ts'
 import { isGitHistory } from '../shared/git-history.ts'
 import { isWithin, listOutermost } from '../shared/maelstrom/project.ts'
 import { hasOnlyOwnOutput } from '../shared/own-output.ts'
+import { listLibraries, SHARED_OBJECT } from './in-engine/libraries.ts'
 import { findOnHost, PROJECT_FOLDER, type ProgramSandbox } from './program-sandbox.ts'
 
 const MAX_FILES = 200_000
@@ -25,9 +27,11 @@ interface Walk {
   readonly hasQuickPackages?: boolean
   /** If set, nothing is read, and the walk ends at this depth. */
   readonly maxDepth?: number
+  /** Gets each file that is read, and may be a program or a plug-in. */
+  readonly onProgram?: (path: string) => void
 }
 
-const digestTrees = (roots: readonly string[], { hasQuickPackages, maxDepth }: Walk = {}): string => {
+const digestTrees = (roots: readonly string[], { hasQuickPackages, maxDepth, onProgram }: Walk = {}): string => {
   const hash = createHash('sha256')
   const folders = new Set<string>()
   let files = 0
@@ -36,6 +40,7 @@ const digestTrees = (roots: readonly string[], { hasQuickPackages, maxDepth }: W
     if (++files > MAX_FILES) throw new Error('too many files')
     if (status === undefined || (depth > 0 && (isGitHistory(path) || hasOnlyOwnOutput(path, status)))) return
     if (!status.isDirectory() || depth === maxDepth) {
+      if (isRead && status.isFile() && (status.mode & 0o111 || SHARED_OBJECT.test(path))) onProgram?.(path)
       hash.update(`${path} ${status.mode} ${status.size} `)
       hash.update(isRead && status.isFile() && status.size <= MAX_READ_BYTES ? readFileSync(path) : `${status.ctimeMs}`)
       return
@@ -53,7 +58,7 @@ const digestTrees = (roots: readonly string[], { hasQuickPackages, maxDepth }: W
   return hash.digest('hex')
 }
 
-/** A program may read its project, its working folder, the given paths and the installed packages. */
+/** A program may read its project, its working folder, the given paths, its libraries and the installed packages. */
 const digestSandbox = ({ argv, folder, variables, mounts }: ProgramSandbox): string => {
   const toHostPath = (path: string): string => findOnHost(mounts, path)
   const roots = listOutermost([PROJECT_FOLDER, folder].map(toHostPath))
@@ -68,9 +73,13 @@ const digestSandbox = ({ argv, folder, variables, mounts }: ProgramSandbox): str
   const isOutside = (path: string): boolean => isAbsolute(path) && !roots.some((root) => isWithin(root, path))
   const commands = [...PATH.split(delimiter), '/usr/local/bin', join(HOME, '.local/bin')].filter(isAbsolute)
   const installed = commands.flatMap((bin) => [bin, join(bin, '../lib')])
-  const own = digestTrees(roots, { hasQuickPackages: true })
+  const programs = paths.filter(isFile)
+  const own = digestTrees(roots, { hasQuickPackages: true, onProgram: (path) => programs.push(path) })
+  // A library may load those beside it, so its whole folder counts.
+  const libraries = listLibraries(programs.map((path) => realpathSync.native(path))).map((path) => resolve(path, '..'))
   return (
     own +
+    digestTrees([...new Set(libraries)].filter(isOutside), { maxDepth: 1 }) +
     digestTrees(given.filter(isOutside), { maxDepth: GIVEN_DEPTH }) +
     digestTrees(installed, { maxDepth: PACKAGE_DEPTH })
   )

@@ -259,6 +259,15 @@ services:
   expect(refusal(() => resolveImage(file, 'loop'))).toMatch(/loop is built from itself/)
 })
 
+test("a Dockerfile that names another service's image gets the present build of it", () => {
+  const file = compose(`services:
+  base: {image: shop/base, build: {dockerfile_inline: FROM shop/base}}
+  app: {build: {dockerfile_inline: "ARG B\\nFROM $$B", args: {B: "shop/base:latest"}}}`)
+  const base = resolveImage(file, 'base')
+  expect(base.build.contexts).toBeUndefined()
+  expect(resolveImage(file, 'app').build.contexts).toEqual({ 'shop/base': base })
+})
+
 test('with COMPOSE_COMPATIBILITY, the name of a container has underscores', () => {
   const file = compose('name: shop\nservices: {web: {image: a}}', { COMPOSE_COMPATIBILITY: 'true' })
   expect(start(file, 'web').settings?.aliases).toEqual(['shop_web_1'])

@@ -3,6 +3,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { posix, resolve } from 'node:path'
 import { omitUndefined } from '../../../results/defined.ts'
+import { listNamedSources, shortenName } from '../../backends/shared/engine/sources.ts'
 import { collectErrorMessages } from '../../base/errors.ts'
 import { addSecret } from '../../base/secrets.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'
@@ -107,9 +108,17 @@ export const resolveImage = (file: ComposeProject, name: string, chain: readonly
   // Read these files now to reject named pipes, which would block the build.
   for (const name of [dockerfile, `${dockerfile}.dockerignore`, '.dockerignore'])
     readProjectFile(resolve(folder, name), 'optional')
+  const written = text ?? readProjectFile(resolve(folder, dockerfile), 'required')!
+  // docker compose tags the image of each service, so a Dockerfile may name it. The engine's image may be outdated.
+  const ofServices = listNamedSources(written, file.valuesOf(args)).flatMap((source) => {
+    const builder = file.findBuilder(source)
+    return builder === undefined || [...chain, name].includes(builder)
+      ? []
+      : [[shortenName(source), `service:${builder}`]]
+  })
+  const named: Record<string, string> = { ...Object.fromEntries(ofServices), ...build.additional_contexts }
   const contexts =
-    build.additional_contexts &&
-    mapValues(build.additional_contexts, (one) => resolveContext(file, one, [...chain, name]))
+    Object.keys(named).length === 0 ? undefined : mapValues(named, (one) => resolveContext(file, one, [...chain, name]))
   return {
     build: {
       folder,

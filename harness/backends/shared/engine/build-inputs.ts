@@ -7,7 +7,7 @@ import type { ImageBuild } from '../../../plugin/container.ts'
 import { findClient, runClient } from './client.ts'
 import { callEngine, type Engine } from './engine.ts'
 import { findImageCache } from './image-cache.ts'
-import { listSources } from './sources.ts'
+import { listSources, shortenName } from './sources.ts'
 
 export interface BuildInputs extends Pick<ImageBuild, 'args' | 'target' | 'hosts' | 'platform'> {
   readonly dockerfile: string
@@ -26,11 +26,14 @@ export const digestInputs = async (
   const sources = listSources(inputs.dockerfile, inputs.args)
   if (sources === undefined || inputs.files === undefined) return undefined
   const { contexts, ...rest } = inputs
+  const named = Object.keys(contexts).map(shortenName)
   const parts = await Promise.all(
-    [...new Set([...sources, ...Object.keys(contexts)])].map(async (name) => {
-      const source = Object.hasOwn(contexts, name) ? contexts[name]! : { image: name }
-      return [name, 'image' in source ? await identifyImage(engine, source.image, signal) : source.files]
-    }),
+    [...new Set([...sources.filter((name) => !named.includes(shortenName(name))), ...Object.keys(contexts)])].map(
+      async (name) => {
+        const source = Object.hasOwn(contexts, name) ? contexts[name]! : { image: name }
+        return [name, 'image' in source ? await identifyImage(engine, source.image, signal) : source.files]
+      },
+    ),
   )
   if (parts.some(([, identity]) => identity === undefined)) return undefined
   return createHash('sha256')

@@ -1,6 +1,6 @@
 /** Builds an image with the engine's client. If that fails, the error quotes what the builder printed about it. */
 
-import { writeFile } from 'node:fs/promises'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { EnvironmentError } from '../../../base/errors.ts'
 import { withTempFolder } from '../../../base/temp-folder.ts'
@@ -36,7 +36,7 @@ export interface BuildOptions {
 
 export interface FolderContext {
   /** Default: an empty folder. */
-  readonly folder?: string | undefined
+  readonly folder?: string
   /** The text of the Dockerfile. */
   readonly dockerfile: string
   /** The user's file, if it has the same instructions. */
@@ -56,29 +56,37 @@ export const buildImage = async (
 ): Promise<PreparedImage> => {
   const { name, secrets = {}, progress, signal } = options
   const { builder } = await findClient(engine)
-  const build = (source: readonly string[], input?: NodeJS.ReadableStream) =>
-    runClient(engine, {
-      argv: [...COMMANDS[builder], ...listFlags(options), ...source],
-      env: {
-        DOCKER_BUILDKIT: builder === 'classic' ? '0' : '1',
-        BUILDKIT_PROGRESS: 'plain',
-        // An attestation has the time of the build, and would give the same files a new ID each time.
-        BUILDX_NO_DEFAULT_ATTESTATIONS: '1',
-        ...Object.fromEntries(Object.values(secrets).map((value, nth) => [nameSecretVariable(nth), value])),
-      },
-      input,
-      onWait: (line) => progress?.(`image ${name}: ${line.replace(/^#\d+ ([\d.]+ )?/, '') || 'building'}`, 'build'),
-      signal,
-    })
-  const buildFrom = ({ folder, ignore = '', ...rest }: FolderContext) =>
-    withTempFolder(async (own) => {
-      const first = await build(await writeDockerfile(own, { ...rest, folder, ignore }, builder))
-      const copy = join(own, 'context')
-      const isRefused = first.failed && folder !== undefined && OPENS_IGNORED_FOLDER.test(first.output)
-      if (!isRefused || !copyContext(folder, ignore, copy)) return first
-      return build(await writeDockerfile(own, { ...rest, folder: copy, ignore }, builder))
-    })
-  const { failed, output } = await ('pipe' in context ? build(['-'], context) : buildFrom(context))
+  const { failed, output } = await withTempFolder(async (own) => {
+    const flags = [...listFlags(options), ...(await writeSecrets(own, secrets))]
+    const build = (source: readonly string[], input?: NodeJS.ReadableStream) =>
+      runClient(engine, {
+        argv: [...COMMANDS[builder], ...flags, ...source],
+        env: {
+          DOCKER_BUILDKIT: builder === 'classic' ? '0' : '1',
+          BUILDKIT_PROGRESS: 'plain',
+          // An attestation has the time of the build, and would give the same files a new ID each time.
+          BUILDX_NO_DEFAULT_ATTESTATIONS: '1',
+        },
+        input,
+        onWait: (line) => progress?.(`image ${name}: ${line.replace(/^#\d+ ([\d.]+ )?/, '') || 'building'}`, 'build'),
+        signal,
+      })
+    if ('pipe' in context) return build(['-'], context)
+    const { folder, ignore = '' } = context
+    const copy = join(own, 'context')
+    const buildFrom = async (from: string) => build(await writeDockerfile(own, { ...context, folder: from }, builder))
+    if (folder === undefined) return buildFrom(await mkdtemp(copy))
+    // The classic builder reads no other rules than those in the context.
+    if (builder === 'classic') {
+      if (!copyContext(folder, ignore, copy)) throw new EnvironmentError(`cannot read all of ${folder}`, 'build-failed')
+      await rm(join(copy, '.dockerignore'), { force: true })
+      await writeFile(join(copy, '.dockerignore'), `${ignore}\n.dockerignore\n`)
+      return buildFrom(copy)
+    }
+    const first = await buildFrom(folder)
+    const isRefused = first.failed && OPENS_IGNORED_FOLDER.test(first.output)
+    return isRefused && copyContext(folder, ignore, copy) ? buildFrom(copy) : first
+  })
   // If two processes build the same image on the containerd store, one of them loses the race for its name.
   if (failed && !/image ".*": already exists/.test(output))
     throw new EnvironmentError(`image ${name} does not build: ${findBuildError(output)}`, 'build-failed')
@@ -88,10 +96,10 @@ export const buildImage = async (
 }
 
 /**
- * Without buildx, a client opens even the folders that it ignores, such as the data of a database's container. It
+ * Before version 23, a client opens even the folders that it ignores, such as the data of a database's container. It
  * then gets a copy of the context without them.
  */
-const OPENS_IGNORED_FOLDER = /error from sender: open .*: permission denied|checking context: can't stat/
+const OPENS_IGNORED_FOLDER = /error from sender: open .*: permission denied/
 
 const COMMANDS: Readonly<Record<Client['builder'], readonly string[]>> = {
   // Another builder, such as the one that a CI job has set up, would not see the engine's images.
@@ -105,9 +113,17 @@ const COMMANDS: Readonly<Record<Client['builder'], readonly string[]>> = {
 /** Without a value, the client takes that of its environment. The engine does not store these in the image. */
 const PROXY_VARIABLES = ['http_proxy', 'https_proxy', 'no_proxy', 'HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY']
 
-const nameSecretVariable = (nth: number): string => `SCHISM_BUILD_SECRET_${nth}`
+/** A variable would be too small for some secrets. @returns the flags that name the files */
+const writeSecrets = (own: string, secrets: Values): Promise<readonly string[]> =>
+  Promise.all(
+    Object.entries(secrets).map(async ([id, value], nth) => {
+      const file = join(own, `secret-${nth}`)
+      await writeFile(file, value, { mode: 0o600 })
+      return `--secret=id=${id},src=${file}`
+    }),
+  )
 
-const listFlags = ({ name, args, labels, target, platform, hosts, secrets, contexts }: BuildOptions): string[] => {
+const listFlags = ({ name, args, labels, target, platform, hosts, contexts }: BuildOptions): string[] => {
   const pairs = (values: Values = {}): string[] => Object.entries(values).map((pair) => pair.join('='))
   const flags = {
     tag: [name],
@@ -118,7 +134,6 @@ const listFlags = ({ name, args, labels, target, platform, hosts, secrets, conte
     target: [target],
     platform: [platform],
     'add-host': hosts ?? [],
-    secret: Object.keys(secrets ?? {}).map((id, nth) => `id=${id},env=${nameSecretVariable(nth)}`),
     'build-context': pairs(contexts),
   }
   return Object.entries(flags).flatMap(([flag, values]) => values.flatMap((one) => (one ? `--${flag}=${one}` : [])))
@@ -127,7 +142,7 @@ const listFlags = ({ name, args, labels, target, platform, hosts, secrets, conte
 /** Keeps the Dockerfile out of the user's folder. @returns the arguments that name it and the context */
 const writeDockerfile = async (
   own: string,
-  { folder = own, dockerfile, original, ignore = '' }: FolderContext,
+  { folder, dockerfile, original, ignore = '' }: FolderContext & { readonly folder: string },
   builder: Client['builder'],
 ): Promise<readonly string[]> => {
   const file = join(own, 'Dockerfile')

@@ -39,6 +39,19 @@ test.each([
   expect(digestAfter(change)).toBe(digestAfter(() => {}))
 })
 
+test.each([
+  ['*\n!app/(shop)', 'app/(shop)/page.js'],
+  ['*\n!src/+page.js', 'src/+page.js'],
+  ['*\n!**.pl', 'lib/store.pl'],
+  ['*\n!**/src', 'a/b/src/main.js'],
+  ['*.c++', 'main.c'],
+  ['a+.txt', 'aa.txt'],
+  ['a+.txt', 'a+.txt'],
+])('under the rules %j, some version of Docker reads %s, so it counts', (rules, name) => {
+  const [first, second] = ['1', '2'].map((text) => surveyContext(createTestFolder({ [name]: text }), rules).digest)
+  expect(first).not.toBe(second)
+})
+
 test('each folder of schism gets a rule, in which its name is no pattern', () => {
   const folder = createTestFolder({ 'results/own.txt': '' })
   createRunFolder(join(folder, 'results', 'runs'), 'first')
@@ -55,5 +68,8 @@ test('of a Git folder, the commit counts, and not what Git rewrites', () => {
   writeFileSync(join(folder, '.git', 'FETCH_HEAD'), '')
   expect(surveyContext(folder, '').digest).toBe(first)
   git('commit', '--allow-empty', '-m', 'second')
-  expect(surveyContext(folder, '').digest).not.toBe(first)
+  const second = surveyContext(folder, '').digest
+  expect(second).not.toBe(first)
+  git('switch', '--create', 'release')
+  expect(surveyContext(folder, '').digest).not.toBe(second)
 })

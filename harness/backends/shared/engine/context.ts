@@ -81,9 +81,9 @@ const readContent = (path: string, status: Stats): string | Buffer => {
   if (status.isFile()) return readFileSync(path)
   if (status.isSymbolicLink()) return readlinkSync(path)
   if (!isGitHistory(path)) return ''
-  // A build may ask Git for its commit or its tags. If Git cannot tell, every change of the folder counts.
+  // A build may ask Git for its commit, branch or tags. If Git cannot tell, every change of the folder counts.
   const { failed, stdout } = execaSync('git', [`--git-dir=${path}`, 'show-ref', '--head', '--tags'], { reject: false })
-  return failed ? `${status.ctimeMs}` : stdout
+  return failed ? `${status.ctimeMs}` : readFileSync(join(path, 'HEAD'), 'utf8') + stdout
 }
 
 /** What belongs to another user is no part of the context: a build that needs it fails. */
@@ -102,11 +102,26 @@ interface IgnoreRules {
   mayKeepBelow(folder: string): boolean
 }
 
+/** The versions of Docker differ in what these mean: parts of regular expressions, and `**` within a name. */
+const DISPUTED = /[+(){}|^$[\]\\]|[^/]\*\*|\*\*[^/]/
+
+/** Returns rules that every version of Docker reads alike, and that ignore no more than this line does in any. */
+const weakenRule = (line: string): readonly string[] => {
+  if (line.startsWith('#')) return []
+  const rule = line.trim()
+  if (!rule.startsWith('!')) return DISPUTED.test(rule) ? [] : [rule]
+  const names = posix.join('.', rule.slice(1).trim()).split('/')
+  const end = rule.includes('|') ? 0 : names.findIndex((name) => DISPUTED.test(name))
+  const kept = (end === -1 ? names : [...names.slice(0, end), '**']).join('/')
+  // Since version 23, a pattern that matches a folder at any depth also matches what is in it.
+  return [`!${kept}`, `!${kept}/**`]
+}
+
 const parseIgnoreRules = (text: string): IgnoreRules => {
-  const rules = dockerIgnore({ ignorecase: false }).add(text)
-  const exceptions = Array.from(text.matchAll(/^\s*!(.*)/gm), ([, pattern]) => posix.join('.', pattern!.trim()))
+  const lines = text.split('\n').flatMap(weakenRule)
+  const rules = dockerIgnore({ ignorecase: false }).add(lines.join('\n'))
   // What comes before the first wildcard must fit.
-  const starts = exceptions.map((pattern) => pattern.replace(/[*?[\\].*/, ''))
+  const starts = lines.filter((line) => line.startsWith('!')).map((line) => line.slice(1).replace(/[*?].*/, ''))
   return {
     ignores: (path) => rules.ignores(path),
     mayKeepBelow: (path) => starts.some((start) => start.startsWith(`${path}/`) || `${path}/`.startsWith(start)),

@@ -15,6 +15,7 @@ import { pathInPackage } from '../../../base/version.ts'
 import { removeOldImages } from '../../docker/remove.ts'
 import { readFromEngine } from '../../virtual-time/servers/image-source.ts'
 import { ensureBaseImage, findImageId } from './base-image.ts'
+import { findClient } from './client.ts'
 import { surveyContext } from './context.ts'
 import { baseImage } from './dockerfile.ts'
 import { openEngine } from './engine.ts'
@@ -31,6 +32,12 @@ const build = (secrets?: Readonly<Record<string, string>>) =>
     { folder, dockerfile: 'Dockerfile', args: {}, ...(secrets === undefined ? {} : { secrets }) },
     { name, signal },
   )
+
+/** Builds a folder in a process of its own, which may have other rights or another client. */
+const script = `const [{ buildFolder }, { openEngine }] = await Promise.all([import('./folder.js'), import('./engine.js')])
+  const build = { folder: process.argv[1], dockerfile: 'Dockerfile', args: {} }
+  await buildFolder(openEngine(), build, { name: process.argv[2], signal: new AbortController().signal })`
+const cwd = pathInPackage('dist/packed/harness/backends/shared/engine')
 
 beforeAll(() => ensureBaseImage(engine, 'bookworm', () => {}, signal))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -179,11 +186,7 @@ test.skipIf(process.getuid?.() !== 0)(
     symlinkSync('a', join(root, 'src/link'))
     await execa('chown', ['-R', '999', 'pgdata', 'data/pg'], { cwd: root })
     await execa('chmod', ['700', 'pgdata', 'data/pg'], { cwd: root })
-    const script = `const [{ buildFolder }, { openEngine }] = await Promise.all([import('./folder.js'), import('./engine.js')])
-    const build = { folder: process.argv[1], dockerfile: 'Dockerfile', args: {} }
-    await buildFolder(openEngine(), build, { name: process.argv[2], signal: new AbortController().signal })`
     const asUser = ['--bounding-set=-dac_override,-dac_read_search', '--inh-caps=-all']
-    const cwd = pathInPackage('dist/packed/harness/backends/shared/engine')
     const make = () => execa('setpriv', [...asUser, 'node', '--input-type=module', '-e', script, root, name], { cwd })
     await make()
     const found = []
@@ -203,3 +206,31 @@ test.skipIf(process.getuid?.() !== 0)(
     await expect(make()).rejects.toThrow(/pgdata: permission denied/)
   },
 )
+
+test('a secret may be as large as a bundle of certificates', async () => {
+  const { make } = createProject({
+    Dockerfile: `FROM ${baseImage} AS a\nRUN --mount=type=secret,id=ca wc -c </run/secrets/ca >/size\nFROM scratch\nCOPY --from=a /size /`,
+  })
+  expect((await make({ secrets: { ca: 'x'.repeat(300_000) } })).size).toBe('300000\n')
+})
+
+test("the classic builder gets neither schism's results nor what the Dockerfile's own rules ignore", async () => {
+  const { program } = await findClient(engine)
+  // Without buildx, a client of version 23 or later has no BuildKit.
+  const docker = `#!/bin/sh\ncase $1 in --version) echo 'Docker version 28' ;; buildx) exit 1 ;; *) exec ${program} "$@" ;; esac`
+  const tools = createTestFolder({ docker })
+  chmodSync(join(tools, 'docker'), 0o755)
+  const root = createTestFolder({
+    Dockerfile: 'FROM scratch\nCOPY . /app\nCMD ["a"]',
+    'Dockerfile.dockerignore': 'b\nDocker*',
+    a: '',
+    b: '',
+  })
+  createRunFolder(join(root, 'runs'), 'first')
+  await execa(process.execPath, ['--input-type=module', '-e', script, root, name], { cwd, env: { PATH: tools } })
+  const found = []
+  await readFromEngine({ name, id: await findImageId(engine, name) }, async (tar) => {
+    for await (const entry of tar.pipe(extract())) found.push(entry.resume().header.name)
+  })
+  expect(found.filter((one) => one.startsWith('app/'))).toEqual(['app/', 'app/a'])
+})

@@ -57,7 +57,7 @@ export const buildFolder = async (engine: Engine, build: FolderBuild, naming: Na
     return buildInAnyDialect(dockerfile, async (text, more) => {
       const all = { ...contexts, ...more }
       const isNative = Object.keys(all).length === 0 || (await hasNamedContexts(engine))
-      const content = isNative ? text : replaceSources(text, await buildContextImages(engine, all, naming))
+      const content = isNative ? text : replaceSources(text, args, await buildContextImages(engine, all, naming))
       const options = { ...naming, ...settings, secrets, labels, contexts: isNative ? all : {} }
       const isOriginal = build.text === undefined && content === withoutSyntaxLine(dockerfile)
       const original = isOriginal ? resolve(folder, build.dockerfile) : undefined

@@ -4,19 +4,25 @@
  */
 import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { z } from 'zod'
 import { linkFolder } from '../../../../results/platform.ts'
 import { UsageError } from '../../../base/errors.ts'
 import { withTempFolder } from '../../../base/temp-folder.ts'
 import { configFolder, describeControllerHost, readJson } from './connection/choose.ts'
 
-const parseLogins = (text: string): object => {
+const logins = z.object({
+  auths: z.record(z.string(), z.unknown()).default({}),
+  credHelpers: z.record(z.string(), z.string()).default({}),
+  credsStore: z.string().optional(),
+})
+
+const parseLogins = (text: string): z.output<typeof logins> => {
   try {
-    const { auths } = JSON.parse(text)
-    if (auths.constructor === Object) return auths
+    return logins.parse(JSON.parse(text))
   } catch {
     // The parser's message would quote a password.
+    throw new UsageError('DOCKER_AUTH_CONFIG: expected JSON such as {"auths":{"REGISTRY":{"auth":"…"}}}')
   }
-  throw new UsageError('DOCKER_AUTH_CONFIG: expected JSON such as {"auths":{"REGISTRY":{"auth":"…"}}}')
 }
 
 /** @param use gets the variables for the client */
@@ -26,7 +32,7 @@ export const withLoginsOfVariable = <T>(
 ): Promise<T> => {
   const { DOCKER_AUTH_CONFIG } = process.env
   if (!DOCKER_AUTH_CONFIG) return use({})
-  const auths = parseLogins(DOCKER_AUTH_CONFIG)
+  const { auths, credHelpers, credsStore } = parseLogins(DOCKER_AUTH_CONFIG)
   const own = resolve(configFolder(describeControllerHost()))
   return withTempFolder((folder) => {
     const config = readJson(join(own, 'config.json')) ?? {}
@@ -37,7 +43,8 @@ export const withLoginsOfVariable = <T>(
     const merged = {
       ...config,
       auths: { ...config.auths, ...auths },
-      credHelpers: { ...config.credHelpers, ...withoutHelper },
+      credHelpers: { ...config.credHelpers, ...withoutHelper, ...credHelpers },
+      ...(credsStore && { credsStore }),
     }
     writeFileSync(join(folder, 'config.json'), JSON.stringify(merged), { mode: 0o600 })
     // Plug-ins and the state of builders lie beside the file.

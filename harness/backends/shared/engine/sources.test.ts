@@ -24,5 +24,9 @@ test.each([
 
 test('only the names of sources are replaced', () => {
   const text = (name) => `FROM ${name} AS x\n  COPY --from=${name} lib /lib\nRUN --mount=from=${name},target=/a lib\n`
-  expect(replaceSources(text('lib'), { lib: 'a/b:1' })).toBe(text('a/b:1'))
+  expect(replaceSources(text('lib'), {}, { lib: 'a/b:1' })).toBe(text('a/b:1'))
+})
+
+test.each(['lib:latest', 'docker.io/library/lib', '$BASE'])('%s means the context lib', (name) => {
+  expect(replaceSources(`ARG BASE\nFROM ${name}`, { BASE: 'lib' }, { lib: 'a/b:1' })).toBe('ARG BASE\nFROM a/b:1')
 })

@@ -17,19 +17,19 @@ export interface BroughtPrograms {
  * too, because a node may start a helper or load a plug-in.
  * @param present the libraries that the image has
  */
-export const addHostPrograms = async (
+export const addHostPrograms = (
   { set, named }: Project,
   words: readonly string[],
   cwd: string,
   present: readonly string[],
-): Promise<BroughtPrograms> => {
+): BroughtPrograms => {
   const { LD_LIBRARY_PATH, PATH = '' } = process.env
   const libraryPath = [...listLibraryPaths(words), ...(LD_LIBRARY_PATH ? [LD_LIBRARY_PATH] : [])].join(delimiter)
   const searched = named.map((path) => realpathSync.native(path))
   const programs = [...set.files]
     .filter(([path, found]) => found.isFile() && (found.mode & 0o111 || SHARED_OBJECT.test(path)))
     .map(([path]) => path)
-  const all = await listLibraries(programs, { cwd, libraryPath, searched })
+  const all = listLibraries(programs, { cwd, libraryPath, searched })
   const added = all.filter((path) => !present.includes(path))
   for (const path of added) set.addLibrary(path)
   const installed = listInstalledPrograms(words).map((path) => dirname(path))

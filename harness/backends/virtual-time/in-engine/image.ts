@@ -88,7 +88,7 @@ const findHostParts = async (processor: string): Promise<HostParts> => {
   const supervisor = await ensureSupervisor().catch(() => undefined)
   // With the shell comes glibc, which could not be replaced in a running container.
   const programs = ['/bin/sh', ...(hasNode ? [process.execPath] : []), ...(supervisor ? [supervisor] : [])]
-  const libraries = await listLibraries(programs.filter(isFile).map((path) => realpathSync.native(path)))
+  const libraries = listLibraries(programs.filter(isFile).map((path) => realpathSync.native(path)))
   return { hasNode, supervisor: supervisor && dirname(supervisor), libraries }
 }
 

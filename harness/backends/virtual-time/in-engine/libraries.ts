@@ -5,9 +5,9 @@
  * Each program's own loader does the search, as for `ldd`. So RPATH, LD_LIBRARY_PATH and the loader's cache count
  * exactly as they do when the program starts.
  */
-import { closeSync, openSync, readFileSync } from 'node:fs'
+import { closeSync, openSync, readFileSync, realpathSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
-import { execa } from 'execa'
+import { execaSync } from 'execa'
 import { collectErrorMessages } from '../../../base/errors.ts'
 import { DEBIAN_GLIBC, isFile } from '../../../base/platform.ts'
 import { Elf, readString } from '../code/elf.ts'
@@ -26,6 +26,7 @@ const LOADED_NAME = /(?<![\w./+-])[\w./+-]{1,255}\.so(\.\d+)*(?=\0)/g
 const LISTED_PATH = /^\t(?:.* => )?(.*\/.*) \(0x\w+\)$/gm
 /** Debian's `ldconfig` searches this folder by itself, after those that it is given. */
 const DEBIAN_FOLDER = /^\/usr\/lib\/\w+-linux-gnu$/
+const SYSTEM_FOLDER = /^(\/usr)?\/lib/
 const LOADER_CACHE = '/etc/ld.so.cache'
 
 /** Returns the loader that a file names; '' for a dynamic file without one, undefined for any other file. */
@@ -51,7 +52,7 @@ export interface Search {
   readonly searched?: readonly string[]
 }
 
-const askLoader = async (file: string, { cwd = '/', libraryPath = '', searched = [] }: Search): Promise<string[]> => {
+const askLoader = (file: string, { cwd = '/', libraryPath = '', searched = [] }: Search): string[] => {
   const named = readLoader(file)
   // A plug-in or an addon of Node has no loader of its own.
   const loader = named === '' && SHARED_OBJECT.test(file) ? readLoader(process.execPath) : named
@@ -65,7 +66,7 @@ const askLoader = async (file: string, { cwd = '/', libraryPath = '', searched =
     LD_PRELOAD: [...(isMusl ? [] : GLIBC_PARTS), ...new Set(loaded)].join(' '),
   }
   const options = { cwd, env, extendEnv: false, reject: false, stdin: 'ignore' } as const
-  const { stdout = '' } = await execa(loader, [...(isMusl ? ['--list'] : []), file], options)
+  const { stdout = '' } = execaSync(loader, [...(isMusl ? ['--list'] : []), file], options)
   const listed = Array.from(stdout.matchAll(LISTED_PATH), ([, path]) => path!)
   // `resolve` would remove `..`, but the container needs the folders through which the loader goes.
   return [loader, ...listed].map((path) => (path.startsWith('/') ? path : `${cwd}/${path}`)).filter(isFile)
@@ -76,16 +77,24 @@ const isOutdated = (): ((path: string) => boolean) => {
   const { header } = process.report.getReport() as { header: { glibcVersionRuntime?: string } }
   const isOld = Number.parseInt(header.glibcVersionRuntime?.split('.')[1] ?? '', 10) < DEBIAN_GLIBC
   return (path) =>
-    isOld && /^(\/usr)?\/lib/.test(path) && (GLIBC_PARTS.includes(basename(path)) || /\/ld-linux/.test(path))
+    isOld && SYSTEM_FOLDER.test(path) && (GLIBC_PARTS.includes(basename(path)) || /\/ld-linux/.test(path))
 }
 
 /**
  * Lists the loaders and libraries that these files need, directly or not. Files other than programs are ignored.
  * @param files real paths, because `$ORIGIN` stands for the folder of a program's real file
  */
-export const listLibraries = async (files: readonly string[], search: Search = {}): Promise<readonly string[]> => {
+export const listLibraries = (files: readonly string[], search: Search = {}): readonly string[] => {
   const found = new Set<string>()
-  for (const file of new Set(files)) for (const path of await askLoader(file, search)) found.add(path)
+  const [waiting, searched] = [new Set(files), [...(search.searched ?? [])]]
+  for (const file of waiting)
+    for (const path of askLoader(file, { ...search, searched })) {
+      found.add(path)
+      // A library of a searched file may load further ones. Those of the system name many that they never load.
+      if (!searched.includes(file) || SYSTEM_FOLDER.test(path) || waiting.has(realpathSync.native(path))) continue
+      searched.push(realpathSync.native(path))
+      waiting.add(searched.at(-1)!)
+    }
   const isLeftOut = isOutdated()
   return [...found].filter((path) => !isLeftOut(path))
 }

@@ -34,7 +34,7 @@ const run = (command: string) => execa('sh', ['-ec', command], { cwd, env: { P: 
 
 beforeAll(async () => {
   for (const folder of ['bin', 'lib', 'glibc']) mkdirSync(join(prefix, folder))
-  const glibc = await listLibraries([realpathSync('/bin/sh')])
+  const glibc = listLibraries([realpathSync('/bin/sh')])
   for (const path of glibc) copyFileSync(path, join(prefix, 'glibc', basename(path)))
   write('node.cc', NODE)
   write('library.c', 'int linked(void) { return 7; }')

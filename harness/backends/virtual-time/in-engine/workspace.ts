@@ -38,9 +38,7 @@ export const openWorkspace = async (
   const image = await ensureJobImage(engine, packages, request)
   const collected = await collectProject(target, [...request.files, ...words], request.cwd)
   const variables = pickVariables(collected, request.run, process.env)
-  const brought = isHostLike(processor)
-    ? await addHostPrograms(collected, words, request.cwd, image.libraries)
-    : undefined
+  const brought = isHostLike(processor) ? addHostPrograms(collected, words, request.cwd, image.libraries) : undefined
   const project = { ...collected, withheld: collected.withheld.filter((path) => !collected.set.files.has(path)) }
   if (project.withheld.length > 0) progress(describeWithheld(project, request.cwd))
   const drivers: string[] = []
