@@ -44,7 +44,7 @@ test('a run whose checker never ends has a page with its promise, and a later on
   const page = readPage('results/runs/latest/report.html')
   expect(page).toMatchObject({ outcome: 'unknown', promised: expect.stringMatching(/^linearizable/) })
   expect(page.timeline.operations).toBeGreaterThan(10)
-  expect(page.messagesAdvice).toContain('--backend virtual-time')
+  expect(page.messagesAdvice).toContain('only if its plan lists the calls')
 
   await schism(RUN)
   const stored = read('results/runs/latest/verdict.json')

@@ -101,9 +101,9 @@ const adviseOnMessages = ({ run, verdict }: ReportInput): string | undefined => 
   if (run === undefined || backendTraits[run.backend].runsProcesses || run.schedule.calls) return undefined
   const how =
     verdict.valid === false
-      ? `"npx schism shrink ${printableLine(run.id, 120)}" minimizes this one, and its report has them`
-      : 'To see those of another run, use --backend virtual-time'
-  return `A simulation records its messages only in a minimized run. ${how}.`
+      ? `"npx schism shrink ${printableLine(run.id, 120)}" makes such a run from this one`
+      : 'Write such a plan as docs/guides/schedules.md describes, and pass it with --plan'
+  return `A simulation records its messages only if its plan lists the calls. ${how}.`
 }
 
 const figures = (findings: ReportInput, { timed }: History): readonly Fact[] => {
