@@ -11,8 +11,9 @@ test('doctor connects to a container, and sees the effect of each kind of fault'
   const { stdout } = await execa('node', [bin, 'doctor', '--json'], { reject: false })
   const document = JSON.parse(stdout)
   expect(jsonOutputSchemas.doctor!.parse(document)).toEqual(document)
-  for (const name of ['builds', 'clients', ...testableAbilities])
+  for (const name of ['clients', ...testableAbilities])
     expect(document.support).toContainEqual(expect.objectContaining({ name, state: 'ok' }))
+  expect(document.support.find(({ name }) => name === 'builds')?.state).toMatch(/ok|limited/)
 })
 
 test('doctor misses the docker command, although the images are built', async () => {

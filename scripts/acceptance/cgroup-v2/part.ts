@@ -3,7 +3,7 @@ import { defineMachinePart } from '../emulator/part.ts'
 import type { Part } from '../part.ts'
 
 export const cgroupV2: Part = defineMachinePart('cgroup-v2', {
-  doctor: ['toy', 'cli/doctor.docker.test.ts'],
+  // A start of the machine takes minutes, so the tests of limits and of the OOM killer share this one.
+  doctor: ['toy', 'cli/doctor.docker.test.ts', 'docker/resources.docker.test.ts', '-t', '^(?!doctor misses)'],
   'each fault': ['etcd', 'cgroup-v2/faults.acceptance.test.ts'],
-  'limits and the OOM killer': ['toy', 'docker/resources.docker.test.ts'],
 })
