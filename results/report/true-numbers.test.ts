@@ -219,10 +219,10 @@ const rules = defineRules(
   { any: { says: 'works', broken: 'failed', situation: successfulOperations } },
 )
 
-test('the numbers and the charts of any history equal those computed from its lines', () => {
+test('the numbers and the charts of any history equal those computed from its lines', async () => {
   const { run } = sampleRun('register', { seconds: 1 })
   const calls = fc.array(call, { minLength: 1, maxLength: 40, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(calls, fc.array(fault, { maxLength: 4 }), fc.constantFrom(1, 7), (drawn, faults, zoom) => {
       const phases = [toPhaseEvent('main', 100), toPhaseEvent('recovery', 4000)]
       const events = [...phases, ...drawn.flatMap(toCallEvents), ...faults.flatMap(toFaultEvents)]

@@ -99,6 +99,7 @@ export const runClient = async (
         sanitizeText(
           output
             .slice(-2000)
+            .replaceAll(/^#\d+ sha256:\w+$/gm, '')
             .trim()
             .split(/[\r\n]/)
             .at(-1)!,
