@@ -40,11 +40,10 @@ export default defineNodeFault({
   },
   async observe(cluster, { targets, done: { limits, before } }) {
     const now = await readCpu(cluster, targets)
-    const limited = now.filter(
-      ({ limitCores = 64 }, index) => Math.abs(limitCores - limits[index]!) < MIN_CORES / 2,
-    ).length
+    const limited = now.filter(({ limitCores = 64 }, index) => isLimit(limitCores, limits[index]!)).length
     const throttled = now.map((usage, index) => countSince(usage.throttled, before[index]!))
-    const description = `nodes limited to ${limits.join(', ')} cores, throttled ${throttled.join(', ')} times so far`
+    const found = now.map(({ limitCores }, index) => limitCores ?? limits[index])
+    const description = `nodes limited to ${found.join(', ')} cores, throttled ${throttled.join(', ')} times so far`
     const { held, summary } = buildEvidenceFromCount(limited, targets, description)
     return { held: held && throttled.some((times) => times > 0), summary }
   },
@@ -57,6 +56,10 @@ export default defineNodeFault({
     return buildEvidenceFromCount(unlimited, targets, description, { throttled })
   },
 })
+
+/** Where systemd manages the control groups, it may round a limit up to a whole percent. */
+const isLimit = (found: number, wanted: number): boolean =>
+  [wanted, Math.ceil(100 * wanted) / 100].some((one) => Math.abs(found - one) < MIN_CORES / 2)
 
 const readCpu = (cluster: ClusterWith<'resources'>, nodes: readonly string[]) =>
   Promise.all(nodes.map(async (name) => (await cluster.resources.cpu(name)) ?? { throttled: 0 }))

@@ -51,7 +51,8 @@ describe('a CPU limit', () => {
     await cluster.processes!.start(['n1'])
     expect((await resources().cpu('n1'))!.limitCores).toBe(0.05)
     await resources().limitCpu({ n1: 0.002 })
-    expect((await resources().cpu('n1'))!.limitCores).toBe(0.002)
+    // systemd may round a limit up to a whole percent.
+    expect((await resources().cpu('n1'))!.limitCores).toBeOneOf([0.002, 0.01])
     await resources().liftCpu()
     await resources().liftCpu()
     expect((await resources().cpu('n1'))!.limitCores).toBeUndefined()
