@@ -21,15 +21,16 @@ const build = () => {
   compile('int front(void); int main(void) { return front(); }', '-o', 'project/main', ...link)
 }
 
-test('both libraries belong to the build, also if a script starts the program', () => {
+test('both libraries belong to the build, also if a script starts the program', async () => {
   build()
   const digest = () => digestBuild({}, [], planProgramSandbox(['sh', 'start.sh'], join(root, 'project'), {}))
-  const digests = [digest(), digest()]
+  // The digest covers the packages of this host too, which another process may be changing.
+  await expect.poll(() => new Set([digest(), digest()]).size, { timeout: 60_000 }).toBe(1)
+  const digests = [digest()]
   compileLibrary('front', `${FRONT} int more;`)
   digests.push(digest())
   compileLibrary('back', 'int back = 2;')
   digests.push(digest())
-  expect(digests[1]).toBe(digests[0])
   expect(new Set(digests).size).toBe(3)
 })
 
