@@ -49,13 +49,13 @@ describe('the report in a browser', () => {
   test('zooms both charts and their bands by keyboard', async () => {
     const { page, complaints } = await open(sampleRun('register'))
     const width = (at: number) => page.evaluate<number>(`document.querySelectorAll('.band')[${at}].clientWidth`)
-    const before = await width(0)
+    const before = await width(1)
     await page.focus('#latency')
     await page.keyboard.press('+')
-    // Check the first fault band of each chart. Each chart has three bands.
-    for (const band of [0, 3]) await expect.poll(() => width(band), pollOptions).toBeGreaterThan(before * 1.5)
+    // Check the second fault band of each chart. Each chart has three bands.
+    for (const band of [1, 4]) await expect.poll(() => width(band), pollOptions).toBeGreaterThan(before * 1.5)
     await page.keyboard.press('0')
-    for (const band of [0, 3]) await expect.poll(() => width(band), pollOptions).toBe(before)
+    for (const band of [1, 4]) await expect.poll(() => width(band), pollOptions).toBe(before)
     expect(complaints).toEqual([])
     await page.close()
   })

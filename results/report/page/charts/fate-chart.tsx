@@ -4,9 +4,11 @@ import type { Fate, FatePlot } from '../../fates.ts'
 import { formatCount } from '../../text.ts'
 import { readThemeColour } from '../canvas.ts'
 import { Legend } from '../elements.tsx'
-import { type ChartContext, lineStyle, zeroBasedScale } from './line-chart.tsx'
-import { buildTimeChartOptions } from './plot.ts'
-import { TimeChart } from './time-chart.tsx'
+import { lineStyle, zeroBasedScale } from './line-chart.tsx'
+import { buildTimeChartOptions, type ChartOptions } from './plot.ts'
+import type { Reading } from './readout.tsx'
+import { findStep } from './steps.ts'
+import { type ChartContext, TimeChart } from './time-chart.tsx'
 
 interface FateGroup {
   /** The group's name. Its swatch in the legend has the CSS class `fate-NAME`. */
@@ -28,46 +30,51 @@ const groups: readonly FateGroup[] = [
 
 interface FateChartProps extends ChartContext {
   readonly fates: FatePlot
-  readonly height: number
 }
 
-export const FateChart = ({ fates, timeline, view, height }: FateChartProps) => {
-  const options = (place: HTMLElement): uPlot.Options => ({
-    ...buildTimeChartOptions(place, timeline, {
-      format: formatCount,
-      scale: zeroBasedScale,
-      isCount: true,
-      height,
-    }),
+export const FateChart = ({ fates, ...context }: FateChartProps) => {
+  const options = (): ChartOptions => ({
+    ...buildTimeChartOptions(context.timeline, { format: formatCount, scale: zeroBasedScale, isCount: true }),
     series: [{}, ...groups.toReversed().map(areaStyle)],
   })
   const legend = groups.flatMap(({ name, fates: some }) => {
     const total = some.reduce((sum, fate) => sum + fates.totals[fate], 0)
-    return total === 0 ? [] : [{ name, text: `${name} ${formatCount(total)}` }]
+    const sign = <span class={`swatch fate-${name}`} />
+    return total === 0 ? [] : [{ name, some, sign, text: `${name} ${formatCount(total)}` }]
   })
+  const read = (atS: number): Reading => {
+    const { step, heading } = findStep({ ...fates, x: listBinEdges(fates) }, atS)
+    const values = legend.map(({ name, some, sign }) => {
+      const count = some.reduce((sum, fate) => sum + (fates.counts[fate][step] ?? 0), 0)
+      return { sign, name, text: formatCount(count) }
+    })
+    return { heading, values }
+  }
   return (
     <TimeChart
+      {...context}
       id="fate-plot"
       title="Added elements and what became of them, by time of add"
       says={`${legend.map(({ text }) => text).join(', ')}.`}
-      view={view}
       options={options}
-      inputs={[fates, timeline]}
-      data={() => stackedData(fates)}
+      inputs={[fates, context.timeline]}
+      data={() => ({ points: stackedData(fates), read })}
     >
-      <Legend entries={legend.map(({ name, text }) => [<span class={`swatch fate-${name}`} />, text])} />
+      <Legend entries={legend.map(({ sign, text }) => [sign, text])} />
     </TimeChart>
   )
 }
 
+const listBinEdges = ({ x, stepS }: FatePlot): number[] => [...x, (x.at(-1) ?? 0) + stepS]
+
 /** Returns cumulative sums, tallest first, so that each area is painted over the previous one. */
-const stackedData = ({ x, counts, stepS }: FatePlot): uPlot.AlignedData => {
+const stackedData = (plot: FatePlot): uPlot.AlignedData => {
+  const { x, counts } = plot
   const stacked = groups.map((_, top) => {
     const below = groups.slice(0, top + 1).flatMap(({ fates }) => fates)
     return x.map((_, bin) => below.reduce((sum, fate) => sum + counts[fate][bin]!, 0))
   })
-  const end = (x.at(-1) ?? 0) + stepS
-  return [[...x, end], ...stacked.toReversed().map((line) => [...line, line.at(-1) ?? 0])]
+  return [listBinEdges(plot), ...stacked.toReversed().map((line) => [...line, line.at(-1) ?? 0])]
 }
 
 const areaStyle = (group: FateGroup): uPlot.Series => ({

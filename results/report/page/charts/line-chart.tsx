@@ -2,13 +2,14 @@
 import type { ComponentChildren } from 'preact'
 import uPlot from 'uplot'
 import type { NodeSeries } from '../../node-series.ts'
-import type { TimelineData } from '../../render/page-data.ts'
 import { readThemeColour } from '../canvas.ts'
 import { Legend } from '../elements.tsx'
-import type { View, Window } from '../view-state.ts'
-import { type Axis, buildTimeChartOptions } from './plot.ts'
+import type { Window } from '../view-state.ts'
+import type { Axis } from './axes.ts'
+import { buildTimeChartOptions, type ChartOptions } from './plot.ts'
 import { closeSteps } from './series.ts'
-import { type ChartText, TimeChart } from './time-chart.tsx'
+import { findStep, type Steps } from './steps.ts'
+import { type ChartContext, type ChartData, type ChartText, TimeChart } from './time-chart.tsx'
 
 /** The line styles, which match the CSS classes `line-0`, `line-1` and so on. Further lines reuse them in order. */
 const LINES = [
@@ -20,56 +21,52 @@ const LINES = [
   { name: 'bad', dash: [3, 2] },
 ] as const
 
-/** A scale from zero, with headroom for the fault labels. */
+/** A scale from zero. If all values are zero, it ends at 1. */
 export const zeroBasedScale: uPlot.Scale = {
-  range: (_, __, most) => [0, Math.max(1e-9, most ?? 1) * 1.4],
+  range: (_, __, most) => [0, (most || 1) * 1.1],
 }
 
-/** Props shared by all charts of a panel. */
-export interface ChartContext {
-  readonly timeline: TimelineData
-  readonly view: View
-}
-
-export interface LineData {
-  readonly x: readonly number[]
-  readonly y: readonly (readonly (number | null)[])[]
-}
-
-interface LineChartProps extends ChartText, ChartContext, Pick<Axis, 'format' | 'isCount'> {
+interface LineChartProps extends ChartText, ChartContext, Omit<Axis, 'scale'> {
   readonly scale?: Axis['scale']
-  readonly height?: number
+  /** Formats the value under the pointer, if that needs more digits than a tick. */
+  readonly formatValue?: Axis['format']
   /** The name of each line. */
   readonly names: readonly string[]
-  readonly data: (window: Window) => LineData
+  readonly data: (window: Window) => Steps & { readonly y: readonly (readonly (number | null)[])[] }
   /** The dependencies of `data`. The chart is rebuilt when one changes. */
   readonly inputs: readonly unknown[]
-  /** Overrides uPlot's ticks on the y axis. */
-  readonly marks?: readonly number[]
   readonly children?: ComponentChildren
 }
 
 export const LineChart = (props: LineChartProps) => {
-  const { timeline, names, data, inputs, marks, children, ...rest } = props
-  const { format, scale = zeroBasedScale, height = 190, isCount } = props
-  const options = (place: HTMLElement): uPlot.Options => {
-    const common = buildTimeChartOptions(place, timeline, { format, scale, height, isCount })
-    const [bottom, left] = common.axes!
+  const { timeline, names, children, format, formatValue = format, scale = zeroBasedScale, isCount, marks } = props
+  const options = (): ChartOptions => ({
+    ...buildTimeChartOptions(timeline, { format, scale, isCount, marks }),
+    series: [{}, ...names.map((_, at) => lineStyle(at))],
+  })
+  const data = (window: Window): ChartData => {
+    const lines = props.data(window)
     return {
-      ...common,
-      axes: [bottom!, marks === undefined ? left! : withMarks(left!, marks)],
-      series: [{}, ...names.map((_, at) => lineStyle(at))],
+      points: closeSteps(lines),
+      read: (atS) => {
+        const { step, heading } = findStep(lines, atS)
+        const values = names.map((name, at) => {
+          const value = lines.y[at]![step] ?? null
+          return { sign: <Stroke at={at} />, name, text: value === null ? 'no data' : formatValue(value) }
+        })
+        return { heading, values }
+      },
     }
   }
   return (
-    <TimeChart {...rest} options={options} inputs={inputs} data={(window) => closeSteps(data(window))}>
+    <TimeChart {...props} options={options} data={data}>
       {children}
-      <Legend
-        entries={names.map((name, at) => [<span class={`stroke line-${at % LINES.length}`} />, <bdi>{name}</bdi>])}
-      />
+      <Legend entries={names.map((name, at) => [<Stroke at={at} />, <bdi>{name}</bdi>])} />
     </TimeChart>
   )
 }
+
+const Stroke = ({ at }: { readonly at: number }) => <span class={`stroke line-${at % LINES.length}`} />
 
 export const lineStyle = (at: number): uPlot.Series => {
   const { name, dash } = LINES[at % LINES.length]!
@@ -82,11 +79,6 @@ export const lineStyle = (at: number): uPlot.Series => {
   }
 }
 
-const withMarks = (axis: uPlot.Axis, marks: readonly number[]): uPlot.Axis => {
-  const filter: uPlot.Axis.Filter = (_, splits) => splits
-  return { ...axis, splits: [...marks], filter, grid: { ...axis.grid, filter } }
-}
-
 /**
  * Charts each node's clock offset. The scale is linear near zero and logarithmic beyond, so that it shows both
  * milliseconds and days.
@@ -94,10 +86,7 @@ const withMarks = (axis: uPlot.Axis, marks: readonly number[]): uPlot.Axis => {
 export const ClockChart = ({ clocks, ...context }: ChartContext & { readonly clocks: NodeSeries }) => {
   const { x, nodes } = clocks
   const most = Math.max(10, ...nodes.flatMap(({ values }) => values.map((ms) => Math.abs(ms ?? 0))))
-  // Reserve the top third for the fault labels.
-  const edge = Math.asinh(most * 2)
-  const units = [10, 1000, 60_000, 3_600_000, 86_400_000].filter((ms) => ms <= most * 2)
-  const marks = units.filter((_, at) => units.length < 3 || (units.length - at) % 2 === 1)
+  const units = [86_400_000, 3_600_000, 60_000, 1000, 10].filter((ms) => ms <= most * 2)
   return (
     <LineChart
       {...context}
@@ -106,9 +95,8 @@ export const ClockChart = ({ clocks, ...context }: ChartContext & { readonly clo
       says="how far each clock was ahead of the host’s."
       names={nodes.map(({ name }) => name)}
       format={formatClockOffset}
-      scale={{ distr: 4, asinh: 1, range: [-Math.sinh(edge), Math.sinh(2.1 * edge)] }}
-      height={200}
-      marks={[...marks.map((ms) => -ms), 0, ...marks]}
+      scale={{ distr: 4, asinh: 1, range: [-most * 2, most * 2] }}
+      marks={[0, ...units.flatMap((ms) => [ms, -ms])]}
       inputs={[clocks]}
       data={() => ({
         x: [0, ...x, context.timeline.endNs / 1e9],
@@ -130,5 +118,5 @@ export const formatClockOffset = (ms: number): string => {
   ]
   if (ms === 0) return '0'
   const [size, unit] = units.find(([least]) => Math.abs(ms) >= least) ?? [1, 'ms']
-  return `${ms < 0 ? '−' : '+'}${Number(Math.abs(ms / size).toPrecision(2))} ${unit}`
+  return `${ms < 0 ? '−' : '+'}${Number(Math.abs(ms / size).toPrecision(3))} ${unit}`
 }

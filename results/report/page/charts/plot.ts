@@ -1,111 +1,82 @@
 /**
- * uPlot options shared by all charts: the time axis, faults as bands, and leader changes as lines. Bands and lines are
- * DOM elements, so they follow the colour scheme and screen readers can read them.
+ * uPlot options shared by all charts: the axes, faults as bands, and leader changes as lines. Bands and lines are DOM
+ * elements, so they follow the colour scheme. Their labels have a line above the plot, where they cover no value.
  */
 import type uPlot from 'uplot'
 import type { TimelineData } from '../../render/page-data.ts'
-import { describeLeaderChange } from '../../run-events.ts'
-import { readThemeColour } from '../canvas.ts'
+import { type Axis, buildAxes, RIGHT_MARGIN } from './axes.ts'
+import { LabelLine, measureLabel } from './labels.ts'
 
-export interface Axis {
-  /** Formats a tick label. */
-  readonly format: (value: number) => string
-  readonly scale: uPlot.Scale
-  /** Whether the values are counts, so that only integers get a tick. */
-  readonly isCount?: boolean | undefined
-  /** The chart's height in px. */
-  readonly height: number
+/** The height in px of the line of labels, and the padding to the left and right of each of their parts. */
+const LABELS_HEIGHT = 18
+const LABEL_PADDING = 3
+
+export type ChartOptions = Omit<uPlot.Options, 'width' | 'height'>
+
+export const buildTimeChartOptions = (timeline: TimelineData, axis: Axis): Omit<ChartOptions, 'series'> => {
+  const hasLabels = timeline.faults.length + timeline.leaderChanges.length > 0
+  return {
+    legend: { show: false },
+    padding: [hasLabels ? LABELS_HEIGHT : 8, RIGHT_MARGIN, 0, 0],
+    // Charts with the same key share the cursor.
+    cursor: { sync: { key: 'time' }, y: false, points: { show: false }, drag: { x: true, y: false } },
+    scales: { x: { time: false }, y: axis.scale },
+    axes: buildAxes(axis),
+    plugins: [drawEvents(timeline)],
+  }
 }
 
-const INTEGER_STEPS = Array.from({ length: 12 }, (_, power) => [1, 2, 5].map((digit) => digit * 10 ** power)).flat()
+/** A fault or a leader change in a chart. */
+interface Marker {
+  readonly fromNs: number
+  readonly toNs: number
+  readonly box: HTMLElement
+  readonly label: HTMLElement
+  /** The parts of the label. The second one is left out where there is little room. */
+  readonly texts: readonly string[]
+}
 
-export const buildTimeChartOptions = (
-  place: HTMLElement,
-  timeline: TimelineData,
-  { format, scale, height, isCount }: Axis,
-): Omit<uPlot.Options, 'series'> => {
-  const axis = {
-    stroke: () => readThemeColour('quiet'),
-    ticks: { stroke: () => readThemeColour('line'), width: 1, size: 4 },
-    font: '12px system-ui, sans-serif',
-  }
+const createMarker = (className: string, fromNs: number, toNs: number, texts: readonly string[]): Marker => {
+  const label = document.createElement('span')
+  label.append(...texts.map((text) => Object.assign(document.createElement('bdi'), { textContent: text })))
+  const box = Object.assign(document.createElement('div'), { className })
+  box.append(label)
+  return { fromNs, toNs, box, label, texts }
+}
+
+const drawEvents = ({ faults, leaderChanges }: TimelineData): uPlot.Plugin => {
+  const bands = faults.map(({ fromNs, toNs, name, targets }) => createMarker('band', fromNs, toNs, [name, targets]))
+  const lines = leaderChanges.map(({ timeNs, to }) => createMarker('mark', timeNs, timeNs, [`→ ${to.join(' + ')}`]))
   return {
-    width: place.clientWidth,
-    height,
-    legend: { show: false },
-    // Charts with the same key share the cursor.
-    cursor: { sync: { key: 'time' }, points: { show: false }, drag: { x: true, y: false } },
-    scales: { x: { time: false }, y: scale },
-    axes: [
-      {
-        ...axis,
-        size: 34,
-        grid: { show: false },
-        values: (_, at) => at.map((s) => `${Number(s.toFixed(6))} s`),
-      },
-      {
-        ...axis,
-        size: 60,
-        ...(isCount && { incrs: INTEGER_STEPS }),
-        ...(scale.distr === 3 && { splits: logarithmicTicks }),
-        grid: { stroke: () => readThemeColour('line'), width: 1, filter: gridLines },
-        values: (_, at) => at.map((value) => (value === null ? '' : format(value))),
-      },
-    ],
     hooks: {
-      init: [(plot) => addBands(plot, timeline)],
-      draw: [(plot) => placeBands(plot, timeline)],
+      init: (plot) => {
+        for (const { box } of [...bands, ...lines]) plot.under.append(box)
+      },
+      draw: (plot) => {
+        const labels = new LabelLine(plot.bbox.width / devicePixelRatio)
+        for (const markers of [bands, lines]) placeMarkers(plot, markers, labels)
+      },
     },
   }
 }
 
-/**
- * Returns 1 to 9 times each power of ten. uPlot's own function never ends for some ranges, such as one that starts at
- * 0.098.
- */
-const logarithmicTicks: uPlot.Axis.Splits = (_plot, _axis, min, max) => {
-  const ticks: number[] = []
-  for (let power = Math.floor(Math.log10(min)); 10 ** power <= max; power++)
-    for (let digit = 1; digit <= 9; digit++) ticks.push(Number(`${digit}e${power}`))
-  return ticks.filter((tick) => min <= tick && tick <= max)
-}
-
-/** Keeps only powers of ten on a logarithmic axis, and drops the grid lines behind the labels at the top. */
-const gridLines: uPlot.Axis.Filter = (plot, splits) => {
-  const { distr, min = 0, max = 1 } = plot.scales.y!
-  const scaled = distr === 3 ? Math.log10 : Number
-  const height = (value: number) => (scaled(value) - scaled(min)) / (scaled(max) - scaled(min))
-  const isWhole = (value: number) => distr !== 3 || Number.isInteger(Math.log10(value))
-  return splits.map((value) => (isWhole(value) && height(value) < 0.82 ? value : null) as number)
-}
-
-const addBands = (plot: uPlot, { faults, leaderChanges }: TimelineData): void => {
-  const element = (className: string, title: string, texts: readonly string[]) => {
-    const lines = texts.map((text) => Object.assign(document.createElement('bdi'), { textContent: text }))
-    const box = Object.assign(document.createElement('div'), { className, title })
-    box.append(...lines)
-    return box
-  }
-  plot.under.append(
-    ...faults.map(({ name, targets }) => element('band', `${name} on ${targets}`, [name, targets])),
-    ...leaderChanges.map((change) => element('mark', describeLeaderChange(change), [`→ ${change.to.join(' + ')}`])),
-  )
-}
-
-/** Positions the bands and lines. Each label may extend to the start of the next one. */
-const placeBands = (plot: uPlot, { faults, leaderChanges }: TimelineData): void => {
-  const elements = plot.under.children as HTMLCollectionOf<HTMLElement>
-  const x = (ns: number) => plot.valToPos(ns / 1e9, 'x')
-  const place = (at: number, fromNs: number, nextNs: number | undefined) => {
-    const room = nextNs === undefined ? 'none' : `${x(nextNs) - x(fromNs) - 4}px`
-    elements[at]!.style.setProperty('left', `${x(fromNs)}px`)
-    elements[at]!.style.setProperty('--room', room)
-  }
-  faults.forEach(({ fromNs, toNs }, at) => {
-    place(at, fromNs, faults[at + 1]?.fromNs)
-    elements[at]!.style.setProperty('width', `${Math.max(2, x(toNs) - x(fromNs))}px`)
-  })
-  leaderChanges.forEach(({ timeNs }, at) => {
-    place(faults.length + at, timeNs, leaderChanges[at + 1]?.timeNs)
+const placeMarkers = (plot: uPlot, markers: readonly Marker[], labels: LabelLine): void => {
+  const width = plot.bbox.width / devicePixelRatio
+  const x = (ns: number): number => plot.valToPos(ns / 1e9, 'x')
+  markers.forEach(({ fromNs, toNs, box, label, texts }, at) => {
+    box.hidden = !(x(toNs) >= 0 && x(fromNs) <= width)
+    if (box.hidden) return
+    // A fault that began before the window has its label at the left edge.
+    const left = Math.max(0, x(fromNs))
+    box.style.left = `${left}px`
+    box.style.width = `${Math.max(2, Math.min(width, x(toNs)) - left)}px`
+    const widths = texts.map((text) => measureLabel(text) + 2 * LABEL_PADDING)
+    const whole = widths.reduce((sum, one) => sum + one)
+    const next = markers[at + 1]
+    const isShort = whole > (next === undefined ? width : Math.min(width, x(next.fromNs))) - left
+    const from = labels.reserve(left, isShort ? widths[0]! : whole)
+    label.hidden = from === undefined
+    label.classList.toggle('short', isShort)
+    label.style.left = `${(from ?? left) - left}px`
   })
 }

@@ -172,7 +172,7 @@ export const outcomeOf = ({ outcome }: OperationColumns, place: number): Outcome
   outcome[place] === OK ? 'ok' : outcome[place] === FAIL ? 'fail' : 'info'
 
 /** A floor for latencies, because a logarithmic axis has no zero. Real round trips are slower than this. */
-const FASTEST_MS = 0.01
+export const FASTEST_MS = 0.01
 
 /** How long an operation took, or had taken when the run ended. */
 export const latencyMs = ({ from, to }: OperationColumns, place: number, endNs: number): number =>

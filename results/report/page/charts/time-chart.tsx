@@ -1,14 +1,30 @@
 /**
  * A chart of the time window that all panels share. Dragging or pressing keys in the chart moves that window. The data
- * is computed when the chart scrolls into view.
+ * is computed when the chart scrolls into view. The style sheet gives the chart its size.
  */
 import type { ComponentChildren } from 'preact'
-import { useEffect, useRef } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import uPlot from 'uplot'
+import type { TimelineData } from '../../render/page-data.ts'
 import { onResizeOrThemeChange } from '../canvas.ts'
 import { handleNavigationKey } from '../keys.ts'
 import type { View, Window } from '../view-state.ts'
+import type { ChartOptions } from './plot.ts'
+import { type Pointer, type Reading, Readout } from './readout.tsx'
 import './time-chart.css'
+
+/** Props shared by all charts of a panel. */
+export interface ChartContext {
+  readonly timeline: TimelineData
+  readonly view: View
+}
+
+/** What a chart has for a window. */
+export interface ChartData {
+  readonly points: uPlot.AlignedData
+  /** Returns the values at a time in seconds. `plot.cursor` has the pointer's position. */
+  readonly read: (atS: number, plot: uPlot) => Reading
+}
 
 export interface ChartText {
   readonly id: string
@@ -17,24 +33,38 @@ export interface ChartText {
   readonly says: string
 }
 
-interface TimeChartProps extends ChartText {
-  readonly view: View
-  readonly options: (place: HTMLElement) => uPlot.Options
-  readonly data: (window: Window) => uPlot.AlignedData
+interface TimeChartProps extends ChartText, ChartContext {
+  readonly options: () => ChartOptions
+  readonly data: (window: Window) => ChartData
   /** The dependencies of `options` and `data`. The chart is rebuilt when one changes. */
   readonly inputs: readonly unknown[]
   /** The legend and any controls. */
   readonly children: ComponentChildren
 }
 
+interface Hover {
+  readonly reading: Reading
+  readonly pointer: Pointer
+}
+
 export const TimeChart = (props: TimeChartProps) => {
-  const { id, title, says, view, options, data, inputs, children } = props
+  const { id, title, says, timeline, view, options, data, inputs, children } = props
   const place = useRef<HTMLDivElement>(null)
+  const [hover, setHover] = useState<Hover>()
   useEffect(() => {
     const element = place.current!
-    const made = options(element)
-    const empty = made.series.map((): number[] => []) as uPlot.AlignedData
-    return connect(new uPlot(made, empty, element), element, view, data)
+    const made = { ...options(), ...measure(element) }
+    const plot = new uPlot(made, made.series.map((): number[] => []) as uPlot.AlignedData, element)
+    let shown: ChartData | undefined
+    followPointer(plot, () => shown && readAtCursor(plot, shown), setHover)
+    const disconnect = connect(plot, element, view, (window) => {
+      shown = data(window)
+      return shown.points
+    })
+    return () => {
+      setHover(undefined)
+      disconnect()
+    }
   }, [view, ...inputs])
   return (
     <figure class="time-chart">
@@ -50,12 +80,38 @@ export const TimeChart = (props: TimeChartProps) => {
         aria-label={`${title}: ${says} Arrow keys move, plus and minus zoom, 0 shows all.`}
         onKeyDown={(event) => handleNavigationKey(event, view)}
       />
+      {hover === undefined ? null : <Readout {...hover} timeline={timeline} />}
     </figure>
   )
 }
 
+const measure = ({ clientWidth, clientHeight }: HTMLElement): { width: number; height: number } => ({
+  width: clientWidth,
+  height: clientHeight,
+})
+
+const readAtCursor = (plot: uPlot, { read }: ChartData): Hover | undefined => {
+  const { left = -1, top = 0 } = plot.cursor
+  if (left < 0) return undefined
+  const { x, y } = plot.over.getBoundingClientRect()
+  const atS = plot.posToVal(left, 'x')
+  const nsPerPixel = (plot.posToVal(left + 1, 'x') - atS) * 1e9
+  return { reading: read(atS, plot), pointer: { x: x + left, y: y + top, ns: atS * 1e9, nsPerPixel } }
+}
+
+/** All charts share the cursor, but only the chart under the pointer shows its values. */
+const followPointer = (plot: uPlot, read: () => Hover | undefined, show: (hover: Hover | undefined) => void): void => {
+  plot.hooks.setCursor = [() => show(plot.over.matches(':hover') ? read() : undefined)]
+  plot.over.addEventListener('mouseleave', () => show(undefined))
+}
+
 /** Keeps a chart in sync with the page's time window. Returns a cleanup function. */
-const connect = (plot: uPlot, place: HTMLElement, view: View, data: TimeChartProps['data']): (() => void) => {
+const connect = (
+  plot: uPlot,
+  place: HTMLElement,
+  view: View,
+  data: (window: Window) => uPlot.AlignedData,
+): (() => void) => {
   place.tabIndex = 0
   // The IntersectionObserver below sets the real value right away.
   let isInView = false
@@ -102,8 +158,9 @@ const connect = (plot: uPlot, place: HTMLElement, view: View, data: TimeChartPro
     }),
     view.subscribeSettled(fill),
     onResizeOrThemeChange(place, () => {
-      plot.setSize({ width: place.clientWidth, height: plot.height })
-      plot.redraw(false)
+      plot.setSize(measure(place))
+      // Without the second argument, the axes would keep the ticks of the old size.
+      plot.redraw(false, true)
     }),
     () => sight.disconnect(),
     () => plot.destroy(),

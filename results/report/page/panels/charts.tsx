@@ -3,9 +3,10 @@ import { useMemo, useState } from 'preact/hooks'
 import type { Operations } from '../../operations/operations.ts'
 import { formatCount, formatRate, printableLine } from '../../text.ts'
 import { FateChart } from '../charts/fate-chart.tsx'
-import { formatLatency, LatencyChart, latencyRange } from '../charts/latency.tsx'
-import { type ChartContext, ClockChart, LineChart } from '../charts/line-chart.tsx'
+import { formatExactLatency, formatLatency, LatencyChart, latencyRange } from '../charts/latency.tsx'
+import { ClockChart, LineChart } from '../charts/line-chart.tsx'
 import { computeAvailability, computeThroughput, latencyQuantiles, quantileNames } from '../charts/series.ts'
+import type { ChartContext } from '../charts/time-chart.tsx'
 import { OUTCOMES, type Outcome, Select } from '../elements.tsx'
 import type { PanelProps } from '../run-data.ts'
 import { showsLoss } from './verdict.tsx'
@@ -21,7 +22,7 @@ export const Charts = ({ data: { page, operations, loading }, view }: PanelProps
       ) : (
         <OperationCharts {...context} operations={operations} />
       )}
-      {fates === undefined || showsLoss(page) ? null : <FateChart {...context} fates={fates} height={200} />}
+      {fates === undefined || showsLoss(page) ? null : <FateChart {...context} fates={fates} />}
       {replicas === undefined ? null : (
         <LineChart
           {...context}
@@ -67,7 +68,7 @@ const OperationCharts = (props: ChartContext & { readonly operations: Operations
       <p>
         <Select label="Show" all="all operations" values={kinds} value={kind} onChange={setKind} />
       </p>
-      <LatencyChart {...context} shown={shown} range={range} />
+      <LatencyChart {...context} shown={shown} range={range} kinds={kinds} />
       <LineChart
         {...context}
         id="quantiles"
@@ -76,7 +77,7 @@ const OperationCharts = (props: ChartContext & { readonly operations: Operations
         names={quantileNames}
         format={formatLatency}
         scale={{ distr: 3, range }}
-        height={220}
+        formatValue={formatExactLatency}
         inputs={[shown, outcome]}
         data={(window) => latencyQuantiles(shown, window, outcome)}
       >
@@ -97,16 +98,19 @@ const OperationCharts = (props: ChartContext & { readonly operations: Operations
         id="availability"
         title="Availability"
         says="the percentage of open operations that were answered: ok, or fail without an error."
-        names={[
-          'answered: ok, or refused without an error. An operation that stalls counts as unanswered while it waits',
-        ]}
-        format={(percent) => `${percent} %`}
-        scale={{ range: [0, 140] }}
-        height={150}
-        marks={[0, 50, 100]}
+        names={['answered']}
+        format={formatPercentage}
+        scale={{ range: [0, 105] }}
+        marks={[0, 100, 50]}
         inputs={[shown]}
         data={(window) => computeAvailability(shown, window, operations)}
-      />
+      >
+        <span class="quiet">An answer is ok, or a refusal without an error. A stalled operation has none yet.</span>
+      </LineChart>
     </>
   )
 }
+
+/** Only all operations are 100 %, and only none are 0 %. */
+const formatPercentage = (percent: number): string =>
+  `${percent === 100 ? 100 : Math.min(99.9, Number(percent.toPrecision(3)))} %`

@@ -87,7 +87,7 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
       {proof === undefined || drawn !== undefined ? null : <ProofContext {...proof.context} />}
       {isStoryFirst ? null : cause}
       {page.fates !== undefined && page.timeline.isTimed && showsLoss(page) ? (
-        <FateChart timeline={page.timeline} view={view} fates={page.fates} height={150} />
+        <FateChart timeline={page.timeline} view={view} fates={page.fates} />
       ) : null}
       <FactList class="figures" facts={figures} />
       {isSettled ? reasons : null}
