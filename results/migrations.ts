@@ -56,12 +56,28 @@ const upgradeCi = ({ cases, ...record }: Fields): Fields => ({
   cases: Array.isArray(cases) ? cases.map((one) => (isFields(one) ? nameBackend(one) : one)) : cases,
 })
 
+/** Version 1 counted the situations of rules in the first 20,000 operations, each of which has two events. */
+const COUNTED_EVENTS = 40_000
+
+/**
+ * Version 1 does not say which counts are cut. In a short history, it may have missed steps of long transactions and
+ * overlaps of many clients.
+ */
+const upgradeVerdict = (verdict: Fields): Fields => {
+  const { rules, events } = verdict
+  if (!Array.isArray(rules)) return verdict
+  const isLong = typeof events === 'number' && events > COUNTED_EVENTS
+  const mayBeCut = (rule: unknown): boolean =>
+    isFields(rule) && typeof rule.tested === 'number' && (isLong || rule.tested > 0)
+  return { ...verdict, rules: rules.map((rule) => (mayBeCut(rule) ? { ...rule, isLowerBound: true } : rule)) }
+}
+
 const onlyAddsFields = (fields: Fields): Fields => fields
 
 /** For each format, the step from version 1 to version 2, then that from 2 to 3, and so on. */
 const steps: Partial<Record<Format, readonly ((fields: Fields) => Fields)[]>> = {
   run: [upgradeSpec],
-  verdict: [onlyAddsFields],
+  verdict: [upgradeVerdict],
   finding: [upgradeFinding],
   ci: [upgradeCi],
   huntPage: [onlyAddsFields],

@@ -113,3 +113,14 @@ test.each([
   const { violates } = findingPlan.parse({ ...finding, violates: { ...finding.violates, anomaly, summary } })
   expect(violates.cause).toEqual(cause)
 })
+
+test.each([
+  [100, [true, undefined]],
+  [250_000, [true, true]],
+])('the counts of rules that version 1 stored for %d events are lower bounds', (events, marks) => {
+  const stored = readRaw('run/verdict.json')
+  const rules = [17_312, 0].map((tested) => ({ ...stored.rules[0], tested }))
+  const folder = createTestFolder()
+  writerIn(folder)('verdict.json', JSON.stringify({ ...stored, events, rules }))
+  expect(readVerdict(folder).rules!.map(({ isLowerBound }) => isLowerBound)).toEqual(marks)
+})
