@@ -44,3 +44,9 @@ test('no text of the tested system becomes markup', async () => {
     { numRuns: 20 },
   )
 })
+
+test('a failure whose report is left out says where to find it', () => {
+  const cases = Array.from({ length: 52 }, () => makeCase({ ...sampleOutcomes.violation, detail: 'the proof' }))
+  const text = readText(makeRecord(cases))
+  expect([/the proof/g, /left out here. ci.json has it/g].map((what) => text.match(what)?.length)).toEqual([50, 2])
+})

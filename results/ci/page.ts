@@ -28,7 +28,7 @@ import {
   formatMinutes,
   listFindingRows,
 } from './describe.ts'
-import { type CaseRecord, type CiRecord, listConclusions, sortWorstFirst } from './record.ts'
+import { type CaseRecord, type CiRecord, ciFiles, listConclusions, sortWorstFirst } from './record.ts'
 
 /** Returns the address of a file in the job's folder, or undefined if the folder lacks it. */
 export type Locate = (path: string) => string | undefined
@@ -103,6 +103,7 @@ const renderFailure = (one: CaseRecord, isDetailed: boolean, locate: Locate): st
     isDetailed && detail
       ? `<details><summary>Report as text</summary>${renderLines(detail.split('\n'))}</details>`
       : '',
+    !isDetailed && detail ? `<p class="quiet">Its report as text is left out here. ${ciFiles.record} has it.</p>` : '',
     '</div>',
   ].join('\n')
 }

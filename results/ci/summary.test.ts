@@ -67,6 +67,13 @@ describe('the summary', () => {
     expect(page).toContain(`\`\`\`\`\`text\n${detail}\n\`\`\`\`\``)
   })
 
+  test('says which reports and retries it leaves out', () => {
+    const one = makeCase({ ...sampleOutcomes.violation, detail: 'the proof', retried: [...'abcdefg'] })
+    const page = formatMarkdownSummary(makeRecord(Array.from({ length: 22 }, () => one)))
+    expect(page.match(/Its report is left out/g)).toHaveLength(2)
+    expect(page).toContain('- tried again: e\n- tried again: and 2 more times')
+  })
+
   test('groups the cases that were not run', () => {
     const cases = Array.from({ length: 5000 }, (_, nth) =>
       makeCase({ name: `case ${nth}`, ...sampleOutcomes['not-run'] }),

@@ -3,7 +3,7 @@
  * table of the passed cases. It becomes GitHub's job summary, which GitHub discards entirely if it exceeds 1 MiB.
  * Untrusted text is escaped, so a value from the system under test cannot inject markup or @-mention a user.
  */
-import { pluralize, printableLine } from '../report/text.ts'
+import { keepFirstLines, pluralize, printableLine } from '../report/text.ts'
 import {
   adviseOnFindings,
   describeCounts,
@@ -108,12 +108,13 @@ const renderCase = (one: CaseRecord, isDetailed: boolean): string => {
     `\n### ${resultLabels[result]}: ${escapeMarkdown(name)}\n`,
     ...describeVerdict(one).map((text) => `${escapeMarkdown(text)}\n`),
     ...(again === '' ? [] : [`${escapeMarkdown(again)}\n`]),
-    ...retried.slice(0, 5).map((why) => `- tried again: ${escapeMarkdown(why)}`),
+    ...keepFirstLines(retried, 5, 'time').map((why) => `- tried again: ${escapeMarkdown(why)}`),
     `${block(printableLine(command, 4000))}\n`,
     ...(run === undefined ? [] : [`Run: ${code(run)}\n`]),
   ]
   if (isDetailed && detail !== undefined && detail !== '')
     rows.push(`<details><summary>Report</summary>\n\n${block(truncateBytes(detail, DETAIL_BYTES))}\n</details>\n`)
+  else if (detail) rows.push(`Its report is left out here. ${ciFiles.record} has it.\n`)
   return `${rows.join('\n')}\n`
 }
 

@@ -184,3 +184,11 @@ describe('the legend counts as many lost elements as the checker', () => {
     expect(buildFatePlot(history, verdict)!.totals).toMatchObject({ lost: 1199, kept: 1 })
   })
 })
+
+test('all divergent elements are counted, although the anomaly lists only the first thousand', () => {
+  const added = Array.from({ length: 1200 }, (_, element) => element)
+  const reads = [...call(1, 'read', null, 'ok', added, 'n1'), ...call(2, 'read', null, 'ok', [1199], 'n2')]
+  const history = timed([...added.flatMap((element) => call(0, 'add', element)), ...reads])
+  const anomalies = [{ checker: 'c', type: 'divergence', summary: '', ops: [], elements: added.slice(0, 1000) }]
+  expect(buildFatePlot(history, { ...ofReplicas, anomalies })!.totals).toMatchObject({ divergent: 1199, kept: 1 })
+})

@@ -18,9 +18,10 @@ import { ResourceMeter } from '../../checkers/shared/limits.ts'
 import { type KeyHistory, splitByKey } from '../../checkers/shared/split-by-key.ts'
 import { omitUndefined } from '../defined.ts'
 import type { VerdictRecord } from '../run.ts'
+import { Cuts } from './cuts.ts'
 import { roundStep } from './numbers.ts'
 import { operationAt } from './proof.ts'
-import { printableLine } from './text.ts'
+import { formatCount, printableLine } from './text.ts'
 
 /**
  * - `kept`: acknowledged, and present in the end
@@ -45,10 +46,10 @@ const LISTED_MAX = 1000
 const ELEMENTS_MAX = 200_000
 
 /** Counts the elements by fate and time of add. Returns undefined for a history without elements. */
-export const buildFatePlot = (history: History, verdict: VerdictRecord) => {
+export const buildFatePlot = (history: History, verdict: VerdictRecord, cuts = new Cuts()) => {
   if (history.length === 0) return undefined
   const elements =
-    verdict.checkers.set === undefined ? replicatedElements(history, verdict) : setElements(history, verdict)
+    verdict.checkers.set === undefined ? replicatedElements(history, verdict, cuts) : setElements(history, verdict)
   if (elements.length === 0) return undefined
   const { time } = history.columns
   const endS = Math.max(1e-3, time[history.length - 1]! / 1e9)
@@ -216,7 +217,7 @@ interface Draft {
   lastReads: number
 }
 
-const replicatedElements = (history: History, verdict: VerdictRecord): readonly Element[] => {
+const replicatedElements = (history: History, verdict: VerdictRecord, cuts: Cuts): readonly Element[] => {
   const { fs, keys } = history
   if (!fs.includes('read') || !(fs.includes('add') || fs.includes('broadcast'))) return []
   const drafts = new Map<string, Draft>()
@@ -256,7 +257,11 @@ const replicatedElements = (history: History, verdict: VerdictRecord): readonly 
       const site = history.nodeName(start) ?? `process ${process[start]}`
       lastReads.set(`${key[start]} ${site}`, position)
     }
-    if (drafts.size > ELEMENTS_MAX) return []
+    if (drafts.size > ELEMENTS_MAX) {
+      const limit = formatCount(ELEMENTS_MAX)
+      cuts.note(`The chart and the list of elements are left out, because the run has more than ${limit}.`, 'charts')
+      return []
+    }
   }
   const readsOfKey = new Map<number, number>()
   for (const position of lastReads.values()) {
@@ -265,9 +270,6 @@ const replicatedElements = (history: History, verdict: VerdictRecord): readonly 
     for (const element of new Set(value.at(position) as readonly unknown[])) draftOf(start, element).lastReads++
   }
   const lost = reportedElements(verdict, ['lost'])
-  const isListCut = verdict.anomalies.some(
-    ({ type, elements = [] }) => type === 'lost' && elements.length >= LISTED_MAX,
-  )
   const divergent = reportedElements(verdict, ['divergence', 'disagreement'])
   return [...drafts.values()].flatMap((draft): Element[] => {
     const { add, acked, firstSeen, lastSeen } = draft
@@ -275,9 +277,9 @@ const replicatedElements = (history: History, verdict: VerdictRecord): readonly 
     const text = show(draft.element)
     const name = draft.key === NONE ? text : `${keys[draft.key]}: ${text}`
     const reported =
-      lost.has(text) || (isListCut && isGone(draft, readsOfKey))
+      lost.listed.has(text) || (lost.isCut && isGone(draft, readsOfKey))
         ? 'lost'
-        : divergent.has(text)
+        : divergent.listed.has(text) || (divergent.isCut && isSplit(draft, readsOfKey))
           ? 'divergent'
           : undefined
     const fate = reported !== undefined && add !== NEVER ? reported : fateOf(draft, readsOfKey.get(draft.key))
@@ -288,6 +290,10 @@ const replicatedElements = (history: History, verdict: VerdictRecord): readonly 
 /** Whether an acknowledged element is missing from the last read of every replica, although no client removed it. */
 const isGone = (draft: Draft, readsOfKey: ReadonlyMap<number, number>): boolean =>
   draft.acked !== NEVER && !draft.isRemoved && draft.lastReads === 0 && readsOfKey.has(draft.key)
+
+/** Whether the last reads of some replicas have an element, and those of others lack it. */
+const isSplit = ({ key, lastReads }: Draft, readsOfKey: ReadonlyMap<number, number>): boolean =>
+  lastReads > 0 && lastReads < readsOfKey.get(key)!
 
 const noteUpdate = ({ columns, fs }: History, draft: Draft, position: number): void => {
   const completion = columns.partner[position]!
@@ -302,12 +308,16 @@ const noteUpdate = ({ columns, fs }: History, draft: Draft, position: number): v
 }
 
 /** Collects, as text, the elements that appear in anomalies of the given types. */
-const reportedElements = ({ anomalies }: VerdictRecord, types: readonly string[]): ReadonlySet<string> =>
-  new Set(
-    anomalies
-      .filter(({ type }) => types.includes(type))
-      .flatMap(({ elements = [] }) => elements.map((element) => show(element))),
-  )
+const reportedElements = (
+  { anomalies }: VerdictRecord,
+  types: readonly string[],
+): { readonly listed: ReadonlySet<string>; readonly isCut: boolean } => {
+  const lists = anomalies.filter(({ type }) => types.includes(type)).map(({ elements = [] }) => elements)
+  return {
+    listed: new Set(lists.flat().map((element) => show(element))),
+    isCut: lists.some(({ length }) => length >= LISTED_MAX),
+  }
+}
 
 const fateOf = (draft: Draft, lastReads: number | undefined): Fate => {
   if (draft.add === NEVER) return 'wrong'

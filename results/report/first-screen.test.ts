@@ -14,7 +14,7 @@ const findings = ({ run, verdict, history }: Sample, change: Partial<VerdictReco
   buildReportInput(run, { ...verdict, ...change }, history)
 
 const screen = (sample: Sample, change: Partial<VerdictRecord> = {}) =>
-  buildVerdictOverview(findings(sample, change), [{ node: 'n1', number: 1, text: 'the last words' }])
+  buildVerdictOverview(findings(sample, change), () => [{ node: 'n1', number: 1, text: 'the last words' }])
 
 describe('advice', () => {
   const adviceFor = (code: ReasonCode, message = 'a reason') =>
@@ -126,7 +126,7 @@ test.each(['vacuous', 'too-few-operations', 'no-final-reads'] as const)(
   'the advice for %s names no option of a run if the history is from another tool',
   (code) => {
     const verdict = { ...register.verdict, ...conclusionFromReason(code, 'a reason') }
-    const { advice } = buildVerdictOverview(buildReportInput(undefined, verdict, register.history), [])
+    const { advice } = buildVerdictOverview(buildReportInput(undefined, verdict, register.history), () => [])
     expect(advice).toEqual([expect.not.stringContaining('--')])
   },
 )

@@ -32,7 +32,7 @@ export interface LevelSummary {
 
 const LINES_MAX = 50
 
-export const buildVerdictOverview = (findings: ReportInput, lastLines: readonly LogLine[]) => {
+export const buildVerdictOverview = (findings: ReportInput, listLastLines: () => readonly LogLine[]) => {
   const { run, verdict } = findings
   const { outcome } = verdict
   const isSettled = outcome === 'valid' || outcome === 'violation'
@@ -64,7 +64,7 @@ export const buildVerdictOverview = (findings: ReportInput, lastLines: readonly 
     excuses: describeExcuses(verdict.excuses),
     notes: someLines(collectVerdictNotes(findings)),
     /** After a harness failure: the last log lines of each node, unless a problem already quotes a log. */
-    lastLines: outcome === 'error' && verdict.reasons.every(({ log }) => !log) ? lastLines : [],
+    lastLines: outcome === 'error' && verdict.reasons.every(({ log }) => !log) ? listLastLines() : [],
     command: run && printableLine(run.command, 10_000),
   }
 }

@@ -5,6 +5,7 @@
 import type { Edge } from '../../checkers/core/checker.ts'
 import { selectDrawnEdges } from './drawing.ts'
 import type { Proof } from './proof.ts'
+import { pluralize } from './text.ts'
 
 export type Graph = NonNullable<ReturnType<typeof buildCycleGraph>>
 
@@ -23,6 +24,9 @@ export const buildCycleGraph = ({ anomaly, operations }: Proof) => {
   const cycle = edges.slice(0, length)
   const named = [...cycle.map(({ from }) => from), ...edges.flatMap(({ from, to }) => [from, to])]
   const indexes = [...new Set(named)].slice(0, NODES_MAX)
+  // The list may only name operations that have a `T` number.
+  const support = selectDrawnEdges(edges.slice(length, length + SUPPORT_MAX), indexes)
+  const left = edges.length - length - support.length
   return {
     /** The cycle's operations come first, in cycle order. The reasons refer to them as `T1`, `T2` … */
     nodes: indexes.map((index, at) => {
@@ -35,7 +39,8 @@ export const buildCycleGraph = ({ anomaly, operations }: Proof) => {
     }),
     cycle: selectDrawnEdges(cycle, indexes),
     /** Further edges that justify the cycle's edges. */
-    support: selectDrawnEdges(edges.slice(length, length + SUPPORT_MAX), indexes),
+    support,
+    supportCut: left === 0 ? '' : `Not shown: ${pluralize(left, 'more reason')}.`,
   }
 }
 

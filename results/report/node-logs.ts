@@ -6,6 +6,7 @@ import { readTail } from '../read-end.ts'
 import { listRegularFiles } from '../regular-file.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { withFileError } from '../store.ts'
+import type { Cuts } from './cuts.ts'
 import { type LogLine, logExcerpt, type NodeLog, type Span } from './log-excerpt.ts'
 import { MESSAGE_LOG, PASSING_LOG } from './message-lines.ts'
 import { readRunEvents } from './run-events.ts'
@@ -52,5 +53,5 @@ export const findRelevantSpans = (history: History, { anomalies }: VerdictRecord
 }
 
 /** Returns the last five log lines of up to eight nodes, which often show why a run failed. */
-export const selectLastLogLines = (logs: readonly NodeLog[]): readonly LogLine[] =>
-  logs.slice(0, 8).flatMap(({ lines }) => lines.slice(-5))
+export const selectLastLogLines = (logs: readonly NodeLog[], cuts: Cuts): readonly LogLine[] =>
+  cuts.keep(logs, 8, 'logs', 'verdict').flatMap(({ lines }) => lines.slice(-5))

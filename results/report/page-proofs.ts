@@ -31,7 +31,8 @@ export const pageProofs = (
   cuts = new Cuts(),
 ) => {
   const partial = witness?.valid === false ? witness.partial : undefined
-  const view = (anomaly: FoundAnomaly) => pageProof(history, anomaly, events, { stuck: partial?.stuck, replayCommand })
+  const view = (anomaly: FoundAnomaly) =>
+    pageProof(history, anomaly, events, { stuck: partial?.stuck, replayCommand }, cuts)
   const shown = cuts.keep(anomalies, PROOFS_MAX, 'anomalies', 'proof')
   const shownOperations = new Set(shown.map(({ ops }) => ops.join()))
   const others = placement?.anomalies.filter(({ ops }) => !shownOperations.has(ops.join())) ?? []
@@ -73,6 +74,7 @@ const pageProof = (
   anomaly: FoundAnomaly,
   events: RunEvents,
   { stuck, replayCommand }: { readonly stuck: number | undefined; readonly replayCommand: string | undefined },
+  cuts: Cuts,
 ) => {
   const found = buildProof(history, anomaly, events, { limit: 40, width: 120, stuck })
   const { operations, digits, total } = found
@@ -109,7 +111,7 @@ const pageProof = (
       indent: countLeadingSpaces(step),
     })),
     statements: listSentStatements(history, operations),
-    sessions: buildSessionViews(history, found),
+    sessions: buildSessionViews(history, found, cuts),
     elements: elements.slice(0, ELEMENTS_MAX).map((element) => printableLine(String(element), 60)),
     /** The faults and leader changes during the proof, or a note that no fault was active. */
     context: {

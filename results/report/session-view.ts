@@ -4,20 +4,22 @@
  */
 import { type History, INVOKE } from '../../checkers/core/history/history.ts'
 import { appendTo } from '../../checkers/core/maps.ts'
+import type { Cuts } from './cuts.ts'
 import { operationView, type Proof } from './proof.ts'
+import { printableLine } from './text.ts'
 
 const SESSIONS_MAX = 4
 const OPERATIONS_MAX = 24
 const WIDTH = 80
 
 /** Returns no sessions unless the proof has a process-order edge. O(events). */
-export const buildSessionViews = (history: History, { anomaly, operations }: Proof) => {
+export const buildSessionViews = (history: History, { anomaly, operations }: Proof, cuts: Cuts) => {
   if (!anomaly.edges?.some(({ relation }) => relation === 'process')) return []
   const sessions = new Map<number, number[]>()
   for (const { process, index } of operations) appendTo(sessions, process, index)
-  return [...sessions]
-    .filter(([, inProof]) => inProof.length > 1)
-    .slice(0, SESSIONS_MAX)
+  const involved = [...sessions].filter(([, inProof]) => inProof.length > 1)
+  return cuts
+    .keep(involved, SESSIONS_MAX, `sessions that prove ${printableLine(anomaly.type, 60)}`, 'proof')
     .map(([process, inProof]) => sessionView(history, process, inProof))
 }
 

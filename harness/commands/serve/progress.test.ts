@@ -22,3 +22,17 @@ test('operation kinds beyond the limit are grouped, and every operation is still
   expect(kinds.length).toBeLessThan(60)
   expect(kinds.reduce((sum, { ok }) => sum + ok, 0)).toBe(1001)
 })
+
+test('the warnings that are no longer shown are counted', () => {
+  const counter = new ProgressCounter()
+  for (const message of 'abcdefg')
+    counter.add({
+      index: 0,
+      time: 0,
+      process: 'nemesis',
+      type: 'info',
+      f: 'observe',
+      value: { kind: 'warning', message },
+    })
+  expect(counter.progress.warnings).toEqual(['2 earlier warnings are not shown.', ...'cdefg'])
+})

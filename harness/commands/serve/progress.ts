@@ -1,7 +1,7 @@
 /** Summarizes a run in progress, updated event by event. */
 import type { HistoryEvent } from '../../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../../checkers/shared/fault-events.ts'
-import { printableLine } from '../../../results/report/text.ts'
+import { pluralize, printableLine } from '../../../results/report/text.ts'
 
 interface KindCounts {
   readonly f: string
@@ -35,9 +35,11 @@ export class ProgressCounter {
   private phase = ''
   private leaders: readonly string[] = []
   private warnings: readonly string[] = []
+  private warningCount = 0
 
   get progress() {
     const { atS, phase, open, healed, leaders, warnings } = this
+    const earlier = this.warningCount - warnings.length
     const second = Math.floor(atS)
     const first = Math.max(0, second - SECONDS + 1)
     return {
@@ -46,7 +48,10 @@ export class ProgressCounter {
       open,
       healed,
       leaders,
-      warnings,
+      warnings: [
+        ...(earlier > 0 ? [`${pluralize(earlier, 'earlier warning is', 'earlier warnings are')} not shown.`] : []),
+        ...warnings,
+      ],
       kinds: [...this.kinds.values()],
       /** ok operations per second over the last minute, ending with the current second. */
       okPerSecond: Array.from({ length: second - first + 1 }, (_, at) => this.okInSecond.get(first + at) ?? 0),
@@ -91,8 +96,9 @@ export class ProgressCounter {
   private addObservation(value: Observation): void {
     if (value.kind === 'phase') this.phase = printableLine(String(value.phase), 60)
     if (value.kind === 'primaries') this.leaders = names(value.primaries)
-    if (value.kind === 'warning')
-      this.warnings = [...this.warnings, printableLine(String(value.message), 300)].slice(-MAX_WARNINGS)
+    if (value.kind !== 'warning') return
+    this.warningCount++
+    this.warnings = [...this.warnings, printableLine(String(value.message), 300)].slice(-MAX_WARNINGS)
   }
 }
 

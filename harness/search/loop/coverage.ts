@@ -4,7 +4,7 @@ import { omitUndefined } from '../../../results/defined.ts'
 import { isSuspicious, type Outcome, type Reason } from '../../../results/outcome.ts'
 import { adviseOnReason } from '../../../results/report/advice.ts'
 import { describeRuleCoverage } from '../../../results/report/rules.ts'
-import { pluralize, printableLine } from '../../../results/report/text.ts'
+import { keepFirstLines, pluralize, printableLine } from '../../../results/report/text.ts'
 import type { JudgedRule } from '../../../results/rules.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { describeResult, type RunResult } from '../../executor/executor.ts'
@@ -164,12 +164,14 @@ export const describeCoverage = (coverage: Coverage): readonly string[] => {
     `situations: ${situations.size} (combinations of ${pluralize(kinds.size, isSimulated ? 'message type' : 'outcome')} ` +
       `and the active faults); last new one in run ${lastNew} of ${runs.length}`,
     ...describeStrategies(coverage),
-    ...[...coverage.snapshotProblems]
-      .slice(0, 3)
-      .map(
+    ...keepFirstLines(
+      [...coverage.snapshotProblems].map(
         ([why, count]) =>
           `  a snapshot failed in ${pluralize(count, 'run')}, which costs time: ${printableLine(why, 500)}`,
       ),
+      3,
+      'reason',
+    ),
     ...(sweep
       ? ['searched systematically:', ...describeLevels(sweep.levels, sweep.scope), ...describeSweep(sweep.units)]
       : []),

@@ -22,3 +22,9 @@ test('a secret is masked before its row is shortened', () => {
   const row = `${'x'.repeat(290)}canary-7341-canary`
   expect(buildMap([{ ...survived, row }], () => [])[0]!.rows[0]!.label).toMatch(/x\*\*\*$/)
 })
+
+test('a cell links to each of its findings', () => {
+  const links = Array.from({ length: 6 }, (_, nth) => ({ text: `F${nth + 1}`, run: 'a' }))
+  const broken: MapCase = { ...survived, mark: 'broken', attempt: { mark: 'broken' } }
+  expect(buildMap([broken], () => links)[0]!.rows[0]!.cells[0]!.links).toEqual(links)
+})

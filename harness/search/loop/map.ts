@@ -5,7 +5,7 @@ import { maskSecrets } from '../../base/secrets.ts'
 import type { Attempt, MapCase } from '../sweep/agenda.ts'
 
 /** Further rows and columns are summed up in a last one, so that the page stays small. */
-const MAX = { rows: 200, columns: 30, links: 4 }
+const MAX = { rows: 200, columns: 30 }
 
 /** The unit of the runs that are not part of a systematic search. */
 export const FULL_RUNS = 'fault'
@@ -58,7 +58,7 @@ const buildTable = (cases: readonly MapCase[], findLinks: FindLinks): MapTable =
     cells[position] = cell
     cell.counts[mark] = (cell.counts[mark] ?? 0) + 1
     for (const link of mark === 'broken' && attempt ? findLinks(attempt) : [])
-      if (cell.links.length < MAX.links && !cell.links.some(({ text }) => text === link.text)) cell.links.push(link)
+      if (!cell.links.some(({ text }) => text === link.text)) cell.links.push(link)
   }
   return { title: isSecond ? `${title}, as a second fault` : title, caption, columns: columns.labels, rows: grid }
 }

@@ -53,7 +53,7 @@ export const pageData = (given: PageInput) => {
   const cuts = new Cuts()
   const proofs = pageProofs(history, verdict, findings.events, replayCommand, cuts)
   return {
-    ...buildVerdictOverview(findings, selectLastLogLines(logs)),
+    ...buildVerdictOverview(findings, () => selectLastLogLines(logs, cuts)),
     ...proofs,
     story: buildStory(findings, history, input, 150),
     branches: branches && {
@@ -70,7 +70,7 @@ export const pageData = (given: PageInput) => {
     /** The number of elements on each replica over time. Undefined if reads do not reveal it. */
     replicas: limitLines(buildConvergenceSeries(history, verdict, POINTS_MAX), 'replicas', cuts),
     /** The counts of kept and lost elements over time. Undefined if the workload does not add elements. */
-    fates: buildFatePlot(history, verdict),
+    fates: buildFatePlot(history, verdict, cuts),
     kinds: {
       heads: outcomeTableHeaders,
       rows: cuts.keep(formatOutcomeRows(findings.measures), KINDS_MAX, 'kinds of operations', 'operations'),

@@ -15,7 +15,7 @@ interface CycleGraphProps {
   readonly view: View
 }
 
-export const CycleGraph = ({ graph: { nodes, cycle, support }, view }: CycleGraphProps) => {
+export const CycleGraph = ({ graph: { nodes, cycle, support, supportCut }, view }: CycleGraphProps) => {
   const ring = cycle.length
   const { svg, width } = useWidth()
   const { height, box, centres, arrows } = layOutCycle(ring, width)
@@ -70,10 +70,11 @@ export const CycleGraph = ({ graph: { nodes, cycle, support }, view }: CycleGrap
       <figcaption>
         {reasons(cycle)}
         <p>So each of these operations would have to come before itself.</p>
-        {support.length === 0 ? null : (
+        {support.length === 0 && supportCut === '' ? null : (
           <details>
             <summary>Evidence for these reasons</summary>
             {reasons(support)}
+            {supportCut === '' ? null : <p class="quiet">{supportCut}</p>}
           </details>
         )}
       </figcaption>

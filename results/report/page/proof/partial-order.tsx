@@ -1,6 +1,7 @@
 /**
  * Shows the longest linearizable prefix, the state after each operation, and the operation that cannot be linearized.
  */
+import { describeCut } from '../../cuts.ts'
 import type { PrefixView } from '../../partial-view.ts'
 import { formatCount } from '../../text.ts'
 import type { View } from '../view-state.ts'
@@ -13,6 +14,7 @@ interface PartialOrderProps {
 
 export const PartialOrder = ({ partial, view }: PartialOrderProps) => {
   const { key, before, steps, stuck, pending, pendingTotal } = partial
+  const cut = describeCut(pending.length, pendingTotal, 'operations')
   return (
     <article class="proof partial" id="partial">
       <h3>The longest valid order</h3>
@@ -37,6 +39,7 @@ export const PartialOrder = ({ partial, view }: PartialOrderProps) => {
             {`Other operations that had begun by then and are not in the order (${formatCount(pendingTotal)})`}
           </summary>
           <OperationsTable operations={pending} digits={3} view={view} />
+          {cut === '' ? null : <p class="quiet">{cut}</p>}
         </details>
       )}
     </article>
