@@ -72,6 +72,5 @@ variables:
     expire_in: 30 days
     paths:
       - results/runs/ci
-      - shards
     reports:
       junit: results/runs/ci/junit.xml

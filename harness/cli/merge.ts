@@ -1,10 +1,12 @@
 /** `schism merge`: merges the records of several shards into one report with one exit code. */
 import { resolve } from 'node:path'
 import { concludeMatrix } from '../../results/ci/record.ts'
+import type { Reason } from '../../results/outcome.ts'
 import { DEFAULT_STORE, storeFolders } from '../../results/store.ts'
+import { classifyError } from '../base/classify-error.ts'
 import { gatherFiles } from '../commands/ci/gather.ts'
 import { mergeRecords, readRecords } from '../commands/ci/merge.ts'
-import { collectFailures, openOutputFolder, publishReports } from '../commands/ci/reports.ts'
+import { openOutputFolder, publishReports } from '../commands/ci/reports.ts'
 import { type CommandOptions, defineCommand } from './command.ts'
 
 export const reportOptions = {
@@ -31,7 +33,9 @@ export const mergeCommand = defineCommand({
     const shards = readRecords(args.folder)
     const merged = mergeRecords(shards, folder)
     openOutputFolder(folder)
-    const failures = collectFailures(shards.map((shard) => () => gatherFiles(shard.folder, folder)))
+    const failures: Reason[] = []
+    for (const shard of shards)
+      await gatherFiles(shard, folder).catch((error: unknown) => failures.push(classifyError(error, 'infrastructure')))
     const record = { ...merged, ...concludeMatrix(merged.matrix, merged.cases, [...merged.problems, ...failures]) }
     return publishReports(record, folder, args.json === true, process.env)
   },

@@ -1,5 +1,5 @@
 /** The page of a CI job, in a folder that has been downloaded from the machine that made it. */
-import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import { cpSync, globSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -95,6 +95,20 @@ test('the pages of the job and of its hunt fit a window of 400 pixels', async ()
   await section(page, 'Hunts').locator('a').click()
   await page.waitForSelector('.hunt-map')
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(400)
+})
+
+test('no page or text of a merged job names the folder of its shard', async () => {
+  const page = await openFile(folders.merged)
+  const texts = [await page.textContent('main')]
+  await section(page, 'Hunts').locator('a').click()
+  texts.push(await page.locator('.finding').first().innerText())
+  await page.click('.finding a')
+  await page.waitForSelector('text=npx schism')
+  texts.push(await page.innerText('body'))
+  for (const text of texts) expect(text).toMatch(/npx schism replay merged\//)
+  const stored = globSync('**/*.{md,txt,xml}', { cwd: folders.merged })
+  texts.push(...stored.map((name) => readFileSync(join(folders.merged, name), 'utf8')))
+  expect(texts.join('\n').match(/.*\bshard\/.*/g)).toBeNull()
 })
 
 test('the command of a merged job runs as printed, with the folder where the page says', async () => {

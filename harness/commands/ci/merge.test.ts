@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import type { CaseRecord, CiRecord } from '../../../results/ci/record.ts'
 import { makeCase, makeRecord, sampleOutcomes } from '../../../results/ci/testing/sample.ts'
+import { splitCommand } from '../../../results/command-line.ts'
 import { createTestFolder } from '../../../results/testing/folders.ts'
 import { mergeRecords, readRecords } from './merge.ts'
 
@@ -24,6 +25,15 @@ describe('merged shards', () => {
     expect(record).toMatchObject({ code: 0, problems: [], matrix: 2 })
     expect(record.shard).toBeUndefined()
     expect(record.cases.map(({ run }) => run)).toEqual(['runs/1', 'runs/2'])
+  })
+
+  test('name the merged folder in commands and paths, and quote it in commands', () => {
+    const [run, to] = ['runs/20270101T000000-a', join(folder, 'all of it')]
+    const detail = `GET /ci-1/runs/7\nreport /home/job/ci-1/${run}/report.html`
+    const one = makeCase({ run, detail, command: `npx schism replay ci-1/${run} --runs 1` })
+    const [merged] = mergeRecords([stored('a', makeRecord([one], { output: 'ci-1' }))], to).cases
+    expect(splitCommand(merged!.command).slice(3)).toEqual([`${to}/${run}`, '--runs', '1'])
+    expect(merged!.detail).toBe(`GET /ci-1/runs/7\nreport ${to}/${run}/report.html`)
   })
 
   test('return the worst exit code, and a violation outranks all others', () => {

@@ -10,10 +10,12 @@ import { omitUndefined } from '../../../results/defined.ts'
 import { listSubfolders } from '../../../results/finding.ts'
 import type { Reason } from '../../../results/outcome.ts'
 import { relativePath } from '../../../results/platform.ts'
-import { formatReplayCommand, shortenPath } from '../../../results/replay-command.ts'
+import { shortenPath } from '../../../results/replay-command.ts'
 import { storedVersions } from '../../../results/versions.ts'
 import { UsageError } from '../../base/errors.ts'
+import { mapStrings } from '../../base/foreign-text.ts'
 import { deriveOutcomeFields } from './case-record.ts'
+import { createRelocation } from './relocate.ts'
 
 /** The record of one CI run or shard, and the folder that contains it. */
 export interface StoredCiRecord {
@@ -63,26 +65,22 @@ export const mergeRecords = (all: readonly StoredCiRecord[], folder: string): Ci
 const collectCases = ({ folder: from, record }: StoredCiRecord, folder: string): readonly CaseRecord[] => {
   const move = (path: string | undefined): string | undefined =>
     path?.startsWith('../') ? relativePath(folder, resolve(from, path)) : path
-  const moveReplay = (text: string, run: string | undefined): string =>
-    record.output === undefined || run === undefined
-      ? text
-      : text.replaceAll(formatReplayCommand(join(record.output, run)), () =>
-          formatReplayCommand(resolve(folder, move(run)!)),
-        )
+  const relocate = createRelocation(record.output, folder)
   return record.cases.map((one) => {
-    const runs = [one.run, ...(one.findings ?? []).map(({ run }) => run)]
-    const findings = one.findings?.map((finding) =>
-      finding.copy === undefined ? finding : { ...finding, file: shortenPath(resolve(folder, finding.copy)) },
-    )
+    const { command, says, detail, excuses } = one
+    const findings = one.findings?.map((finding) => ({
+      ...finding,
+      says: relocate(finding.says),
+      ...(finding.copy !== undefined && { file: shortenPath(resolve(folder, finding.copy)) }),
+    }))
     return {
       ...one,
       ...deriveOutcomeFields(one),
-      command: moveReplay(one.command, one.run),
+      ...mapStrings({ command, says, ...omitUndefined({ detail, excuses }) }, relocate),
       ...omitUndefined({
         run: move(one.run),
         page: move(one.page),
         findings,
-        detail: one.detail && runs.reduce(moveReplay, one.detail),
       }),
     }
   })
