@@ -110,7 +110,7 @@ describe('a matrix with one case of each outcome', () => {
   })
 
   test('shows its progress', () => {
-    expect(ended.stderr).toMatch(/ s {2}8 cases$/m)
+    expect(ended.stderr).toMatch(/ s {2}8 tests$/m)
     for (const word of ['passed', 'violation', 'retry', 'repeated']) expect(ended.stderr).toContain(` s  ${word} `)
   })
 

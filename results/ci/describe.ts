@@ -63,12 +63,12 @@ export const truncateBytes = (text: string, bytes: number): string => {
 export const describeSkippedCases = ({ cases, shard, neededMs }: CiRecord): readonly string[] => {
   const names = new Map<string, string[]>()
   for (const { result, says, name } of cases) if (result === 'not-run') appendTo(names, says, name)
-  const all = shard === undefined ? 'all cases need' : 'all cases of this shard need'
+  const all = shard === undefined ? 'all tests need' : 'all tests of this shard need'
   const needed = neededMs === undefined ? '' : ` (${all} a budget of about ${formatBudget(neededMs)})`
   return [...names].map(([says, some]) => {
     const more = some.length > MAX_NAMED_CASES ? ` and ${some.length - MAX_NAMED_CASES} more` : ''
     const named = some.slice(0, MAX_NAMED_CASES).join('; ')
-    return `${pluralize(some.length, 'case')} ${says}${needed}: ${named}${more}`
+    return `${pluralize(some.length, 'test')} ${says}${needed}: ${named}${more}`
   })
 }
 

@@ -113,7 +113,7 @@ describe('a JUnit file', () => {
     expect(Buffer.byteLength(document)).toBeLessThan(limits.bytes)
     expect(document.match(/<failure/g)).toHaveLength(10)
     const left = cases.length - document.match(/<testcase/g)!.length + 1
-    expect(document).toContain(`${left} more cases stand in ci.json alone`)
+    expect(document).toContain(`${left} more tests are only in ci.json`)
   })
 
   test("stays within GitLab's limits on bytes and objects", () => {

@@ -42,7 +42,7 @@ const buildDocument = (record: CiRecord, cases: number, detail: number): string 
   const left = record.cases.length - listed.length
   const problems = [
     ...record.problems.map(({ message }) => message),
-    ...(left > 0 ? [`${left} more cases stand in ci.json alone`] : []),
+    ...(left > 0 ? [`${left} more tests are only in ci.json`] : []),
   ]
   const suites = [
     ...problems.map((problem) => suiteOf(record, problemOf(problem))),

@@ -14,7 +14,7 @@ describe('the summary', () => {
       'violation: violation',
       'error: error',
       'unknown: unknown',
-      '1 case not run: no time: not-run',
+      '1 test not run: no time: not-run',
       '| passes |',
     ]
     const found = places.map((text) => page.indexOf(text))
@@ -79,7 +79,7 @@ describe('the summary', () => {
       makeCase({ name: `case ${nth}`, ...sampleOutcomes['not-run'] }),
     )
     const page = formatMarkdownSummary(makeRecord(cases))
-    expect(page).toContain('5,000 cases not run: no time: case 0; case 1; ')
+    expect(page).toContain('5,000 tests not run: no time: case 0; case 1; ')
     expect(page).toContain('and 4980 more')
     expect(page.length).toBeLessThan(2000)
   })

@@ -81,7 +81,7 @@ const titleOf = (record: CiRecord): string => {
 const factsOf = ({ schism, tookMs, config, cases, budgetMs }: CiRecord): string => {
   const budget = budgetMs === undefined ? '' : ` of a budget of ${formatMinutes(budgetMs)}`
   const version = schism.replaceAll(/[^\w.-]/g, '')
-  return `${pluralize(cases.length, 'case')} of ${code(config)} in ${formatMinutes(tookMs)}${budget}, schism ${version}`
+  return `${pluralize(cases.length, 'test')} of ${code(config)} in ${formatMinutes(tookMs)}${budget}, schism ${version}`
 }
 
 const problemsOf = ({ problems }: CiRecord): readonly string[] =>

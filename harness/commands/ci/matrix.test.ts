@@ -46,7 +46,7 @@ test('a matrix in which no case ran is unknown', async () => {
   expect(record.code).toBe(2)
   // Each of the two cases is estimated at 620 s.
   expect(Math.round(record.neededMs! / 10_000)).toBe(124)
-  expect(formatMarkdownSummary(record)).toContain('all cases need a budget of about 21m')
+  expect(formatMarkdownSummary(record)).toContain('all tests need a budget of about 21m')
 })
 
 test('a matrix without cases is unknown, but an empty shard is valid', async () => {

@@ -60,11 +60,11 @@ export const runMatrix = async (options: MatrixOptions): Promise<CiRecord> => {
     reports.update(createUnfinished, record.outcome === 'violation')
   }
   reports.update(createUnfinished)
-  printLine(`${cases.length === all.length ? '' : `${cases.length} of `}${pluralize(all.length, 'case')}`)
+  printLine(`${cases.length === all.length ? '' : `${cases.length} of `}${pluralize(all.length, 'test')}`)
   const records = await runCases({ ...options, timeBudget, printLine, onRecord }).finally(() => reports.stop())
   timeBudget.close()
   const left = signal.aborted ? [] : cases.filter((_, at) => records[at]!.result === 'not-run')
-  const empty: Reason = { code: 'not-run', message: 'the configuration has no cases, so nothing was tested' }
+  const empty: Reason = { code: 'not-run', message: 'the configuration has no tests, so nothing was tested' }
   const problems = [...(all.length === 0 ? [empty] : []), ...(signal.aborted ? [INTERRUPTION] : [])]
   return {
     ...createRecord(records, problems),
