@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { SILENCE_MS } from '../../../results/heartbeat.ts'
+import { PAGE_SILENCE_MS } from '../../../results/heartbeat.ts'
 import { launchChromium } from '../../../results/report/testing/chromium.ts'
 import { createTestFolder, writerIn } from '../../../results/testing/folders.ts'
 import { type SchismProcess, startSchism } from '../../testing/queue.ts'
@@ -60,7 +60,7 @@ test('a job that is killed during a hunt keeps the finding, on its own page and 
   await kill(job)
 
   const page = await browser.newPage()
-  await page.clock.setFixedTime(Date.now() + SILENCE_MS + 1000)
+  await page.clock.setFixedTime(Date.now() + PAGE_SILENCE_MS)
   await page.goto(`file://${cwd}/job/index.html`)
   expect(await page.innerText('h1')).toBe('Not finished. So far: 1 violation, 0 passed')
   expect(await page.innerText('section')).toMatch(/^Findings.*\snew\s/s)

@@ -1,6 +1,6 @@
 /** Renders the page of a hunt as one HTML file. */
 
-import { HEARTBEAT_MS, SILENCE_MS } from '../../heartbeat.ts'
+import { PAGE_SILENCE_MS } from '../../heartbeat.ts'
 import { type HuntPage, type MapCell, type MapTable, type Mark, marks } from '../../hunt-page.ts'
 import { files } from '../../store.ts'
 import { describeExcuses } from '../excuses.ts'
@@ -47,18 +47,20 @@ const MARKS: Readonly<Record<Mark, readonly [sign: string, text: string]>> = {
 export const KILLED =
   'The hunt has stopped without a result, probably because it was killed. This is what it had found.'
 
+const RELOAD_MS = 4000
+
 /**
  * Reloads the page of a running hunt. A killed hunt cannot rewrite its file, so the page itself notices that it is
  * overdue. It keeps reloading for a while, because the hunt may only have stalled.
  */
 const SCRIPT = `
 const note = document.getElementById('killed')
-const lateMs = note ? Date.now() - note.dataset.due : 0
-if (lateMs > 0) {
+const lateMs = note ? Date.now() - note.dataset.due : -Infinity
+if (lateMs >= 0) {
   note.hidden = false
   document.querySelector('.badge').textContent = 'INTERRUPTED'
 }
-if (lateMs < 120000) setTimeout(() => location.reload(), ${HEARTBEAT_MS})
+if (lateMs < 120000) setTimeout(() => location.reload(), lateMs < 0 ? Math.min(${RELOAD_MS}, 50 - lateMs) : ${RELOAD_MS})
 `
 
 /** A table with more columns than this turns their names sideways. */
@@ -68,7 +70,7 @@ const linkReport = (text: string, run: string): string =>
   `<a href="../${encodeURIComponent(run)}/${files.report}">${escapeHtml(text)}</a>`
 
 const renderDeadline = ({ aliveAt, updatedAt }: HuntPage): string =>
-  `<p id="killed" data-due="${Date.parse(aliveAt ?? updatedAt) + SILENCE_MS}" hidden>${KILLED}</p>`
+  `<p id="killed" data-due="${Date.parse(aliveAt ?? updatedAt) + PAGE_SILENCE_MS}" hidden>${KILLED}</p>`
 
 const renderHead = (page: HuntPage, hasDeadline: boolean): readonly string[] => {
   const { outcome, system, updatedAt, headline, totals, remarks, levels } = page
