@@ -54,7 +54,7 @@ export const replayWithStops = async (
       while (tour.instants.length > 0) await goForward(executor, tour)
       const exitCode = tour.exitCodes.find((code) => code !== 0)
       if (command === undefined || exitCode === undefined) return VALID
-      const message = `the command ended with ${exitCode}`
+      const message = `the command ended with exit code ${exitCode}`
       warn(message)
       return conclusionFromReason('undecided', message)
     }),

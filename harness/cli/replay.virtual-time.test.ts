@@ -109,7 +109,7 @@ test('--stop-at shows the files, the logs and the untraced process of a node at 
   const status = '/proc/$(sed -n "s/attach //p" n0/gdb)/status'
   const look = `cat n0/files/tick logs/n0.log ${status} > $SCHISM_CWD/seen; exit 3`
   const { exitCode, stderr } = await schism('replay', 'latest', '--stop-at=0.5s', '--exec', look)
-  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('the command ended with 3')])
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('the command ended with exit code 3')])
   expect(read('seen')).toMatch(/^2\n\S+ 1\n\S+ 2\nName:.*State:\tT.*TracerPid:\t0/s)
 })
 

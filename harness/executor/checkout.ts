@@ -54,5 +54,5 @@ const runBuild = async (command: string, cwd: string, signal: AbortSignal): Prom
   signal.throwIfAborted()
   if (!failed) return
   const lastLines = messageOf(all.split('\n').slice(-3).join('\n'))
-  throw new EnvironmentError(`the build ended with ${exitCode}: ${lastLines}`, 'build-failed')
+  throw new EnvironmentError(`the build ended with exit code ${exitCode}: ${lastLines}`, 'build-failed')
 }

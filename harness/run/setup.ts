@@ -1,5 +1,6 @@
 /** Lets the system create what one run needs, between its start and the first operation. */
 
+import { backendTraits } from '../../results/backends.ts'
 import type { RunRecord } from '../../results/run.ts'
 import type { ClusterRequest } from '../backends/cluster.ts'
 import { listServingNodes, type RunningCluster } from '../backends/cluster.ts'
@@ -96,3 +97,9 @@ export const toClusterRequest = (
   version: run.systemVersion,
   ...(run.image === undefined ? {} : { image: run.image }),
 })
+
+/** A line of progress begins with the real time, so a duration on another clock says so. */
+export const describeStart = ({ backend }: RunRecord, tookNs: number): string => {
+  const clocks = backendTraits[backend].isDeterministic ? ' of virtual time; the times on the left are real' : ''
+  return `cluster ready in ${(tookNs / 1e9).toFixed(1)} s${clocks}`
+}

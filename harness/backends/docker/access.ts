@@ -67,7 +67,7 @@ export const execInNode = async ({ name, engine, container }: DockerNode, argv: 
   const { exitCode, output, errors } = await runCommand(engine, container, argv)
   if (exitCode === 0) return output
   const reason = (errors || output).trim().replaceAll(/\s*\n\s*/g, '; ')
-  throw new EnvironmentError(`${name}: ${argv.join(' ')} ended with ${exitCode}: ${reason}`)
+  throw new EnvironmentError(`${name}: ${argv.join(' ')} ended with exit code ${exitCode}: ${reason}`)
 }
 
 /** Lists the ports on which clients can reach a node. */

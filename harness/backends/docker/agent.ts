@@ -195,7 +195,7 @@ class AgentChannel implements Agent {
     if (task !== '') throw new EnvironmentError(`cannot ${task}: ${reason}`)
     // Omit inline program text, which would bury the reason.
     const command = argv.map((word) => (word.length > 200 ? '…' : word)).join(' ')
-    throw new EnvironmentError(`${command} ended with ${answer.code}: ${reason}`)
+    throw new EnvironmentError(`${command} ended with exit code ${answer.code}: ${reason}`)
   }
 
   async observe(pid: number): Promise<ProcessReading | undefined> {

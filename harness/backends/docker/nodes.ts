@@ -172,7 +172,7 @@ const awaitNode = async (
     if (until === 'completed' && State.Status === 'exited' && State.ExitCode === 0) return
     const isLate = monotonicMs() - begun > timeoutMs
     if (hasEnded || isLate) {
-      const what = isLate ? `is not ${until} after ${timeoutMs / 1000} s` : `ended with ${State.ExitCode}`
+      const what = isLate ? `is not ${until} after ${timeoutMs / 1000} s` : `ended with exit code ${State.ExitCode}`
       const reason = `${name} ${what}`
       throw new NotReady(reason, reason, await quoteLogs([toStartingNode(node)]))
     }

@@ -147,7 +147,7 @@ describe('a command in a node', () => {
   })
   it('fails with its exit code and stderr', async () => {
     const command = cluster.exec('n1', ['sh', '-c', 'echo broken >&2; exit 3'])
-    await expect(command).rejects.toThrow(/^n1: sh .* ended with 3: broken$/)
+    await expect(command).rejects.toThrow(/^n1: sh .* ended with exit code 3: broken$/)
   })
   it('fails in a dead node', async () => {
     await processes().kill(['n2'])

@@ -80,7 +80,7 @@ export class GuestClients {
         onStuck: (reason) => giveUp(`a client ${reason}`),
         onExit: (code, signal) => {
           const output = this.log.readLast(QUOTED_LINES).filter(isReadable).join('; ')
-          this.rpc.fail(new BrokenClient(`the clients ended with ${signal ?? code}: ${output}`))
+          this.rpc.fail(new BrokenClient(`the clients ended with ${signal ?? `exit code ${code}`}: ${output}`))
         },
       },
     )

@@ -28,6 +28,6 @@ test("what a client prints goes to the clients' log, and does not disturb the ca
     methods,
   )
   expect(await clock.run(rpc.call('primaries', undefined))).toEqual(['n'.repeat(100_000)])
-  await expect(clock.run(rpc.call('primaries', undefined))).rejects.toThrow('ended with 0')
+  await expect(clock.run(rpc.call('primaries', undefined))).rejects.toThrow('ended with exit code 0')
   expect(log.readLast(9)).toEqual(['connecting, connected'])
 })

@@ -177,7 +177,7 @@ export class ServerNode implements StartingNode {
             const [output, errors] = [`${Buffer.concat(printed[1])}`, `${Buffer.concat(printed[2])}`]
             if (code === 0) return resolve(output)
             const how = `${toExitCode(code, signal)}: ${(errors || output).trim()}`
-            reject(new EnvironmentError(`${this.name}: ${argv.join(' ')} ended with ${how}`))
+            reject(new EnvironmentError(`${this.name}: ${argv.join(' ')} ended with exit code ${how}`))
           },
         },
       )

@@ -56,7 +56,7 @@ const awaitState = async (
     const hasEnded = node.exitCode !== undefined && !restarts.willRestart(node, node.exitCode)
     if (hasEnded || clock.now() - begun > milliseconds(timeoutMs)) {
       const late = `is not ${until} after ${timeoutMs / 1000} s`
-      const reason = `${node.name} ${node.exitCode === undefined ? late : `ended with ${node.exitCode}`}`
+      const reason = `${node.name} ${node.exitCode === undefined ? late : `ended with exit code ${node.exitCode}`}`
       throw new NotReady(reason, reason, await quoteLogs([node]))
     }
     if (health && clock.now() >= checkAt) {
