@@ -12,6 +12,7 @@ import {
   INTERRUPTION,
   VALID,
 } from '../../results/outcome.ts'
+import { foldText } from '../../results/report/wrap.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { Interrupted } from '../base/errors.ts'
 import { UsageErrors } from '../base/input-errors.ts'
@@ -137,7 +138,7 @@ class Interrupts {
       this.giveUp(exitCodeOf([deriveConclusion([INTERRUPTION])]))
       return
     }
-    console.error(`schism: ${this.interruptMessage}`)
+    console.error(foldText(`schism: ${this.interruptMessage}`))
     this.controller.abort(new Interrupted())
   }
 }
@@ -146,7 +147,7 @@ const reportError = (error: unknown, isVerbose: boolean): Conclusion => {
   const reason = classifyError(error)
   const what = reason.code === 'bug' ? 'internal error (a bug in schism): ' : ''
   const lines = error instanceof UsageErrors ? error.lines.map((line) => classifyError(line).message) : [reason.message]
-  if (reason.code !== 'interrupted') for (const line of lines) console.error(`schism: ${what}${line}`)
+  if (reason.code !== 'interrupted') for (const line of lines) console.error(foldText(`schism: ${what}${line}`))
   if (isVerbose && error instanceof Error) console.error(error)
   return deriveConclusion([reason])
 }

@@ -3,6 +3,7 @@ import type { CommandModule, Options } from 'yargs'
 import { describeDefault, type OptionDeclaration, type OptionValue, parseOption } from '../../checkers/core/options.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import type { Conclusion } from '../../results/outcome.ts'
+import { foldText } from '../../results/report/wrap.ts'
 import {
   type ParameterName,
   parseParameter,
@@ -229,8 +230,11 @@ export const splitLists = (texts: readonly string[]): readonly string[] =>
 /** Prints the versioned document for `--json`. */
 export const printJson = (document: object): void => console.log(JSON.stringify({ version: 1, ...document }, null, 2))
 
+/** Prints a result in words. */
+export const printText = (text: string): void => console.log(foldText(text))
+
 /** Prints a line that the user must see, also with `--quiet` or `--json`. */
-export const warn = (line: string): void => console.error(`schism: ${sanitizeText(line)}`)
+export const warn = (line: string): void => console.error(foldText(`schism: ${sanitizeText(line)}`))
 
 /** Matches the stray word in `--time-limit 2 min`. */
 export const TIME_UNIT = /^(ms|s|m|h|(sec|second|min|minute|hour)s?)$/

@@ -2,7 +2,7 @@
  * The real commands as users and programs call them: what each prints with `--json` is validated against its schema,
  * and the examples of every `--help` are run, or at least parsed where that would take containers or minutes.
  */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { execa } from 'execa'
 import { split as splitWords } from 'shlex'
@@ -12,6 +12,7 @@ import { sampleRun } from '../../results/report/sample.test-helper.ts'
 import { createRunFolder, files, HistoryLog, writeRun, writeVerdict } from '../../results/store.ts'
 import { createTestFolder } from '../../results/testing/folders.ts'
 import { cacheFolder } from '../base/cache-folder.ts'
+import { markRunAsLive } from '../base/heartbeat.ts'
 import { commandIn } from '../testing/command.ts'
 import { chooseForceColor } from './colours.ts'
 import { commands, loadCommands } from './commands.ts'
@@ -268,8 +269,28 @@ describe('the CLI', () => {
     expect(exitCode).toBe(2)
     // Where the lines break depends on the length of the folder's path.
     const text = stdout.replaceAll(/\s+/g, ' ')
-    expect(text).toContain('has no verdict: the run is still going on or was killed')
+    expect(text).toMatch(/^INTERRUPTED .* stopped before the first operation/)
     expect(text).toContain('history.jsonl cannot be read: no such file')
+  })
+
+  test('show tells a running test from a killed one, and prints a command that checks the rest', async () => {
+    const killed = join(folder, 'cut', SAMPLE_ID)
+    cpSync(join(store, SAMPLE_ID), killed, { recursive: true })
+    rmSync(join(killed, 'verdict.json'))
+    const show = async (...args: string[]) => (await schism('show', ...args, '--store', 'cut')).stdout
+    const listOutcomes = async () => [
+      JSON.parse(await show('--json')).runs[0].outcome,
+      JSON.parse(await show(SAMPLE_ID, '--json')).outcome,
+    ]
+    {
+      using _ = markRunAsLive(killed)
+      expect(await listOutcomes()).toEqual(['unfinished', 'unfinished'])
+    }
+    expect(await listOutcomes()).toEqual(['interrupted', 'interrupted'])
+    const text = await show(SAMPLE_ID)
+    expect(text.replaceAll(/\s+/g, ' ')).toMatch(/^INTERRUPTED .* operations, and has not been checked/)
+    expect(text).not.toMatch(/no violation|verdict covers/)
+    expect((await schism(...text.split('npx schism ').at(-1)!.split(' '))).exitCode).toBe(1)
   })
 
   test.each([

@@ -10,7 +10,7 @@ import { describeHuntReport, executeHunt, type HuntReport } from '../commands/hu
 import { minimizedRunToJson } from '../commands/minimized.ts'
 import type { HuntLevel } from '../search/hunt/least.ts'
 import { coverageToJson } from '../search/loop/coverage.ts'
-import { defineCommand, printJson, splitLists } from './command.ts'
+import { defineCommand, printJson, printText, splitLists } from './command.ts'
 import { createContext, executionOptions } from './execution.ts'
 import {
   budgetOption,
@@ -114,7 +114,7 @@ export const huntCommand = defineCommand({
     const hunted = await executeHunt(request, context).finally(() => context.progress.stop())
     await junit?.write([recordHunt(request, hunted)])
     if (args.json) printDocument(hunted)
-    else console.log(describeHuntReport(hunted, !args.verbose))
+    else printText(describeHuntReport(hunted, !args.verbose))
     return [hunted.summary]
   },
 })

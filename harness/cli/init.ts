@@ -6,7 +6,7 @@ import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { UsageError } from '../base/errors.ts'
 import { findComposeFiles, scaffoldTest } from '../targets/first-test.ts'
 import { starterLanguages, starterTemplates, type TemplateName, writeTemplate } from '../targets/starts.ts'
-import { type Arguments, defineCommand, printJson } from './command.ts'
+import { type Arguments, defineCommand, printJson, printText } from './command.ts'
 
 const kinds = Object.entries(starterTemplates).map(([name, { summary }]) => `${name}: ${summary}`)
 
@@ -111,6 +111,6 @@ const initTest = (
     ...next.map((line) => `  ${line}`),
   ]
   if (json) printJson({ start: 'test', files: [file], next })
-  else console.log([`wrote ${file}`, ...(quiet ? [] : advice)].join('\n'))
+  else printText([`wrote ${file}`, ...(quiet ? [] : advice)].join('\n'))
   return [VALID]
 }

@@ -1,5 +1,5 @@
 /** The text of `schism --help`. yargs can group options, but not commands. */
-import { findOutputWidth, wrap } from '../../results/report/terminal.ts'
+import { findOutputWidth, wrap } from '../../results/report/wrap.ts'
 import { commandGroups } from './commands.ts'
 
 const WIDTH = findOutputWidth()

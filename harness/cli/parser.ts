@@ -1,7 +1,7 @@
 /** The command-line parser, with one-line errors for unknown input. */
 import yargs, { type Argv } from 'yargs'
 import type { Conclusion } from '../../results/outcome.ts'
-import { findOutputWidth } from '../../results/report/terminal.ts'
+import { findOutputWidth } from '../../results/report/wrap.ts'
 import { UsageError } from '../base/errors.ts'
 import { findClosestName, formatDidYouMean } from '../base/suggestion.ts'
 import { version } from '../base/version.ts'

@@ -7,7 +7,7 @@ import type { CommandContext } from '../commands/execution.ts'
 import { optionRanges } from '../commands/ranges.ts'
 import type { RunResult } from '../executor/executor.ts'
 import type { CombinedConclusion } from '../judge/conclusions.ts'
-import { type Arguments, printJson, warn } from './command.ts'
+import { type Arguments, printJson, printText, warn } from './command.ts'
 import { budgetOption, junitOption, runsOption } from './shared-options.ts'
 
 export const repetitionOptions = {
@@ -28,7 +28,7 @@ export const runAndReport = async (
   for (const line of problems) warn(line)
   const verdicts = results.map(({ verdict }) => verdict)
   if (args.json) printJson({ folder: worst?.folder, results: verdicts, excuses: summary.excuses, repeated, ...json })
-  else if (text !== undefined) console.log(text)
+  else if (text !== undefined) printText(text)
   return summary
 }
 

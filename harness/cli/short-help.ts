@@ -1,5 +1,6 @@
 /** The text of `schism COMMAND -h`, which fits on one screen. */
-import { findOutputWidth, joinBlocks, wrap } from '../../results/report/terminal.ts'
+import { joinBlocks } from '../../results/report/terminal.ts'
+import { findOutputWidth, wrap } from '../../results/report/wrap.ts'
 import { type Command, describeOption, listOptions } from './command.ts'
 
 const EXAMPLES_MAX = 3

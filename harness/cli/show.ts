@@ -10,18 +10,23 @@ import { RunIndex } from '../../results/archive/index.ts'
 import { toRowOutcome } from '../../results/archive/row.ts'
 import { readStoredRun, verdictForReport } from '../../results/archive/stored.ts'
 import { loadComparisonSide, readStoredHistory } from '../../results/archive/stored-history.ts'
+import { quote } from '../../results/command-line.ts'
 import { describeControl, type KnownBug } from '../../results/known-bug.ts'
 import { type Conclusion, VALID, VIOLATION } from '../../results/outcome.ts'
+import { shortenPath } from '../../results/replay-command.ts'
 import { formatRunDifference } from '../../results/report/difference-text.ts'
 import { consoleReport } from '../../results/report/render/console.ts'
+import { label } from '../../results/report/render/lines.ts'
 import { formatScreen, screenReport } from '../../results/report/render/screen.ts'
 import { formatRunList } from '../../results/report/runs-text.ts'
 import { pluralize } from '../../results/report/text.ts'
 import type { ViolationCount } from '../../results/sequential-test.ts'
 import { files } from '../../results/store.ts'
+import { makeUnjudgedVerdict } from '../../results/unjudged.ts'
+import { KILLED_TEST, markIfKilled, wasKilled } from '../commands/serve/rows.ts'
 import { readEvidence } from '../judge/report.ts'
 import { findRunArgument, findRunFolder } from '../search/replay/find-run.ts'
-import { type Arguments, defineCommand, printJson } from './command.ts'
+import { type Arguments, defineCommand, printJson, printText } from './command.ts'
 import { resolveStore, runArgument, storeOption } from './shared-options.ts'
 
 const { isRequired: _, ...anyRun } = runArgument
@@ -54,7 +59,7 @@ const findWidth = (): number => Math.max(100, process.stdout.columns ?? 160)
 
 const listRuns = (args: ShowArguments): void => {
   const store = resolveStore(args)
-  const runs = new RunIndex(store).rows()
+  const runs = new RunIndex(store).rows().map((row) => markIfKilled(join(store, row.id), row))
   const shown = process.stdout.isTTY ? runs.slice(0, MAX_LISTED) : runs
   if (args.json) printJson({ store, runs })
   else if (args.quiet) for (const { id } of shown) console.log(id)
@@ -83,13 +88,14 @@ const showRun = async (args: ShowArguments, name: string): Promise<readonly Conc
   const stored = readStoredRun(folder)
   const { run, verdict } = stored
   const { history, numbers, missing } = readStoredHistory(stored)
+  const isKilled = run !== undefined && wasKilled(folder)
   const reportPath = join(folder, files.report)
   const report = existsSync(reportPath) ? reportPath : undefined
   if (args.json) {
     printJson({
       id: run?.id ?? basename(folder),
       folder,
-      outcome: run === undefined ? 'damaged' : toRowOutcome(verdict),
+      outcome: run === undefined ? 'damaged' : isKilled ? 'interrupted' : toRowOutcome(verdict),
       missing,
       run,
       verdict,
@@ -97,12 +103,18 @@ const showRun = async (args: ShowArguments, name: string): Promise<readonly Conc
       report,
     })
   } else {
-    const told = verdictForReport(stored, missing)
+    // The first of the missing files is then the verdict.
+    const killed = {
+      ...makeUnjudgedVerdict(folder, { code: 'interrupted', message: KILLED_TEST }),
+      notes: missing.slice(1),
+    }
+    const told = isKilled ? killed : verdictForReport(stored, missing)
     const evidence = run && (await readEvidence(folder, run, told, history))
     const input = { run, verdict: told, history, folder, reportPath: report, ...evidence }
     const screen = args.verbose ? undefined : screenReport(input)
-    const text = screen ? formatScreen(screen) : consoleReport(input)
-    console.log(args.quiet ? text.split('\n\n')[0] : text)
+    const check = isKilled ? `\n${label('check')}npx schism check ${quote(shortenPath(folder))}` : ''
+    const text = screen ? formatScreen(screen) : consoleReport(input) + check
+    printText(args.quiet ? text.split('\n\n')[0]! : text)
   }
   return [verdictForReport(stored, missing)]
 }

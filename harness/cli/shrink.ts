@@ -1,7 +1,7 @@
 /** `schism shrink`: minimizes the violation of any run, and stores the smallest run as a finding. */
 import { minimizedRunToJson } from '../commands/minimized.ts'
 import { describeShrinkResult, executeShrink } from '../commands/shrink.ts'
-import { defineCommand, printJson } from './command.ts'
+import { defineCommand, printJson, printText } from './command.ts'
 import { createContext } from './execution.ts'
 import { openRecordedRun, recordedRunArgument, recordedRunOptions } from './recorded.ts'
 import { budgetOption, minimizeOptions, resolveStore } from './shared-options.ts'
@@ -31,7 +31,7 @@ export const shrinkCommand = defineCommand({
     const shrunk = await executeShrink(recorded, request, createContext(args, resolveStore(args), signal))
     const { conclusion, runs, minimized } = shrunk
     if (args.json) printJson({ ...conclusion, runs, ...(minimized && minimizedRunToJson(minimized)) })
-    else console.log(describeShrinkResult(shrunk, !args.verbose))
+    else printText(describeShrinkResult(shrunk, !args.verbose))
     return [conclusion]
   },
 })

@@ -6,7 +6,6 @@ import { shortenPath } from '../../results/replay-command.ts'
 import { describeExcuses } from '../../results/report/excuses.ts'
 import { label, labelled } from '../../results/report/render/lines.ts'
 import { formatScreen } from '../../results/report/render/screen.ts'
-import { foldLine } from '../../results/report/terminal.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
@@ -21,6 +20,7 @@ import { HuntStatus } from '../search/loop/status.ts'
 import { HuntMemory } from '../search/memory/memory.ts'
 import { restrictToShard } from '../search/memory/order.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
+import { describeApplicationHunt } from './application-hunt.ts'
 import { describeCauses } from './campaign.ts'
 import { doubtDurability } from './durability.ts'
 import type { CommandContext } from './execution.ts'
@@ -34,6 +34,7 @@ const PROGRESS_MS = 5000
 
 export interface HuntReport extends HuntResult {
   readonly hunt: Hunt
+  readonly isApplication: boolean
   readonly replicaAdvice: string | undefined
   readonly campaign: Campaign | undefined
   /** The first minimized run. Undefined if there was no new violation, or if the minimized run could not be stored. */
@@ -54,7 +55,7 @@ export const executeHunt = async (request: SingleHuntRequest, context: CommandCo
   if (seeds && request.level) throw new UsageError('--seeds: cannot be combined with --level')
   let writer: HuntPageWriter | undefined
   return withHunt({ ...request, runs }, context, async (opened) => {
-    const { hunt, catalog, known, level, printLine, replicaAdvice } = opened
+    const { hunt, catalog, known, level, printLine, isApplication, replicaAdvice } = opened
     const { shard, onPage } = request
     const onFinding = () => writer!.refresh()
     const hasWorkers = opened.queue !== undefined
@@ -104,7 +105,7 @@ export const executeHunt = async (request: SingleHuntRequest, context: CommandCo
     memory?.close(hunted.coverage.hasEnded && summary.outcome === 'valid')
     const minimized = campaign ? [...campaign.findings.values()][0] : await minimizeFound(hunted, opened, context)
     const page = await writer.finish({ ...hunted, summary, minimized })
-    return { ...hunted, summary, hunt, replicaAdvice, campaign, minimized, page }
+    return { ...hunted, summary, hunt, isApplication, replicaAdvice, campaign, minimized, page }
   }).finally(() => writer?.stop())
 }
 
@@ -179,30 +180,31 @@ const describeBriefly = ({ coverage, summary, campaign, page }: HuntReport, mini
   return [describeCounts(coverage), ...levels.map(describeLevel), ...more, '', ...describeCauses(campaign)].join('\n')
 }
 
-/**
- * Describes the minimized run, if any, the hunt's coverage, and any reasons why its outcome is not valid. After an
- * error, it ends with the report of the failed run, which quotes the logs.
- * @param isBrief whether a violation must fit one screen
- */
-export const describeHuntReport = (report: HuntReport, isBrief = false): string => {
-  const { coverage, summary, minimized, replicaAdvice, campaign } = report
-  if (isBrief && minimized?.report.screen) return describeBriefly(report, minimized)
-  const error = summary.outcome === 'error' ? coverage.firstError : undefined
+const describeTotals = ({ coverage, summary, replicaAdvice }: HuntReport): readonly string[] => {
   const hasCovered = coverage.earlierRuns > 0 || coverage.runs.some(({ outcome }) => outcome !== 'error')
   const isValid = summary.outcome === 'valid'
-  const totals = [
+  return [
     describeCounts(coverage),
     ...(hasCovered ? describeCoverage(coverage) : []),
     ...(isValid && coverage.runs.length > 0 ? [describeHuntSaturation(coverage)] : []),
     ...(isValid && replicaAdvice !== undefined ? [replicaAdvice] : []),
-  ]
-  return [
-    ...listHeadline(report)
-      .flatMap(foldLine)
-      .map((line) => chalk.bold(line)),
-    ...(campaign ? describeCauses(campaign) : minimized ? [describeMinimizedRun(minimized)] : []),
-    ...totals.flatMap(foldLine),
     ...labelled('excused', describeExcuses(summary.excuses)),
+  ]
+}
+
+/**
+ * Describes the minimized run, if any, the hunt's coverage, and any reasons why its outcome is not valid. After an
+ * error, it ends with the report of the failed run, which quotes the logs.
+ * @param isBrief whether a violation must fit one screen, and an application's coverage a few lines
+ */
+export const describeHuntReport = (report: HuntReport, isBrief = false): string => {
+  const { coverage, summary, minimized, isApplication, replicaAdvice, campaign } = report
+  if (isBrief && minimized?.report.screen) return describeBriefly(report, minimized)
+  const error = summary.outcome === 'error' ? coverage.firstError : undefined
+  return [
+    ...listHeadline(report).map((line) => chalk.bold(line)),
+    ...(campaign ? describeCauses(campaign) : minimized ? [describeMinimizedRun(minimized)] : []),
+    ...(isBrief && isApplication ? describeApplicationHunt(report, replicaAdvice) : describeTotals(report)),
     ...listPage(report.page),
     ...listReasons(summary),
     ...(error === undefined ? [] : ['', error]),

@@ -2,6 +2,7 @@
 
 import { join, resolve } from 'node:path'
 import { resolveOptionAliases } from '../../results/aliases.ts'
+import { testsApplication } from '../../results/application.ts'
 import type { BackendName } from '../../results/backends.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { runParameters } from '../../results/run-parameters.ts'
@@ -50,6 +51,7 @@ export interface OpenedHunt extends SearchOptions, Executors {
   readonly level: HuntLevel | undefined
   /** Whether the budget is only a default, which gives way to the least search. */
   readonly isBudgetOpen: boolean
+  readonly isApplication: boolean
   readonly store: string
   /** Suggests a second replica, if the user has declared only one. */
   readonly replicaAdvice: string | undefined
@@ -100,8 +102,8 @@ export const withHunt = async <T>(
     execution.queue?.withdrawAfter(allMs)
     const abilities = await findHuntAbilities(open, found, execution, context)
     const hunt = { ...open, ...omitUndefined({ abilities }) }
-    // Generate one run and discard it, so that invalid settings throw before any run starts.
-    drawRun(hunt, 1, catalog)
+    // Generating a run also makes invalid settings throw before any run starts.
+    const isApplication = testsApplication(drawRun(hunt, 1, catalog))
     const {
       findings = [locateDefaultFindings(hunt), ...(keep && !keep.endsWith('.json') ? [join(keep, hunt.system)] : [])],
     } = request
@@ -125,6 +127,7 @@ export const withHunt = async <T>(
       excuse,
       level,
       isBudgetOpen,
+      isApplication,
       store,
       trialCost: trial?.cost,
       replicaAdvice: found.suggestReplicas?.(hunt.nodes!),

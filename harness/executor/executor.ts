@@ -5,6 +5,7 @@
  */
 
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
+import { testsApplication } from '../../results/application.ts'
 import type { BackendName } from '../../results/backends.ts'
 import type { Reason } from '../../results/outcome.ts'
 import { pluralize } from '../../results/report/text.ts'
@@ -179,5 +180,6 @@ export const describeRun = (spec: RunSpec): string => {
   const { workload, nodes, timeLimitS, concurrency, schedule } = spec
   const faults = [...new Set(schedule.episodes.map(({ fault }) => fault))]
   const load = schedule.calls ? pluralize(schedule.calls.length, 'operation') : pluralize(concurrency, 'client')
-  return `${workload}, ${pluralize(nodes, 'node')}, ${load}, ${timeLimitS} s, ${faults.join(', ') || 'no faults'}`
+  const what = testsApplication(spec) ? '' : `${workload}, `
+  return `${what}${pluralize(nodes, 'node')}, ${load}, ${timeLimitS} s, ${faults.join(', ') || 'no faults'}`
 }

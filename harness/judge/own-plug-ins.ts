@@ -9,6 +9,7 @@
 import { basename, extname, resolve } from 'node:path'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import { aliases } from '../../results/aliases.ts'
+import { TEST_WORKLOAD } from '../../results/application.ts'
 import { printableLine } from '../../results/report/text.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { type Catalog, listPlugInNames, type PlugInOrigin } from '../base/catalog.ts'
@@ -80,9 +81,6 @@ const findKind = (found: unknown): Kind | undefined => {
 }
 
 export const isTest = (found: unknown): found is Test => kindOfDefinition(found) === 'test'
-
-/** The name of a test's workload. The file's name would differ between copies of one test. */
-export const TEST_WORKLOAD = 'actions'
 
 const addPlugIn = <C extends Definitions>(catalog: C, kind: Kind, plugIn: { readonly origin: PlugInOrigin }): C => {
   const { file, exportName } = plugIn.origin

@@ -6,11 +6,15 @@ import chalk from 'chalk'
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
 import { printableLine } from '../../results/report/text.ts'
+import { foldLine } from '../../results/report/wrap.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { writeUnguarded } from '../base/output-guard.ts'
 import type { PrintProgress } from '../plugin/packages.ts'
 
 const STATUS_MS = { terminal: 250, plain: 10_000 }
+
+/** The time before an event, with its gap. */
+const TIME_COLUMNS = 10
 
 /** A status line that wraps cannot be erased. The time before it takes 8 columns. */
 const findStatusWidth = (): number => Math.max(20, (process.stderr.columns || 100) - 10)
@@ -53,7 +57,7 @@ export class Progress {
     const at = chalk.dim(`${((monotonicMs() - this.begun) / 1000).toFixed(1).padStart(6)} s`)
     this.printedAt = monotonicMs()
     this.eraseStatus()
-    process.stderr.write(`${at}  ${text}\n`)
+    process.stderr.write(`${at}  ${this.terminal ? foldLine(text, TIME_COLUMNS).join('\n') : text}\n`)
   }
 
   /** Shows the status of a run until `stop`. */
@@ -74,7 +78,7 @@ export class Progress {
     if (!this.terminal) return false
     this.stop()
     this.search = {}
-    this.repeat(() => this.replaceStatus(printableLine(describe(this.search?.step), findStatusWidth())))
+    this.repeat(() => this.replaceStatus(describe(this.search?.step)))
     return true
   }
 
@@ -141,7 +145,7 @@ export class Progress {
 
   private printStatus(): void {
     const { ok, fail, info } = this.counts
-    const faults = this.active.size === 0 ? '' : `  ${chalk.yellow([...this.active].join(', '))}`
+    const faults = this.active.size === 0 ? '' : `  ${[...this.active].join(', ')}`
     const leads = this.primaries.length === 0 ? '' : `  leader: ${this.primaries.join(', ')}`
     const counts = `${this.phase}  ${ok} ok  ${fail} fail  ${info} info${faults}${leads}`
     const text = this.phase === '' ? 'setting up the cluster' : counts
@@ -156,6 +160,6 @@ export class Progress {
   private replaceStatus(text: string): void {
     const seconds = ((monotonicMs() - this.begun) / 1000).toFixed(0)
     this.eraseStatus()
-    process.stderr.write(`${chalk.dim(`${seconds.padStart(4)} s`)}  ${text}`)
+    process.stderr.write(`${chalk.dim(`${seconds.padStart(4)} s`)}  ${printableLine(text, findStatusWidth())}`)
   }
 }

@@ -5,7 +5,7 @@
 import { testsHosts } from '../backends.ts'
 import { hasReason, isLimitOfBackend, listErrorReasons, type ReasonCode } from '../outcome.ts'
 import { findCause, OPERATION_CAUSES, RUN_CAUSES } from './causes.ts'
-import type { ReportInput } from './findings.ts'
+import { isUnchecked, type ReportInput } from './findings.ts'
 import { printableLine } from './text.ts'
 
 /** Returns the advice for the known mistakes that explain why a run has no verdict. */
@@ -39,7 +39,7 @@ export const suggestNextSteps = (findings: ReportInput): readonly string[] => {
   const reasons = verdict.outcome === 'error' ? listErrorReasons(verdict) : verdict.reasons
   const shown = verdict.outcome === 'interrupted' ? reasons.slice(0, 1) : reasons
   const overrides = run === undefined ? adviceForFiles : testsHosts(run) ? adviceForHosts : {}
-  const table = { ...advice, ...overrides }
+  const table = { ...advice, ...overrides, ...(isUnchecked(findings) && { interrupted: undefined }) }
   const name = printableLine(run?.id ?? verdict.input, 200)
   const texts = shown.flatMap(({ code }) => {
     const lacksOperations = [TOO_FEW_OPERATIONS, advice['rule-not-tested']].includes(table[code])

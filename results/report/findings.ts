@@ -1,5 +1,6 @@
 /** The input of every report: the verdict, client-side measurements, and cluster events. */
 import type { History } from '../../checkers/core/history/history.ts'
+import { testsApplication } from '../application.ts'
 import type { Reason, ReasonCode } from '../outcome.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { groupErrors } from './errors.ts'
@@ -63,6 +64,10 @@ export const findVacuousRunReason = ({ verdict }: ReportInput): Reason | undefin
 export const neverStarted = ({ verdict, measures, lacksHistory }: ReportInput): boolean =>
   verdict.outcome === 'error' && !lacksHistory && measures.operations === 0
 
+/** Whether a run has operations that no checker has seen, as when it was killed. */
+export const isUnchecked = ({ verdict, measures }: ReportInput): boolean =>
+  measures.operations > 0 && Object.keys(verdict.checkers).length === 0
+
 /** Whether the history has the faults of the run: one from another tool may not record them. */
 export const hasFaultRecords = ({ faultCounts, lacksHistory }: ReportInput): boolean =>
   faultCounts !== undefined && !lacksHistory
@@ -71,7 +76,7 @@ export const hasFaultRecords = ({ faultCounts, lacksHistory }: ReportInput): boo
 export const describeTestSubject = ({ run, verdict }: ReportInput): string =>
   run === undefined
     ? printableLine(verdict.input, 120)
-    : `the ${printableLine(run.workload, 60)} test of ${printableLine(run.system, 60)}`
+    : `the ${testsApplication(run) ? '' : `${printableLine(run.workload, 60)} `}test of ${printableLine(run.system, 60)}`
 
 /** Returns the system's name and, if known, its version: `etcd 3.4.23`. */
 export const describeSystem = (run: RunRecord): string =>

@@ -7,7 +7,7 @@ import { getOwnValue } from '../../checkers/core/maps.ts'
 import { hasReason, INVARIANT_PREFIX, isLimitOfBackend, type Reason } from '../outcome.ts'
 import type { VerdictRecord } from '../run.ts'
 import { hasUserTestError } from './advice.ts'
-import { describeTestSubject, neverStarted, type ReportInput } from './findings.ts'
+import { describeTestSubject, isUnchecked, neverStarted, type ReportInput } from './findings.ts'
 import { findRuleOf } from './rules.ts'
 import { formatList, pluralize, printableLine } from './text.ts'
 
@@ -108,10 +108,13 @@ const describeUnknown = (findings: ReportInput): string => {
   return `${describeTestSubject(findings)} has no verdict: ${printableLine([...new Set(messages)].join('; '))}`
 }
 
-const describeInterrupted = (findings: ReportInput): string =>
-  findings.measures.operations > 0
-    ? `${describeTestSubject(findings)} found no violation in the ${pluralize(findings.measures.operations, 'operation')} until then`
-    : `${describeTestSubject(findings)} stopped before the first operation`
+const describeInterrupted = (findings: ReportInput): string => {
+  const [subject, { operations }] = [describeTestSubject(findings), findings.measures]
+  if (operations === 0) return `${subject} stopped before the first operation`
+  return isUnchecked(findings)
+    ? `${subject} was stopped after ${pluralize(operations, 'operation')}, and has not been checked`
+    : `${subject} found no violation in the ${pluralize(operations, 'operation')} until then`
+}
 
 /** What the vendor promises, in the vendor's words. Undefined if that promise is not the one that broke. */
 export const formatPromise = (findings: ReportInput): string | undefined => {

@@ -1,52 +1,7 @@
-/** Text for terminals: wrapped lines and aligned columns. Wide characters take two columns. */
-import { createRequire } from 'node:module'
+/** Text for terminals: blocks and aligned columns. */
 import chalk from 'chalk'
-
-const require = createRequire(import.meta.url)
-
-/**
- * Matches text that has only single-width characters. Such text avoids the Unicode width libraries, which are slow to
- * load.
- */
-const NARROW = /^[ -~…→←×µ–—]*$/
-
-const stringWidth = (text: string): number =>
-  NARROW.test(text) ? text.length : (require('string-width') as typeof import('string-width')).default(text)
-
-/** Breaks text into lines of at most `width` columns at spaces; longer words stay whole. */
-export const wrap = (text: string, width: number): readonly string[] => {
-  if (!NARROW.test(text) || /^ | {2}| $/.test(text))
-    return (require('wrap-ansi') as typeof import('wrap-ansi')).default(text, width).split('\n')
-  const [first, ...words] = text.split(' ')
-  const lines = [first!]
-  for (const word of words)
-    if (lines.at(-1)!.length + 1 + word.length > width) lines.push(word)
-    else lines[lines.length - 1] += ` ${word}`
-  return lines
-}
-
-/** Like `wrap`, but also breaks words that are too long, such as JSON. */
-export const wrapHard = (text: string, width: number): readonly string[] =>
-  wrap(text, width).flatMap((line) => line.match(new RegExp(`.{1,${width}}`, 'gu')) ?? [''])
-
-const OUTPUT_WIDTH = { min: 60, usual: 100, max: 140 }
-
-/**
- * The columns that a line of output may take. The command line sets `COLUMNS` on a terminal, so that its threads know
- * it too.
- */
-export const findOutputWidth = (): number => {
-  const { min, usual, max } = OUTPUT_WIDTH
-  return Math.min(max, Math.max(min, Number.parseInt(globalThis.process?.env.COLUMNS ?? '', 10) || usual))
-}
-
-/** On a terminal, breaks a long line at spaces, and indents its continuations. A log keeps it whole, for `grep`. */
-export const foldLine = (line: string): readonly string[] => {
-  if (!globalThis.process?.env.COLUMNS || stringWidth(line) <= findOutputWidth()) return [line]
-  const indent = /^ */.exec(line)![0]
-  const hanging = `${indent}    `
-  return wrap(line.trimStart(), findOutputWidth() - hanging.length).map((part, nth) => (nth ? hanging : indent) + part)
-}
+import { dropCutWord } from './text.ts'
+import { stringWidth } from './wrap.ts'
 
 /** Joins the non-empty blocks with a blank line. */
 export const joinBlocks = (blocks: readonly (readonly string[])[]): string =>
@@ -88,5 +43,5 @@ const padded = (text: string, width: number): string => {
     if (stringWidth(part + character) > width - 1) break
     part += character
   }
-  return padded(`${part}…`, width)
+  return padded(`${dropCutWord(part, text.slice(part.length))}…`, width)
 }

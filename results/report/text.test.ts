@@ -1,7 +1,8 @@
 import stringWidth from 'string-width'
 import { describe, expect, test } from 'vitest'
-import { textTable, wrap } from './terminal.ts'
+import { textTable } from './terminal.ts'
 import { formatDuration, formatValue, printableLine } from './text.ts'
+import { wrap } from './wrap.ts'
 
 /** Matches text without control characters, direction changes or lone surrogates. */
 const SAFE = /^[^\p{C}\p{Zl}\p{Zp}]*$/u
@@ -51,6 +52,16 @@ describe('a value from a tested system', () => {
   test('shows control characters as escapes', () => {
     expect(printableLine('a\u001b[31m\nb\u202e')).toBe('a\\u001b[31m\\nb\\u202e')
   })
+})
+
+test('a shortened line ends after a whole word, unless it has only one', () => {
+  const note = "raise that, and the test's deadline too"
+  for (let max = 7; max < note.length; max++) {
+    const kept = printableLine(note, max).slice(0, -1)
+    expect([note.startsWith(kept), note[kept.length]]).toEqual([true, expect.stringMatching(/[ ,]/)])
+  }
+  expect(printableLine(note, 34)).toBe("raise that, and the test's…")
+  expect(printableLine('x'.repeat(30), 10)).toBe('xxxxxxxxx…')
 })
 
 test('wrapping keeps long words whole', () => {

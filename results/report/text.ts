@@ -16,7 +16,14 @@ export const formatValue = (value: unknown, max = 60): string => {
 }
 
 /** Turns untrusted text (an error, a summary, a name) into one printable line of at most `max` characters. */
-export const printableLine = (text: string, max = 500): string => clip(printable(cut(text, max)), max)
+export const printableLine = (text: string, max = 500): string => clip(printable(cut(text, max)), max, dropCutWord)
+
+/** A last word that is not the only one. A longer run of letters is data, of which a part is better than none. */
+const LAST_WORD = /(?<=[^\p{L}\p{N}_'’])[\p{L}\p{N}_'’]{1,24}$/u
+
+/** Shortens the kept part of a text so that it does not end inside a word. @param rest what follows that part */
+export const dropCutWord = (kept: string, rest: string): string =>
+  (/^[\p{L}\p{N}_'’]/u.test(rest) ? kept.replace(LAST_WORD, '') : kept).trimEnd()
 
 /** Returns the number of leading spaces, up to 40. */
 export const countLeadingSpaces = (text: string): number => /^ {0,40}/.exec(text)![0].length
@@ -67,9 +74,9 @@ const cut = (text: string, max: number): string => {
   return text.length > part.length && /[\ud800-\udbff]$/.test(part) ? part.slice(0, -1) : part
 }
 
-const clip = (text: string, max: number): string => {
+const clip = (text: string, max: number, trim: typeof dropCutWord = (kept) => kept): string => {
   const characters = [...text]
-  return characters.length > max ? `${characters.slice(0, max - 1).join('')}…` : text
+  return characters.length > max ? `${trim(characters.slice(0, max - 1).join(''), characters[max - 1]!)}…` : text
 }
 
 const quoted = (text: string, max: number): string => {

@@ -17,6 +17,7 @@ import { type Conclusion, deriveConclusion, type Reason } from '../../../results
 import { readTextFile } from '../../../results/regular-file.ts'
 import { shortenPath } from '../../../results/replay-command.ts'
 import { pageFiles } from '../../../results/report/page-files.ts'
+import { foldText } from '../../../results/report/wrap.ts'
 import { claimFolder, isSchismOutput, withFileError, writeAtomically } from '../../../results/store.ts'
 import { classifyError } from '../../base/classify-error.ts'
 import { collectErrorMessages, UsageError } from '../../base/errors.ts'
@@ -47,7 +48,7 @@ const findFileOfUser = (folder: string): string | undefined => {
     : page
 }
 
-export const collectFailures = (steps: readonly (() => void)[]): readonly Reason[] =>
+const collectFailures = (steps: readonly (() => void)[]): readonly Reason[] =>
   steps.flatMap((step): readonly Reason[] => {
     try {
       step()
@@ -99,7 +100,7 @@ export const publishReports = (
   // GitHub also reads annotations from standard error; standard output is reserved for results.
   if (env.GITHUB_ACTIONS === 'true') for (const one of formatAnnotations(record)) console.error(one)
   if (isJson) console.log(JSON.stringify(record, null, 2))
-  else console.log(`${formatConsoleReport(record)}\nreports in ${shortenPath(folder)}; open ${ciFiles.page}`)
+  else console.log(foldText(`${formatConsoleReport(record)}\nreports in ${shortenPath(folder)}; open ${ciFiles.page}`))
   for (const { message } of failures) console.error(`schism: ${message}`)
   return [...listConclusions(record), deriveConclusion(failures)]
 }

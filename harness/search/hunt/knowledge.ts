@@ -1,10 +1,10 @@
 /** What a hunt has learned about a real system or a program by watching its runs. */
 import { DURABILITY } from '../../../checkers/run/durability.ts'
+import { TEST_WORKLOAD } from '../../../results/application.ts'
 import { testsProgram } from '../../../results/backends.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import type { RunResult } from '../../executor/executor.ts'
-import { TEST_WORKLOAD } from '../../judge/own-plug-ins.ts'
 import type { System } from '../../plugin/system.ts'
 import { aimsAtLeader } from '../../run/schedule/targets.ts'
 import { buildRunTopology, listReplicas } from '../../run/schedule/topology.ts'

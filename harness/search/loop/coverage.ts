@@ -140,6 +140,26 @@ export const describeCounts = ({ runs, tookMs, earlierRuns, knownRuns }: Coverag
   ].join('; ')
 }
 
+export const describeUnknownRuns = ({ unknown, earlierRuns }: Coverage): readonly string[] =>
+  [...unknown].flatMap(([code, { count, example, advice }]) => [
+    `${count} unknown (${code})${earlierRuns > 0 ? ' here and in earlier hunts' : ''}, such as ${printableLine(example, 300)}`,
+    ...(advice ? [`  ${advice}`] : []),
+  ])
+
+export const describeSnapshotProblems = ({ snapshotProblems }: Coverage): readonly string[] =>
+  keepFirstLines(
+    [...snapshotProblems].map(
+      ([why, count]) => `a snapshot failed in ${pluralize(count, 'run')}, which costs time: ${printableLine(why, 500)}`,
+    ),
+    3,
+    'reason',
+  )
+
+export const describeLists = ({ lists }: Coverage, titles: readonly string[]): readonly string[] =>
+  [...lists].flatMap(([title, items]) =>
+    titles.includes(title) && items.size > 0 ? printableLine(`${title}: ${[...items].join(', ')}`, 500) : [],
+  )
+
 /** Describes the coverage of the runs. */
 export const describeCoverage = (coverage: Coverage): readonly string[] => {
   const { runs, situations, lastNew } = coverage
@@ -153,10 +173,7 @@ export const describeCoverage = (coverage: Coverage): readonly string[] => {
   const isSimulated = runs.some(({ simulatedS }) => simulatedS !== undefined)
   const more = pairs.length > PAIRS ? ` and ${pairs.length - PAIRS} more pairs` : ''
   return [
-    ...[...coverage.unknown].flatMap(([code, { count, example, advice }]) => [
-      `${count} unknown (${code})${coverage.earlierRuns > 0 ? ' here and in earlier hunts' : ''}, such as ${printableLine(example, 300)}`,
-      ...(advice ? [`  ${advice}`] : []),
-    ]),
+    ...describeUnknownRuns(coverage),
     `coverage: ${operations} operations, leader changes: ${changes}`,
     `workloads: ${formatCounts(sumCounts(runs.map(({ workload }) => ({ [workload]: 1 }))))}`,
     ...(faults.length === 0 ? [] : [`faults: ${formatCounts(faults)}`]),
@@ -164,21 +181,12 @@ export const describeCoverage = (coverage: Coverage): readonly string[] => {
     `situations: ${situations.size} (combinations of ${pluralize(kinds.size, isSimulated ? 'message type' : 'outcome')} ` +
       `and the active faults); last new one in run ${lastNew} of ${runs.length}`,
     ...describeStrategies(coverage),
-    ...keepFirstLines(
-      [...coverage.snapshotProblems].map(
-        ([why, count]) =>
-          `  a snapshot failed in ${pluralize(count, 'run')}, which costs time: ${printableLine(why, 500)}`,
-      ),
-      3,
-      'reason',
-    ),
+    ...describeSnapshotProblems(coverage).map((line) => `  ${line}`),
     ...(sweep
       ? ['searched systematically:', ...describeLevels(sweep.levels, sweep.scope), ...describeSweep(sweep.units)]
       : []),
     ...describeRuleCoverage(coverage.rules),
-    ...[...coverage.lists].flatMap(([title, items]) =>
-      items.size > 0 ? printableLine(`${title}: ${[...items].join(', ')}`, 500) : [],
-    ),
+    ...describeLists(coverage, Object.values(LISTS)),
     ...describeAssertions(coverage),
     ...coverage.functions.describe(),
     ...(learned.length === 0 ? [] : [`learned: ${learned.join('; ')}`]),

@@ -13,8 +13,9 @@ const RECOUNT_MS = 1000
 
 export interface StatusOptions {
   readonly chooser: Pick<RunChooser, 'summarize'>
-  readonly coverage: Pick<Coverage, 'runs'>
+  readonly coverage: Pick<Coverage, 'runs' | 'tookMs'>
   readonly budgetMs: number
+  readonly maxRuns: number
   /** The level with which the hunt ends. */
   readonly level: HuntLevel | undefined
   readonly isBudgetOpen: boolean
@@ -33,7 +34,7 @@ export class HuntStatus {
 
   /** @example ['level 1: 13 of 193', 'about 2 min left'] */
   describeRest(): readonly string[] {
-    const { chooser, budgetMs, isBudgetOpen, jobs } = this.options
+    const { chooser, budgetMs, isBudgetOpen } = this.options
     if (monotonicMs() - this.countedMs >= RECOUNT_MS) {
       const { sweep, least } = chooser.summarize()
       this.levels = sweep?.levels ?? []
@@ -41,17 +42,28 @@ export class HuntStatus {
       this.countedMs = monotonicMs()
     }
     const { least } = this
+    const levels = this.levels.slice(0, this.options.level)
     const isOverrun = isBudgetOpen && least?.isOpen === true
-    const level = isOverrun ? least.level : this.options.level
     const budgetLeftMs = isOverrun ? Infinity : Math.max(0, budgetMs - (monotonicMs() - this.begunMs))
-    const neededMs = this.levels.slice(0, level ?? 0).reduce((sum, { leftMs }) => sum + leftMs / jobs, 0) || Infinity
-    const left = neededMs < budgetLeftMs ? `about ${formatEffort(neededMs)}` : formatEffort(budgetLeftMs)
+    const [workMs, scope] = this.estimateWork(levels)
+    // Without levels, only the budget ends a hunt.
+    const endsWithBudget = workMs > 0 ? budgetLeftMs < workMs : this.levels.length === 0 && budgetLeftMs < Infinity
     const due = least?.isOpen && least.level === 0 && least.missing[0] ? [`${least.missing.join(', ')} still due`] : []
     return [
       ...due,
-      ...describeOpenLevel(this.levels),
-      ...(Math.min(neededMs, budgetLeftMs) < Infinity ? [`${left} left`] : []),
+      ...describeOpenLevel(levels),
+      ...(workMs > 0 ? [`about ${formatEffort(workMs)} left${scope}`] : []),
+      ...(endsWithBudget && budgetLeftMs > 0 ? [`the budget ends in ${formatEffort(budgetLeftMs)}`] : []),
     ]
+  }
+
+  /** The time for the runs or levels that the user has asked for, or else for the open level; 0 if unknown. */
+  private estimateWork(levels: readonly LevelCoverage[]): readonly [ms: number, scope: string] {
+    const { coverage, level, maxRuns, jobs } = this.options
+    const { length: done } = coverage.runs
+    if (maxRuns < Infinity) return [done === 0 ? 0 : (coverage.tookMs / done) * (maxRuns - done), '']
+    if (level !== undefined) return [levels.reduce((sum, { leftMs }) => sum + leftMs, 0) / jobs, '']
+    return [(levels.find(({ waiting }) => waiting > 0)?.leftMs ?? 0) / jobs, ' in this level']
   }
 
   describe(): string {

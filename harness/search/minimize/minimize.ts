@@ -2,7 +2,9 @@
 
 import { existsSync, rmSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
+import { quote } from '../../../results/command-line.ts'
 import { hasReason, listErrorReasons } from '../../../results/outcome.ts'
+import { shortenPath } from '../../../results/replay-command.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import type { ViolationCount } from '../../../results/sequential-test.ts'
 import { updateLatestLink } from '../../../results/store.ts'
@@ -139,7 +141,8 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
   const minimized = { first, smallest: { ...smallest, result }, shrinkMs, measured, ...(!checked && { passingLog }) }
   const finding = await storeFinding(minimized, options)
   const confirmation = dependsOnMachine ? await confirmFinding(smallest, executor, signal) : undefined
-  if (isLate && !isCheap) printLine(`minimizing ran out of time; to continue: schism shrink ${finding.folder}`)
+  if (isLate && !isCheap)
+    printLine(`minimizing ran out of time; to continue: npx schism shrink ${quote(shortenPath(finding.folder))}`)
   return {
     ...finding,
     smallest,

@@ -7,6 +7,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { History } from '../../../checkers/core/history/history.ts'
+import { testsApplication } from '../../application.ts'
 import { backendTraits } from '../../backends.ts'
 import { listErrorReasons } from '../../outcome.ts'
 import { formatReplayCommand } from '../../replay-command.ts'
@@ -26,8 +27,9 @@ import { listBrokenRules, listRuleTexts, ruleLabels } from '../rules.ts'
 import { countLeaderChanges, type FaultView } from '../run-events.ts'
 import { withServers } from '../servers.ts'
 import { buildStory, type Evidence } from '../story/story.ts'
-import { joinBlocks, textTable, wrap } from '../terminal.ts'
+import { joinBlocks, textTable } from '../terminal.ts'
 import { formatCount, formatDuration, formatRate, keepFirstLines, pluralize, printableLine } from '../text.ts'
+import { wrap } from '../wrap.ts'
 import {
   buildConsoleProof,
   contextLines,
@@ -142,7 +144,7 @@ const summaryLines = (findings: ReportInput): readonly string[] => {
 
 const describeRun = (run: RunRecord): string => {
   const { workload, faults, nodes, seed, startedAt } = run
-  const what = `${describeSystem(run)} with the ${printableLine(workload, 60)} workload`
+  const what = describeSystem(run) + (testsApplication(run) ? '' : ` with the ${printableLine(workload, 60)} workload`)
   const broken = faults.length === 0 ? 'no faults' : `faults: ${printableLine(faults.join(', '), 200)}`
   const { place } = backendTraits[run.backend]
   const begun = printableLine(startedAt.replace('T', ' ').replace(/(\.\d+)?Z$/, ' UTC'), 40)
@@ -150,7 +152,7 @@ const describeRun = (run: RunRecord): string => {
 }
 
 const numberLines = (findings: ReportInput): readonly string[] => {
-  const { measures, events, verdict, faultCounts } = findings
+  const { run, measures, events, verdict, faultCounts } = findings
   const { faults, recoveryMs } = events
   const { installed = 0, planned = 0 } = faultCounts ?? {}
   const isKnown = faultCounts !== undefined
@@ -162,7 +164,7 @@ const numberLines = (findings: ReportInput): readonly string[] => {
       : isKnown
         ? ['no faults']
         : []),
-    ...(isKnown ? [countLeaderChanges(events)] : []),
+    ...(isKnown && (!testsApplication(run) || events.leaderChanges.length > 0) ? [countLeaderChanges(events)] : []),
     ...(recoveryMs === undefined || planned === 0
       ? []
       : [`recovered ${formatDuration(recoveryMs)} after the last heal`]),

@@ -10,8 +10,9 @@ import { describeProofContext } from '../proof-context.ts'
 import { listSentStatements } from '../statements.ts'
 import { describeActor, describeRow, describeStory, type Story, type StoryRow } from '../story/story-text.ts'
 import { shortenAroundTerms } from '../story/terms.ts'
-import { findOutputWidth, textTable, wrap, wrapHard } from '../terminal.ts'
+import { textTable } from '../terminal.ts'
 import { countLeadingSpaces, formatCount, formatSeconds, keepFirstLines, pluralize, printableLine } from '../text.ts'
+import { findOutputWidth, wrap, wrapHard } from '../wrap.ts'
 
 export const WIDTH = findOutputWidth()
 const LABEL_WIDTH = 11

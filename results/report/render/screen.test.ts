@@ -20,6 +20,17 @@ test('a violation begins with its rule, ends with its report, and leaves the sta
   expect([lines.join(), consoleReport(sample)].map((text) => text.includes('p99'))).toEqual([false, true])
 })
 
+test('the reports of an application name no workload and no leader, and only the long one cites a paper', () => {
+  const run = { ...sample.run, workload: 'actions', command: 'npx schism test' }
+  const rules = sample.verdict.rules!.map((rule) => ({ ...rule, source: 'Burckhardt 2010' }))
+  const quiet = sampleRun('set', { seconds: 20, rate: 5, faults: false })
+  const report = { ...sample, run, verdict: { ...sample.verdict, rules } }
+  expect(listLines(report).join()).not.toMatch(/workload|Burckhardt/)
+  expect(listLines({ ...report, run: sample.run }).join()).toMatch(/workload.*Burckhardt/)
+  expect(consoleReport(report)).toContain('Burckhardt')
+  expect(consoleReport({ ...sample, ...quiet, run })).not.toMatch(/workload|leader/)
+})
+
 test('however much the system and the checkers say, a violation leaves room on 40 lines of 100 columns', async () => {
   const text = fc
     .array(fc.integer({ min: 1, max: 150 }), { maxLength: 40, size: 'max' })

@@ -5,6 +5,7 @@
 
 import chalk from 'chalk'
 import { isForFailure } from '../../../checkers/core/excuses.ts'
+import { testsApplication } from '../../application.ts'
 import { backendTraits } from '../../backends.ts'
 import { listErrorReasons } from '../../outcome.ts'
 import { formatReplayCommand, shortenPath } from '../../replay-command.ts'
@@ -13,11 +14,12 @@ import { describeExcuses } from '../excuses.ts'
 import { buildReportInput, describeSystem, hasFaultRecords, type ReportInput } from '../findings.ts'
 import { collectVerdictNotes } from '../first-screen.ts'
 import { listFindingSummaries } from '../headline.ts'
-import { listBrokenRules } from '../rules.ts'
+import { findRuleOf, listBrokenRules } from '../rules.ts'
 import { withServers } from '../servers.ts'
 import { buildStory } from '../story/story.ts'
-import { joinBlocks, wrapHard } from '../terminal.ts'
+import { joinBlocks } from '../terminal.ts'
 import { pluralize, printableLine } from '../text.ts'
+import { wrapHard } from '../wrap.ts'
 import type { ConsoleReport } from './console.ts'
 import {
   buildConsoleProof,
@@ -66,17 +68,20 @@ const describeRun = (run: RunRecord): string => {
   const { place, runsProcesses } = backendTraits[run.backend]
   const where = !runsProcesses ? ' in a simulation' : place ? ` ${place}` : ''
   const faults = run.faults.length === 0 ? '; no faults' : ''
-  return `${describeSystem(run)}, workload ${run.workload}, ${pluralize(run.nodes, 'node')}${where}, seed ${run.seed}${faults}`
+  const workload = testsApplication(run) ? '' : `, workload ${run.workload}`
+  return `${describeSystem(run)}${workload}, ${pluralize(run.nodes, 'node')}${where}, seed ${run.seed}${faults}`
 }
 
 const factLines = (findings: ReportInput): readonly string[] => {
   const { run, verdict } = findings
-  const others = new Set(verdict.anomalies.slice(1).map(({ type }) => type))
+  // The paper that defines a rule is left to --verbose and the page.
+  const rule = testsApplication(run) ? findRuleOf(verdict, verdict.anomalies[0])?.says : undefined
+  const [, ...others] = new Set(verdict.anomalies.map(({ type }) => type))
   return [
     ...formatFact('tested', run && describeRun(run)),
-    ...formatFact('broken', listBrokenRules(verdict)[0], 2),
+    ...formatFact('broken', rule ?? listBrokenRules(verdict)[0], 2),
     ...formatFact('found', listFindingSummaries(findings)[0], 5),
-    ...formatFact('also', [...others].join(', ') || undefined),
+    ...formatFact('also', others.join(', ') || undefined),
     ...formatFact('problem', listErrorReasons(verdict)[0]?.message, 2),
   ]
 }
@@ -104,10 +109,10 @@ const causeLines = (report: ConsoleReport, findings: ReportInput, room: number):
   return hasRoom ? [...lines, '', ...storyLines(story, left)] : limitLines(lines, room)
 }
 
-const noteLines = (findings: ReportInput): readonly (readonly string[])[] => [
-  ...describeExcuses(findings.verdict.excuses?.filter(isForFailure)).map((text) => formatFact('excused', text, 2)),
-  ...collectVerdictNotes(findings).map((text) => formatFact('note', text, 2)),
-  formatFact('level', describeLevels(findings), 2),
+const noteLines = (findings: ReportInput, max: number): readonly (readonly string[])[] => [
+  ...describeExcuses(findings.verdict.excuses?.filter(isForFailure)).map((text) => formatFact('excused', text, max)),
+  ...[...new Set(collectVerdictNotes(findings))].map((text) => formatFact('note', text, max)),
+  formatFact('level', describeLevels(findings), max),
 ]
 
 /** Undefined unless the verdict has an anomaly. */
@@ -117,12 +122,14 @@ export const screenReport = (given: ConsoleReport): Screen | undefined => {
   if (verdict.anomalies.length === 0) return undefined
   const findings = buildReportInput(run, verdict, history)
   const head = [titleLines(findings), factLines(findings)]
-  const notes = noteLines(findings)
+  const notes = noteLines(findings, NOTE_LINES)
   const room = ACCOUNT_LINES - head.flat().length - head.length
   const cause = causeLines(report, findings, room - Math.min(NOTE_LINES, notes.flat().length))
   // Whatever fits joins the facts.
   const shown: string[] = []
-  for (const note of notes) if (cause.length + shown.length + note.length <= room) shown.push(...note)
+  const longer = noteLines(findings, 2 * NOTE_LINES)
+  for (const note of cause.length + longer.flat().length <= room ? longer : notes)
+    if (cause.length + shown.length + note.length <= room) shown.push(...note)
   const isShort = run && run.command.length <= VALUE_COLUMNS
   const paths = {
     repeat: run && (isShort ? run.command : formatReplayCommand(folder)),

@@ -1,7 +1,7 @@
 /** The values of a proof, and where other texts mention them. */
 import type { Operation } from '../../../checkers/core/history/history.ts'
 import type { FoundAnomaly } from '../../run.ts'
-import { printableLine } from '../text.ts'
+import { dropCutWord, printableLine } from '../text.ts'
 
 const WORD = /\w+(?:[-.]\w+)*/g
 /** A longer result is a read of everything, whose other elements do not matter. */
@@ -76,6 +76,12 @@ export const compactStatement = (text: string): string =>
 /** Characters that a shortened text keeps on each side of a term. */
 const CONTEXT = 24
 
+/** Leaves out the words that the bounds would cut. */
+const sliceWords = (text: string, from: number, to: number): string => {
+  const part = dropCutWord(text.slice(from, to), text.slice(to, to + 2))
+  return /\w/.test(text[from - 1] ?? '') ? part.replace(/^\w{1,24}\b */, '') : part
+}
+
 /** Shortens a text to about `max` characters. It keeps the start, and the surroundings of the first terms. */
 export const shortenAroundTerms = (whole: string, terms: readonly string[], max: number): string => {
   const text = whole.length <= max ? whole : compactStatement(whole)
@@ -92,6 +98,6 @@ export const shortenAroundTerms = (whole: string, terms: readonly string[], max:
     else pieces.push({ from, to })
   }
   pieces.at(-1)!.to += room
-  const kept = pieces.map(({ from, to }) => text.slice(from, to)).join(' … ')
+  const kept = pieces.map(({ from, to }) => sliceWords(text, from, to)).join(' … ')
   return printableLine(pieces.at(-1)!.to < text.length ? `${kept}…` : kept, 2 * max)
 }

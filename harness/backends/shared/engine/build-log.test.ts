@@ -25,6 +25,14 @@ test.each([
   expect(findBuildError(log.join('\n'))).toBe('main.c:3: error: expected expression ("make" failed with exit code 2)')
 })
 
+test.each([
+  '"/a.txt" not found: not found',
+  'failed to calculate checksum of ref moby::x1: "/a.txt": not found',
+  'failed to compute cache key: "/a.txt" not found: not found',
+])('a missing file is named once: %s', (reason) => {
+  expect(findBuildError(`#5 [2/2] COPY a.txt /\n#5 ERROR: ${reason}`)).toBe('"/a.txt" not found')
+})
+
 test('the summary quotes the last lines if there is no error line, and at most six of many errors', () => {
   expect(findBuildError('Step 1/1 : RUN x\none\ntwo')).toBe('one; two')
   const errors = Array.from({ length: 99 }, (_, nth) => `error ${nth}`).join('\n')

@@ -3,12 +3,13 @@
  * the last lines alone are not enough.
  */
 import { stripVTControlCharacters } from 'node:util'
+import { dropCutWord } from '../../../../results/report/text.ts'
 
 /** Summarizes why a build failed in one sentence. */
 export const findBuildError = (log: string): string => {
   const lines = selectFailedStep(stripVTControlCharacters(log))
     .split('\n')
-    .map((line) => line.trim())
+    .map((line) => line.trim().replace(MISSING_FILE, '$1 not found'))
     .filter((line) => line !== '' && !NOISE.test(line))
   const output = lines.slice(lines.findLastIndex((line) => STEP.test(line)) + 1)
   const ended = output.map((line) => FAILED.exec(line)).findLast((one) => one !== null)
@@ -38,6 +39,8 @@ const NOISE = /^(?:---> |Removing intermediate container )/
 /** Matches a builder's report of a failed command, and captures the command and its exit code. */
 const FAILED =
   /(?:command|process|running) ['"[](?:\/bin\/sh -c )?(.*)['"\]](?: returned a non-zero code| did not complete successfully: exit code|: exit code): (\d+)/
+/** BuildKit wraps this error in those of its cache, and some versions say it twice. */
+const MISSING_FILE = /^(?:.*failed to (?:compute|calculate) .*: )?("[^"]+")(?::? not found)+$/
 const ERROR =
   /^E: |\b(?:err(?:or)?s?\b|fatal|fail(?:ed|ure|s)?|panic|cannot|can't|could not|unable|not found|no such|denied|refused|invalid|missing|unresolved|undefined)/i
 
@@ -50,4 +53,4 @@ const shorten = (lines: readonly string[]): readonly string[] =>
   )
 
 const cut = (line: string, maxLength = 200): string =>
-  line.length <= maxLength ? line : `${line.slice(0, maxLength - 1)}…`
+  line.length <= maxLength ? line : `${dropCutWord(line.slice(0, maxLength - 1), line.slice(maxLength - 1))}…`

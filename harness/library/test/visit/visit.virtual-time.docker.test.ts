@@ -1,5 +1,5 @@
 /** Hunts a visit of a small application on PostgreSQL, which pays through an outside host. */
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, test } from 'vitest'
 import { createTestFolder } from '../../../../results/testing/folders.ts'
@@ -90,8 +90,10 @@ const options = { timeout: 20 * 60_000 }
 test('the correct application passes, and the result names its noise and an unanswered host', options, async () => {
   const output = await schism('none', HUNT)
   expect(output).toMatch(/^0 .*complete up to level 1/)
-  for (const list of ['without faults: made', 'renamed as IDs: id', '"outside": statistics.test'])
-    expect(output).toContain(list)
+  expect(output).toContain('"outside": statistics.test')
+  expect(output).not.toMatch(/workloads|strategies|situations|leader/)
+  const page = readFileSync(join(folder, / hunt (\S+\.html)/.exec(output)![1]!), 'utf8')
+  for (const list of ['without faults: made', 'renamed as IDs: id']) expect(page).toContain(list)
 })
 
 test('a race is shown as a difference, checked offline, and known to be fixed', options, async () => {
