@@ -1,6 +1,7 @@
 /**
  * Benchmarks the HTML report of a large run: generation time, file size and, in headless Chromium, the time to first
- * paint and the frame times of the timeline. `npm run bench -- viewer [OPERATIONS]`; needs /usr/bin/chromium.
+ * paint, the cost of clicks and the frame times of the timeline. `npm run bench -- viewer [OPERATIONS] [ROUNDS]`; needs
+ * /usr/bin/chromium.
  */
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -17,10 +18,10 @@ type Kind = (typeof kinds)[number]
 
 const CLIENTS = 20
 const FRAMES = 90
-const ROUNDS = 3
 
 const main = async (): Promise<void> => {
   const operations = Number(process.argv[3] ?? 1_000_000)
+  const rounds = Number(process.argv[4] ?? 3)
   const folder = mkdtempSync(join(tmpdir(), 'schism-viewer-'))
   const browser = await chromium.launch({
     executablePath: '/usr/bin/chromium',
@@ -31,11 +32,10 @@ const main = async (): Promise<void> => {
       const path = join(folder, `${kind}.html`)
       const made = runInChildProcess<Measures>(import.meta.filename, kind, String(operations), path)
       const opened: Measures[] = []
-      for (let round = 0; round < ROUNDS; round++) opened.push(await open(browser, path))
-      const seen = Object.keys(opened[0]!).map((name) => median(opened.map((one) => one[name]!)))
-      const headings = [kind, ...Object.keys(made), 'report MB', ...Object.keys(opened[0]!)]
-      const size = statSync(path).size / 1e6
-      console.log(`${formatTable(headings, [[operations, ...Object.values(made), size, ...seen]])}\n`)
+      for (let round = 0; round < rounds; round++) opened.push(await open(browser, path))
+      const seen = Object.keys(opened[0]!).map((name) => [name, median(opened.map((one) => one[name]!))])
+      const rows = [...Object.entries(made), ['report MB', statSync(path).size / 1e6], ...seen]
+      console.log(`${formatTable([kind, String(operations)], rows)}\n`)
     }
   } finally {
     await browser.close()
@@ -47,28 +47,36 @@ const main = async (): Promise<void> => {
 type Measures = Readonly<Record<string, number>>
 
 const open = async (browser: Browser, path: string): Promise<Measures> => {
-  const page = await browser.newPage({ viewport: { width: 1280, height: 900 } })
+  const page = await browser.newPage({ viewport: { width: 1280, height: 800 } })
+  page.setDefaultTimeout(300_000)
+  const readMainMs = await startMainThreadClock(page)
   const begun = performance.now()
   const before = await cpuSeconds(browser)
-  await page.goto(`file://${path}`)
-  await page.waitForSelector('.timeline canvas[style*="height"]')
+  await page.goto(`file://${path}`, { waitUntil: 'commit' })
+  await page.waitForSelector('h1')
+  const firstScreenCpu = await cpuSeconds(browser)
+  await page.waitForSelector('.timeline-frame canvas[style*="height"]')
   const timelineSeconds = (performance.now() - begun) / 1000
   const cpuAtLoad = await cpuSeconds(browser)
   const paint = await page.evaluate<number>(
     `performance.getEntriesByName('first-contentful-paint')[0].startTime / 1000`,
   )
+  const clicks = await measureClicks(page, readMainMs)
+  const beforePan = await cpuSeconds(browser)
   const pan = await measureFrames(page, { deltaX: 25 })
   const panned = await cpuSeconds(browser)
   const zoom = await measureFrames(page, { deltaY: -60 })
   await page.close()
   return {
     'first paint s': paint,
+    'first screen cpu s': firstScreenCpu - before,
     'timeline s': timelineSeconds,
     // The CPU time of all browser processes until the timeline appears. On a shared machine, it is more reliable than
     // wall-clock time.
     'until then cpu s': cpuAtLoad - before,
+    ...clicks,
     'pan ms': median(pan),
-    'pan cpu ms': ((panned - cpuAtLoad) * 1000) / FRAMES,
+    'pan cpu ms': ((panned - beforePan) * 1000) / FRAMES,
     'zoom ms': median(zoom),
   }
 }
@@ -78,6 +86,46 @@ const cpuSeconds = async (browser: Browser): Promise<number> => {
   const { processInfo } = await session.send('SystemInfo.getProcessInfo')
   await session.detach()
   return processInfo.reduce((sum, { cpuTime }) => sum + cpuTime, 0)
+}
+
+/** Returns a function that reads the processor time of the page's main thread, in ms. */
+const startMainThreadClock = async (page: Page): Promise<() => Promise<number>> => {
+  const session = await page.context().newCDPSession(page)
+  await session.send('Performance.enable', { timeDomain: 'threadTicks' })
+  return async () => {
+    const { metrics } = await session.send('Performance.getMetrics')
+    return 1000 * metrics.find(({ name }) => name === 'TaskDuration')!.value
+  }
+}
+
+const CLICKS = {
+  timeline: '.timeline-frame',
+  'next operation': '[aria-label="Next operation"]',
+  'zoom in': '[aria-label="Zoom in"]',
+  'whole run': '[aria-label="Show the whole run"]',
+  chart: '#latency .u-over',
+  tab: '#tab-operations',
+  'operation in a table': '.visible-operations button',
+  deselect: '[aria-label=Deselect]',
+}
+
+/** Long enough for the charts and the address, which wait until the window has settled. */
+const SETTLE_MS = 1000
+
+/** Measures all the work of the main thread that follows each click, in ms of processor time. */
+const measureClicks = async (page: Page, readMainMs: () => Promise<number>): Promise<Measures> => {
+  const measures: Record<string, number> = {}
+  for (const [name, selector] of Object.entries(CLICKS)) {
+    const { x, y, width, height } = (await page.locator(selector).first().boundingBox())!
+    await page.mouse.move(x + width / 2, y + height / 2)
+    await page.waitForTimeout(SETTLE_MS)
+    const before = await readMainMs()
+    await page.mouse.down()
+    await page.mouse.up()
+    await page.waitForTimeout(SETTLE_MS)
+    measures[`click: ${name}, cpu ms`] = (await readMainMs()) - before
+  }
+  return measures
 }
 
 /** Sends a wheel event in every frame, and returns the frame times in ms. */

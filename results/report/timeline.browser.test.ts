@@ -1,9 +1,10 @@
 import type { Page } from 'playwright-core'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { type EventInput, History, HistoryBuilder } from '../../checkers/core/history/history.ts'
+import { GUTTER, MARGIN } from './page/timeline/geometry.ts'
 import { htmlReport } from './render/html.ts'
 import { sampleRun } from './sample.test-helper.ts'
-import { setUpReportBrowser } from './testing/browser.ts'
+import { openTab, setUpReportBrowser } from './testing/browser.ts'
 import { pollOptions } from './testing/chromium.ts'
 import { recordedRun } from './testing/recorded-runs.ts'
 
@@ -12,7 +13,7 @@ const open = setUpReportBrowser()
 /** Waits until the timeline is drawn. */
 const drawn = (page: Page) => page.waitForSelector('.timeline-frame canvas[style*="height"]', pollOptions)
 
-const details = (page: Page) => page.locator('.timeline .selected')
+const details = (page: Page) => page.locator('#details')
 const status = (page: Page) => page.textContent('.timeline-tools [role=status]')
 const fragment = (page: Page) => new URL(page.url()).hash
 
@@ -89,11 +90,11 @@ describe('the timeline of a violating run of Redis', () => {
     await expect.poll(() => window()[1] - window()[0], pollOptions).toBeCloseTo(2 * (to - from), 3)
     await page.keyboard.press('Enter')
     await expect.poll(() => details(page).count(), pollOptions).toBe(1)
-    const chosen = () => details(page).locator('h3').innerText()
+    const chosen = () => details(page).locator('h2').innerText()
     const first = await chosen()
     await page.keyboard.press('N')
     await expect.poll(chosen, pollOptions).not.toBe(first)
-    const live = page.locator('.timeline [aria-live=polite]')
+    const live = page.locator('.reader > [aria-live=polite]')
     expect(await live.textContent()).toContain((await chosen()).split(' ')[0])
     await page.keyboard.press('P')
     await expect.poll(chosen, pollOptions).toBe(first)
@@ -113,7 +114,7 @@ describe('the timeline of a violating run of Redis', () => {
     const of = ` of ${all.length.toLocaleString('en-US')} operations`
     await expect.poll(() => status(page), pollOptions).toBe(`${failed.toLocaleString('en-US')}${of}`)
     await expect.poll(() => inked(page, 'ok'), pollOptions).toBe(0)
-    await page.click('text=Show all')
+    await page.click('text=Clear the filter')
     const error = all.find(({ completion }) => completion?.error !== undefined)!.completion!.error!
     await page.fill('.timeline-tools .search', error.slice(0, 12).toUpperCase())
     const having = all.filter(({ completion }) =>
@@ -123,7 +124,7 @@ describe('the timeline of a violating run of Redis', () => {
     const { index } = all[0]!.invoke
     await page.fill('.timeline-tools .search', `#${index}`)
     await expect.poll(() => status(page), pollOptions).toBe(`1${of}`)
-    await page.click('.visible-operations summary')
+    await openTab(page, 'Operations')
     await expect.poll(() => page.locator('.visible-operations tbody tr').count(), pollOptions).toBe(1)
     await page.click('.visible-operations tbody button')
     await expect.poll(() => details(page).innerText(), pollOptions).toContain(`#${index} `)
@@ -140,9 +141,10 @@ describe('the timeline of a violating run of Redis', () => {
     const canvas = page.locator('.timeline-frame canvas')
     await canvas.scrollIntoViewIfNeeded()
     const box = (await canvas.boundingBox())!
-    const row = box.y + box.height - 28
-    // The operation starts in the middle of the axis, which lies to the right of the 104 px of labels.
-    const middle = box.x + 104 + (box.width - 104) / 2 + 1
+    // The only lane is below the axis, one line of faults and the two nodes that have led.
+    const row = box.y + 91
+    // The operation starts in the middle of the axis.
+    const middle = box.x + (GUTTER + box.width - MARGIN) / 2 + 1
     await page.mouse.move(middle, row)
     await expect.poll(() => page.locator('.tip').innerText(), pollOptions).toContain(`#${invoke.index}, process 0`)
     await page.mouse.click(middle, row)
@@ -158,7 +160,9 @@ describe('the timeline of a violating run of Redis', () => {
     await page.mouse.up()
     await expect.poll(begins, pollOptions).toBeGreaterThan(from + 0.02)
     expect(window()).toBeCloseTo(0.1, 6)
+    await page.keyboard.down('Control')
     await page.mouse.wheel(0, -300)
+    await page.keyboard.up('Control')
     await expect.poll(window, pollOptions).toBeLessThan(0.09)
     const map = (await page.locator('.minimap').boundingBox())!
     await page.mouse.move(map.x + map.width / 4, map.y + 10)
@@ -181,7 +185,7 @@ describe('the timeline of a violating run of Redis', () => {
     const box = (await canvas.boundingBox())!
     // Fault labels are directly below the axis.
     for (let x = 110; x < box.width && (await page.locator('.tip').count()) === 0; x += 10)
-      await page.mouse.move(box.x + x, box.y + 34)
+      await page.mouse.move(box.x + x, box.y + 32)
     const tip = await page.locator('.tip').innerText()
     expect(tip).toMatch(/partition #1 on \w+/)
     expect(tip).toMatch(/a probe was dropped on 10 of 10 cut links/)
@@ -257,7 +261,7 @@ test('a link to a missing operation in an empty history shows a message and no b
   const html = await htmlReport({ run: undefined, verdict, history: History.from([]) })
   const { page, complaints } = await open(html, { address: '#op=17&from=1' })
   await drawn(page)
-  expect(await page.textContent('#timeline .damage')).toContain('no operation #17')
+  expect(await details(page).innerText()).toContain('no operation #17')
   expect(complaints).toEqual([])
   await page.close()
 })

@@ -76,6 +76,8 @@ class BlockWriter {
   private readonly knownTexts = new Map<string, number>()
   private readonly keyCells: number[] = []
   private readonly nodeIds: ReadonlyMap<string, number>
+  /** Maps each function of the history to its index among those of the clients. The others belong to faults. */
+  private readonly fIds: Int32Array
   private textCount = 0
   private characters = 0
   private texts: string[] = []
@@ -90,7 +92,12 @@ class BlockWriter {
   private previous = NONE
 
   constructor(private readonly history: History) {
-    const { fs } = history
+    const { f, process } = history.columns
+    const isOfClient = new Uint8Array(history.fs.length)
+    for (let at = 0; at < history.length; at++) if (process[at] !== NEMESIS) isOfClient[f[at]!] = 1
+    const fs = history.fs.filter((_, id) => isOfClient[id] === 1)
+    let next = 0
+    this.fIds = Int32Array.from(isOfClient, (is) => (is === 1 ? next++ : NONE))
     const nodeNames = [...new Set([...history.nodeNames, ...history.servedBy.names])]
     this.nodeIds = new Map(nodeNames.map((name, id) => [name, id]))
     this.names = { fs: shortNames(fs), nodes: shortNames(nodeNames) }
@@ -117,7 +124,7 @@ class BlockWriter {
     columns.to[place] = isOpen ? NONE : difference(time, position, completion)
     columns.outcome[place] = outcomeOf(type[completion])
     columns.process[place] = process[position]!
-    columns.f[place] = f[position]!
+    columns.f[place] = this.fIds[f[position]!]!
     columns.node[place] = this.nodeId(position)
     columns.key[place] = key[position] === NONE ? NOTHING : this.keyCell(key[position]!)
     const input = this.valueCell(value.at(position), textLimit)

@@ -8,6 +8,9 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 export const OUTCOMES = ['ok', 'fail', 'info'] as const
 export type Outcome = (typeof OUTCOMES)[number]
 
+/** The attributes of a box that may scroll. Without them, some browsers do not let the keyboard scroll it. */
+export const SCROLLABLE = { tabIndex: 0 } as const
+
 interface TableProps {
   readonly id?: string
   readonly heads: readonly string[]

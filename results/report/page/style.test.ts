@@ -48,6 +48,7 @@ describe.each(Object.entries(schemes))('%s', (_, names) => {
     page,
     card: rgb(names.card!),
     code: rgb(names.code!),
+    chosen: rgb(names.chosen!),
     band: rgb(names.band!, page),
   }
   const texts = ['text', 'quiet', 'good', 'bad', 'unsure', 'broken', 'leader']

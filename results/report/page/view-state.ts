@@ -1,44 +1,45 @@
 /**
- * The state that all panels share: the time window, the selected operation and the filter. It is mirrored in the URL
- * fragment, so a link reproduces the sender's view.
+ * The state that all panes share: the time window, the selection, the filter and the value of each control. It is
+ * mirrored in the URL fragment, so a link reproduces the sender's view.
  */
 
-import { useEffect, useState } from 'preact/hooks'
-import { omitUndefined } from '../../defined.ts'
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import {
+  type Address,
+  type ChoiceName,
+  type Filter,
+  readAddress,
+  type Selection,
+  type Window,
+  writeAddress,
+} from './address.ts'
 
-/** A time range, in ns since the run began. */
-export interface Window {
-  readonly from: number
-  readonly to: number
-}
+export type { Filter, Selection, Window }
 
-/** Selects the operations to show. An absent field matches everything. */
-export interface Filter {
-  /** The key as displayed. */
-  readonly key?: string
-  readonly process?: number
-  readonly node?: string
-  readonly f?: string
-  readonly outcome?: 'ok' | 'fail' | 'info'
-  /** Text to search for in values, keys and errors. */
-  readonly query?: string
-}
-
-export interface ViewState {
+export interface ViewState extends Address {
   readonly window: Window
-  /** The `index` of the selected operation's invocation. */
-  readonly op: number | undefined
-  readonly filter: Filter
+  /** When the selection begins and ends. Undefined if there is none, or if the report does not have it (yet). */
+  readonly span: Window | undefined
+  /** Counts the changes that the browser's Back undoes one by one. Moving the window and typing do not count. */
+  readonly steps: number
 }
+
+/** Finds when an operation or a fault begins and ends. */
+export type Locate = (selection: Selection) => Window | undefined
 
 /** The minimum window length. Clocks are not precise enough for further zooming to help. */
 const SHORTEST_NS = 100
+/** The window that shows a selection is at most this many times as long, so that the selection is visible. */
+const CLOSE = 50
 
 export class View {
   private current: ViewState
   /** The time range of the whole run. */
   readonly whole: Window
   private readonly listeners = new Set<() => void>()
+  private locate: Locate = () => undefined
+  /** Whether the window still has to move to the selection, once that is located. */
+  private isSeeking = false
 
   /** Restores the view from a URL fragment such as `#op=12&from=1.5`, if one is given. `shortest` limits the zoom. */
   constructor(
@@ -47,8 +48,8 @@ export class View {
     private readonly shortest = SHORTEST_NS,
   ) {
     this.whole = { from, to: Math.max(to, from + shortest) }
-    this.current = { ...readAddress(address), window: this.whole }
-    this.setWindow({ ...this.whole, ...readWindow(address) })
+    this.current = { ...readAddress(''), window: this.whole, span: undefined, steps: 0 }
+    this.follow(address)
   }
 
   get state(): ViewState {
@@ -61,20 +62,24 @@ export class View {
   }
 
   /** Sets the window, shifted and clamped to fit the run. */
-  setWindow({ from, to }: Window): void {
-    const { whole } = this
-    const span = Math.min(whole.to - whole.from, Math.max(this.shortest, to - from))
-    const start = Math.min(Math.max(whole.from, from), whole.to - span)
-    if (Number.isFinite(start + span)) this.set({ window: { from: start, to: start + span } })
+  setWindow(window: Window): void {
+    this.isSeeking = false
+    this.set({ window: this.fit(window) })
   }
 
   /**
-   * Multiplies the window's length by `factor`. The time `around` (by default the middle) keeps its position on screen.
+   * Multiplies the window's length by `factor`. The time `around` keeps its position on screen. Without one, the
+   * selection moves to the middle if it is in the window.
    */
   zoom(factor: number, around?: number): void {
-    const { from, to } = this.current.window
-    const still = around ?? (from + to) / 2
-    this.setWindow({ from: still - (still - from) * factor, to: still + (to - still) * factor })
+    const { window, span = window } = this.current
+    const { from, to } = window
+    if (around !== undefined) {
+      this.setWindow({ from: around - (around - from) * factor, to: around + (to - around) * factor })
+      return
+    }
+    const shown = { from: Math.max(from, span.from), to: Math.min(to, span.to) }
+    this.setWindow(centre(shown.from <= shown.to ? shown : window, (to - from) * factor))
   }
 
   /** Pans by a fraction of the window's length; negative values pan left. */
@@ -84,31 +89,51 @@ export class View {
     this.setWindow({ from: from + by, to: to + by })
   }
 
-  /** Selects an operation by the `index` of its invocation, or none. */
-  select(op: number | undefined): void {
-    this.set({ op })
+  /** Selects something and leaves the window alone, for a click on the time axis itself. `{}` selects nothing. */
+  select(selection: Selection): void {
+    this.isSeeking = false
+    this.set({ selection, span: this.spanOf(selection), steps: this.current.steps + 1 })
+  }
+
+  /**
+   * Selects something, and moves the window if it is outside or too short to be seen.
+   * @param isStep false for a key that can be held down, which would flood the browser's history
+   */
+  show(selection: Selection, isStep = true): void {
+    this.isSeeking = true
+    this.set({ ...this.seek(selection, this.current.window), steps: this.current.steps + Number(isStep) })
+  }
+
+  /** Sets how selections are located. That changes once, when the operations have been read. */
+  locateWith(locate: Locate): void {
+    this.locate = locate
+    this.set(this.seek(this.current.selection, this.current.window))
   }
 
   /** Replaces the filter. */
-  setFilter(filter: Filter): void {
-    this.set({ filter })
+  setFilter(filter: Filter, isStep = true): void {
+    this.set({ filter, steps: this.current.steps + Number(isStep) })
   }
 
-  /** Applies the state in a URL fragment. */
+  /** Sets a control. The empty string is its default. */
+  choose(name: ChoiceName, value: string, isStep = true): void {
+    const { [name]: _, ...others } = this.current.choices
+    const choices = value === '' ? others : { ...others, [name]: value }
+    this.set({ choices, steps: this.current.steps + Number(isStep) })
+  }
+
+  /** Applies the state in a URL fragment. If that has a selection and no window, the window moves to the selection. */
   follow(address: string): void {
-    this.set(readAddress(address))
-    const window = readWindow(address)
-    if (Object.keys(window).length > 0) this.setWindow({ ...this.whole, ...window })
+    const { window, selection, ...rest } = readAddress(address)
+    this.isSeeking = Object.keys(window).length === 0
+    this.set({ ...rest, ...this.seek(selection, this.fit({ ...this.whole, ...window })) })
   }
 
   /** The URL fragment for the current state. Empty for the default view. */
   get address(): string {
-    const { op, filter, window } = this.current
-    const seconds = (ns: number) => Number((ns / 1e9).toFixed(9))
-    const shown = this.showsAll ? {} : { from: seconds(window.from), to: seconds(window.to) }
-    const fields = Object.entries(omitUndefined({ op, ...shown, ...filter }))
-    const parameters = fields.map(([name, value]) => [name, String(value)])
-    return String(new URLSearchParams(parameters.sort()))
+    const hasSelection = Object.keys(this.current.selection).length > 0
+    const needsWindow = hasSelection ? !this.isSeeking : !this.showsAll
+    return writeAddress(needsWindow ? this.current : { ...this.current, window: {} })
   }
 
   /** Calls back after every change until the returned function is called. */
@@ -130,29 +155,66 @@ export class View {
     }
   }
 
+  private fit({ from, to }: Window): Window {
+    const { whole } = this
+    const length = Math.min(whole.to - whole.from, Math.max(this.shortest, to - from))
+    const start = Math.min(Math.max(whole.from, from), whole.to - length)
+    return Number.isFinite(start + length) ? { from: start, to: start + length } : this.current.window
+  }
+
+  private spanOf(selection: Selection): Window | undefined {
+    const { at } = selection
+    return at === undefined ? this.locate(selection) : { from: at, to: at }
+  }
+
+  /** Locates a selection, and moves the window there if it still has to. */
+  private seek(selection: Selection, window: Window): Pick<ViewState, 'selection' | 'span' | 'window'> {
+    const span = this.spanOf(selection)
+    if (span === undefined || !this.isSeeking) return { selection, span, window }
+    this.isSeeking = false
+    const [length, shown] = [span.to - span.from, window.to - window.from]
+    const wanted = length === 0 ? shown : Math.min(shown, length * CLOSE)
+    const isVisible = window.from <= span.from && span.to <= window.to && wanted === shown
+    return { selection, span, window: isVisible ? window : this.fit(centre(span, Math.max(wanted, 1.4 * length))) }
+  }
+
   private set(change: Partial<ViewState>): void {
     this.current = { ...this.current, ...change }
     for (const listener of this.listeners) listener()
   }
 }
 
+/** Returns the window of this length that has the same middle. */
+const centre = ({ from, to }: Window, length: number): Window => ({
+  from: (from + to - length) / 2,
+  to: (from + to + length) / 2,
+})
+
 /** Selects part of the view's state, and re-renders the component when that part changes (by `Object.is`). */
 export const useView = <T>(view: View, select: (state: ViewState) => T): T => {
-  const [, redraw] = useState<{ readonly part: T }>()
+  const [, redraw] = useState<object>()
   const part = select(view.state)
-  useEffect(() => {
-    let known = part
+  const rendered = useRef({ select, part })
+  rendered.current = { select, part }
+  useLayoutEffect(() => {
     const check = () => {
-      const now = select(view.state)
-      if (Object.is(now, known)) return
-      known = now
-      redraw({ part: now })
+      if (!Object.is(rendered.current.select(view.state), rendered.current.part)) redraw({})
     }
     check()
     return view.subscribe(check)
   }, [view])
   return part
 }
+
+/** Like `useState`, for a control whose value belongs in the address. */
+export const useChoice = (view: View, name: ChoiceName): readonly [string, (value: string) => void] => [
+  useView(view, ({ choices }) => choices[name] ?? ''),
+  (value) => view.choose(name, value, !name.endsWith('query')),
+]
+
+/** Whether this operation, fault or moment is the selected one. */
+export const useIsSelected = (view: View, { op, fault, at }: Selection): boolean =>
+  useView(view, ({ selection }) => selection.op === op && selection.fault === fault && selection.at === at)
 
 /** The window, updated when it has stopped moving. */
 export const useSettledWindow = (view: View): Window => {
@@ -163,42 +225,4 @@ export const useSettledWindow = (view: View): Window => {
     return view.subscribeSettled(settle)
   }, [view])
   return settled
-}
-
-const fieldsOf = (address: string): URLSearchParams => new URLSearchParams(address.replace(/^#/, ''))
-
-const numberIn = (fields: URLSearchParams, name: string): number | undefined => {
-  const text = fields.get(name)
-  return text && Number.isFinite(Number(text)) ? Number(text) : undefined
-}
-
-const readWindow = (address: string): { from?: number; to?: number } => {
-  const fields = fieldsOf(address)
-  const ns = (name: string) => {
-    const seconds = numberIn(fields, name)
-    return seconds && seconds * 1e9
-  }
-  return omitUndefined({ from: ns('from'), to: ns('to') })
-}
-
-/**
- * Parses the selected operation and the filter from a URL fragment. Ignores invalid fields, because people edit URLs by
- * hand.
- */
-const readAddress = (address: string): Pick<ViewState, 'op' | 'filter'> => {
-  const fields = fieldsOf(address)
-  const process = numberIn(fields, 'process')
-  const outcome = fields.get('outcome') ?? ''
-  const texts = ['key', 'node', 'f', 'query'].flatMap((name) => {
-    const text = fields.get(name)
-    return text === null ? [] : [[name, text]]
-  })
-  return {
-    op: numberIn(fields, 'op'),
-    filter: {
-      ...Object.fromEntries(texts),
-      ...(process === undefined ? {} : { process }),
-      ...(['ok', 'fail', 'info'].includes(outcome) ? { outcome } : {}),
-    },
-  }
 }

@@ -2,7 +2,13 @@ import type { Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
 import { History } from '../../../checkers/core/history/history.ts'
 import { sampleRun } from '../sample.test-helper.ts'
-import { type OpenedReport, type OpenReportOptions, setUpReportBrowser, waitUntilDrawn } from '../testing/browser.ts'
+import {
+  type OpenedReport,
+  type OpenReportOptions,
+  openTab,
+  setUpReportBrowser,
+  waitUntilDrawn,
+} from '../testing/browser.ts'
 import { pollOptions } from '../testing/chromium.ts'
 import { htmlReport } from './html.ts'
 import type { PageInput } from './page-data.ts'
@@ -31,6 +37,7 @@ describe('the report in a browser', () => {
       const { page, complaints } = await open(sampleRun('set'), { colorScheme })
       expect(await page.title()).toMatch(/^VIOLATION · /)
       expect(await page.textContent('h1')).toMatch(/redis-sentinel lost \d+ of 3,\d+ acknowledged adds/)
+      await openTab(page, 'Proof')
       expect(await page.locator('#proof tbody tr').count()).toBe(9)
       expect(await page.locator('svg.drawing .bar').count()).toBe(9)
       expect(await page.locator('#latency .band').allInnerTexts()).toEqual([
@@ -39,6 +46,7 @@ describe('the report in a browser', () => {
         'partition #3\nn3',
       ])
       expect(await page.locator('#rate .mark').count()).toBe(3)
+      await openTab(page, 'Faults')
       expect(await page.locator('#faults tbody tr').count()).toBe(3)
       for (const id of ['latency', 'rate']) expect(await inked(page, id)).toBeGreaterThan(2000)
       expect(complaints).toEqual([])
@@ -47,7 +55,7 @@ describe('the report in a browser', () => {
   )
 
   test('zooms both charts and their bands by keyboard', async () => {
-    const { page, complaints } = await open(sampleRun('register'))
+    const { page, complaints } = await open(sampleRun('register'), { address: '#expand=charts' })
     const width = (at: number) => page.evaluate<number>(`document.querySelectorAll('.band')[${at}].clientWidth`)
     const before = await width(1)
     await page.focus('#latency')
@@ -111,6 +119,7 @@ describe('the report in a browser', () => {
     const { page, complaints } = await open({ run, history, verdict: { ...verdict, anomalies } })
     expect(await page.title()).toMatch(/^VIOLATION/)
     expect(await page.locator('img').count()).toBe(0)
+    await openTab(page, 'Proof')
     expect(await page.textContent('#proof h3')).toContain('</script><script>')
     expect(complaints).toEqual([])
     await page.close()

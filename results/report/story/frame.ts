@@ -13,7 +13,7 @@ export const toCallRow = (call: OperationView, isWrong: boolean): StoryRow => {
   const what = [f.includes(' ') ? `"${f}":` : f, key, value].filter((part) => part !== '').join(' ')
   const why = error && `: ${error}`
   const end = toNs === undefined ? 'never ends' : `${outcome} after ${formatDuration((toNs - fromNs) / 1e6)}${why}`
-  const row = { at: fromNs, kind: 'call', from: '', text: `${who}: ${what}; ${end}` } as const
+  const row = { at: fromNs, kind: 'call', op: call.index, from: '', text: `${who}: ${what}; ${end}` } as const
   return isWrong ? { ...row, kind: 'wrong', at: toNs ?? fromNs } : row
 }
 
@@ -30,7 +30,7 @@ export const toFaultRow = (fault: FaultView, hit: Step | undefined): StoryRow =>
       : `${name} on ${targets}${planned && ` (${planned})`}, ${end}`
   const text = isAtOnePlace ? `${name}: ${evidence}` : usual
   const lost = [hit, hit?.partner].find((step) => step?.isLost)
-  return { at: Math.min(actedNs, lost?.at ?? Infinity), kind: 'fault', from: '', text }
+  return { at: Math.min(actedNs, lost?.at ?? Infinity), kind: 'fault', fault: name, from: '', text }
 }
 
 export const toLeaderRow = ({ timeNs, to }: LeaderChange): StoryRow => ({

@@ -7,6 +7,10 @@ export interface StoryRow {
   readonly at: number
   /** `wrong` is a crash, or the end of the operation that contradicts the others. */
   readonly kind: 'call' | 'wrong' | 'fault' | 'message' | 'event' | 'print'
+  /** The `index` of the operation of a call. */
+  readonly op?: number
+  /** The name of the fault of a fault's row. */
+  readonly fault?: string
   /** The node that sends, prints or writes. Empty for a call and for a fault. */
   readonly from: string
   readonly to?: string

@@ -37,7 +37,9 @@ const call = (process: number, atS: number, ms: number, f: string, value: unknow
 
 const range = (length: number): number[] => [...Array(length).keys()]
 
-/** For 100 s, ten adds a second take 4 ms each. They fail during a partition from 40 to 60 s. Faults crowd the start. */
+/**
+ * For 100 s, ten adds a second take 4 ms each. They fail during a partition from 40 to 60 s. Faults crowd the start.
+ */
 const makeHistory = (): History => {
   const isCut = (nth: number): boolean => nth >= 400 && nth < 600
   const added = range(1000).filter((nth) => !isCut(nth))

@@ -9,6 +9,7 @@ import type { TimelineData } from '../../render/page-data.ts'
 import { onResizeOrThemeChange } from '../canvas.ts'
 import { handleNavigationKey } from '../keys.ts'
 import type { View, Window } from '../view-state.ts'
+import { linkSelection } from '../workspace/chart-selection.ts'
 import type { ChartOptions } from './plot.ts'
 import { type Pointer, type Reading, Readout } from './readout.tsx'
 import './time-chart.css'
@@ -157,6 +158,7 @@ const connect = (
       if (isInView) showWindow()
     }),
     view.subscribeSettled(fill),
+    linkSelection(plot, view),
     onResizeOrThemeChange(place, () => {
       plot.setSize(measure(place))
       // Without the second argument, the axes would keep the ticks of the old size.

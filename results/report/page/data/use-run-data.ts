@@ -4,12 +4,14 @@ import { Operations } from '../../operations/operations.ts'
 import type { PageData } from '../../render/page-data.ts'
 import { formatCount } from '../../text.ts'
 import type { LoadState, RunData } from '../run-data.ts'
+import { type SearchTexts, useScene } from '../timeline/use-scene.ts'
+import type { View } from '../view-state.ts'
 import type { WorkerMessage, WorkerRequest } from '../worker.ts'
 import { readAttachmentBlocks } from './attachments.ts'
 
 type History = Pick<RunData, 'operations' | 'loading'>
 
-export const useRunData = (page: PageData): RunData => {
+export const useRunData = (page: PageData, view: View): RunData => {
   const [history, setHistory] = useState<History>({
     operations: undefined,
     loading: { state: 'reading', done: 0, of: 1 },
@@ -20,10 +22,9 @@ export const useRunData = (page: PageData): RunData => {
     const frame = requestAnimationFrame(() => setWorker(startWorker(page.timeline.operations, setHistory)))
     return () => cancelAnimationFrame(frame)
   }, [])
-  return useMemo(
-    () => ({ page, ...history, search: (query: string) => search(worker!, query) }),
-    [page, history, worker],
-  )
+  const searchTexts: SearchTexts = (query) => search(worker!, query)
+  const scene = useScene(page, history.operations, view, searchTexts)
+  return useMemo(() => ({ page, ...history, scene }), [page, history, scene])
 }
 
 /**

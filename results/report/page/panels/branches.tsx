@@ -15,6 +15,7 @@ export const Branches = ({ data: { page } }: PanelProps) => {
   const points = moments.map(({ atS, violations, runs }) => [x(atS), y(violations / runs)] as const)
   return (
     <>
+      <h2>When it became inevitable</h2>
       <p>{says}</p>
       <p class="quiet">
         A branch repeats the run exactly up to a moment, and then continues with other delays and pauses.

@@ -1,5 +1,5 @@
 /** The charts panel: latency, throughput and availability, plus clocks, replicas and elements if the run has them. */
-import { useMemo, useState } from 'preact/hooks'
+import { useMemo } from 'preact/hooks'
 import type { Operations } from '../../operations/operations.ts'
 import { formatCount, formatRate, printableLine } from '../../text.ts'
 import { FateChart } from '../charts/fate-chart.tsx'
@@ -7,20 +7,27 @@ import { formatExactLatency, formatLatency, LatencyChart, latencyRange } from '.
 import { ClockChart, LineChart } from '../charts/line-chart.tsx'
 import { computeAvailability, computeThroughput, latencyQuantiles, quantileNames } from '../charts/series.ts'
 import type { ChartContext } from '../charts/time-chart.tsx'
-import { OUTCOMES, type Outcome, Select } from '../elements.tsx'
+import { OUTCOMES, Select } from '../elements.tsx'
 import type { PanelProps } from '../run-data.ts'
+import { useChoice } from '../view-state.ts'
+import { ChartsPane } from '../workspace/charts-pane.tsx'
 import { showsLoss } from './verdict.tsx'
 
-export const Charts = ({ data: { page, operations, loading }, view }: PanelProps) => {
+export const Charts = ({ data, view }: PanelProps) => {
+  const { page, operations, loading } = data
   const { timeline, fates, replicas, clocks } = page
   const context = { timeline, view }
   const { restS, agreedS } = replicas ?? {}
+  const [kind, setKind] = useChoice(view, 'chart-f')
+  const kinds = useMemo(() => operations?.fs.map((f) => printableLine(f, 60)) ?? [], [operations])
+  const tools = <Select label="of" all="all operations" values={kinds} value={kind} onChange={setKind} />
   return (
-    <div class="charts">
+    <ChartsPane data={data} view={view} tools={tools}>
+      {fates !== undefined && showsLoss(page) ? <FateChart {...context} fates={fates} /> : null}
       {operations === undefined ? (
         <p class="quiet">{loading.state === 'damaged' ? loading.missing : 'Reading the operations …'}</p>
       ) : (
-        <OperationCharts {...context} operations={operations} />
+        <OperationCharts {...context} operations={operations} kinds={kinds} kind={kind} />
       )}
       {fates === undefined || showsLoss(page) ? null : <FateChart {...context} fates={fates} />}
       {replicas === undefined ? null : (
@@ -45,19 +52,24 @@ export const Charts = ({ data: { page, operations, loading }, view }: PanelProps
       )}
       {clocks === undefined ? null : <ClockChart {...context} clocks={clocks} />}
       <p class="quiet">
-        Drag to zoom, double-click to see the whole run. Keys: + − ← → 0.{' '}
+        Click to select a moment, drag to zoom, double-click to see the whole run. Keys: + − ← → 0.{' '}
         {timeline.faults.length === 0 ? '' : 'Bands are faults, dashed lines are leader changes.'}
       </p>
-    </div>
+    </ChartsPane>
   )
 }
 
-const OperationCharts = (props: ChartContext & { readonly operations: Operations }) => {
-  const { operations, ...context } = props
+interface OperationChartsProps extends ChartContext {
+  readonly operations: Operations
+  /** The names of the kinds of operations, and the chosen one. Any other name chooses all. */
+  readonly kinds: readonly string[]
+  readonly kind: string
+}
+
+const OperationCharts = ({ operations, kinds, kind, ...context }: OperationChartsProps) => {
   const { endNs } = context.timeline
-  const [kind, setKind] = useState('')
-  const [outcome, setOutcome] = useState<Outcome>('ok')
-  const kinds = useMemo(() => operations.fs.map((f) => printableLine(f, 60)), [operations])
+  const [chosen, setOutcome] = useChoice(context.view, 'chart-outcome')
+  const outcome = OUTCOMES.find((one) => one === chosen) ?? 'ok'
   const range = useMemo(() => latencyRange(operations, endNs), [operations, endNs])
   const shown = useMemo(() => {
     const f = kinds.indexOf(kind)
@@ -65,9 +77,6 @@ const OperationCharts = (props: ChartContext & { readonly operations: Operations
   }, [operations, kinds, kind, endNs])
   return (
     <>
-      <p>
-        <Select label="Show" all="all operations" values={kinds} value={kind} onChange={setKind} />
-      </p>
       <LatencyChart {...context} shown={shown} range={range} kinds={kinds} />
       <LineChart
         {...context}
@@ -81,7 +90,7 @@ const OperationCharts = (props: ChartContext & { readonly operations: Operations
         inputs={[shown, outcome]}
         data={(window) => latencyQuantiles(shown, window, outcome)}
       >
-        <Select label="of" values={OUTCOMES} value={outcome} onChange={(value) => setOutcome(value as Outcome)} />
+        <Select label="of" values={OUTCOMES} value={outcome} onChange={setOutcome} />
       </LineChart>
       <LineChart
         {...context}

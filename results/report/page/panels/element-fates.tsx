@@ -18,20 +18,18 @@ export const ElementTimelines = ({ data: { page }, view }: PanelProps) => {
   return (
     <>
       <Legend entries={found.map((fate) => ['', `${fateTexts[fate]}: ${formatCount(totals[fate])}`])} />
-      <div class="fates-table">
-        <Table
-          heads={['element', 'fate', 'add', 'added', 'acknowledged', isTimed ? 'first read' : 'read', 'last read']}
-          rows={rows.map(({ element, fate, op, addedS, ...times }) => [
-            element,
-            <span class={`fate-word-${fate}`}>{fateTexts[fate]}</span>,
-            op === undefined ? 'never' : <OperationButton view={view} index={op} fromNs={addedS! * 1e9} />,
-            time(addedS),
-            time(times.acknowledgedS),
-            time(times.firstSeenS),
-            isTimed ? time(times.lastSeenS) : '',
-          ])}
-        />
-      </div>
+      <Table
+        heads={['element', 'fate', 'add', 'added', 'acknowledged', isTimed ? 'first read' : 'read', 'last read']}
+        rows={rows.map(({ element, fate, op, addedS, ...times }) => [
+          element,
+          <span class={`fate-word-${fate}`}>{fateTexts[fate]}</span>,
+          op === undefined ? 'never' : <OperationButton view={view} index={op} />,
+          time(addedS),
+          time(times.acknowledgedS),
+          time(times.firstSeenS),
+          isTimed ? time(times.lastSeenS) : '',
+        ])}
+      />
       {rows.length < all ? (
         <p class="quiet">{`${formatCount(rows.length)} of ${formatCount(all)} elements are listed.`}</p>
       ) : null}

@@ -23,7 +23,7 @@ export const Errors = ({ data: { page }, view }: PanelProps) =>
         ...[group.first, group.last].map((operation) => (
           <OperationButton
             view={view}
-            {...operation}
+            index={operation.index}
             text={page.timeline.isTimed ? `${formatSeconds(operation.fromNs)} s` : `#${operation.index}`}
           />
         )),

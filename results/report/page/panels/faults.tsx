@@ -1,9 +1,10 @@
 /** Every planned fault: what was done, and the evidence that it took effect and that it was healed. */
+import './faults.css'
 import type { FaultView } from '../../run-events.ts'
 import { formatDuration } from '../../text.ts'
 import { Table } from '../elements.tsx'
 import type { PanelProps } from '../run-data.ts'
-import type { View } from '../view-state.ts'
+import { SelectButton } from '../selection.tsx'
 
 export const Faults = ({ data: { page }, view }: PanelProps) => {
   const { faults, skipped } = page.timeline
@@ -18,9 +19,9 @@ export const Faults = ({ data: { page }, view }: PanelProps) => {
       heads={['fault', 'planned', 'nodes', 'from', 'to', 'took effect', 'healed']}
       rows={[
         ...faults.map((fault) => [
-          <button type="button" title="Show this time" onClick={() => showFault(view, fault)}>
+          <SelectButton class="operation" view={view} selection={{ fault: fault.name }}>
             <bdi>{fault.name}</bdi>
-          </button>,
+          </SelectButton>,
           fault.planned,
           fault.targets,
           `${(fault.fromNs / 1e9).toFixed(2)} s`,
@@ -65,12 +66,7 @@ interface EvidenceProps {
 /** Shows whether a fault took effect or was healed. Uses a symbol and a word, so that it does not depend on colour. */
 const Evidence = ({ isShown, word, text }: EvidenceProps) => (
   <>
-    {`${isShown ? '✓' : '✕'} ${word}. `}
+    <span>{`${isShown ? '✓' : '✕'} ${word}. `}</span>
     <bdi>{text}</bdi>
   </>
 )
-
-const showFault = (view: View, { fromNs, toNs }: FaultView): void => {
-  const margin = Math.max(5e8, (toNs - fromNs) / 5)
-  view.setWindow({ from: fromNs - margin, to: toNs + margin })
-}

@@ -1,7 +1,8 @@
-/** The panels of the page, in their order. */
+/** The tabs and the panes of the workspace, in their order. */
 import { Table } from '../elements.tsx'
-import type { Panel } from '../run-data.ts'
+import type { Panel, RunData, Tab } from '../run-data.ts'
 import { Timeline } from '../timeline/timeline.tsx'
+import { VisibleTable } from '../timeline/visible-table.tsx'
 import { Branches } from './branches.tsx'
 import { Charts } from './charts.tsx'
 import { ElementTimelines } from './element-fates.tsx'
@@ -13,43 +14,27 @@ import { Messages } from './messages.tsx'
 import { Proofs } from './proofs.tsx'
 import { Verdict } from './verdict.tsx'
 
-const hasHistory: Panel['shows'] = ({ page }) => !page.neverStarted && !page.lacksHistory
+const hasHistory = ({ page }: RunData): boolean => !page.neverStarted && !page.lacksHistory
 
 const RULE_HEADS = ['result', 'rule', 'tested by', 'times', 'source']
 
-export const panels: readonly Panel[] = [
-  { id: 'verdict', Panel: Verdict },
+export const tabs: readonly Tab[] = [
+  { id: 'verdict', title: 'Summary', Panel: Verdict },
   { id: 'proof', title: 'Proof', Panel: Proofs, shows: ({ page }) => page.proofs.length > 0 },
+  { id: 'branches', title: 'Branches', Panel: Branches, shows: ({ page }) => page.branches !== undefined },
+  { id: 'faults', title: 'Faults', Panel: Faults, shows: hasHistory },
+  { id: 'errors', title: 'Errors', Panel: Errors, shows: hasHistory },
+  { id: 'fates', title: 'Elements', Panel: ElementTimelines, shows: ({ page }) => page.fates !== undefined },
   {
-    id: 'branches',
-    title: 'When it became inevitable',
-    Panel: Branches,
-    shows: ({ page }) => page.branches !== undefined,
-  },
-  { id: 'timeline', title: 'Timeline', Panel: Timeline, shows: hasHistory },
-  {
-    id: 'messages',
-    title: 'Messages',
-    Panel: (props) =>
-      props.data.page.messages.length > 0 ? (
-        <Messages {...props} />
-      ) : (
-        <p class="quiet">{props.data.page.messagesAdvice}</p>
-      ),
-    shows: ({ page }) => page.messages.length > 0 || page.messagesAdvice !== undefined,
-  },
-  { id: 'logs', title: 'Node logs', Panel: Logs, shows: ({ page }) => page.logs.length > 0 },
-  {
-    id: 'charts',
-    title: 'Charts',
-    Panel: Charts,
-    shows: ({ page }) => !page.neverStarted && !page.lacksHistory && page.timeline.isTimed,
-  },
-  {
-    id: 'fates',
-    title: 'Elements',
-    Panel: ElementTimelines,
-    shows: ({ page }) => page.fates !== undefined,
+    id: 'operations',
+    title: 'Operations',
+    Panel: ({ data, view }) => (
+      <>
+        <Table {...data.page.kinds} />
+        {hasHistory(data) ? <VisibleTable data={data} view={view} /> : null}
+      </>
+    ),
+    shows: ({ page }) => !page.neverStarted,
   },
   {
     id: 'rules',
@@ -57,13 +42,26 @@ export const panels: readonly Panel[] = [
     Panel: ({ data }) => <Table heads={RULE_HEADS} rows={data.page.rules} />,
     shows: ({ page }) => page.rules.length > 0,
   },
-  { id: 'errors', title: 'Errors', Panel: Errors, shows: hasHistory },
-  { id: 'faults', title: 'Faults', Panel: Faults, shows: hasHistory },
+  { id: 'facts', title: 'Settings', Panel: Facts },
+]
+
+/** Each of these renders its own `Pane`, with its controls. */
+export const panes: readonly Panel[] = [
+  { id: 'timeline', Panel: Timeline, shows: hasHistory },
+  { id: 'charts', Panel: Charts, shows: (data) => hasHistory(data) && data.page.timeline.isTimed },
+  { id: 'logs', Panel: Logs, shows: ({ page }) => page.logs.length > 0 },
   {
-    id: 'operations',
-    title: 'Operations by kind',
-    Panel: ({ data }) => <Table {...data.page.kinds} />,
-    shows: ({ page }) => !page.neverStarted,
+    id: 'messages',
+    Panel: (props) =>
+      props.data.page.messages.length > 0 ? (
+        <Messages {...props} />
+      ) : (
+        <section id="messages" class="pane" aria-label="Messages">
+          <p class="quiet">
+            <strong>No messages.</strong> {props.data.page.messagesAdvice}
+          </p>
+        </section>
+      ),
+    shows: ({ page }) => page.messages.length > 0 || page.messagesAdvice !== undefined,
   },
-  { id: 'facts', title: 'Run settings', Panel: Facts },
 ]

@@ -2,24 +2,28 @@
 import './log-row.css'
 import type { LogLine } from '../../log-excerpt.ts'
 import { formatSeconds, pluralize } from '../../text.ts'
+import { SelectButton } from '../selection.tsx'
+import type { View } from '../view-state.ts'
 
 interface LogRowProps extends LogLine {
   /** How many of this node's lines were omitted just before this one. */
   readonly omitted?: number
-  /** Called when the time is clicked. */
-  readonly onTime?: (at: number) => void
+  /** Whether the line falls within the selection. */
+  readonly isDuring?: boolean
+  /** With a view, a click on the time selects that moment. */
+  readonly view?: View
 }
 
-export const LogRow = ({ node, at, text, trouble, omitted = 0, onTime }: LogRowProps) => (
+export const LogRow = ({ node, at, text, trouble, omitted = 0, isDuring, view }: LogRowProps) => (
   <>
     {omitted > 0 ? <div class="log-mark quiet">{`… ${pluralize(omitted, 'line')} of ${node} left out`}</div> : null}
-    <div class={trouble ? 'log-line trouble' : 'log-line'}>
-      {at === undefined || onTime === undefined ? (
+    <div class={`log-line${trouble ? ' trouble' : ''}${isDuring ? ' during' : ''}`}>
+      {at === undefined || view === undefined ? (
         <span class="log-time">{at === undefined ? '' : `${formatSeconds(at)} s`}</span>
       ) : (
-        <button type="button" class="log-time" title="Show this moment" onClick={() => onTime(at)}>
+        <SelectButton class="log-time" view={view} selection={{ at: Math.round(at) }}>
           {`${formatSeconds(at)} s`}
-        </button>
+        </SelectButton>
       )}
       <bdi class="log-node">{node}</bdi>
       <bdi class="log-text">

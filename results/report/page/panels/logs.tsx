@@ -1,15 +1,18 @@
 /**
- * Shows the logs of all nodes for the current time window, merged by time, with markers for faults and the selected
- * operation. If a log was excerpted, the panel says how much was omitted.
+ * Shows the logs of all nodes around the selection, merged by time. If a log was excerpted, the pane says how much was
+ * omitted.
  */
 import { useEffect, useMemo, useState } from 'preact/hooks'
+import { binarySearch } from '../../../../checkers/shared/sorting.ts'
 import type { LogLine } from '../../log-excerpt.ts'
-import { formatCount, formatSeconds, pluralize } from '../../text.ts'
+import { pluralize } from '../../text.ts'
 import { attachmentText } from '../data/attachments.ts'
 import { Checkbox, SearchField, Select } from '../elements.tsx'
 import type { PanelProps } from '../run-data.ts'
-import { useSettledWindow, useView } from '../view-state.ts'
+import { useChoice } from '../view-state.ts'
+import { Pane } from '../workspace/pane.tsx'
 import { LogRow } from './log-row.tsx'
+import { MomentList, useMoment } from './moment-list.tsx'
 
 interface TimedLine extends LogLine {
   readonly at: number
@@ -17,80 +20,64 @@ interface TimedLine extends LogLine {
   readonly omitted: number
 }
 
-/** A marker row between log lines. */
-interface Mark {
-  readonly kind: 'fault' | 'selected'
-  readonly at: number
-  readonly text: string
-}
-
-/** The number of rows shown initially, and added by each "Show more". */
-const ROWS = 300
-/** Clicking a line's time zooms to this much on either side of it. */
-const NEAR_NS = 1e9
-
-export const Logs = ({ data: { page, operations }, view }: PanelProps) => {
+export const Logs = (props: PanelProps) => {
+  const { data, view } = props
+  const { logs, logsAligned } = data.page
   const lines = useLines()
-  const [node, setNode] = useState('')
-  const [query, setQuery] = useState('')
-  const [onlyTrouble, setOnlyTrouble] = useState(false)
-  const [rowsMax, setRowsMax] = useState(ROWS)
-  const window = useSettledWindow(view)
-  const op = useView(view, (state) => state.op)
-  const rows = useMemo(() => {
+  const [node, setNode] = useChoice(view, 'log-node')
+  const [query, setQuery] = useChoice(view, 'log-query')
+  const [onlyTrouble, setOnlyTrouble] = useChoice(view, 'log-trouble')
+  const { moment, reach, extend } = useMoment(props, [node, query, onlyTrouble])
+  const all = useMemo(() => (lines === undefined || lines instanceof Error ? [] : lines), [lines])
+  const found = useMemo(() => {
     const isShown = ({ node: own, text, trouble }: TimedLine) =>
       (node === '' || own === node) &&
       text.toLowerCase().includes(query.toLowerCase()) &&
-      (!onlyTrouble || trouble === true)
-    // When zoomed out fully, also show the lines from before the first operation.
-    const isInWindow = ({ at }: { readonly at: number }) => view.showsAll || (at >= window.from && at <= window.to)
-    const found = lines instanceof Error ? [] : lines?.filter(isInWindow).filter(isShown)
-    const marks = listLogMarkers(page.timeline.faults, operations, op).filter(isInWindow)
-    return [...(found ?? []), ...marks].sort((a, b) => a.at - b.at)
-  }, [lines, operations, op, window, node, query, onlyTrouble])
-  useEffect(() => setRowsMax(ROWS), [rows])
-  if (lines === undefined) return <p class="quiet">Reading the logs …</p>
-  if (lines instanceof Error) return <p class="quiet">{`The logs cannot be read: ${lines.message}`}</p>
-  const left = rows.length - rowsMax
+      (onlyTrouble === '' || trouble === true)
+    return all.filter(isShown)
+  }, [all, node, query, onlyTrouble])
+  const excerpt = useMemo(() => {
+    const middle = binarySearch(0, found.length, (nth) => found[nth]!.at >= moment)
+    const [first, end] = [Math.max(0, middle - reach.before), middle + reach.after]
+    return { moment, lines: found.slice(first, end), hasEarlier: first > 0, hasLater: end < found.length }
+  }, [found, moment, reach])
+  const omissions = useMemo(() => describeOmissions(logs, all), [logs, all])
+  const clock = logsAligned
+    ? 'The logs have the same clock as the operations.'
+    : 'Log times may differ from those of the operations by a second or two: this run did not record when its clock started.'
+  const tools = (
+    <>
+      <Select label="Node" all="all" value={node} onChange={setNode} values={logs.map((log) => log.node)} />
+      <SearchField aria-label="Lines with" placeholder="search" value={query} onChange={setQuery} />
+      <Checkbox
+        label="errors and warnings"
+        isChecked={onlyTrouble !== ''}
+        onChange={(isOn) => setOnlyTrouble(isOn ? 'on' : '')}
+      />
+      <span class="quiet" aria-live="polite">
+        {lines === undefined ? '' : pluralize(found.length, 'line')}
+      </span>
+    </>
+  )
+  const renderLine = (line: TimedLine, isDuring: boolean) => (
+    <LogRow
+      key={`${line.node} ${line.number}`}
+      {...line}
+      omitted={found.length === all.length ? line.omitted : 0}
+      isDuring={isDuring}
+      view={view}
+    />
+  )
   return (
-    <div class="logs">
-      <p class="log-choices">
-        <Select label="Node" all="all" value={node} onChange={setNode} values={page.logs.map((log) => log.node)} />
-        <SearchField label="Lines with" value={query} onChange={setQuery} />
-        <Checkbox label="errors and warnings only" isChecked={onlyTrouble} onChange={setOnlyTrouble} />
-        <span class="quiet" aria-live="polite">
-          {pluralize(rows.filter((row) => 'node' in row).length, 'line')}
-          {view.showsAll ? '' : ` from ${formatSeconds(window.from, 2)} to ${formatSeconds(window.to, 2)} s`}
-        </span>
-      </p>
-      <div class="log log-window scroll">
-        {rows
-          .slice(0, rowsMax)
-          .map((row) =>
-            'node' in row ? (
-              <LogRow
-                key={`${row.node} ${row.number}`}
-                {...row}
-                omitted={node === '' && query === '' && !onlyTrouble ? row.omitted : 0}
-                onTime={(at) => view.setWindow({ from: at - NEAR_NS, to: at + NEAR_NS })}
-              />
-            ) : (
-              <MarkRow key={`${row.at} ${row.text}`} {...row} />
-            ),
-          )}
-      </div>
-      {left > 0 ? (
-        <button type="button" onClick={() => setRowsMax(rowsMax + ROWS)}>
-          {`Show more (${formatCount(left)} left)`}
-        </button>
-      ) : null}
-      <p class="quiet">
-        {describeOmissions(page.logs, lines)}
-        {page.logsAligned
-          ? 'The logs have the same clock as the operations.'
-          : 'Log times may differ from those of the operations by a second or two: this run did not record when its clock started.'}
-      </p>
-    </div>
+    <Pane {...props} id="logs" title="Node logs" tools={tools}>
+      {all === lines ? (
+        <MomentList {...props} {...{ excerpt, extend, renderLine }} noun="lines" note={omissions + clock} />
+      ) : (
+        <p class="quiet log-window">
+          {lines instanceof Error ? `The logs cannot be read: ${lines.message}` : 'Reading the logs …'}
+        </p>
+      )}
+    </Pane>
   )
 }
 
@@ -124,27 +111,6 @@ const mergeLogs = (text: string): readonly TimedLine[] =>
       })
     })
     .sort((a, b) => a.at - b.at)
-
-export const MarkRow = ({ kind, at, text }: Mark) => (
-  <div class={`log-mark ${kind}`}>
-    <span class="log-time">{`${formatSeconds(at)} s`}</span> <bdi>{text}</bdi>
-  </div>
-)
-
-export const listLogMarkers = (
-  faults: PanelProps['data']['page']['timeline']['faults'],
-  operations: PanelProps['data']['operations'],
-  op: number | undefined,
-): readonly Mark[] => {
-  const selected = operations?.columns.from[operations.findRow(op ?? -1)]
-  return [
-    ...faults.flatMap(({ fromNs, toNs, name, targets }): Mark[] => [
-      { kind: 'fault', at: fromNs, text: `${name} on ${targets} begins` },
-      { kind: 'fault', at: toNs, text: `${name} on ${targets} ends` },
-    ]),
-    ...(selected === undefined ? [] : [{ kind: 'selected', at: selected, text: `operation #${op} begins` } as const]),
-  ]
-}
 
 const describeOmissions = (logs: PanelProps['data']['page']['logs'], kept: readonly LogLine[]): string => {
   const omissions = logs.flatMap(({ node, total, unreadBytes }) => {

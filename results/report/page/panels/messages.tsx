@@ -1,155 +1,154 @@
 /**
- * Shows the messages in the time window as a sequence diagram, with one column per node and time running down. When
- * zoomed out fully, the diagram starts at the selected operation or at the proof. The log is inflated only as far as
- * needed.
+ * Shows the messages around the selection as a sequence diagram, with one column per node and time running down. The
+ * log is inflated only as far as needed.
  */
-import { useEffect, useState } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import { dropRepeats, type MessageLine, parseMessageLine } from '../../message-lines.ts'
 import { formatSeconds, printableLine } from '../../text.ts'
 import { readAttachmentBlocks } from '../data/attachments.ts'
 import { inflate } from '../data/inflate.ts'
 import { Checkbox, SearchField, Select } from '../elements.tsx'
 import type { PanelProps } from '../run-data.ts'
-import { useSettledWindow, useView, type Window } from '../view-state.ts'
-import { listLogMarkers, MarkRow } from './logs.tsx'
+import { SelectButton } from '../selection.tsx'
+import { useChoice } from '../view-state.ts'
+import { Pane } from '../workspace/pane.tsx'
+import { type Excerpt, MomentList, PRECISION_NS, type Reach, useMoment } from './moment-list.tsx'
 import { Arrow, CLIENTS, columnOf, Heads } from './sequence.tsx'
 
-interface Choice extends Window {
+interface Search extends Reach {
+  readonly moment: number
   readonly node: string
   /** Words that a line must contain. A word with a leading minus excludes lines instead. */
   readonly query: string
   readonly showsRepeats: boolean
 }
 
-/** The number of rows shown initially, and added by each "Show later messages". */
-const ROWS = 200
-/** Clicking a line's time zooms to this much on either side of it. */
-const NEAR_NS = 5e7
-/** Timestamps in the message log are rounded to this many ns. */
-const PRECISION_NS = 1000
+interface NumberedLine extends MessageLine {
+  /** The piece of the log, and the line in that piece. */
+  readonly key: string
+}
 
-export const Messages = ({ data: { page, operations }, view }: PanelProps) => {
-  const [node, setNode] = useState('')
-  const [query, setQuery] = useState('')
-  const [showsRepeats, setShowsRepeats] = useState(false)
-  const [isFromStart, setFromStart] = useState(false)
-  const window = useSettledWindow(view)
-  const op = useView(view, (state) => state.op)
-  const { nodes, faults } = page.timeline
-  const proof = page.proofs[0]?.operations ?? []
-  const focus = operations?.columns.from[operations.findRow(op ?? -1)] ?? proof[0]?.fromNs ?? 0
-  const { from, to } = view.showsAll
-    ? { from: isFromStart || query !== '' ? 0 : focus - PRECISION_NS, to: Number.MAX_VALUE }
-    : window
-  const { lines, showMore } = useLines(page.messages, { from, to, node, query, showsRepeats })
-  if (lines instanceof Error) return <p class="quiet">{`The messages cannot be read: ${lines.message}`}</p>
-  const marks = [
-    ...listLogMarkers(faults, operations, op),
-    ...proof.map(({ fromNs, f, key, value, node }) => ({
-      kind: 'selected' as const,
-      at: fromNs,
-      text: `proof: ${f} ${key} ${value} begins at ${node}`,
-    })),
-  ].filter(({ at }) => from <= at && at <= (lines.at(-1)?.at ?? 0))
-  const ends = lines.flatMap((one) => [one.from, one.to ?? one.from]).map(columnOf)
+const NOTE = 'A message is listed when it arrives (▸) or gets lost (✕). The file logs/messages.log has the same lines.'
+
+export const Messages = (props: PanelProps) => {
+  const { data, view } = props
+  const [node, setNode] = useChoice(view, 'message-node')
+  const [query, setQuery] = useChoice(view, 'message-query')
+  const [repeats, setRepeats] = useChoice(view, 'message-repeats')
+  const showsRepeats = repeats !== ''
+  const { moment, reach, extend } = useMoment(props, [node, query, repeats])
+  const excerpt = useExcerpt(data.page.messages, { ...reach, moment, node, query, showsRepeats })
+  const { nodes } = data.page.timeline
+  const isRead = excerpt !== undefined && !(excerpt instanceof Error)
+  const ends = isRead ? excerpt.lines.flatMap((one) => [one.from, one.to ?? one.from]).map(columnOf) : []
   const columns = [...new Set([CLIENTS, ...nodes, ...ends])]
+  const tools = (
+    <>
+      <Select label="Node" all="all" value={node} onChange={setNode} values={nodes} />
+      <SearchField aria-label="Messages with" placeholder="vote -status" value={query} onChange={setQuery} />
+      <Checkbox label="repeated messages" isChecked={showsRepeats} onChange={(isOn) => setRepeats(isOn ? 'on' : '')} />
+    </>
+  )
+  const renderLine = ({ key, ...line }: NumberedLine, isDuring: boolean) => (
+    <Row key={key} {...{ line, columns, view, isDuring }} />
+  )
   return (
-    <div class="messages">
-      <p class="log-choices">
-        <Select label="Node" all="all" value={node} onChange={setNode} values={nodes} />
-        <SearchField label="Messages with" placeholder="vote -status" value={query} onChange={setQuery} />
-        <Checkbox label="repeated messages" isChecked={showsRepeats} onChange={setShowsRepeats} />
-        <Checkbox label="from the start" isChecked={isFromStart} onChange={setFromStart} />
-        <button type="button" disabled={view.showsAll} onClick={() => view.zoom(4)}>
-          Zoom out
-        </button>
-      </p>
-      <div class="log log-window scroll">
-        <Heads columns={columns} />
-        {[...marks, ...lines]
-          .sort((a, b) => a.at - b.at)
-          .map((row, place) =>
-            'kind' in row ? (
-              <MarkRow key={place} {...row} />
-            ) : (
-              <Row key={place} row={row} columns={columns} view={view} />
-            ),
-          )}
-      </div>
-      <button type="button" disabled={showMore === undefined} onClick={showMore}>
-        Show later messages
-      </button>
-      <p class="quiet">
-        A message is listed when it arrives (▸) or gets lost (✕). Click a time to zoom in. The file logs/messages.log
-        has the same lines.
-      </p>
-    </div>
+    <Pane {...props} id="messages" title="Messages" tools={tools}>
+      {isRead ? (
+        <MomentList
+          {...props}
+          {...{ excerpt, extend, renderLine }}
+          noun="messages"
+          head={<Heads columns={columns} />}
+          note={NOTE}
+        />
+      ) : (
+        <p class="quiet log-window">
+          {excerpt === undefined ? 'Reading the messages …' : `The messages cannot be read: ${excerpt.message}`}
+        </p>
+      )}
+    </Pane>
   )
 }
 
-const useLines = (starts: readonly number[], choice: Choice) => {
-  const chosen = JSON.stringify(choice)
-  const [lines, setLines] = useState<readonly MessageLine[] | Error>([])
-  const [most, setMost] = useState(ROWS)
-  useEffect(() => setMost(ROWS), [chosen])
-  useEffect(() => {
+const useExcerpt = (starts: readonly number[], search: Search): Excerpt<NumberedLine> | Error | undefined => {
+  const [excerpt, setExcerpt] = useState<Excerpt<NumberedLine> | Error>()
+  useLayoutEffect(() => {
     const outdated = new AbortController()
-    void findLines(starts, choice, most, outdated.signal)
+    void findExcerpt(starts, search, outdated.signal)
       .catch((error: unknown) => new Error(String(error)))
-      .then((found) => outdated.signal.aborted || setLines(found))
+      .then((found) => outdated.signal.aborted || setExcerpt(found))
     return () => outdated.abort()
-  }, [chosen, most])
-  const hasMore = !(lines instanceof Error) && lines.length >= most
-  return { lines, showMore: hasMore ? () => setMost(most + ROWS) : undefined }
+  }, [JSON.stringify(search)])
+  return excerpt
 }
 
 /**
- * Finds the log lines that match the window and filters.
+ * Finds the lines that match the filters, on both sides of the moment.
  * @param starts the time at which each piece of the log begins
  */
-const findLines = async (
+const findExcerpt = async (
   starts: readonly number[],
-  { from, to, node, query, showsRepeats }: Choice,
-  most: number,
+  { moment, before, after, node, query, showsRepeats }: Search,
   signal: AbortSignal,
-): Promise<readonly MessageLine[]> => {
+): Promise<Excerpt<NumberedLine>> => {
   const words = query.toLowerCase().match(/\S+/g) ?? []
   const matches = (text: string): boolean =>
     words.every((word) => (/^-\w\w/.test(word) ? !text.includes(word.slice(1)) : text.includes(word)))
-  const isNew = dropRepeats()
-  const found: MessageLine[] = []
-  for (const [nth, block] of (await readAttachmentBlocks('messages')).entries()) {
-    if (signal.aborted || starts[nth]! > to) break
-    if (starts[nth + 1]! < from) continue
-    for (const text of (await inflate(block).text()).split('\n')) {
-      const one = matches(text.toLowerCase()) ? parseMessageLine(text) : undefined
-      if (one === undefined || one.at < from || one.at > to) continue
-      if (![one.from, one.to, ''].includes(node)) continue
-      if ((showsRepeats || isNew(one)) && found.push(one) === most) return found
-    }
+  const read = async (piece: number): Promise<readonly NumberedLine[]> =>
+    (await readPiece(piece)).flatMap((text, nth) => {
+      const line = matches(text.toLowerCase()) ? parseMessageLine(text) : undefined
+      return line && [line.from, line.to, ''].includes(node) ? { ...line, key: `${piece} ${nth}` } : []
+    })
+  const createFilter = () => (showsRepeats ? () => true : dropRepeats())
+  const from = moment - PRECISION_NS
+  const middle = Math.max(
+    0,
+    starts.findLastIndex((start) => start < from),
+  )
+  const near = await read(middle)
+  let earlier: readonly NumberedLine[] = []
+  for (let piece = middle; piece >= 0 && earlier.length <= before && !signal.aborted; piece--) {
+    const lines = (piece === middle ? near : await read(piece)).filter(({ at }) => at < from)
+    earlier = [...lines.filter(createFilter()), ...earlier]
   }
-  return found
+  // Repeats count from the moment on, so the list shows what the nodes were sending then.
+  const isNew = createFilter()
+  const later: NumberedLine[] = []
+  for (let piece = middle; piece < starts.length && later.length <= after && !signal.aborted; piece++)
+    for (const line of piece === middle ? near : await read(piece))
+      if (line.at >= from && isNew(line) && later.push(line) > after) break
+  return {
+    moment,
+    lines: [...earlier.slice(-before), ...later.slice(0, after)],
+    hasEarlier: earlier.length > before,
+    hasLater: later.length > after,
+  }
+}
+
+const readPiece = async (piece: number): Promise<readonly string[]> => {
+  const block = (await readAttachmentBlocks('messages'))[piece]
+  if (block === undefined) throw new Error('the file was cut off')
+  return (await inflate(block).text()).split('\n')
 }
 
 interface RowProps extends Pick<PanelProps, 'view'> {
-  readonly row: MessageLine
+  readonly line: MessageLine
   readonly columns: readonly string[]
+  readonly isDuring: boolean
 }
 
-const Row = ({ row: { at, from, to, isLost, fate, text }, columns, view }: RowProps) => {
-  const zoom = () => view.setWindow({ from: at - NEAR_NS, to: at + NEAR_NS })
-  return (
-    <div class={isLost ? 'message lost' : 'message'}>
-      <button type="button" class="log-time" title="Show this moment" onClick={zoom}>
-        {`${formatSeconds(at, 4)} s`}
-      </button>
-      <Arrow columns={columns} from={from} to={to} isLost={isLost} />
-      <bdi class="log-text">
-        <span class="log-node">
-          {printableLine(to === undefined ? from : `${from} → ${to} (${isLost ? 'lost: ' : ''}${fate})`)}
-        </span>{' '}
-        {printableLine(text, 2000)}
-      </bdi>
-    </div>
-  )
-}
+const Row = ({ line: { at, from, to, isLost, fate, text }, columns, view, isDuring }: RowProps) => (
+  <div class={`message${isLost ? ' lost' : ''}${isDuring ? ' during' : ''}`}>
+    <SelectButton class="log-time" view={view} selection={{ at: Math.round(at) }}>
+      {`${formatSeconds(at, 4)} s`}
+    </SelectButton>
+    <Arrow columns={columns} from={from} to={to} isLost={isLost} />
+    <bdi class="log-text">
+      <span class="log-node">
+        {printableLine(to === undefined ? from : `${from} → ${to} (${isLost ? 'lost: ' : ''}${fate})`)}
+      </span>{' '}
+      {printableLine(text, 2000)}
+    </bdi>
+  </div>
+)

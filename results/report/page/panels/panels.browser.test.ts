@@ -13,7 +13,7 @@ import { logExcerpt } from '../../log-excerpt.ts'
 import { htmlReport } from '../../render/html.ts'
 import type { PageInput } from '../../render/page-data.ts'
 import { sampleRun } from '../../sample.test-helper.ts'
-import { setUpReportBrowser, waitUntilDrawn } from '../../testing/browser.ts'
+import { isSeen, openTab, setUpReportBrowser, waitUntilDrawn } from '../../testing/browser.ts'
 import { pollOptions } from '../../testing/chromium.ts'
 import { type RecordedRunName, recordedRun } from '../../testing/recorded-runs.ts'
 
@@ -66,7 +66,7 @@ describe('the report of a Redis run that lost acknowledged writes', () => {
     expect(await page.textContent('#verdict')).toContain('the limit for late effects is settle=')
     expect(await count('#verdict svg.drawing .bar')).toBe(2)
     expect(await count('#verdict svg.drawing .contradicts .cross')).toBe(1)
-    expect(await page.textContent('#verdict .claims')).toContain('218 is missing from the read')
+    expect((await texts('#verdict .claims')).join()).toContain('218 is missing from the read')
     expect(await page.textContent('#verdict .meanwhile')).toContain('partition #1 on r1')
     expect(await page.textContent('.command code')).toContain('--workload set --faults partition')
     expect(complaints).toEqual([])
@@ -75,7 +75,7 @@ describe('the report of a Redis run that lost acknowledged writes', () => {
   test.each([800, 1280, 1920])(
     'has the fault, the wrong read and the command on a first screen %d px wide, and does not cut off the read',
     async (width) => {
-      await page.setViewportSize({ width, height: 900 })
+      await page.setViewportSize({ width, height: 800 })
       const boxOf = async (what: string) => (await page.locator(what).boundingBox())!
       await expect
         .poll(async () => {
@@ -86,24 +86,23 @@ describe('the report of a Redis run that lost acknowledged writes', () => {
           return [cross, name].every((box) => box.x + box.width <= right)
         }, pollOptions)
         .toBe(true)
-      for (const what of ['.story .wrong', '.command'])
-        expect((await boxOf(`#verdict ${what}`)).y, what).toBeLessThan(900)
-      expect((await boxOf('#verdict .story :text("partition #1 on r1")')).y).toBeLessThan(900)
+      for (const what of ['.story .wrong', '.command', '.story :text("partition #1 on r1")'])
+        expect(await isSeen(page.locator(what)), what).toBe(true)
       expect(await page.textContent('#verdict .contradicts .bar-name')).toBe('read without 218')
-      await page.setViewportSize({ width: 1200, height: 900 })
+      await page.setViewportSize({ width: 1280, height: 800 })
     },
   )
 
   test('draws all charts, including the lost elements', async () => {
-    expect(await texts('#charts h3')).toEqual([
+    expect(await page.locator('#charts h3').allTextContents()).toEqual([
+      'Added elements and what became of them, by time of add',
       'Latency of each operation',
       'Latency quantiles',
       'Completions per second',
       'Availability',
       'Elements that the reads of each node returned',
     ])
-    await page.locator('#fate-plot').scrollIntoViewIfNeeded()
-    expect(await count('#verdict #fate-plot')).toBe(1)
+    expect(await isSeen(page.locator('#fate-plot'))).toBe(true)
     expect(await texts('figure:has(#fate-plot) .legend li')).toEqual(['ok 218', 'lost 615'])
     await expect.poll(() => pixels('fate-plot', 'ok'), pollOptions).toBeGreaterThan(500)
     expect(await pixels('fate-plot', 'bad')).toBeGreaterThan(500)
@@ -112,13 +111,14 @@ describe('the report of a Redis run that lost acknowledged writes', () => {
   })
 
   test('lists a lost element first, with a button that selects its add', async () => {
+    await openTab(page, 'Elements')
     const [first] = await texts('#fates tbody tr')
     expect(first).toMatch(/^218\t✕ lost\t#\d+\t8\.774 s\t8\.790 s\t\S+ s\t\S+ s$/)
     await page.click('#fates tbody tr:first-child button')
     await expect.poll(() => address().get('op'), pollOptions).toMatch(/^\d+$/)
   })
 
-  test('shows node logs on the clock of the run, filtered by text, node and window', async () => {
+  test('shows node logs on the clock of the run, filtered by text and node', async () => {
     expect(await texts('#logs option')).toEqual(['all', 'r1', 'r2', 'r3', 's1', 's2', 's3'])
     expect(await page.textContent('#logs .log-mark.fault')).toContain('partition #1 on r1 begins')
     const lines = () => count('#logs .log-line')
@@ -129,21 +129,9 @@ describe('the report of a Redis run that lost acknowledged writes', () => {
     expect(said).toMatch(/^11\.\d{3} s\ns\d\n.*\+sdown/)
     await page.fill('#logs input[type=search]', '')
     await page.selectOption('#logs select', 'r2')
-    await expect.poll(() => texts('#logs .log-node'), pollOptions).toEqual(expect.arrayContaining(['r2']))
-    expect(new Set(await texts('#logs .log-node'))).toEqual(new Set(['r2']))
-    await page.click('#faults tbody button')
-    const from = () => Number(address().get('from'))
-    // The window starts a fifth of the fault's duration before the fault.
-    await expect.poll(from, pollOptions).toBeCloseTo((await fault()).begun, 1)
-    const times = async () => (await texts('#logs .log-time')).map(Number.parseFloat)
-    await expect.poll(async () => Math.min(...(await times())) >= from(), pollOptions).toBe(true)
+    await expect.poll(async () => new Set(await texts('#logs .log-node')), pollOptions).toEqual(new Set(['r2']))
     expect(complaints).toEqual([])
   })
-
-  const fault = async (): Promise<{ begun: number }> => {
-    const [from, to] = (await texts('#faults tbody td:nth-child(n+4):nth-child(-n+5)')).map(Number.parseFloat)
-    return { begun: from! - (to! - from!) / 5 }
-  }
 })
 
 describe('the report of a non-linearizable Redis run', () => {
@@ -156,6 +144,7 @@ describe('the report of a non-linearizable Redis run', () => {
       'no level',
       'consistent-prefix, monotonic-reads, read-your-writes',
     ])
+    await openTab(page, 'Proof')
     expect(await texts('.levels article h3')).toHaveLength(3)
     expect(await count('.levels .session tr.marked')).toBeGreaterThan(2)
     expect(await count('.levels .drawing .edge')).toBeGreaterThan(1)
@@ -170,14 +159,17 @@ describe('the report of a non-linearizable Redis run', () => {
   })
 
   test('supports the keyboard: Enter on a bar selects its operation and + zooms a chart', async () => {
+    await openTab(page, 'Summary')
+    await page.keyboard.press('Tab')
     await page.focus('#verdict .bar-group')
     await page.keyboard.press('Enter')
     await expect.poll(() => address().get('op'), pollOptions).toMatch(/^\d+$/)
     const outline = await page.evaluate(`getComputedStyle(document.activeElement).outlineStyle`)
     expect(outline).not.toBe('none')
+    const from = Number(address().get('from'))
     await page.focus('#rate')
     await page.keyboard.press('+')
-    await expect.poll(() => Number(address().get('from')), pollOptions).toBeGreaterThan(1)
+    await expect.poll(() => Number(address().get('from')), pollOptions).toBeGreaterThan(from)
   })
 })
 
@@ -185,7 +177,8 @@ test('the report of a valid etcd run has no proof, and groups its errors', async
   await openRecorded('etcd')
   expect(await page.textContent('.badge')).toBe('VALID')
   expect(await texts('#verdict .claims dt')).toEqual(['Promised', 'Keeps', 'Found'])
-  expect(await count('#proof')).toBe(0)
+  expect(await texts('[role=tab]')).not.toContain('Proof')
+  await openTab(page, 'Errors')
   await page.locator('#errors button', { hasText: 'Show all' }).first().click()
   await expect.poll(() => address().get('outcome'), pollOptions).toMatch(/^(fail|info)$/)
   expect(await texts('#errors tbody tr')).toHaveLength(4)
@@ -225,11 +218,13 @@ test('a history without timestamps gets no times in any panel', async () => {
   ])
   const verdict = makeVerdictRecord('x', { set: setChecker(history, unlimited) })
   await open({ run: undefined, verdict, history })
+  await openTab(page, 'Proof')
   await page.locator('#proof button.operation').first().click()
-  await page.click('.visible-operations summary')
-  await page.waitForSelector('.visible-operations table')
-  await page.waitForSelector('.selected')
-  expect(await page.innerText('#page')).not.toMatch(/0\.0|\d m?s\b|per second|AckS/)
+  await page.waitForSelector('#details dl')
+  for (const tab of await texts('[role=tab]')) {
+    await openTab(page, tab)
+    expect(await page.innerText('#page')).not.toMatch(/0\.0|\d m?s\b|per second|AckS/)
+  }
   expect(complaints).toEqual([])
 })
 
@@ -286,6 +281,7 @@ test('hostile responses and log lines are rendered as text in every panel', asyn
     },
   })
   await expect.poll(() => texts('#logs .log-line'), pollOptions).toHaveLength(3)
+  for (const tab of await texts('[role=tab]')) await openTab(page, tab)
   await expect.poll(() => texts('#errors tbody tr'), pollOptions).toHaveLength(1)
   expect(await count('#fates tbody tr')).toBeGreaterThan(1)
   for (const panel of ['verdict', 'proof', 'logs', 'errors', 'fates', 'facts'])

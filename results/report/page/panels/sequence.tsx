@@ -2,6 +2,7 @@
 import './sequence.css'
 import { isClient } from '../../message-lines.ts'
 import { printableLine } from '../../text.ts'
+import { shorten } from '../canvas.ts'
 
 export const CLIENTS = 'clients'
 export const columnOf = (name: string): string => (isClient(name) ? CLIENTS : name)
@@ -11,17 +12,20 @@ interface Columns {
 }
 
 /** The width of a column, px. */
-const widthOf = (columns: readonly string[]): number => Math.max(24, Math.min(60, 400 / columns.length))
+const widthOf = (columns: readonly string[]): number => Math.max(14, Math.min(28, 140 / columns.length))
+/** The width of a character of a column's name, px. */
+const CHARACTER = 6
 const xOf = (columns: readonly string[], name: string): number =>
   (columns.indexOf(columnOf(name)) + 0.5) * widthOf(columns)
 
+/** The names stand on two lines in turn, so each has the room of two columns. */
 export const Heads = ({ columns }: Columns) => (
   <div class="message heads">
     <span />
     <svg width={columns.length * widthOf(columns)} aria-hidden="true">
-      {columns.map((name) => (
-        <text key={name} x={xOf(columns, name)} y={13}>
-          {printableLine(name, 8)}
+      {columns.map((name, nth) => (
+        <text key={name} x={xOf(columns, name)} y={nth % 2 === 0 ? 10 : 20}>
+          {shorten(printableLine(name, 40), Math.floor((2 * widthOf(columns)) / CHARACTER))}
         </text>
       ))}
     </svg>

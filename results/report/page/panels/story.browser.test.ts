@@ -31,7 +31,7 @@ test('the first screen of a crash says what its fault did', async () => {
     time: 9e9,
   }
   const { page } = await open(await htmlReport({ run, history, verdict: { ...verdict, anomalies: [crash] } }))
-  expect(await page.locator('header .meanwhile').allTextContents()).toEqual([expect.stringContaining('partition #1')])
+  expect(await page.locator('#verdict .meanwhile').allTextContents()).toEqual([expect.stringContaining('partition #1')])
 })
 
 test('a latency axis that starts just below 0.1 ms does not freeze the page', async () => {

@@ -1,18 +1,32 @@
 /**
- * The first screen: the verdict in one sentence, what was promised, kept and broken, the story of the cause,
- * the command that repeats the run, and the proof as a small drawing. If there is no verdict, the reason and what to do
- * come first.
+ * The first screen. Above the workspace stand the verdict in one sentence and the command that repeats the run. The
+ * first tab has what was promised and broken, the story of the cause, and the proof as a small drawing. If there is no
+ * verdict, the reason and what to do come first.
  */
 import './verdict.css'
 import type { ComponentChildren } from 'preact'
 import { useRef, useState } from 'preact/hooks'
-import { FateChart } from '../charts/fate-chart.tsx'
-import { FactList, LineList } from '../elements.tsx'
+import { FactList, LineList, SCROLLABLE } from '../elements.tsx'
 import { CycleGraph } from '../proof/graph.tsx'
 import { DrawingWithLegend, ProofContext } from '../proof/proof-view.tsx'
 import type { PanelProps } from '../run-data.ts'
 import { LogRow } from './log-row.tsx'
 import { StoryDiagram } from './story.tsx'
+
+export const Headline = ({ page: { headline, title, command } }: { readonly page: Page }) => (
+  <header>
+    <div class="headline">
+      <strong class="badge">{headline.word}</strong>
+      <h1>
+        <bdi>{headline.sentence}</bdi>
+      </h1>
+    </div>
+    <div class="subline">
+      {command === undefined ? null : <Command command={command} />}
+      <bdi class="quiet">{title}</bdi>
+    </div>
+  </header>
+)
 
 export const Verdict = ({ data: { page }, view }: PanelProps) => {
   const { headline, standing, figures, excuses, notes } = page
@@ -24,15 +38,12 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
   // A cycle of transactions is its own cause. Any other proof only shows the harm.
   const isStoryFirst = page.story !== undefined && drawn?.graph === undefined
   const isFoundShown = (drawn === undefined || isStoryFirst) && page.found.length > 0 && !isInHeadline
-  const cause = (
-    <>
-      {page.story === undefined ? null : <StoryDiagram story={page.story} />}
-      {page.command === undefined ? null : <Command command={page.command} />}
-    </>
-  )
-  const claims = [
+  const story = page.story === undefined ? null : <StoryDiagram story={page.story} view={view} />
+  const rule = [
     { name: 'Promised', text: page.promised },
     { name: 'Broken rule', text: listIfAny(page.brokenRules) },
+  ]
+  const claims = [
     { name: 'Not tested', text: listIfAny(page.untestedRules) },
     { name: 'Keeps', text: standing.kept },
     { name: 'Breaks', text: standing.broken },
@@ -43,17 +54,11 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
     },
   ]
   return (
-    <header class={headline.tone}>
-      <p class="eyebrow">
-        <strong class="badge">{headline.word}</strong>
-        <bdi class="quiet">{page.title}</bdi>
-      </p>
-      <h1>
-        <bdi>{headline.sentence}</bdi>
-      </h1>
+    <>
       {isSettled ? null : reasons}
-      <FactList class="claims" facts={claims.filter(({ text }) => text !== undefined)} />
-      {isStoryFirst ? cause : null}
+      <Claims facts={rule} />
+      {isStoryFirst ? story : null}
+      {drawn?.graph === undefined ? <Claims facts={claims} /> : null}
       {drawn === undefined ? null : (
         <figure class="evidence">
           {drawn.graph === undefined ? (
@@ -71,11 +76,7 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
             <ProofContext {...drawn.context} />
             {others.length === 0 ? null : (
               <p>
-                <button
-                  type="button"
-                  // A link would overwrite the URL fragment, which holds the view state.
-                  onClick={() => document.getElementById('proof')?.scrollIntoView()}
-                >
+                <button type="button" onClick={() => view.choose('tab', 'proof')}>
                   {others.length === 1 ? 'Show one more anomaly' : `Show ${others.length} more anomalies`}
                 </button>
               </p>
@@ -85,10 +86,8 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
       )}
       {/* A crash has no operations to draw, but its faults still belong on the first screen. */}
       {proof === undefined || drawn !== undefined ? null : <ProofContext {...proof.context} />}
-      {isStoryFirst ? null : cause}
-      {page.fates !== undefined && page.timeline.isTimed && showsLoss(page) ? (
-        <FateChart timeline={page.timeline} view={view} fates={page.fates} />
-      ) : null}
+      {isStoryFirst ? null : story}
+      {drawn?.graph === undefined ? null : <Claims facts={claims} />}
       <FactList class="figures" facts={figures} />
       {isSettled ? reasons : null}
       {excuses.length === 0 ? null : (
@@ -97,15 +96,24 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
       {notes.length === 0 ? null : (
         <FactList class="claims" facts={[{ name: 'Notes', text: <LineList texts={notes} /> }]} />
       )}
-    </header>
+    </>
   )
+}
+
+const Claims = ({
+  facts,
+}: {
+  readonly facts: readonly { readonly name: string; readonly text: ComponentChildren }[]
+}) => {
+  const given = facts.filter(({ text }) => text !== undefined)
+  return given.length === 0 ? null : <FactList class="claims" facts={given} />
 }
 
 const listIfAny = (texts: readonly string[]) => (texts.length === 0 ? undefined : <LineList texts={texts} />)
 
 type Page = PanelProps['data']['page']
 
-/** Whether elements were lost, in which case the verdict ends with the chart of element fates. */
+/** Whether elements were lost, in which case the chart of element fates comes first. */
 export const showsLoss = ({ outcome, fates }: Page): boolean =>
   outcome === 'violation' && fates !== undefined && fates.totals.lost + fates.totals.divergent > 0
 
@@ -123,7 +131,7 @@ const Reasons = ({ outcome, reasons, lastLines, advice, problems }: Page) => {
   return (
     <>
       {block('Harness problems', problems.length > 0, <LineList texts={problems} />)}
-      {block('Last lines of the nodes', rows.length > 0, <div class="log scroll">{rows}</div>)}
+      {block('Last lines of the nodes', rows.length > 0, <div class="log">{rows}</div>)}
       {block(title, reasons.length > 0, <LineList texts={reasons} />)}
       {block('What to do', advice.length > 0, <LineList texts={advice} />, 'reasons advice')}
     </>
@@ -150,7 +158,10 @@ const Command = ({ command }: { readonly command: string }) => {
   return (
     <div class="command">
       <span class="quiet">Repeat</span>
-      <code ref={code}>{command}</code>
+      <code ref={code} {...SCROLLABLE}>
+        {/* A line must not break after the dashes of an option. */}
+        {command.split(/(?<!\S)(--[\w-]+)/).map((part, nth) => (nth % 2 ? <span key={nth}>{part}</span> : part))}
+      </code>
       <button type="button" aria-live="polite" onClick={copy}>
         {label}
       </button>

@@ -6,10 +6,10 @@
 import './drawing.css'
 import type { Drawing } from '../../drawing.ts'
 import { shorten } from '../canvas.ts'
+import { SelectLink } from '../selection.tsx'
 import type { View } from '../view-state.ts'
 import { curvedArrow, type Point } from './arrow-shape.ts'
 import { ArrowHeads, EdgeArrow } from './arrows.tsx'
-import { showOperation } from './operation-button.tsx'
 import { useWidth } from './use-width.ts'
 
 /** The drawing's measurements in px: top margin, lane height, bottom margin and character width. */
@@ -138,15 +138,12 @@ const Bars = ({ drawing, view, layout }: DrawingProps & { readonly layout: Layou
     const end = Math.max(x(bar.from) + 6, x(bar.to))
     const says = `${label} (${outcome})${contradicts ? ': contradicts the other operations' : ''}`
     return (
-      <a
+      <SelectLink
         key={index}
         class={contradicts ? 'bar-group contradicts' : 'bar-group'}
-        href={`#op=${index}`}
+        view={view}
+        op={index}
         aria-label={`Show operation ${index} on the timeline: ${says}`}
-        onClick={(event) => {
-          event.preventDefault()
-          showOperation(view, bar)
-        }}
       >
         <title>{says}</title>
         <text class="bar-name" x={start} y={top + 16}>
@@ -154,7 +151,7 @@ const Bars = ({ drawing, view, layout }: DrawingProps & { readonly layout: Layou
         </text>
         <rect class={`bar ${outcome}`} x={x(bar.from)} y={top + 23} width={end - x(bar.from)} height={12} rx={3} />
         {contradicts ? <path class="cross" d={`M${end + 4} ${top + 24}l10 10m0 -10l-10 10`} /> : null}
-      </a>
+      </SelectLink>
     )
   })
 }

@@ -2,14 +2,14 @@ import { expect, test } from 'vitest'
 import { History } from '../../../../checkers/core/history/history.ts'
 import { htmlReport } from '../../render/html.ts'
 import { sampleRun } from '../../sample.test-helper.ts'
-import { setUpReportBrowser } from '../../testing/browser.ts'
+import { openTab, setUpReportBrowser } from '../../testing/browser.ts'
 import { pollOptions } from '../../testing/chromium.ts'
 
 const open = setUpReportBrowser()
 const SIZES = [2, 3, 13, 40]
 
 /** Lists the boxes and edge names that overlap or leave their graph, and the labels that leave their box. */
-const FIND_COLLISIONS = `[...document.querySelectorAll('svg.graph')].flatMap((svg) => {
+const FIND_COLLISIONS = `[...document.querySelectorAll('[role=tabpanel]:not([hidden]) svg.graph')].flatMap((svg) => {
   const rect = (element) => element.getBoundingClientRect()
   const overlaps = (a, b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom
   const contains = (a, b) => a.left <= b.left && b.right <= a.right && a.top <= b.top && b.bottom <= a.bottom
@@ -43,13 +43,17 @@ test('boxes and edge names of cycles never collide, on wide and narrow screens',
   })
   const verdict = { ...sampleRun('set').verdict, anomalies }
   const { page, complaints } = await open(await htmlReport({ run: undefined, history, verdict }))
+  await openTab(page, 'Proof')
   await expect.poll(() => page.locator('svg.graph').count(), pollOptions).toBe(SIZES.length)
   for (const width of [1400, 900, 390]) {
     await page.setViewportSize({ width, height: 900 })
-    const isLaidOut = `[...document.querySelectorAll('svg.graph')]
+    for (const tab of ['Summary', 'Proof']) {
+      await openTab(page, tab)
+      const isLaidOut = `[...document.querySelectorAll('[role=tabpanel]:not([hidden]) svg.graph')]
       .every((svg) => Math.abs(svg.viewBox.baseVal.width - svg.clientWidth) <= 1)`
-    await expect.poll(() => page.evaluate(isLaidOut), pollOptions).toBe(true)
-    expect(await page.evaluate(FIND_COLLISIONS)).toEqual([])
+      await expect.poll(() => page.evaluate(isLaidOut), pollOptions).toBe(true)
+      expect(await page.evaluate(FIND_COLLISIONS)).toEqual([])
+    }
   }
   expect(complaints).toEqual([])
   await page.close()

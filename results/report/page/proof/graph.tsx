@@ -2,6 +2,7 @@
 import type { DrawnEdge } from '../../drawing.ts'
 import type { Graph } from '../../graph.ts'
 import { shorten } from '../canvas.ts'
+import { SelectLink } from '../selection.tsx'
 import type { View } from '../view-state.ts'
 import { ArrowHeads, EdgeArrow } from './arrows.tsx'
 import { layOutCycle } from './cycle-layout.ts'
@@ -47,22 +48,19 @@ export const CycleGraph = ({ graph: { nodes, cycle, support, supportCut }, view 
             const { x, y } = centres[at]!
             const text = `${name}: ${label}`
             return (
-              <a
+              <SelectLink
                 key={index}
                 class="node"
-                href={`#op=${index}`}
+                view={view}
+                op={index}
                 aria-label={`Show on the timeline: ${text}, ${outcome}`}
-                onClick={(event) => {
-                  event.preventDefault()
-                  view.select(index)
-                }}
               >
                 <title>{`${text} (${outcome})`}</title>
                 <rect class={outcome} {...box} x={x - box.width / 2} y={y - box.height / 2} rx={6} />
                 <text x={x} y={y + 4} text-anchor="middle">
                   {shorten(text, Math.floor((box.width - 12) / CHARACTER))}
                 </text>
-              </a>
+              </SelectLink>
             )
           })}
         </svg>

@@ -1,35 +1,17 @@
-/** Shows an operation on the timeline. */
+/** A button in a table that selects an operation. */
+import { SelectButton } from '../selection.tsx'
 import type { View } from '../view-state.ts'
 
-interface OperationPlace {
-  readonly index: number
-  readonly fromNs: number
-  /** The completion time. Undefined if the operation never completed. */
-  readonly toNs?: number | undefined
-}
-
-/** Selects an operation, and moves the window if the operation is not in it. */
-export const showOperation = (view: View, { index, fromNs, toNs = fromNs }: OperationPlace): void => {
-  view.select(index)
-  const { from, to } = view.state.window
-  if (fromNs >= from && toNs <= to) return
-  const margin = Math.max(to - from, toNs - fromNs) / 2
-  view.setWindow({ from: fromNs - margin, to: toNs + margin })
-}
-
-interface OperationButtonProps extends OperationPlace {
+interface OperationButtonProps {
   readonly view: View
+  readonly index: number
   /** The button's label. Defaults to `#index`. */
   readonly text?: string
+  readonly keepsWindow?: boolean | undefined
 }
 
-export const OperationButton = ({ view, text, ...operation }: OperationButtonProps) => (
-  <button
-    type="button"
-    class="operation"
-    title="Show this operation on the timeline"
-    onClick={() => showOperation(view, operation)}
-  >
-    {text ?? `#${operation.index}`}
-  </button>
+export const OperationButton = ({ view, index, text, keepsWindow }: OperationButtonProps) => (
+  <SelectButton class="operation" view={view} selection={{ op: index }} keepsWindow={keepsWindow}>
+    {text ?? `#${index}`}
+  </SelectButton>
 )

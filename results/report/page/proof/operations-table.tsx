@@ -1,4 +1,4 @@
-/** Operations in a table, each with a button that shows it on the timeline. */
+/** Operations in a table, each with a button that selects it. */
 import { formatOperationCells, type OperationView, operationHeaders } from '../../proof.ts'
 import { OutcomeIcon, Table } from '../elements.tsx'
 import type { View } from '../view-state.ts'
@@ -13,12 +13,13 @@ interface OperationsTableProps {
   readonly extra?: { readonly name: string; readonly texts: readonly string[] }
   /** The operations to highlight, by `index`. */
   readonly marked?: readonly number[]
+  readonly keepsWindow?: boolean
 }
 
 const OUTCOME = operationHeaders.indexOf('outcome')
 
 export const OperationsTable = (props: OperationsTableProps) => {
-  const { operations, digits, view, extra, marked } = props
+  const { operations, digits, view, extra, marked, keepsWindow } = props
   return (
     <Table
       heads={['operation', ...operationHeaders.toSpliced(OUTCOME + 1, 0, extra?.name ?? '')]}
@@ -26,7 +27,7 @@ export const OperationsTable = (props: OperationsTableProps) => {
       rows={operations.map((operation, row) => {
         const cells = formatOperationCells(operation, digits)
         return [
-          <OperationButton view={view} {...operation} />,
+          <OperationButton view={view} index={operation.index} keepsWindow={keepsWindow} />,
           ...cells.slice(0, OUTCOME),
           <>
             <OutcomeIcon outcome={operation.outcome} />

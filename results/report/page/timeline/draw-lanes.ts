@@ -6,7 +6,7 @@
 import { FAIL, OK } from '../../operations/operations.ts'
 import { addShape, shorten } from '../canvas.ts'
 import { formatBarLabel } from './describe.ts'
-import { GUTTER, timeToX, xToTime } from './geometry.ts'
+import { GUTTER, placeBars, timeToX, xToTime } from './geometry.ts'
 import { type DrawingContext, visibleRows } from './pen.ts'
 
 /** Above this many operations per pixel, a lane is drawn as columns instead of bars. */
@@ -80,8 +80,7 @@ const addBar = (pen: DrawingContext, { full, hollow, marks, labels }: Shapes, at
   const from = Math.max(GUTTER - 4, timeToX(geometry, index.from[at]!))
   const to = Math.min(geometry.width + 4, timeToX(geometry, index.until[at]!))
   const width = Math.max(outcome === OK ? 1.5 : 3, to - from)
-  const y = top + geometry.laneHeight * 0.18
-  const height = geometry.laneHeight * 0.64
+  const { y, height } = placeBars(geometry, top)
   const middle = y + height / 2
   if (outcome === OK) full.rect(from, y, width, height)
   else {

@@ -8,9 +8,9 @@ export const drawNode = (pen: DrawingContext, { led, faults, clock }: NodeRow, t
   const { canvas, geometry, palette } = pen
   for (const { fromNs, toNs } of faults) {
     const from = timeToX(geometry, fromNs)
-    drawHatching(pen, from, Math.max(from + 3, timeToX(geometry, toNs)), top + 3)
+    drawHatching(pen, from, Math.max(from + 3, timeToX(geometry, toNs)), top + 1)
   }
-  const bar = top + NODE_ROW / 2 + 4
+  const bar = top + NODE_ROW - 5
   canvas.fillStyle = palette.leader
   for (const { from, to } of led) {
     const x = timeToX(geometry, from)
@@ -72,7 +72,7 @@ const drawHatching = ({ canvas, geometry, palette }: DrawingContext, x: number, 
   const from = Math.max(x, GUTTER - 10)
   const to = Math.min(end, geometry.width + 10)
   if (to <= from) return
-  const [step, height] = [7, NODE_ROW - 6]
+  const [step, height] = [7, NODE_ROW - 2]
   canvas.save()
   canvas.beginPath()
   canvas.rect(from, y, to - from, height)

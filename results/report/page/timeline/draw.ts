@@ -1,10 +1,12 @@
 /** Draws one frame of the timeline, back to front: faults and leader changes, operations, labels. */
 import { NONE } from '../../operations/operations.ts'
 import type { FaultView } from '../../run-events.ts'
+import { findFault, findPlace } from '../selection.tsx'
+import type { ViewState } from '../view-state.ts'
 import { computeTicks } from './axis.ts'
 import { drawLanes } from './draw-lanes.ts'
 import { drawNode } from './draw-nodes.ts'
-import { FAULT_LINE, FAULTS_TOP, GUTTER, NODE_ROW, rowTop, timeToX } from './geometry.ts'
+import { FAULT_LINE, FAULTS_TOP, GUTTER, NODE_ROW, placeBars, rowTop, timeToX } from './geometry.ts'
 import {
   type DrawingContext,
   drawClipped,
@@ -18,9 +20,10 @@ import {
 
 const TICK_ROOM = 110
 
-/** `selected` and `hovered` are operation rows, or NONE. */
-export const drawTimeline = (pen: DrawingContext, selected: number, hovered: number): void => {
+/** `hovered` is an operation's row, or NONE. */
+export const drawTimeline = (pen: DrawingContext, state: ViewState, hovered: number): void => {
   const { canvas, scene, geometry, palette } = pen
+  const selected = findPlace(scene.operations, state.selection)
   canvas.fillStyle = palette.page
   canvas.fillRect(0, 0, geometry.width, geometry.height)
   drawClipped(pen, GUTTER, 0, () => drawBackground(pen))
@@ -32,7 +35,28 @@ export const drawTimeline = (pen: DrawingContext, selected: number, hovered: num
   })
   drawRowNames(pen)
   drawAxis(pen)
-  drawClipped(pen, GUTTER, 0, () => drawNames(pen))
+  drawClipped(pen, GUTTER, 0, () => {
+    drawNames(pen)
+    drawSpan(pen, state)
+  })
+}
+
+/** Tints the time of the selection in all rows, and marks it on the axis. A fault also gets a frame. */
+const drawSpan = (pen: DrawingContext, { selection, span }: ViewState): void => {
+  if (span === undefined) return
+  const { canvas, scene, geometry, palette } = pen
+  const clamp = (ns: number) => Math.min(geometry.width + 9, Math.max(GUTTER - 9, timeToX(geometry, ns)))
+  const [from, to] = [clamp(span.from), clamp(span.to)]
+  canvas.fillStyle = canvas.strokeStyle = palette.text
+  canvas.fillRect(from - 2, FAULTS_TOP - 4, to - from + 4, 4)
+  canvas.lineWidth = 2
+  if (findFault(scene.timeline, selection)) canvas.strokeRect(from, FAULTS_TOP, to - from, geometry.height)
+  canvas.globalAlpha = 0.6
+  drawVerticalLines(pen, [from, to], FAULTS_TOP)
+  canvas.globalAlpha = 0.1
+  canvas.fillStyle = palette.ok
+  canvas.fillRect(from, FAULTS_TOP, to - from, geometry.height)
+  canvas.globalAlpha = 1
 }
 
 const drawBackground = (pen: DrawingContext): void => {
@@ -62,7 +86,7 @@ const drawBand = (pen: DrawingContext, { fromNs, toNs, shown }: FaultView): void
   const { canvas, geometry, palette } = pen
   const from = Math.max(GUTTER - 2, timeToX(geometry, fromNs))
   const to = Math.min(geometry.width + 2, Math.max(from + 2, timeToX(geometry, toNs)))
-  if (to < GUTTER || from > geometry.width) return
+  if (to <= GUTTER || from > geometry.width) return
   canvas.fillStyle = palette.band
   canvas.fillRect(from, FAULTS_TOP, to - from, geometry.height)
   canvas.strokeStyle = palette['band-edge']
@@ -86,15 +110,12 @@ const drawBox = (pen: DrawingContext, stroke: string, place: number, hasTooth: b
   canvas.fill()
 }
 
-/** Draws a thick outline, and vertical lines through all lanes at the operation's start and end. */
+/** Draws a thick outline. */
 const drawSelected = (pen: DrawingContext, place: number): void => {
   const box = boxOf(pen, place)
   if (box === undefined) return
-  const { canvas, geometry, palette } = pen
+  const { canvas, palette } = pen
   canvas.strokeStyle = palette.text
-  canvas.globalAlpha = 0.55
-  drawVerticalLines(pen, [box.x, box.x + box.width], geometry.lanesTop)
-  canvas.globalAlpha = 1
   canvas.lineWidth = 2.5
   canvas.strokeRect(box.x - 2.5, box.y - 2, box.width + 5, box.height + 4)
 }
@@ -103,17 +124,12 @@ const drawSelected = (pen: DrawingContext, place: number): void => {
 const boxOf = ({ scene, geometry }: DrawingContext, place: number) => {
   const row = scene.rowOf(place)
   if (row === undefined) return undefined
-  const { laneHeight, width } = geometry
+  const { width } = geometry
   const from = timeToX(geometry, scene.operations.columns.from[place]!)
   const to = timeToX(geometry, scene.lanes.until[place]!)
   if (to < GUTTER - 20 || from > width + 20) return undefined
   const x = Math.max(from, GUTTER - 10)
-  return {
-    x,
-    y: rowTop(geometry, row) + laneHeight * 0.18,
-    width: Math.max(3, Math.min(to, width + 10) - x),
-    height: laneHeight * 0.64,
-  }
+  return { x, width: Math.max(3, Math.min(to, width + 10) - x), ...placeBars(geometry, rowTop(geometry, row)) }
 }
 
 const drawAxis = ({ canvas, scene, geometry, palette }: DrawingContext): void => {
@@ -145,16 +161,16 @@ const drawRowNames = (pen: DrawingContext): void => {
   canvas.textBaseline = 'middle'
   canvas.fillStyle = palette.text
   scene.nodes.forEach(({ name }, at) => {
-    canvas.fillText(fitText(pen, name, GUTTER - 10), 2, nodesTop + (at + 0.5) * NODE_ROW)
+    canvas.fillText(fitText(pen, name, GUTTER - 12), 8, nodesTop + (at + 0.5) * NODE_ROW)
   })
   canvas.fillStyle = palette.quiet
-  const every = Math.ceil(14 / laneHeight)
+  const every = Math.ceil(12 / laneHeight)
   const drawLaneNames = () => {
     for (const { name, row, top } of visibleRows(pen))
-      if (row % every === 0) canvas.fillText(fitText(pen, name, GUTTER - 10), 2, top + laneHeight / 2)
+      if (row % every === 0) canvas.fillText(fitText(pen, name, GUTTER - 12), 8, top + laneHeight / 2)
   }
   drawClipped(pen, 0, lanesTop, drawLaneNames, GUTTER)
-  if (scene.timeline.faults.length > 0) canvas.fillText('faults', 2, FAULTS_TOP + 10)
+  if (scene.timeline.faults.length > 0) canvas.fillText('faults', 8, FAULTS_TOP + 10)
   canvas.fillStyle = palette.line
   canvas.fillRect(0, lanesTop - 3, width, 1)
 }
@@ -177,7 +193,7 @@ const drawNames = (pen: DrawingContext): void => {
   canvas.fillStyle = palette.quiet
   const starts = scene.timeline.phases.map(({ timeNs }) => timeToX(geometry, timeNs) + 4)
   scene.timeline.phases.forEach(({ phase }, at) => {
-    const room = (starts[at + 1] ?? Number.POSITIVE_INFINITY) - starts[at]!
+    const room = (starts[at + 1] ?? geometry.width) - starts[at]!
     if (canvas.measureText(phase).width < room) drawOutlinedText(pen, phase, starts[at]!, geometry.height - 8)
   })
 }

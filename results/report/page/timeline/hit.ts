@@ -1,5 +1,6 @@
 /** Hit testing: finds the operation, fault or node at a point on the timeline. */
 import type { FaultView } from '../../run-events.ts'
+import type { Selection } from '../view-state.ts'
 import { FAULT_LINE, FAULTS_TOP, type Geometry, GUTTER, NODE_ROW, xToTime } from './geometry.ts'
 import type { NodeRow, Scene } from './scene.ts'
 
@@ -32,6 +33,17 @@ export const findItemAt = (scene: Scene, geometry: Geometry, x: number, y: numbe
   const line = Math.floor((y - FAULTS_TOP) / FAULT_LINE)
   const fault = faults.findLast((one, at) => isActive(one) && (y >= lanesTop || scene.faultLines[at] === line))
   return fault && { kind: 'fault', fault }
+}
+
+/** What a click selects: an operation, a fault by its name or on the row of its node, or else the moment. */
+export const findSelectionAt = (scene: Scene, geometry: Geometry, x: number, y: number): Selection => {
+  const hit = findItemAt(scene, geometry, x, y)
+  const ns = xToTime(geometry, x)
+  if (hit?.kind === 'operation') return { op: scene.operations.columns.index[hit.place]! }
+  if (hit?.kind === 'fault' && y < geometry.lanesTop) return { fault: hit.fault.name }
+  const fault = hit?.kind === 'node' && hit.node.faults.findLast(({ fromNs, toNs }) => fromNs <= ns && ns <= toNs)
+  if (fault) return { fault: fault.name }
+  return x >= GUTTER && scene.timeline.isTimed ? { at: Math.round(ns) } : {}
 }
 
 /** Returns the lane's operation that is nearest to `ns`, if one is within `reach`. */

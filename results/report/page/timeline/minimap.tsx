@@ -8,7 +8,7 @@ import { onResizeOrThemeChange, palette } from '../canvas.ts'
 import type { View, Window } from '../view-state.ts'
 import type { Scene } from './scene.ts'
 
-const HEIGHT = 44
+const HEIGHT = 22
 
 export const Minimap = ({ scene, view }: { readonly scene: Scene; readonly view: View }) => {
   const canvas = useRef<HTMLCanvasElement>(null)

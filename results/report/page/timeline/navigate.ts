@@ -4,21 +4,6 @@ import type { TimelineData } from '../../render/page-data.ts'
 import type { View } from '../view-state.ts'
 import type { Scene } from './scene.ts'
 
-/** After a jump, the window is at most this many times as long as the operation, so that the bar is visible. */
-const CLOSE = 300
-
-/** Selects an operation, and moves the window if the operation is not in it or too short to be seen. */
-export const jumpToOperation = (view: View, { columns }: Operations, place: number): void => {
-  view.select(columns.index[place])
-  const start = columns.from[place]!
-  const end = columns.to[place]!
-  const { from, to } = view.state.window
-  const took = Number.isFinite(end) ? end - start : 0
-  const span = Math.max(took * 1.5, Math.min(to - from, Math.max(took, 1e5) * CLOSE))
-  if (start >= from && start <= to && span >= to - from) return
-  view.setWindow({ from: start + (took - span) / 2, to: start + (took + span) / 2 })
-}
-
 /** Returns the next (`step` 1) or previous (-1) operation that matches the filter, or NONE. */
 export const findAdjacentOperation = (
   { operations, matches, lanes }: Scene,
@@ -62,13 +47,9 @@ const TOGETHER_NS = 2e9
 export const showViolation = (view: View, operations: Operations, places: readonly number[]): void => {
   if (places.length === 0) return
   const { index, from, to } = operations.columns
-  const last = Math.max(...places)
   const start = Math.min(...places.map((place) => from[place]!))
-  const end = Math.max(...places.map((place) => to[place]!).filter(Number.isFinite), start)
-  if (end - start > TOGETHER_NS) jumpToOperation(view, operations, last)
-  else {
-    const margin = Math.max((end - start) / 5, 1e6)
-    view.select(index[last]!)
-    view.setWindow({ from: start - margin, to: end + margin })
-  }
+  const end = Math.max(...places.flatMap((place) => [from[place]!, to[place]!]).filter(Number.isFinite))
+  const margin = Math.max((end - start) / 5, 1e6)
+  view.show({ op: index[Math.max(...places)]! })
+  if (end - start <= TOGETHER_NS) view.setWindow({ from: start - margin, to: end + margin })
 }

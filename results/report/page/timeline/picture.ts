@@ -1,13 +1,14 @@
 /**
- * Owns the timeline's canvas and its pointer events: dragging pans, the wheel zooms, and a click selects. It redraws
- * when the window changes, at most once per frame, without re-rendering the rest of the page.
+ * Owns the timeline's canvas and its pointer events: dragging pans, Ctrl + wheel zooms, and a click selects. It
+ * redraws when the view changes, at most once per frame, without re-rendering the rest of the page.
  */
 import { NONE } from '../../operations/operations.ts'
 import { onResizeOrThemeChange, palette } from '../canvas.ts'
-import type { View, Window } from '../view-state.ts'
+import { findPlace } from '../selection.tsx'
+import type { Selection, View, Window } from '../view-state.ts'
 import { drawTimeline } from './draw.ts'
 import { computeGeometry, computeHeights, type Geometry, GUTTER, rowTop, xToTime } from './geometry.ts'
-import { findItemAt, type Hit } from './hit.ts'
+import { findItemAt, findSelectionAt, type Hit } from './hit.ts'
 import type { Scene } from './scene.ts'
 
 export interface TimelineCanvasHost {
@@ -18,7 +19,6 @@ export interface TimelineCanvasHost {
   readonly view: View
   /** Called with the item under the pointer and the pointer's position in the frame. */
   onPoint(hit: Hit | undefined, x: number, y: number): void
-  onPick(hit: Hit | undefined): void
 }
 
 export class TimelineCanvas {
@@ -29,7 +29,8 @@ export class TimelineCanvas {
   private colours = palette()
   private frame = 0
   private hovered = NONE
-  private selected = NONE
+  /** The selection whose lane has been scrolled into view. */
+  private revealed: Selection | undefined
   private drag: { readonly x: number; readonly window: Window; hasMoved: boolean } | undefined
 
   constructor(private readonly host: TimelineCanvasHost) {
@@ -39,6 +40,7 @@ export class TimelineCanvas {
       view.subscribe(() => this.redraw()),
       onResizeOrThemeChange(frame, () => {
         this.colours = palette()
+        this.revealed = undefined
         this.redraw()
       }),
     ]
@@ -59,24 +61,26 @@ export class TimelineCanvas {
   }
 
   show(scene: Scene): void {
+    // The first scene has no filter. Later ones keep its height, so that typing does not move the other panes.
+    if (this.scene === undefined) this.host.frame.style.setProperty('height', `${computeHeights(scene).whole}px`)
     this.scene = scene
-    const { height, whole } = computeHeights(scene)
-    this.host.frame.style.setProperty('height', `${height}px`)
-    this.host.spacer.style.setProperty('height', `${whole}px`)
+    this.revealed = undefined
     this.draw()
   }
 
-  /** Highlights an operation and scrolls to its lane. NONE clears the highlight. */
-  select(place: number): void {
-    this.selected = place
-    const row = place === NONE ? undefined : this.scene?.rowOf(place)
-    if (row !== undefined) {
-      const { geometry } = this
-      const top = rowTop(geometry, row) - geometry.lanesTop
-      const room = geometry.height - geometry.lanesTop - geometry.laneHeight
-      this.scroll(Math.min(0, top) + Math.max(0, top - room))
-    }
-    this.redraw()
+  /** Scrolls to the lane of a newly selected operation. */
+  private revealLane(scene: Scene): void {
+    const { selection } = this.host.view.state
+    if (selection === this.revealed) return
+    this.revealed = selection
+    const place = findPlace(scene.operations, selection)
+    const row = place === NONE ? undefined : scene.rowOf(place)
+    if (row === undefined) return
+    const { geometry } = this
+    const top = rowTop(geometry, row) - geometry.lanesTop
+    // The names of the phases cover the last row.
+    const room = geometry.height - geometry.lanesTop - 2 * geometry.laneHeight
+    this.scroll(Math.min(0, top) + Math.max(0, top - room))
   }
 
   /** Scrolls the lanes by `by` px; negative values scroll up. */
@@ -91,13 +95,15 @@ export class TimelineCanvas {
 
   private get geometry(): Geometry {
     const { frame, view } = this.host
-    return computeGeometry(this.scene!, frame.clientWidth, view.state.window, frame.scrollTop)
+    return computeGeometry(this.scene!, frame.clientWidth, view.state.window, frame.scrollTop, frame.clientHeight)
   }
 
   private draw(): void {
     if (this.scene === undefined) return
+    const { canvas, spacer, view } = this.host
+    spacer.style.setProperty('height', `${this.geometry.whole}px`)
+    this.revealLane(this.scene)
     const { scene, geometry } = this
-    const { canvas } = this.host
     const scale = devicePixelRatio
     for (const side of ['width', 'height'] as const) {
       const pixels = Math.round(geometry[side] * scale)
@@ -108,19 +114,19 @@ export class TimelineCanvas {
     }
     this.canvas.setTransform(scale, 0, 0, scale, 0, 0)
     const pen = { canvas: this.canvas, scene, geometry, palette: this.colours }
-    drawTimeline(pen, this.selected, this.hovered)
+    drawTimeline(pen, view.state, this.hovered)
   }
 
-  /** Zooms only with Ctrl or Cmd held, or when the timeline has focus, so that it does not capture page scrolling. */
+  /** Zooms with Ctrl or Cmd, which a pinch also sends, and pans sideways. The plain wheel is left to scroll. */
   private wheel(event: WheelEvent): void {
     const { view, frame } = this.host
-    const isWanted = event.ctrlKey || event.metaKey || frame.matches(':focus-within')
-    if (!isWanted || event.altKey) return
-    event.preventDefault()
     const { deltaX, deltaY, shiftKey } = event
-    const across = shiftKey ? deltaY : deltaX
-    if (Math.abs(across) > (shiftKey ? 0 : Math.abs(deltaY))) view.pan(across / (frame.clientWidth - GUTTER))
-    else view.zoom(1.0015 ** Math.max(-400, Math.min(400, deltaY)), this.nsOf(event))
+    const across = shiftKey ? deltaX || deltaY : deltaX
+    if (shiftKey || Math.abs(across) > Math.abs(deltaY)) view.pan(across / (frame.clientWidth - GUTTER))
+    else if (event.ctrlKey || event.metaKey)
+      view.zoom(1.0015 ** Math.max(-400, Math.min(400, deltaY)), this.nsOf(event))
+    else return
+    event.preventDefault()
   }
 
   private startDrag(event: PointerEvent): void {
@@ -142,12 +148,13 @@ export class TimelineCanvas {
     drag.hasMoved = true
     this.point(undefined, 0, 0)
     const { from, to } = drag.window
-    const ns = (by / (this.geometry.width - GUTTER)) * (to - from)
+    const ns = xToTime(this.geometry, by) - xToTime(this.geometry, 0)
     this.host.view.setWindow({ from: from + ns, to: to + ns })
   }
 
   private endDrag(event: PointerEvent): void {
-    if (this.drag?.hasMoved === false) this.host.onPick(this.hitOf(event))
+    if (this.drag?.hasMoved === false)
+      this.host.view.select(findSelectionAt(this.scene!, this.geometry, event.offsetX, event.offsetY))
     this.drag = undefined
   }
 

@@ -4,7 +4,7 @@ import { pageData } from '../../render/page-data.ts'
 import { sampleRun } from '../../sample.test-helper.ts'
 import { roundTripOperations } from '../../testing/operations.ts'
 import { describeHit, formatBarLabel } from './describe.ts'
-import { computeGeometry, computeHeights, FAULTS_TOP, GUTTER, rowTop, timeToX, xToTime } from './geometry.ts'
+import { computeGeometry, computeHeights, FAULTS_TOP, GUTTER, NODE_ROW, rowTop, timeToX, xToTime } from './geometry.ts'
 import { findItemAt } from './hit.ts'
 import { assignLanes } from './lanes.ts'
 import { buildScene } from './scene.ts'
@@ -36,7 +36,7 @@ const textAt = (seconds: number, y: number): string => {
   const hit = findItemAt(scene, geometry, timeToX(geometry, seconds * 1e9), y)
   return hit === undefined ? 'nothing' : describeHit(scene, hit).join('\n')
 }
-const nodeY = (at: number) => geometry.nodesTop + at * 22 + 11
+const nodeY = (at: number) => geometry.nodesTop + (at + 0.5) * NODE_ROW
 
 test('a node row has its periods as leader, its faults and its clock offset', () => {
   expect(scene.nodes.map(({ name }) => name)).toEqual(['n1', 'n2', 'n3'])

@@ -37,6 +37,7 @@ export interface Scene extends Omit<SceneInput, 'clocks'> {
   readonly index: LaneIndex
   /** The lanes that are not empty. */
   readonly rows: readonly LaneRow[]
+  /** The nodes whose rows are not empty. */
   readonly nodes: readonly NodeRow[]
   /** The label line of each fault. Overlapping faults get different lines, up to `LINES_MAX`. */
   readonly faultLines: readonly number[]
@@ -59,7 +60,9 @@ export const buildScene = ({ clocks, ...input }: SceneInput): Scene => {
     index,
     rows,
     rowOf: (place) => rowOfLane.get(lanes.laneOf[place]!),
-    nodes: timeline.nodes.map((name) => nodeRow(name, timeline, clocks)),
+    nodes: timeline.nodes
+      .map((name) => nodeRow(name, timeline, clocks))
+      .filter(({ led, faults, clock }) => led.length + faults.length > 0 || clock.some(({ ms }) => ms)),
     faultLines: assignLines(timeline.faults),
     violations: new Set(proving.filter((place) => place !== NONE)),
   }

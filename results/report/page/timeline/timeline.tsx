@@ -3,37 +3,39 @@
  * picture is a canvas; its content is also available as text and as a table.
  */
 import './timeline.css'
-import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { NONE, type Operations } from '../../operations/operations.ts'
-import type { FaultView } from '../../run-events.ts'
+import { Fragment } from 'preact'
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { NONE } from '../../operations/operations.ts'
 import { formatCount, formatSeconds } from '../../text.ts'
-import { Legend, OutcomeIcon } from '../elements.tsx'
 import { handleNavigationKey } from '../keys.ts'
-import type { PanelProps, RunData } from '../run-data.ts'
-import { type Filter, useView, type View } from '../view-state.ts'
-import { describeHit, describeOperation } from './describe.ts'
-import { FaultDetails, OperationDetails } from './details.tsx'
-import { matchOperations } from './filter.ts'
-import { assignLanes } from './lanes.ts'
+import type { PanelProps } from '../run-data.ts'
+import { findPlace } from '../selection.tsx'
+import type { View } from '../view-state.ts'
+import { Pane } from '../workspace/pane.tsx'
+import { describeHit } from './describe.ts'
 import { Minimap } from './minimap.tsx'
-import {
-  findAdjacentOperation,
-  findFirstViolation,
-  findNearestOperation,
-  jumpToOperation,
-  showViolation,
-} from './navigate.ts'
+import { findAdjacentOperation, findFirstViolation, findNearestOperation, showViolation } from './navigate.ts'
 import { TimelineCanvas } from './picture.ts'
-import { buildScene, type Scene } from './scene.ts'
+import type { Scene } from './scene.ts'
 import { Toolbar } from './toolbar.tsx'
-import { VisibleTable } from './visible-table.tsx'
 
-export const Timeline = ({ data, view }: PanelProps) => {
-  const { operations, loading } = data
+export const Timeline = (props: PanelProps) => {
+  const { scene, loading } = props.data
+  const { view } = props
+  const violation = useMemo(() => (scene ? findFirstViolation(scene.operations, scene.timeline) : []), [scene])
+  const toViolation = () => showViolation(view, scene!.operations, violation)
+  const tools = scene && (
+    <Toolbar
+      scene={scene}
+      view={view}
+      onViolation={violation.length === 0 ? undefined : toViolation}
+      onStep={(by) => step(scene, view, by, 'all')}
+    />
+  )
   return (
-    <>
+    <Pane {...props} id="timeline" title="Timeline" tools={tools}>
       {loading.state === 'reading' ? (
-        <p class="quiet" role="status">
+        <p class="quiet reading" role="status">
           {`Reading the operations: ${Math.round((100 * loading.done) / loading.of)} %`}
         </p>
       ) : null}
@@ -42,144 +44,69 @@ export const Timeline = ({ data, view }: PanelProps) => {
           {loading.missing}
         </p>
       ) : null}
-      {operations === undefined ? null : <Explorer data={data} operations={operations} view={view} />}
-    </>
+      {scene === undefined ? null : (
+        <>
+          <Canvas scene={scene} view={view} onViolation={toViolation} />
+          <Minimap scene={scene} view={view} />
+          <Keys hasViolation={violation.length > 0} />
+        </>
+      )}
+    </Pane>
   )
 }
 
-interface ExplorerProps {
-  readonly data: RunData
-  readonly operations: Operations
-  readonly view: View
+/** Selects the next or the previous operation. Without a selected one, it takes the nearest. */
+const step = (scene: Scene, view: View, by: 1 | -1, among: 'all' | 'lane'): void => {
+  const selected = findPlace(scene.operations, view.state.selection)
+  const place = selected === NONE ? findNearest(scene, view) : findAdjacentOperation(scene, selected, by, among)
+  if (place !== NONE) view.show({ op: scene.operations.columns.index[place]! }, selected === NONE)
 }
 
-const Explorer = ({ data, operations, view }: ExplorerProps) => {
-  const { timeline, clocks } = data.page
-  const filter = useView(view, (state) => state.filter)
-  const op = useView(view, (state) => state.op)
-  const [fault, setFault] = useState<FaultView>()
-  const { threads, endNs } = timeline
-  const lanes = useMemo(() => assignLanes(operations, threads, endNs), [operations, timeline])
-  const matches = useMatches(data, operations, filter)
-  const scene = useMemo(
-    () => buildScene({ operations, lanes, matches, timeline, clocks }),
-    [operations, lanes, matches, timeline, clocks],
-  )
-  const selected = op === undefined ? NONE : operations.findRow(op)
-  const violation = useMemo(() => findFirstViolation(operations, timeline), [operations, timeline])
-  const step = (by: 1 | -1, among: 'all' | 'lane') => {
-    const { from, to } = view.state.window
-    const place =
-      selected === NONE
-        ? findNearestOperation(scene, (from + to) / 2)
-        : findAdjacentOperation(scene, selected, by, among)
-    if (place === NONE) return
-    setFault(undefined)
-    jumpToOperation(view, operations, place)
-  }
-  const toViolation = () => {
-    setFault(undefined)
-    showViolation(view, operations, violation)
-  }
-  const pick = (place: number, picked?: FaultView) => {
-    setFault(picked)
-    view.select(place === NONE ? undefined : operations.columns.index[place])
-  }
-  useEffect(() => {
-    // If the URL selects an operation but no time window, zoom to that operation.
-    if (selected !== NONE && view.showsAll) jumpToOperation(view, operations, selected)
-  }, [view, operations])
-  return (
-    <div class="timeline">
-      <Toolbar
-        scene={scene}
-        view={view}
-        onViolation={violation.length === 0 ? undefined : toViolation}
-        onStep={(by) => step(by, 'all')}
-      />
-      <TimelineLegend scene={scene} />
-      <Canvas scene={scene} view={view} selected={selected} onStep={step} onViolation={toViolation} onPick={pick} />
-      <Minimap scene={scene} view={view} />
-      <p class="unseen" aria-live="polite">
-        {selected === NONE ? '' : describeOperation(scene, selected).join('. ')}
-      </p>
-      {selected !== NONE ? (
-        <OperationDetails scene={scene} place={selected} onFault={(one) => pick(NONE, one)} />
-      ) : fault !== undefined ? (
-        <FaultDetails fault={fault} />
-      ) : null}
-      {op !== undefined && selected === NONE ? (
-        <p class="damage" role="alert">{`There is no operation #${op} in this report.`}</p>
-      ) : null}
-      <VisibleTable scene={scene} view={view} />
-    </div>
-  )
+const findNearest = (scene: Scene, { state: { span, window } }: View): number => {
+  const isInWindow = span !== undefined && window.from <= span.from && span.from <= window.to
+  return findNearestOperation(scene, isInWindow ? span.from : (window.from + window.to) / 2)
 }
 
-/**
- * Returns a mask of the operations that match the filter, or undefined without a filter. It updates asynchronously,
- * because the worker searches the strings.
- */
-const useMatches = (data: RunData, operations: Operations, filter: Filter): Uint8Array | undefined => {
-  const [matches, setMatches] = useState<Uint8Array>()
-  useEffect(() => {
-    let isCurrent = true
-    const find = async () => {
-      const texts = await data.search(filter.query ?? '')
-      if (isCurrent) setMatches(matchOperations(operations, filter, texts))
-    }
-    if (Object.keys(filter).length === 0) setMatches(undefined)
-    else void find()
-    return () => {
-      isCurrent = false
-    }
-  }, [data.search, operations, filter])
-  return matches
-}
-
-const TimelineLegend = ({ scene }: { readonly scene: Scene }) => {
-  const swatch = (name: string, text: string, isShown: boolean) =>
-    isShown ? [[<span class={`swatch ${name}`} />, text] as const] : []
-  return (
-    <Legend
-      entries={[
-        [<OutcomeIcon outcome="ok" />, 'ok: full bar'],
-        [<OutcomeIcon outcome="fail" />, 'fail: hollow bar, or a mark above a dense lane'],
-        [<OutcomeIcon outcome="info" />, 'info: dashed bar with an open end, or a mark below a dense lane'],
-        ...swatch('hatched', 'fault', scene.timeline.faults.length > 0),
-        ...swatch(
-          'led',
-          'leader',
-          scene.nodes.some(({ led }) => led.length > 0),
-        ),
-        ...swatch('proof', 'proves the violation', scene.violations.size > 0),
-        ['', 'Drag to move. Ctrl + wheel to zoom (after a click, the wheel alone). Double-click to zoom in.'],
-      ]}
-    />
-  )
-}
+const Keys = ({ hasViolation }: { readonly hasViolation: boolean }) => (
+  <p class="keys">
+    {[
+      ['← →', 'move'],
+      ['+ −', 'or Ctrl + wheel: zoom'],
+      ['0', 'all'],
+      ['n p', 'next, previous'],
+      ...(hasViolation ? [['v', 'violation']] : []),
+      ['Esc', 'deselect'],
+    ].map(([keys, meaning]) => (
+      <Fragment key={keys}>
+        <span>
+          <kbd>{keys}</kbd> {meaning}
+        </span>{' '}
+      </Fragment>
+    ))}
+  </p>
+)
 
 interface CanvasProps {
   readonly scene: Scene
   readonly view: View
-  readonly selected: number
-  readonly onStep: (step: 1 | -1, among: 'all' | 'lane') => void
   readonly onViolation: () => void
-  readonly onPick: (place: number, fault?: FaultView) => void
 }
 
 const KEYS =
   'Arrow keys move and scroll, + and − zoom, 0 shows the whole run, n and p go to the next and previous operation ' +
   '(N and P: of the same process), Enter selects, v goes to the first violation, Escape clears the selection.'
 
-const Canvas = ({ scene, view, selected, onStep, onViolation, onPick }: CanvasProps) => {
+/** A key in one of these elements is not meant for the timeline. */
+const CONTROLS = 'input, select'
+
+const Canvas = ({ scene, view, onViolation }: CanvasProps) => {
   const frame = useRef<HTMLDivElement>(null)
   const spacer = useRef<HTMLDivElement>(null)
   const canvas = useRef<HTMLCanvasElement>(null)
   const picture = useRef<TimelineCanvas>(undefined)
   const [tip, setTip] = useState<Tip>()
-  const current = useRef({ scene, onPick })
-  current.current = { scene, onPick }
+  const current = useRef(scene)
+  current.current = scene
   // Layout effects run before the browser paints, so the timeline is drawn before the charts.
   useLayoutEffect(() => {
     frame.current!.tabIndex = 0
@@ -188,29 +115,38 @@ const Canvas = ({ scene, view, selected, onStep, onViolation, onPick }: CanvasPr
       spacer: spacer.current!,
       canvas: canvas.current!,
       view,
-      onPoint: (hit, x, y) => setTip(hit && { texts: describeHit(current.current.scene, hit), x, y }),
-      onPick: (hit) =>
-        current.current.onPick(
-          hit?.kind === 'operation' ? hit.place : NONE,
-          hit?.kind === 'fault' ? hit.fault : undefined,
-        ),
+      onPoint: (hit, x, y) => setTip(hit && { texts: describeHit(current.current, hit), x, y }),
     })
     picture.current = made
     return () => made.destroy()
   }, [view])
   useLayoutEffect(() => picture.current!.show(scene), [scene])
-  useLayoutEffect(() => picture.current!.select(selected), [scene, selected])
   const keys = {
+    n: () => step(scene, view, 1, 'all'),
+    p: () => step(scene, view, -1, 'all'),
+    N: () => step(scene, view, 1, 'lane'),
+    P: () => step(scene, view, -1, 'lane'),
+    v: onViolation,
+    Escape: () => view.select({}),
+  }
+  const ownKeys = {
+    ...keys,
     ArrowUp: () => picture.current!.scroll(-60),
     ArrowDown: () => picture.current!.scroll(60),
-    n: () => onStep(1, 'all'),
-    p: () => onStep(-1, 'all'),
-    N: () => onStep(1, 'lane'),
-    P: () => onStep(-1, 'lane'),
-    Enter: () => onPick(findNearestOperation(scene, (view.state.window.from + view.state.window.to) / 2)),
-    v: onViolation,
-    Escape: () => view.select(undefined),
+    Enter: () => {
+      const place = findNearest(scene, view)
+      if (place !== NONE) view.select({ op: scene.operations.columns.index[place]! })
+    },
   }
+  // After a click on the story, + has to zoom too. Elsewhere, the arrows, Home and End keep scrolling.
+  useLayoutEffect(() => {
+    const handle = (event: KeyboardEvent) => {
+      const isTaken = event.defaultPrevented || (event.target as Element).closest(CONTROLS) !== null
+      if (!isTaken && !/^(Arrow|Home|End)/.test(event.key)) handleNavigationKey(event, view, keys)
+    }
+    addEventListener('keydown', handle)
+    return () => removeEventListener('keydown', handle)
+  }, [scene, view])
   const { operations, rows, timeline } = scene
   const duration = timeline.isTimed ? ` in ${formatSeconds(timeline.endNs, 1)} s` : ''
   return (
@@ -223,7 +159,7 @@ const Canvas = ({ scene, view, selected, onStep, onViolation, onPick }: CanvasPr
           `Timeline of ${formatCount(operations.length)} operations of ${formatCount(rows.length)} threads` +
           `${duration}, with ${formatCount(timeline.faults.length)} faults. ${KEYS}`
         }
-        onKeyDown={(event) => handleNavigationKey(event, view, keys)}
+        onKeyDown={(event) => handleNavigationKey(event, view, ownKeys)}
       >
         <canvas ref={canvas} />
         <div ref={spacer} class="timeline-spacer" />

@@ -1,7 +1,7 @@
-/** The timeline's toolbar: search, filters, zoom, and a button that jumps to the first violation. */
+/** The timeline's toolbar: search, zoom, a button that jumps to the first violation, and the filters and the legend. */
 import { useMemo } from 'preact/hooks'
-import { formatCount } from '../../text.ts'
-import { OUTCOMES, SearchField, Select } from '../elements.tsx'
+import { formatCount, pluralize } from '../../text.ts'
+import { Legend, OUTCOMES, OutcomeIcon, SearchField, Select } from '../elements.tsx'
 import { type Filter, useView, type View } from '../view-state.ts'
 import { listDistinctKeys } from './filter.ts'
 import type { Scene } from './scene.ts'
@@ -19,13 +19,9 @@ interface ToolbarProps {
 export const Toolbar = ({ scene, view, onViolation, onStep }: ToolbarProps) => {
   const filter = useView(view, (state) => state.filter)
   const { operations, index, matches } = scene
-  const keys = useMemo(() => listDistinctKeys(operations, KEYS_MAX), [operations])
-  const change = (name: keyof Filter, value: string | number) => {
-    const { [name]: _, ...others } = filter
-    view.setFilter(value === '' ? others : { ...others, [name]: value })
-  }
-  const choices = { f: operations.fs, node: operations.nodes, outcome: OUTCOMES }
-  const total = `${formatCount(operations.length)} operations`
+  const total = pluralize(operations.length, 'operation')
+  const { query, ...fields } = filter
+  const count = Object.keys(fields).length
   const buttons: readonly (readonly [name: string, sign: string, action: () => void])[] = [
     ['Previous operation', '‹', () => onStep(-1)],
     ['Next operation', '›', () => onStep(1)],
@@ -34,14 +30,61 @@ export const Toolbar = ({ scene, view, onViolation, onStep }: ToolbarProps) => {
     ['Show the whole run', '↔', () => view.setWindow(view.whole)],
   ]
   return (
-    <div class="timeline-tools" role="toolbar" aria-label="Timeline">
+    <div class="timeline-tools">
       <SearchField
         class="search"
-        placeholder="value, key, error, #index"
+        placeholder="value or #index"
         aria-label="Search operations by value, key, error or #index"
-        value={filter.query ?? ''}
-        onChange={(query) => change('query', query)}
+        value={query ?? ''}
+        onChange={(text) => changeFilter(view, 'query', text)}
       />
+      <button type="button" popovertarget="timeline-filters">
+        {count === 0 ? 'Filter' : `Filter (${count})`}
+      </button>
+      <Filters scene={scene} view={view} />
+      <button type="button" popovertarget="timeline-legend">
+        Legend
+      </button>
+      <TimelineLegend scene={scene} />
+      <span class="spring" />
+      {onViolation === undefined ? null : (
+        <button type="button" class="to-violation" title="Show the first violation" onClick={onViolation}>
+          Violation
+        </button>
+      )}
+      <span class="group">
+        {buttons.map(([name, sign, action]) => (
+          <button key={name} type="button" aria-label={name} title={name} onClick={action}>
+            {sign}
+          </button>
+        ))}
+      </span>
+      <span class={matches === undefined ? 'unseen' : 'matches'}>
+        <span class="quiet" role="status">
+          {matches === undefined ? total : `${formatCount(index.places.length)} of ${total}`}
+        </span>{' '}
+        {matches === undefined ? null : (
+          <button type="button" onClick={() => view.setFilter({})}>
+            Clear the filter
+          </button>
+        )}
+      </span>
+    </div>
+  )
+}
+
+const changeFilter = (view: View, name: keyof Filter, value: string | number): void => {
+  const { [name]: _, ...others } = view.state.filter
+  view.setFilter(value === '' ? others : { ...others, [name]: value }, name !== 'query')
+}
+
+const Filters = ({ scene: { operations }, view }: Pick<ToolbarProps, 'scene' | 'view'>) => {
+  const filter = useView(view, (state) => state.filter)
+  const keys = useMemo(() => listDistinctKeys(operations, KEYS_MAX), [operations])
+  const change = (name: keyof Filter, value: string | number) => changeFilter(view, name, value)
+  const choices = { f: operations.fs, node: operations.nodes, outcome: OUTCOMES }
+  return (
+    <div id="timeline-filters" popover="auto">
       {keys.length < 2 && filter.key === undefined ? null : (
         <label>
           key{' '}
@@ -81,27 +124,28 @@ export const Toolbar = ({ scene, view, onViolation, onStep }: ToolbarProps) => {
             onChange={(value) => change(name, value)}
           />
         ))}
-      <span class="quiet" role="status">
-        {matches === undefined ? total : `${formatCount(index.places.length)} of ${total}`}
-      </span>
-      {matches === undefined ? null : (
-        <button type="button" onClick={() => view.setFilter({})}>
-          Show all
-        </button>
-      )}
-      <span class="spring" />
-      {onViolation === undefined ? null : (
-        <button type="button" class="to-violation" onClick={onViolation}>
-          First violation
-        </button>
-      )}
-      <span class="group">
-        {buttons.map(([name, sign, action]) => (
-          <button key={name} type="button" aria-label={name} title={name} onClick={action}>
-            {sign}
-          </button>
-        ))}
-      </span>
+    </div>
+  )
+}
+
+const TimelineLegend = ({ scene }: Pick<ToolbarProps, 'scene'>) => {
+  const swatch = (name: string, text: string, isShown: boolean) =>
+    isShown ? [[<span class={`swatch ${name}`} />, text] as const] : []
+  const hasLeader = scene.nodes.some(({ led }) => led.length > 0)
+  return (
+    <div id="timeline-legend" popover="auto">
+      <Legend
+        entries={[
+          [<OutcomeIcon outcome="ok" />, 'ok: full bar'],
+          [<OutcomeIcon outcome="fail" />, 'fail: hollow bar, or a mark above a dense lane'],
+          [<OutcomeIcon outcome="info" />, 'info: dashed bar with an open end, or a mark below a dense lane'],
+          ...swatch('hatched', 'fault', scene.timeline.faults.length > 0),
+          ...swatch('led', 'leader', hasLeader),
+          ...swatch('proof', 'proves the violation', scene.violations.size > 0),
+          ['', 'Click an operation, the name of a fault, or any moment. Drag to move, and double-click to zoom in.'],
+          ['', 'N and P go to the next and the previous operation of the same process.'],
+        ]}
+      />
     </div>
   )
 }

@@ -1,30 +1,30 @@
 /** The operations in the window as a table, for people who cannot see the picture or want to copy from it. */
-import { useState } from 'preact/hooks'
 import type { OperationView } from '../../proof.ts'
-import { formatCount, formatSeconds, printableLine } from '../../text.ts'
+import { formatSeconds, pluralize, printableLine } from '../../text.ts'
 import { OperationsTable } from '../proof/operations-table.tsx'
-import { useSettledWindow, type View } from '../view-state.ts'
+import type { PanelProps } from '../run-data.ts'
+import { useSettledWindow } from '../view-state.ts'
 import { formatEncodedTransaction } from './describe.ts'
 import type { Scene } from './scene.ts'
 
 const ROWS_MAX = 100
 
-export const VisibleTable = ({ scene, view }: { readonly scene: Scene; readonly view: View }) => {
-  const [isOpen, setOpen] = useState(false)
+export const VisibleTable = ({ data: { scene }, view }: PanelProps) => {
   const window = useSettledWindow(view)
+  if (scene === undefined) return null
   const lanes = scene.rows.map(({ lane }) => scene.index.within(lane, window.from, window.to))
   const total = lanes.reduce((sum, [first, end]) => sum + end - first, 0)
   const range = scene.timeline.isTimed
     ? `from ${formatSeconds(window.from)} to ${formatSeconds(window.to)} s`
     : 'in view'
   return (
-    <details class="visible-operations" onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
-      <summary>{`Table of the ${formatCount(total)} operations ${range}`}</summary>
-      {isOpen ? <OperationsTable operations={firstOperations(scene, lanes)} digits={6} view={view} /> : null}
-      {isOpen && total > ROWS_MAX ? (
+    <div class="visible-operations">
+      <h2>{`The ${pluralize(total, 'operation')} of the timeline ${range}`}</h2>
+      {total > ROWS_MAX ? (
         <p class="quiet">{`Only the first ${ROWS_MAX} are listed; zoom in or filter to see others.`}</p>
       ) : null}
-    </details>
+      <OperationsTable operations={firstOperations(scene, lanes)} digits={6} view={view} keepsWindow />
+    </div>
   )
 }
 
