@@ -29,7 +29,8 @@ export const Table = ({ id, heads, rows, rowClass, head }: TableProps) => {
     </th>
   )
   return (
-    <div class="scroll">
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard can only scroll a box that has the focus
+    <div class="scroll" tabIndex={0}>
       <table id={id}>
         <thead>
           <tr>{used.map(({ name }) => (head ?? plainHead)(name))}</tr>

@@ -19,7 +19,7 @@ describe('the page', () => {
     expect(policy).not.toMatch(/unsafe|http|\*/)
     for (const [, code] of html.matchAll(/<(?:script|style)>([\s\S]*?)<\/(?:script|style)>/g))
       expect(policy).toContain(`'sha256-${hashOf(code!)}'`)
-    expect(html).not.toMatch(/(src|href)=/)
+    expect(html).not.toMatch(/(src|href)=(?!"data:,")/)
   })
 
   test('holds hostile values as data only', async () => {

@@ -73,7 +73,7 @@ const Chart = ({ runs }: { readonly runs: readonly RunRow[] }) => {
       .join(' ')
   return (
     <figure>
-      <svg class="chart" viewBox={`0 0 ${WIDTH} ${HEIGHT}`} role="img" aria-label="verdicts and latencies">
+      <svg class="chart" viewBox={`0 0 ${WIDTH} ${HEIGHT}`} aria-label="verdicts and latencies">
         {runs.map((row, at) => (
           <a key={row.id} href={`#/run/${row.id}`}>
             <title>{`${formatStartTime(row)} seed ${row.seed}: ${row.outcome}`}</title>
