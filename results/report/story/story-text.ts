@@ -29,6 +29,8 @@ export interface Story {
   readonly rows: readonly StoryRow[]
   /** The number of messages, disk calls and log lines of that time which have no row. */
   readonly omitted: number
+  /** What else has no row, as in `3 more operations and 1 more fault`. Empty if nothing. */
+  readonly cut: string
   /** The distinctive values of the proof, which the rows may mention. */
   readonly terms: readonly string[]
 }

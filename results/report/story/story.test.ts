@@ -84,6 +84,17 @@ test('a story has the call, the fault, the retry and the wrong read, and no othe
   ])
 })
 
+test('a story counts the operations of its proof that have no row', () => {
+  const evidence = { messages: toPieces(failing) }
+  const adds = Array.from({ length: 8 }, (_, nth) =>
+    (['invoke', 'ok'] as const).map((type) => ({ type, process: 2, f: 'add', value: nth, time: 3.3e9 })),
+  )
+  const longer = History.from([...events, ...adds.flat()])
+  const ops = [...longer.operations()].map(({ invoke }) => invoke.index)
+  const input = buildReportInput(run, { ...verdict, anomalies: [{ ...anomaly, ops }] }, longer)
+  expect([tell(evidence)!.cut, buildStory(input, longer, evidence, 80)!.cut]).toEqual(['', '7 more operations'])
+})
+
 test('the runs part at the fault that the passing run lacks, and the story names what that run does next', () => {
   const next = [1.0006, 'api -> db (0.100 ms, #2) UPDATE paid'] as const
   const { rows } = tell({ messages: toPieces(failing), passing: toPieces([...passing, next]) })!

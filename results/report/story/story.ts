@@ -12,6 +12,7 @@ import { isClient } from '../message-lines.ts'
 import type { MessageLogChunk } from '../message-pieces.ts'
 import { actionView, buildProof, type OperationView, operationAt, operationView, type Proof } from '../proof.ts'
 import type { FaultView } from '../run-events.ts'
+import { formatList, pluralize } from '../text.ts'
 import { selectCrashLines } from './crash-lines.ts'
 import { findHitRequest, findRepetition, markLostWrites, weighEffects } from './effects.ts'
 import { toCallRow, toFailureRows, toFaultRow, toLeaderRow } from './frame.ts'
@@ -67,9 +68,9 @@ export const buildStory = (
   const inputs = [input.run, input.verdict, history, evidence.logs, evidence.messages, evidence.passing]
   if (!analyses.get(anomaly)?.inputs.every((known, nth) => known === inputs[nth]))
     analyses.set(anomaly, { inputs, analysis: analyze(anomaly, input, history, evidence) })
-  const { entries, omitted, terms, isWorthTelling } = analyses.get(anomaly)!.analysis
+  const { entries, omitted, cut, terms, isWorthTelling } = analyses.get(anomaly)!.analysis
   const shorten = (text: string, max = width): string => shortenAroundTerms(toPlainJson(text), terms, max)
-  return isWorthTelling ? { rows: toRows(entries, shorten), omitted, terms } : undefined
+  return isWorthTelling ? { rows: toRows(entries, shorten), omitted, cut, terms } : undefined
 }
 
 /** Finds the calls and the faults of a story. A run with few planned calls is told as a whole. */
@@ -94,7 +95,13 @@ const findFrame = (anomaly: FoundAnomaly, { run, verdict, events }: ReportInput,
   const possible = run?.schedule.calls ? events.faults : [...proof.active, proof.lastBefore]
   const effective = possible.filter((one): one is FaultView => one?.hasEffect === true && one.actedNs <= endNs)
   const faults = pickNearest(effective, ({ actedNs }) => actedNs, proof, FAULTS_MAX)
-  return { proof, calls, faults, isWholeRun, span: findSpan(proof, calls, faults) }
+  const lacking = [
+    [proof.total - calls.filter(({ index }) => anomaly.ops.includes(index)).length, 'more operation'],
+    [effective.length - faults.length, 'more fault'],
+    [proof.leaderChanges.length - LEADERS_MAX, 'more leader change'],
+  ] as const
+  const cut = formatList(lacking.flatMap(([count, noun]) => (count > 0 ? pluralize(count, noun) : [])))
+  return { proof, calls, faults, cut, isWholeRun, span: findSpan(proof, calls, faults) }
 }
 
 /** Picks the events that are nearest to the operations of a proof. A final read may come long after the harm. */
@@ -113,7 +120,7 @@ const findSpan = ({ span, total }: Proof, calls: readonly OperationView[], fault
 /** Chooses the rows of a story. */
 const analyze = (anomaly: FoundAnomaly, input: ReportInput, history: History, evidence: Evidence) => {
   const { logs = [], messages = [] } = evidence
-  const { proof, calls, faults, isWholeRun, span } = findFrame(anomaly, input, history)
+  const { proof, calls, faults, cut, isWholeRun, span } = findFrame(anomaly, input, history)
   const operations = calls.map(({ index }) => operationAt(history, index)!)
   const weights = listTerms(operations.slice(0, proof.operations.length), anomaly)
   const terms = [...weights].flatMap(([term, weight]) => (weight === 1 ? term : []))
@@ -166,6 +173,7 @@ const analyze = (anomaly: FoundAnomaly, input: ReportInput, history: History, ev
   return {
     entries: [...frame, ...chosen.map((step) => ({ step, ...(step === parting && { comparison: comparison! }) }))],
     omitted: steps.filter((step) => isTold(step) && !chosen.includes(step)).length,
+    cut,
     terms,
     isWorthTelling: chosen.length > 0 || (isWholeRun && frame.length > 0),
   }

@@ -30,6 +30,7 @@ export const StoryDiagram = ({ story, view }: { readonly story: Story; readonly 
           </Fragment>
         ))}
       </div>
+      {story.cut ? <p class="quiet">{`The story leaves out ${story.cut}.`}</p> : null}
     </div>
   )
 }
