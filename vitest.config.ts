@@ -110,7 +110,8 @@ const browser = {
     name: 'browser',
     setupFiles,
     include: [testGlobForTool('browser')],
-    exclude,
+    // A file that also needs containers runs with the other tests of containers.
+    exclude: [...exclude, testGlobForTool('docker')],
     server,
     env,
     expect,

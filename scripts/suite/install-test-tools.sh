@@ -1,5 +1,5 @@
 #!/bin/bash
-# Installs everything that the tests need on Debian: a Docker engine, Chromium, Redis, gcc and Go. Run it as root.
+# Installs everything that the tests need on Debian: Docker, Chromium, Firefox, Redis, gcc and Go. Run it as root.
 # It installs only the missing packages, so it is safe to run it again.
 set -euo pipefail
 
@@ -16,6 +16,7 @@ fi
 
 missing=()
 [[ -x /usr/bin/chromium ]] || missing+=(chromium)
+[[ -x /usr/bin/firefox-esr ]] || missing+=(firefox-esr)
 # The package redis-server would also start a server and leave it running.
 command -v redis-server >/dev/null || missing+=(redis-tools)
 # The supervisor of --backend virtual-time is built from C, and one of its test programs is C++.
@@ -23,7 +24,7 @@ command -v cc >/dev/null && command -v c++ >/dev/null || missing+=(gcc g++)
 # For the example program in Go. The program on the PATH may be a version manager's shim without a toolchain.
 go version >/dev/null 2>&1 || missing+=(golang-go)
 if ((${#missing[@]} == 0)); then
-  say 'Chromium, Redis, gcc and Go are installed'
+  say 'Chromium, Firefox, Redis, gcc and Go are installed'
   exit 0
 fi
 

@@ -10,6 +10,7 @@ import { findOnPath } from '../../harness/base/platform.ts'
 export const INSTALL_COMMAND = 'sudo bash scripts/suite/install-test-tools.sh'
 
 const CHROMIUM = '/usr/bin/chromium'
+const FIREFOX = '/usr/bin/firefox-esr'
 
 /** Each tool, by the word for it in the name of a test file. */
 export const tools = {
@@ -17,6 +18,10 @@ export const tools = {
   browser: {
     name: 'a browser',
     whyMissing: async () => (existsSync(CHROMIUM) ? undefined : `${CHROMIUM} does not exist`),
+  },
+  firefox: {
+    name: 'Firefox',
+    whyMissing: async () => (existsSync(FIREFOX) ? undefined : `${FIREFOX} does not exist`),
   },
   redis: {
     name: 'Redis',

@@ -1,7 +1,10 @@
 /** The failures that applications meet, on a small API with one mistake for each, and on the shop's real driver. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { beforeAll, expect, test } from 'vitest'
+import { join, resolve } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { beforeAll, expect, onTestFinished, test } from 'vitest'
+import { listSeriousViolations } from '../../../results/report/testing/axe.ts'
+import { launchChromium } from '../../../results/report/testing/chromium.ts'
 import { files, listRuns } from '../../../results/store.ts'
 import { createTestFolder } from '../../../results/testing/folders.ts'
 import { installShop, runInShop, SCHISM } from '../../testing/shop.ts'
@@ -105,14 +108,33 @@ const MISTAKES = [
   ['no-status', 'request:error'],
 ]
 
+/** Opens a hunt's page, and follows the broken cell of its map of requests to the finding. */
+const followRequestMap = async (path: string): Promise<void> => {
+  const browser = await launchChromium()
+  onTestFinished(() => browser.close())
+  const page = await browser.newPage({ viewport: { width: 1280, height: 800 } })
+  page.setDefaultTimeout(120_000)
+  await page.goto(pathToFileURL(resolve(folder, 'small', path)).href)
+  const map = page.getByRole('group', { name: 'Requests', exact: true })
+  const row = map.locator('tbody tr').first()
+  expect(await row.locator('th').innerText()).toMatch(/api → store.*POST \//)
+  const cells = await row.locator('td').allInnerTexts()
+  const columns = await map.locator('thead th').allInnerTexts()
+  expect(columns[cells.findIndex((text) => /^✗\d* F1/.test(text))]).toBe('lost')
+  expect(await listSeriousViolations(page)).toEqual([])
+  await row.getByRole('link', { name: 'F1' }).first().click()
+  await expect.poll(() => page.innerText('body'), { timeout: 120_000 }).toMatch(/^VIOLATION.*each event is stored/s)
+}
+
 test.each(MISTAKES)('a hunt finds the mistake %s with %s', async (bug, fault) => {
   const { trials } = await hunt(bug, `--faults ${fault} --runs 15`)
   expect(trials.at(-1)).toMatchObject({ outcome: 'violation', faults: { [fault]: expect.any(Number) } })
 })
 
 test('in a packed run, no later call repairs the damage of a fault, and the finding has that fault alone', async () => {
-  const { trials } = await hunt('lazy-outbox', '--faults request:lose --runs 15')
+  const { trials, page } = await hunt('lazy-outbox', '--faults request:lose --runs 15')
   expect(trials.at(-1)).toMatchObject({ outcome: 'violation', faults: { 'request:lose': 1 } })
+  await followRequestMap(page)
 })
 
 const KILL = { fault: 'kill', plan: { targets: ['api'] } }
