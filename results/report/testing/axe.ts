@@ -1,5 +1,5 @@
 /** Checks the accessibility of a page with axe-core. */
-import axe, { type AxeResults, type RunOptions } from 'axe-core'
+import axe, { type AxeResults } from 'axe-core'
 import type { Page } from 'playwright-core'
 
 /** Only the rules about colours can give another result in the dark scheme. */
@@ -18,7 +18,7 @@ export const listSeriousViolations = async (page: Page, part = 'html'): Promise<
   const lines: string[] = []
   for (const colorScheme of ['dark', 'light'] as const) {
     await page.emulateMedia({ colorScheme })
-    const options = { ...SCHEMES[colorScheme], resultTypes: ['violations'] } as RunOptions
+    const options = { ...SCHEMES[colorScheme], resultTypes: ['violations'] }
     const violations = await page.evaluate<AxeResults['violations']>(
       `axe.run(${JSON.stringify({ include: part, exclude: LATER_ROWS })}, ${JSON.stringify(options)}).then(({ violations }) => violations)`,
     )

@@ -5,6 +5,12 @@ import type { Part } from '../part.ts'
 export const cgroupV2: Part = defineMachinePart('cgroup-v2', {
   // A start of the machine takes minutes, so the tests of limits and of the OOM killer share this one.
   // The limit of open files needs no control group.
-  doctor: ['toy', 'cli/doctor.docker.test.ts', 'docker/resources.docker.test.ts', '-t', '^(?!doctor misses|open files)'],
+  doctor: [
+    'toy',
+    'cli/doctor.docker.test.ts',
+    'docker/resources.docker.test.ts',
+    '-t',
+    '^(?!doctor misses|open files)',
+  ],
   faults: ['etcd', 'cgroup-v2/faults.acceptance.test.ts'],
 })
