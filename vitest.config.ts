@@ -99,8 +99,8 @@ const docker = {
     expect,
     maxWorkers: 3,
     sequence: { groupOrder: 1 },
-    testTimeout: 600_000,
-    hookTimeout: 600_000,
+    testTimeout: 1_500_000,
+    hookTimeout: 1_500_000,
   },
 }
 
