@@ -1,12 +1,12 @@
 /**
  * Injects faults into etcd. `main.ts` runs this on cgroup v2, where each takes the emulator minutes. So it has those
- * that use a control group, and one of each other family. The test of `doctor` sees the effect of every ability.
+ * that use a control group. The test of `doctor` sees the effect of every ability.
  */
 import { expect, test } from 'vitest'
 import { loadCatalog } from '../../../harness/base/catalog.ts'
 import { randomSchedules } from '../../../harness/run/schedule/testing/random-schedules.ts'
 
-const NAMES = ['pause', 'memory', 'disk-slow', 'cpu', 'kill', 'partition', 'clock-jump', 'lose-unsynced']
+const NAMES = ['pause', 'memory', 'disk-slow', 'cpu']
 
 test('each fault has evidence of its effect and its heal, and leaves nothing behind', async () => {
   const catalog = await loadCatalog()

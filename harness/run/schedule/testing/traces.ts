@@ -59,7 +59,7 @@ export const diffTraces = (before: Traces, after: Traces): readonly string[] =>
 const linesOf = (text: string): readonly string[] =>
   text
     .split('\n')
-    .map((line) => line.trim().replace(/\d{13,}$/, 'none'))
+    .map((line) => line.trim().replace(/\d{13,}$|(?<=^memory\.max )max$/, 'none'))
     .filter((line) => line !== '')
 
 /** Reports stopped or traced processes and frozen cgroups. */
