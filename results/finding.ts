@@ -11,7 +11,7 @@ import { causeSchema } from './cause.ts'
 import { machine } from './machine.ts'
 import { withMigration } from './migrations.ts'
 import { runSpec } from './run.ts'
-import { FINDING_PLAN_FILE, files } from './store.ts'
+import { FINDING_PLAN_FILE, files, isFileOfRun } from './store.ts'
 import { storedVersions } from './versions.ts'
 
 const count = z.number().int().nonnegative()
@@ -106,11 +106,15 @@ export const findingFiles = {
 export const isSavedFinding = (folder: string): boolean =>
   existsSync(join(folder, findingFiles.plan)) && !existsSync(join(folder, files.logs))
 
+const isPartOfFinding = (path: string): boolean =>
+  existsSync(join(path, '..', findingFiles.plan)) &&
+  (isFileOfRun(path) || Object.values<string>(findingFiles).includes(basename(path)))
+
 /** The sorted paths of all findings in a folder and in its subfolders. Empty if the folder does not exist. */
 export const listFindings = (root: string): readonly string[] =>
   (existsSync(root) ? ['.', ...listSubfolders(root)] : [])
     .flatMap((system) => readdirSync(join(root, system)).map((name) => join(root, system, name)))
-    .filter((path) => existsSync(locatePlan(path)) && !existsSync(join(path, '..', findingFiles.plan)))
+    .filter((path) => existsSync(locatePlan(path)) && (path === join(root, findingFiles.plan) || !isPartOfFinding(path)))
     .filter((path) => basename(path) !== findingFiles.correct)
     .toSorted()
 

@@ -38,6 +38,12 @@ test('the series of a node sums the sizes of its latest reads over all keys', ()
   ])
 })
 
+test('a read counts for the node that has served it', () => {
+  const [start, end] = read(1, 'n1', [1, 2], 'a')
+  const history = History.from([start, { ...end, servedBy: 'n2' }, ...read(2, 'n3', [1], 'a')])
+  expect(buildConvergenceSeries(history, verdict, 100).nodes.map(({ name }) => name)).toEqual(['n2', 'n3'])
+})
+
 test('the series records when updates stopped and when the replicas converged', () => {
   const add: EventInput[] = [
     { type: 'invoke', process: 0, f: 'add', value: 1, time: 0 },

@@ -105,7 +105,7 @@ const readSizes = (history: History): readonly ReadSize[] => {
   const reads: ReadSize[] = []
   for (let position = 0; position < history.length; position++) {
     if (f[position] !== read || type[position] !== OK || process[position] === NEMESIS) continue
-    const node = history.nodeName(partner[position]!) ?? history.nodeName(position)
+    const node = history.servedBy.at(position) ?? history.nodeName(partner[position]!) ?? history.nodeName(position)
     const result = value.at(position) as { readonly updates?: unknown } | null
     const list = Array.isArray(result) ? result : result?.updates
     if (node !== undefined && Array.isArray(list))

@@ -129,10 +129,11 @@ export const describeCounts = ({ runs, tookMs, earlierRuns, knownRuns }: Coverag
   const simulatedS = runs.reduce((sum, run) => sum + (run.simulatedS ?? 0), 0)
   const aMinute = (runs.length / Math.max(1, tookMs)) * 60_000
   const rate = aMinute < 10 ? aMinute.toFixed(1) : Math.round(aMinute)
+  const speed = (simulatedS * 1000) / tookMs
   const simulated =
     simulatedS === 0
       ? ''
-      : `, ${Math.round(simulatedS)} simulated seconds (${Math.round((simulatedS * 1000) / tookMs)} times real time)`
+      : `, ${Math.round(simulatedS)} simulated seconds (${speed < 10 ? speed.toFixed(1) : Math.round(speed)} times real time)`
   return [
     `${pluralize(runs.length, 'run')} (${rate} a minute)${simulated}: ${describeOutcomes(runs)}`,
     ...(earlierRuns > 0 ? [`${earlierRuns} more in earlier hunts of this build`] : []),

@@ -138,7 +138,7 @@ const addPoints = (plot: uPlot, shown: OperationsOfKind, outcome: Outcome): void
   const { min: low = 1, max: high = 10 } = plot.scales.y!
   const scale = width / (max - min)
   const steepness = height / Math.log(high / low)
-  const [across, down] = [Math.ceil(width) + 1, Math.ceil(height) + 1]
+  const [across, down] = [Math.max(0, Math.ceil(width)) + 1, Math.max(0, Math.ceil(height)) + 1]
   const taken = new Uint8Array(across * down)
   const [start, end] = findRowsInWindow(columns, { from: min * 1e9, to: max * 1e9 })
   for (let place = start; place < end; place++) {

@@ -39,7 +39,7 @@ export const tabs: readonly Tab[] = [
   {
     id: 'rules',
     title: 'Rules',
-    Panel: ({ data }) => <Table heads={RULE_HEADS} rows={data.page.rules} />,
+    Panel: ({ data }) => <Table id="rule-table" heads={RULE_HEADS} rows={data.page.rules} />,
     shows: ({ page }) => page.rules.length > 0,
   },
   { id: 'facts', title: 'Settings', Panel: Facts },

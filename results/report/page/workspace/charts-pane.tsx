@@ -23,7 +23,14 @@ export const ChartsPane = ({ tools, children, ...props }: ChartsPaneProps) => {
     [data.operations],
   )
   useLayoutEffect(() => {
-    box.current!.scrollTop = figures().find((figure) => idOf(figure) === chosen)?.offsetTop ?? 0
+    const showChosen = () => {
+      box.current!.scrollTop = figures().find((figure) => idOf(figure) === chosen)?.offsetTop ?? 0
+    }
+    showChosen()
+    // After a change of the size, the old position would mean another chart.
+    const observer = new ResizeObserver(showChosen)
+    observer.observe(box.current!)
+    return () => observer.disconnect()
   }, [chosen, titles])
   const onScrollEnd = () => {
     const { scrollTop, clientHeight } = box.current!

@@ -210,3 +210,20 @@ test('at 400 px, a click scrolls to its details, the wheel scrolls the page, and
   expect(Math.max(...rights)).toBeLessThanOrEqual(400)
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(400)
 })
+
+test('the counts of the rules are in view', async () => {
+  await open()
+  await openTab(page, 'Rules')
+  await expectSeen('#rule-table tbody tr:first-child .column-times')
+})
+
+test('a narrower window keeps the chosen chart, and shows the whole command', async () => {
+  await open()
+  await page.selectOption('select[name=chart]', 'availability')
+  await page.setViewportSize({ width: 400, height: 800 })
+  await page.locator('.charts').scrollIntoViewIfNeeded()
+  await expectSeen('#availability')
+  expect(page.url()).toContain('chart=availability')
+  const code = page.locator('.subline .command code')
+  expect(await code.evaluate(({ scrollHeight, clientHeight }) => scrollHeight - clientHeight)).toBeLessThan(2)
+})
