@@ -25,6 +25,16 @@ export const huntFinding = z.object({
   run: runId.describe('id of the minimized run in the store'),
 })
 
+const unminimizedViolation = huntFinding.pick({ anomalies: true, faults: true }).extend({
+  seed: z.number(),
+  summary: z.string(),
+  replay: z.string(),
+  shrink: z.string(),
+  /** Absent if the run has no report. */
+  run: runId.exactOptional(),
+})
+export type UnminimizedViolation = z.infer<typeof unminimizedViolation>
+
 /** The results of a case, worst first. `known`: a known finding explains its violation. */
 export const marks = ['broken', 'known', 'undecided', 'survived', 'untried'] as const
 export type Mark = (typeof marks)[number]
@@ -59,6 +69,8 @@ const huntPage = z.object({
   remarks: z.array(z.string()),
   levels: z.array(z.object({ text: z.string(), done: count, total: count })),
   findings: z.array(huntFinding.extend({ summary: z.string(), replay: z.string() })),
+  /** The violations that no finding explains yet. The list has only the first of many. */
+  unminimized: z.object({ listed: z.array(unminimizedViolation).readonly(), total: count }).exactOptional(),
   tables: z.array(table),
   rules: z.array(judgedRule),
   excuses: usedExcuses.exactOptional(),

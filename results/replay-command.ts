@@ -7,4 +7,8 @@ import { isInside, relativePath } from './platform.ts'
 export const shortenPath = (path: string): string =>
   isAbsolute(path) && isInside('.', path) ? relativePath('.', path) : path
 
-export const formatReplayCommand = (folder: string): string => `npx schism replay ${quote(shortenPath(folder))}`
+/** @param path the folder of a run, a finding or a history file */
+export const formatRunCommand = (command: 'replay' | 'shrink' | 'check' | 'show', path: string): string =>
+  `npx schism ${command} ${quote(shortenPath(path))}`
+
+export const formatReplayCommand = (folder: string): string => formatRunCommand('replay', folder)

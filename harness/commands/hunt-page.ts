@@ -1,4 +1,4 @@
-/** Writes the page of a hunt: at its start, for each finding, now and then while it runs, and at its end. */
+/** Writes the page of a hunt: at its start, for each violation and finding, now and then, and at its end. */
 
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
@@ -8,6 +8,7 @@ import { type HuntPage, locatePages, type MapCell } from '../../results/hunt-pag
 import { formatReplayCommand } from '../../results/replay-command.ts'
 import { renderHuntPage } from '../../results/report/render/hunt.ts'
 import { pluralize } from '../../results/report/text.ts'
+import type { FoundAnomaly } from '../../results/run.ts'
 import { claimFolder, files, withFileError, writeAtomically } from '../../results/store.ts'
 import { storedVersions } from '../../results/versions.ts'
 import { monotonicMs, wallTime } from '../base/clock.ts'
@@ -23,11 +24,13 @@ import { describeLevel } from '../search/loop/levels.ts'
 import { buildMap, FULL_RUNS } from '../search/loop/map.ts'
 import type { RunChooser } from '../search/loop/search.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
+import type { Violation } from '../search/minimize/violation.ts'
 import type { Attempt, MapCase } from '../search/sweep/agenda.ts'
 import type { SingleHuntRequest } from './hunt-request.ts'
 import type { OpenedHunt } from './open-hunt.ts'
+import { UnminimizedViolations } from './unminimized.ts'
 
-export interface HuntPageOptions extends Pick<OpenedHunt, 'hunt' | 'store' | 'queue'> {
+export interface HuntPageOptions extends Pick<OpenedHunt, 'hunt' | 'catalog' | 'store' | 'queue'> {
   readonly command: string
   readonly coverage: Coverage
   readonly chooser: RunChooser
@@ -42,12 +45,19 @@ type Findings = readonly (readonly [CampaignFinding, MinimizedFinding])[]
 /** The content of the page is renewed this often, ms. For a large hunt, that takes at most this share of the time. */
 const REFRESH = { usualMs: 10_000, longestMs: 60_000, maxShare: 0.002 } as const
 
+/** A hunt may have a violation in every run. Writing the page for them takes at most this share of the time. */
+const MAX_SHARE_OF_VIOLATIONS = 0.02
+
 export class HuntPageWriter {
   private readonly id: string
+  private readonly folder: string
+  private readonly unminimized: UnminimizedViolations
   private readonly inTurn = createSerialQueue()
   private readonly timer = setInterval(() => void this.inTurn(() => this.write()), HEARTBEAT_MS).unref()
   private content: HuntPage | undefined
   private refreshAtMs = 0
+  /** From this time on, a violation is written at once. */
+  private restedAtMs = 0
   private isStopped = false
   private hasWarned = false
 
@@ -56,6 +66,16 @@ export class HuntPageWriter {
       .toISOString()
       .replaceAll(/[-:.Z]/g, '')
     this.id = `${time}-${options.hunt.system.replaceAll(/\W+/g, '-').slice(0, 40)}-${randomBytes(2).toString('hex')}`
+    this.folder = resolve(locatePages(options.store))
+    this.unminimized = new UnminimizedViolations(this.folder, this.id, options.catalog)
+  }
+
+  /** Lists a violation on the page until a finding explains it. */
+  addViolation(violation: Violation): void {
+    const isFirst = this.unminimized.isEmpty && !this.options.campaign?.findings.size
+    this.unminimized.add(violation)
+    this.refreshAtMs = Math.min(this.refreshAtMs, isFirst ? 0 : this.restedAtMs)
+    if (monotonicMs() >= this.refreshAtMs) void this.inTurn(() => this.write())
   }
 
   /** Writes the present state at once. A failure is only a warning. */
@@ -77,31 +97,43 @@ export class HuntPageWriter {
     clearInterval(this.timer)
   }
 
+  private isSettled(anomaly: FoundAnomaly, end: HuntEnd | undefined): boolean {
+    const { campaign } = this.options
+    if (campaign) return campaign.isSettled(anomaly)
+    return end?.minimized !== undefined && end.violation!.result.verdict.anomalies.includes(anomaly)
+  }
+
   private describe(end: HuntEnd | undefined): HuntPage {
     const begun = monotonicMs()
+    const unminimized = this.unminimized.update((anomaly) => this.isSettled(anomaly, end))
+    const described = { ...describeHunt(this.options, end), ...(unminimized.total > 0 && { unminimized }) }
     const mask = (_: string, value: unknown) => (typeof value === 'string' ? maskSecrets(value) : value)
-    const content: HuntPage = JSON.parse(JSON.stringify(describeHunt(this.options, end), mask))
+    const content: HuntPage = JSON.parse(JSON.stringify(described, mask))
     const { usualMs, longestMs, maxShare } = REFRESH
-    this.refreshAtMs = begun + Math.min(longestMs, Math.max(usualMs, (monotonicMs() - begun) / maxShare))
+    const tookMs = monotonicMs() - begun
+    this.refreshAtMs = begun + Math.min(longestMs, Math.max(usualMs, tookMs / maxShare))
+    this.restedAtMs = begun + tookMs / MAX_SHARE_OF_VIOLATIONS
     return content
   }
 
   /** Between two refreshes, only the sign of life is new. */
   private async write(end?: HuntEnd): Promise<string | undefined> {
     if (this.isStopped && !end) return undefined
-    const { store, campaign, onPage, warn } = this.options
-    const folder = resolve(locatePages(store))
+    const { campaign, onPage, warn } = this.options
+    const { folder } = this
     const page = join(folder, `${this.id}.html`)
     try {
+      withFileError(folder, 'cannot be made', () => claimFolder(folder))
       const isDue = end !== undefined || monotonicMs() >= this.refreshAtMs
       if (isDue) this.content = this.describe(end)
       const signOfLife = end ? {} : { controller: identifyOwnController(), aliveAt: wallTime().toISOString() }
       const record = { ...this.content!, ...signOfLife }
       const { html } = await renderHuntPage(record)
-      withFileError(folder, 'cannot be made', () => claimFolder(folder))
       writeAtomically(folder, `${this.id}.json`, JSON.stringify(record))
       writeAtomically(folder, `${this.id}.html`, html)
-      if (isDue && !this.isStopped) onPage?.({ page, found: [...(campaign?.findings.values() ?? [])] })
+      this.unminimized.removeObsoletePlans()
+      const found = [...(campaign?.findings.values() ?? [])]
+      if (isDue && !this.isStopped) onPage?.({ page, found, unminimized: this.unminimized.first })
       return page
     } catch (error) {
       if (!this.hasWarned) warn(`could not write the page of this hunt: ${messageOf(error)}`)
@@ -136,7 +168,7 @@ const describeHunt = (options: HuntPageOptions, end: HuntEnd | undefined): HuntP
     remarks: [
       ...(end?.summary.reasons.flatMap(({ code, message }) => (code === 'interrupted' ? [] : message)) ?? []),
       ...(end?.summary.expected === undefined ? [] : [end.summary.expected]),
-      ...(hasRuns && (end?.summary.outcome ?? 'valid') === 'valid' ? [describeHuntSaturation(coverage)] : []),
+      ...(hasRuns && end?.summary.outcome === 'valid' ? [describeHuntSaturation(coverage)] : []),
     ],
     levels: (coverage.search.sweep?.levels ?? []).map((level) => ({
       text: describeLevel(level),

@@ -8,11 +8,13 @@ import type { Hunt } from '../search/hunt/draw.ts'
 import type { Shard } from '../search/memory/order.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
 import type { HuntRequest } from './open-hunt.ts'
+import type { UnminimizedViolations } from './unminimized.ts'
 
 export interface HuntProgress {
   /** The absolute path of the hunt's page. */
   readonly page: string
   readonly found: readonly MinimizedFinding[]
+  readonly unminimized: UnminimizedViolations['first']
 }
 
 export interface SingleHuntRequest extends HuntRequest {

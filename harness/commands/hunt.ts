@@ -57,9 +57,9 @@ export const executeHunt = async (request: SingleHuntRequest, context: CommandCo
   return withHunt({ ...request, runs }, context, async (opened) => {
     const { hunt, catalog, known, level, printLine, isApplication, replicaAdvice } = opened
     const { shard, onPage } = request
-    const onFinding = () => writer!.refresh()
+    const onChange = () => writer!.refresh()
     const hasWorkers = opened.queue !== undefined
-    const campaign = request.all ? new Campaign({ ...opened, hasWorkers, onFinding }) : undefined
+    const campaign = request.all ? new Campaign({ ...opened, hasWorkers, onChange }) : undefined
     request.onStart?.()
     const choosing = { level, isTimeLimitOpen: request.parameters.timeLimitS === undefined, hasFixedSeeds: !!seeds }
     const excuses = JSON.stringify(known.map(({ rule, run }) => [rule, run.schedule]))
@@ -74,7 +74,6 @@ export const executeHunt = async (request: SingleHuntRequest, context: CommandCo
     const command = formatHuntCommand(hunt, request)
     writer = new HuntPageWriter({ ...opened, command, coverage, chooser, campaign, onPage, warn: context.warn })
     await writer.refresh()
-    let hasViolation = false
     let printedAt = monotonicMs()
     const hunted = await runHunt({
       ...opened,
@@ -86,12 +85,8 @@ export const executeHunt = async (request: SingleHuntRequest, context: CommandCo
       onChoice: (chosen) => {
         status.chosen = chosen
       },
+      onViolation: (violation) => writer!.addViolation(violation),
       onProgress: () => {
-        // Minimizing takes long, and the hunt may be killed before it has a finding.
-        if (!hasViolation && coverage.runs.at(-1)?.outcome === 'violation') {
-          hasViolation = true
-          void writer!.refresh()
-        }
         // A queue has its own deadline, which must give way to the least search as well.
         if (opened.isBudgetOpen && level === undefined)
           opened.queue?.withdrawAfter(chooser.isBelowLeast!() ? Infinity : opened.budgetMs - coverage.tookMs)
@@ -103,6 +98,7 @@ export const executeHunt = async (request: SingleHuntRequest, context: CommandCo
     for (const cost of [opened.trialCost, ...(memory?.costs ?? [])]) hunted.coverage.addStarts(cost)
     const summary = await examineValidHunt(hunted, opened)
     memory?.close(hunted.coverage.hasEnded && summary.outcome === 'valid')
+    if (hunted.violation && !campaign) await writer.refresh()
     const minimized = campaign ? [...campaign.findings.values()][0] : await minimizeFound(hunted, opened, context)
     const page = await writer.finish({ ...hunted, summary, minimized })
     return { ...hunted, summary, hunt, isApplication, replicaAdvice, campaign, minimized, page }

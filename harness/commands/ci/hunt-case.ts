@@ -29,11 +29,17 @@ const recordNewFinding = (one: MinimizedFinding, folder: string | undefined) => 
 }
 
 /** Describes a hunt that has not ended, so that a job that is killed still has its page and its findings. */
-export const recordRunningHunt = (one: Case, { page, found }: HuntProgress, folder: string): CaseRecord => {
+export const recordRunningHunt = (
+  one: Case,
+  { page, found, unminimized }: HuntProgress,
+  folder: string,
+): CaseRecord => {
   const [first] = found
   const record = first
     ? recordCase(one, { ...first, tookMs: 0 }, folder)
-    : recordCaseNotRun(one, 'not finished before the job was stopped')
+    : unminimized
+      ? { ...recordCase(one, unminimized.violation.result, folder), command: unminimized.replay }
+      : recordCaseNotRun(one, 'not finished before the job was stopped')
   return {
     ...record,
     page: relativePath(folder, page),

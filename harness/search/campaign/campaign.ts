@@ -6,7 +6,7 @@ import type { z } from 'zod'
 import type { FindingPlan } from '../../../results/finding.ts'
 import type { huntFinding } from '../../../results/hunt-page.ts'
 import type { Reason } from '../../../results/outcome.ts'
-import type { VerdictRecord } from '../../../results/run.ts'
+import type { FoundAnomaly, VerdictRecord } from '../../../results/run.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { classifyError } from '../../base/classify-error.ts'
 import { createSerialQueue } from '../../base/promises.ts'
@@ -36,8 +36,8 @@ export interface CampaignOptions extends Pick<SearchOptions, 'executor' | 'excus
   readonly shrinkMs: number
   /** Whether the runs execute on the workers of a queue. */
   readonly hasWorkers: boolean
-  /** Called for a new or a smaller finding, before its line is printed. */
-  readonly onFinding: () => Promise<void>
+  /** Called before a violation is minimized, and for a new or a smaller finding, before its line is printed. */
+  readonly onChange: () => Promise<void>
 }
 
 /** How many violations may wait to be minimized. The limit saves memory: each violation holds all calls of its run. */
@@ -48,6 +48,7 @@ export class Campaign {
   readonly findings = new Map<CampaignFinding, MinimizedFinding>()
   private readonly causes: Causes
   private readonly shown = new WeakMap<VerdictRecord, readonly CampaignFinding[]>()
+  private readonly settled = new WeakSet<FoundAnomaly>()
   private readonly inTurn = createSerialQueue()
   private waiting = 0
   private runs = 0
@@ -79,6 +80,11 @@ export class Campaign {
     return this.shown.get(verdict) ?? []
   }
 
+  /** Whether a finding of this hunt, or a known one, explains an anomaly. */
+  isSettled(anomaly: FoundAnomaly): boolean {
+    return this.settled.has(anomaly)
+  }
+
   private follow(chosen: ChosenRun, search: Search): ChosenRun {
     const learn = async (result: RunResult): Promise<void> => {
       this.runs++
@@ -102,9 +108,10 @@ export class Campaign {
   private async classify(violation: Violation, search: Search): Promise<void> {
     const shown = new Set<CampaignFinding>()
     for (const anomaly of violation.result.verdict.anomalies) {
-      if (await this.options.excuse?.(keepAnomalies(violation, [anomaly]))) continue
+      const isKnown = await this.options.excuse?.(keepAnomalies(violation, [anomaly]))
       const one = { ...violation, anomaly }
-      shown.add((await this.findCause(one)) ?? (await this.add(one, search)))
+      if (!isKnown) shown.add((await this.findCause(one)) ?? (await this.add(one, search)))
+      this.settled.add(anomaly)
     }
     for (const finding of shown) finding.count++
     this.shown.set(violation.result.verdict, [...shown])
@@ -125,7 +132,8 @@ export class Campaign {
   }
 
   private async add(violation: Violation, search: Search): Promise<CampaignFinding> {
-    const { shrinkMs, minimize, printLine } = this.options
+    const { shrinkMs, minimize, printLine, onChange } = this.options
+    await onChange()
     const effort = { runs: this.runs, tookMs: search.tookMs }
     // The first finding gets its full time, even beyond the budget.
     const limitMs = this.findings.size === 0 ? shrinkMs : Math.max(1, Math.min(shrinkMs, search.leftMs))
@@ -138,7 +146,8 @@ export class Campaign {
     const replaced = this.findings.get(finding)?.savedTo
     if (replaced !== undefined && replaced !== minimized.savedTo) rmSync(replaced, { recursive: true, force: true })
     this.findings.set(finding, minimized)
-    await this.options.onFinding()
+    this.settled.add(violation.anomaly)
+    await onChange()
     printLine(`${finding.id}: ${facts.anomalies.join(', ')} with ${facts.faults.join(', ') || 'no fault'}`)
     return finding
   }

@@ -28,6 +28,7 @@ export interface HuntOptions extends SearchOptions {
   /** Called before and after each run. */
   readonly onChoice?: (chosen: ChosenRun) => void
   readonly onProgress?: (coverage: Coverage) => void
+  readonly onViolation?: (violation: Violation) => void
 }
 
 export interface HuntResult {
@@ -52,6 +53,7 @@ export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
     coverage.rules = search.tally.rules
     const found = findViolation(result)
     if (found && found.run.seed < (violation?.run.seed ?? Infinity)) violation = found
+    if (found) options.onViolation?.(found)
     if (result.verdict.outcome === 'violation' && campaign === undefined) search.stop()
     onProgress?.(coverage)
   }

@@ -1,7 +1,14 @@
 /** Renders the page of a hunt as one HTML file. */
 
 import { PAGE_SILENCE_MS } from '../../heartbeat.ts'
-import { type HuntPage, type MapCell, type MapTable, type Mark, marks } from '../../hunt-page.ts'
+import {
+  type HuntPage,
+  type MapCell,
+  type MapTable,
+  type Mark,
+  marks,
+  type UnminimizedViolation,
+} from '../../hunt-page.ts'
 import { files } from '../../store.ts'
 import { describeExcuses } from '../excuses.ts'
 import { pageFiles } from '../page-files.ts'
@@ -51,15 +58,14 @@ const RELOAD_MS = 4000
 
 /**
  * Reloads the page of a running hunt. A killed hunt cannot rewrite its file, so the page itself notices that it is
- * overdue. It keeps reloading for a while, because the hunt may only have stalled.
+ * overdue. Until this script has run, the file only claims to be unfinished. It keeps reloading for a while, because
+ * the hunt may only have stalled.
  */
 const SCRIPT = `
 const note = document.getElementById('killed')
 const lateMs = note ? Date.now() - note.dataset.due : -Infinity
-if (lateMs >= 0) {
-  note.hidden = false
-  document.querySelector('.badge').textContent = 'INTERRUPTED'
-}
+if (lateMs >= 0) note.hidden = false
+document.querySelector('.badge').textContent = lateMs >= 0 ? 'INTERRUPTED' : 'RUNNING'
 if (lateMs < 120000) setTimeout(() => location.reload(), lateMs < 0 ? Math.min(${RELOAD_MS}, 50 - lateMs) : ${RELOAD_MS})
 `
 
@@ -74,7 +80,8 @@ const renderDeadline = ({ aliveAt, updatedAt }: HuntPage): string =>
 
 const renderHead = (page: HuntPage, hasDeadline: boolean): readonly string[] => {
   const { outcome, system, updatedAt, headline, totals, remarks, levels } = page
-  return renderHeader(outcome, `hunt of ${system}, as of ${formatUtc(updatedAt)}`, headline, [
+  const state = hasDeadline ? 'unfinished' : outcome
+  return renderHeader(state, `hunt of ${system}, as of ${formatUtc(updatedAt)}`, headline, [
     ...(hasDeadline ? [renderDeadline(page)] : []),
     ...[totals, ...remarks].map((text) => tag('p', text)),
     '<ul class="hunt-levels">',
@@ -92,6 +99,22 @@ const renderFinding = ({ id, anomalies, faults, count, run, summary, replay }: H
     escapeHtml(` with ${faults.join(', ') || 'no fault'}, found by ${pluralize(count, 'run')}`),
     `</p>${tag('p', printableLine(summary, 400))}<p class="quiet">${tag('code', replay)}</p></div>`,
   ].join('')
+
+const renderViolation = ({ seed, anomalies, faults, summary, replay, shrink, run }: UnminimizedViolation): string => {
+  const title = `seed ${seed}: ${anomalies.join(', ')}`
+  return [
+    `<div class="finding"><p><b>${run === undefined ? escapeHtml(title) : linkReport(title, run)}</b>`,
+    escapeHtml(` with ${faults.join(', ') || 'no fault'}`),
+    `</p>${tag('p', printableLine(summary, 400))}`,
+    ...[replay, shrink].map((command) => `<p class="quiet">${tag('code', command)}</p>`),
+    '</div>',
+  ].join('')
+}
+
+const renderUnminimized = ({ unminimized: { listed, total } = { listed: [], total: 0 } }: HuntPage): string[] => [
+  ...listed.map(renderViolation),
+  ...(total > listed.length ? [tag('p', `and ${pluralize(total - listed.length, 'more violation')}`)] : []),
+]
 
 const renderCell = (cell: MapCell | null): string => {
   if (cell === null) return '<td></td>'
@@ -151,6 +174,7 @@ export const renderHuntPage = async (page: HuntPage, isServed = false): Promise<
   const body = [
     ...renderHead(page, isRunning && !isServed),
     ...renderSection('Findings by cause', findings.map(renderFinding)),
+    ...renderSection('Violations that are not minimized', renderUnminimized(page)),
     ...renderSection(
       'Excused',
       describeExcuses(page.excuses).map((text) => tag('p', text)),
