@@ -8,7 +8,9 @@ export const shortenPath = (path: string): string =>
   isAbsolute(path) && isInside('.', path) ? relativePath('.', path) : path
 
 /** @param path the folder of a run, a finding or a history file */
-export const formatRunCommand = (command: 'replay' | 'shrink' | 'check' | 'show', path: string): string =>
-  `npx schism ${command} ${quote(shortenPath(path))}`
+export const formatRunArgument = (path: string): string => quote(shortenPath(path))
+
+export const formatRunCommand = (command: 'replay' | 'shrink' | 'check', path: string): string =>
+  `npx schism ${command} ${formatRunArgument(path)}`
 
 export const formatReplayCommand = (folder: string): string => formatRunCommand('replay', folder)

@@ -52,7 +52,7 @@ describe('--html', () => {
 test('the plan of a finding is refused, with the command that records its history', async () => {
   const plan = file('finding.json', [JSON.stringify({ violates: {}, version: 1 }, null, 2)])
   const { exitCode, stderr } = await schism('check', plan)
-  expect([exitCode, stderr]).toEqual([254, expect.stringContaining(`"schism replay ${plan}"`)])
+  expect([exitCode, stderr]).toEqual([254, expect.stringContaining(`"npx schism replay ${plan}"`)])
 })
 
 describe('a model with settings', () => {

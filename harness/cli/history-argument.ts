@@ -2,6 +2,7 @@
 
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { basename } from 'node:path'
+import { findMovedPath } from '../../results/archive/job-folder.ts'
 import { FINDING_PLAN_FILE, files, isFileOfRun, LATEST } from '../../results/store.ts'
 import { decodeText } from '../../results/utf8.ts'
 import { UsageError } from '../base/errors.ts'
@@ -17,11 +18,12 @@ export const historyArgument = {
  * Resolves the argument to a file or a folder. A path that does not exist is returned unchanged, and fails when it is
  * read.
  */
-export const findHistory = async (args: ParsedOptionValues<typeof storeOption>, text: string): Promise<string> => {
+export const findHistory = async (args: ParsedOptionValues<typeof storeOption>, given: string): Promise<string> => {
+  const text = findMovedPath(given) ?? given
   const isPath = text === '-' || existsSync(text) || looksLikePath(text)
   if (isPath && !(isBesideHistory(basename(text)) && existsSync(text))) {
     if (isPlanOfFinding(text))
-      throw new UsageError(`${text}: this finding has a plan and no history; "schism replay ${text}" records one`)
+      throw new UsageError(`${text}: this finding has a plan and no history; "npx schism replay ${text}" records one`)
     return text
   }
   // Import this module on demand, because it loads the schemas of all stored files.

@@ -67,7 +67,7 @@ export const replayCommand = defineCommand({
     const { run } = recorded
     if (!backends[run.backend].isInspectable) {
       const able = listCompatibleBackends(toRunRequirements(run, recorded.found)).find((one) => one.isInspectable)
-      const advice = able && `; "schism shrink ${args.run} --backend ${able.name}" looks for the violation there`
+      const advice = able && `; "npx schism shrink ${args.run} --backend ${able.name}" looks for the violation there`
       throw new UsageError(`--${mode}: only works with processes on virtual time${advice ?? ''}`)
     }
     const session = { title: `schism replay ${run.system}`, runs: [run] }

@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { RunIndex } from '../../results/archive/index.ts'
+import { isJobFolder } from '../../results/archive/job-folder.ts'
 import { ciFiles } from '../../results/ci/record.ts'
 import { quote } from '../../results/command-line.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
@@ -45,8 +46,6 @@ export const serveCommand = defineCommand({
   interrupted: 'stopping',
   run: serveRuns,
 })
-
-const isJobFolder = (folder: string): boolean => existsSync(join(folder, ciFiles.record))
 
 async function serveRuns(args: Arguments<typeof options>, signal: AbortSignal): Promise<readonly Conclusion[]> {
   const folder = resolveStore(args)

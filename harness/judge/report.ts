@@ -111,7 +111,7 @@ export const renderPage = async (
   if (run === undefined) return htmlReport({ run, verdict, history })
   const evidence = known ?? (await readEvidence(folder, run, verdict, history))
   const exact = backendTraits[run.backend].isInspectable && (await readReplays(folder))
-  return htmlReport({ run, verdict, history, ...evidence, ...exact })
+  return htmlReport({ run, verdict, history, folder, ...evidence, ...exact })
 }
 
 const writeMarkdown = async (report: ConsoleReport & { readonly run: RunRecord }): Promise<void> => {

@@ -140,7 +140,7 @@ export const scaffoldTest = (folder: string, files: readonly string[], har?: str
   if (service === undefined || !applications.includes(project.groupOf(service)))
     throw new UsageError(
       `${files[0]}: found ${project.names.join(', ')}; expected an application with "ports" or "expose". ` +
-        `To test a database, use: schism test --compose ${files[0]} --service NAME --client NAME`,
+        `To test a database, use: npx schism test --compose ${files[0]} --service NAME --client NAME`,
     )
   const front = { service: project.groupOf(service), port: listTcpPorts(project, service)[0]! }
   const visit = har === undefined ? EXAMPLE : writeVisit(readArchive(har))

@@ -2,8 +2,10 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { distance } from 'fastest-levenshtein'
+import { ciFiles } from '../ci/files.ts'
 import { withForwardSlashes } from '../platform.ts'
 import { files, LATEST, listRuns, runFolder, StoreError, storeFolders } from '../store.ts'
+import { listNearbyJobs } from './job-folder.ts'
 
 /** Returns the folder of the run. @throws StoreError if no run or more than one run matches */
 export const resolveRun = (store: string, text: string): string => {
@@ -12,6 +14,8 @@ export const resolveRun = (store: string, text: string): string => {
   if (withForwardSlashes(text).includes('/') || existsSync(join(text, files.run))) return asFolder(text)
   if (text === LATEST) return latest(store)
   const runs = [store, ...listInnerStores(store)].flatMap(listRuns)
+  const downloaded = runs.some(({ id }) => id === text) ? undefined : findInNearbyJobs(text)
+  if (downloaded !== undefined) return downloaded
   const begun = runs.filter(({ id }) => id.startsWith(text))
   const meant = begun.length > 0 ? begun : runs.filter(({ id }) => id.endsWith(text))
   const exact = meant.find(({ id }) => id === text)
@@ -29,6 +33,12 @@ export const resolveRun = (store: string, text: string): string => {
  */
 const listInnerStores = (store: string): readonly string[] =>
   [join(store, storeFolders.ci, 'runs'), join(store, storeFolders.bisect)].filter(existsSync)
+
+/** Only a whole ID names a run of a downloaded job, so that such a folder cannot change what a part of an ID means. */
+const findInNearbyJobs = (id: string): string | undefined =>
+  listNearbyJobs()
+    .map((job) => join(job, ciFiles.runs, id))
+    .find((folder) => id !== '' && existsSync(join(folder, files.run)))
 
 const MAX_LISTED_RUNS = 4
 

@@ -127,3 +127,10 @@ export const adviseOnFindings = (record: CiRecord): readonly string[] =>
         'To live with it for now, also add "known": "REASON" to the file.',
       ]
     : []
+
+/**
+ * Makes the paths at the end of a text report relative to the job's folder, which may be moved. Commands keep theirs,
+ * with which they also work in the project.
+ */
+export const withPathsInJob = (report: string): string =>
+  report.replaceAll(/^((?:run|messages|markdown|report) {2,}).*[/\\](?=runs[/\\]\d{8}T)/gm, '$1')

@@ -27,6 +27,7 @@ import {
   describeVerdict,
   formatMinutes,
   listFindingRows,
+  withPathsInJob,
 } from './describe.ts'
 import { type CaseRecord, type CiRecord, ciFiles, listConclusions, sortWorstFirst } from './record.ts'
 
@@ -101,7 +102,7 @@ const renderFailure = (one: CaseRecord, isDetailed: boolean, locate: Locate): st
     ...renderBullets(texts.filter(Boolean)),
     tag('pre', command),
     isDetailed && detail
-      ? `<details><summary>Report as text</summary>${renderLines(detail.split('\n'))}</details>`
+      ? `<details><summary>Report as text</summary>${renderLines(withPathsInJob(detail).split('\n'))}</details>`
       : '',
     !isDetailed && detail ? `<p class="quiet">Its report as text is left out here. ${ciFiles.record} has it.</p>` : '',
     '</div>',
@@ -114,7 +115,7 @@ const renderFailures = ({ cases, output }: CiRecord, locate: Locate): readonly s
   if (output === undefined || !failed.some(({ command }) => command.includes(`${output}/`))) return parts
   return [
     ...parts,
-    `<p class="quiet">Run the commands in your project, with this folder at ${tag('code', output)}.</p>`,
+    `<p class="quiet">Run the commands in this folder, or in your project with this folder in it or at ${tag('code', output)}.</p>`,
   ]
 }
 

@@ -15,19 +15,9 @@ import { judgedRule } from '../rules.ts'
 import { storedVersions } from '../versions.ts'
 import { violationRateSchema } from '../violation-share.ts'
 
-const count = z.number().int().nonnegative()
+export { ciFiles } from './files.ts'
 
-/** The names of the files in the output folder. */
-export const ciFiles = {
-  record: 'ci.json',
-  junit: 'junit.xml',
-  summary: 'summary.md',
-  page: 'index.html',
-  /** The subfolder in which the runs are stored. */
-  runs: 'runs',
-  /** The subfolder that gets the findings of hunts. */
-  findings: 'new-findings',
-} as const
+const count = z.number().int().nonnegative()
 
 /** The label of a case in reports. It follows from the outcome and its reasons: see `toCaseResult`. */
 export const caseResult = z.enum(['passed', 'violation', 'error', 'unknown', 'not-run'])

@@ -16,6 +16,7 @@ import {
   formatMinutes,
   listFindingRows,
   truncateBytes,
+  withPathsInJob,
 } from './describe.ts'
 import { type CaseRecord, type CiRecord, ciFiles, sortWorstFirst } from './record.ts'
 
@@ -113,7 +114,9 @@ const renderCase = (one: CaseRecord, isDetailed: boolean): string => {
     ...(run === undefined ? [] : [`Run: ${code(run)}\n`]),
   ]
   if (isDetailed && detail !== undefined && detail !== '')
-    rows.push(`<details><summary>Report</summary>\n\n${block(truncateBytes(detail, DETAIL_BYTES))}\n</details>\n`)
+    rows.push(
+      `<details><summary>Report</summary>\n\n${block(truncateBytes(withPathsInJob(detail), DETAIL_BYTES))}\n</details>\n`,
+    )
   else if (detail) rows.push(`Its report is left out here. ${ciFiles.record} has it.\n`)
   return `${rows.join('\n')}\n`
 }

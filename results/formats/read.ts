@@ -151,7 +151,7 @@ const formatOf = (source: ByteSource, head: string, wanted: FormatName | undefin
     .map((format) => `${format.name} (${format.summary})`)
     .join('; ')
   if (/\.[cm]?[jt]s$/.test(name))
-    throw new FormatError(`${name}: found code, expected a history; "schism test ${name}" runs a test file`)
+    throw new FormatError(`${name}: found code, expected a history; "npx schism test ${name}" runs a test file`)
   if (/^\s*\[?\{'/.test(first))
     throw new FormatError(
       `${name}:1: found ${excerpt(first)}, expected JSON with double quotes; in Python, write json.dumps(event)`,

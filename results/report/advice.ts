@@ -4,6 +4,7 @@
  */
 import { testsHosts } from '../backends.ts'
 import { hasReason, isLimitOfBackend, listErrorReasons, type ReasonCode } from '../outcome.ts'
+import { formatRunArgument } from '../replay-command.ts'
 import { findCause, OPERATION_CAUSES, RUN_CAUSES } from './causes.ts'
 import { isUnchecked, type ReportInput } from './findings.ts'
 import { printableLine } from './text.ts'
@@ -29,8 +30,12 @@ const adviseOnMistakes = ({ run, verdict, lastingErrors }: ReportInput): readonl
 export const hasUserTestError = (findings: ReportInput): boolean =>
   hasReason(findings.verdict, 'broken-client') || adviseOnMistakes(findings).length > 0
 
+/** Names a run in a command. Its folder does so in any store, and its ID only in the default one. */
+export const nameRun = ({ run, verdict }: ReportInput, folder: string | undefined): string =>
+  printableLine(formatRunArgument(run === undefined ? verdict.input : (folder ?? run.id)), 10_000)
+
 /** Returns the advice as sentences, most promising step first. */
-export const suggestNextSteps = (findings: ReportInput): readonly string[] => {
+export const suggestNextSteps = (findings: ReportInput, folder?: string): readonly string[] => {
   const { run, verdict } = findings
   if (verdict.outcome === 'violation' || verdict.reasons.some(isLimitOfBackend)) return []
   const mistakes = adviseOnMistakes(findings)
@@ -39,8 +44,8 @@ export const suggestNextSteps = (findings: ReportInput): readonly string[] => {
   const reasons = verdict.outcome === 'error' ? listErrorReasons(verdict) : verdict.reasons
   const shown = verdict.outcome === 'interrupted' ? reasons.slice(0, 1) : reasons
   const overrides = run === undefined ? adviceForFiles : testsHosts(run) ? adviceForHosts : {}
-  const table = { ...advice, ...overrides, ...(isUnchecked(findings) && { interrupted: undefined }) }
-  const name = printableLine(run?.id ?? verdict.input, 200)
+  const table = { ...advice, ...overrides, ...(isUnchecked(findings) && { interrupted: run && CHECK_SO_FAR }) }
+  const name = nameRun(findings, folder)
   const texts = shown.flatMap(({ code }) => {
     const lacksOperations = [TOO_FEW_OPERATIONS, advice['rule-not-tested']].includes(table[code])
     return lacksOperations && findings.lastingErrors.length > 0 ? NEVER_SUCCEEDS : (table[code] ?? [])
@@ -54,8 +59,10 @@ export const adviseOnReason = (code: ReasonCode): string | undefined => advice[c
 type AdviceTable = Readonly<Record<ReasonCode, string | undefined>>
 
 const RUN_AGAIN =
-  'The harness or the machine failed, which says nothing about the system: run the test again. schism doctor ' +
-  'checks the machine; schism clean removes what an earlier run left behind.'
+  'The harness or the machine failed, which says nothing about the system: run the test again. "npx schism doctor" ' +
+  'checks the machine; "npx schism clean" removes what an earlier run left behind.'
+
+const CHECK_SO_FAR = 'No checker has seen the history. To check it as far as it goes: npx schism check RUN'
 
 const TOO_FEW_OPERATIONS =
   'Too few operations succeeded. Try a longer run (--time-limit). If calls fail, the errors below say why; then ' +
@@ -66,9 +73,9 @@ const NEVER_SUCCEEDS =
 
 const NO_EFFECT =
   'The fault never took effect, so the run says nothing about it. If its trigger never fired, compare the trigger with the logs, ' +
-  'or run longer. Otherwise schism doctor lists the faults that this machine supports.'
+  'or run longer. Otherwise "npx schism doctor" lists the faults that this machine supports.'
 
-/** The advice for each reason code. `RUN` is replaced by the run's ID. Codes whose message is enough have no advice. */
+/** The advice for each reason code. `RUN` is replaced by the run. Codes whose message is enough have no advice. */
 const advice: AdviceTable = {
   vacuous: TOO_FEW_OPERATIONS,
   'rule-not-tested':
@@ -107,14 +114,14 @@ const advice: AdviceTable = {
   'no-reference': 'the same calls must also work with another seed and a day later; repeat the run with schism replay',
   'check-cannot-fail': 'Let a check end with "return true" if it is right as it is. Let a model return a result.',
   'shared-state': 'Read what the actions have done from the second argument of the check: (answer, { calls }) => …',
-  'lost-contact': 'Check the connection to the engine with schism doctor, and run the test again.',
+  'lost-contact': 'Check the connection to the engine with "npx schism doctor", and run the test again.',
   undecided: undefined,
   'out-of-time':
-    'Give the checkers more time; the history is kept: schism check RUN --check-timeout 10m. In the next run, ' +
-    'fewer operations per key make checking faster.',
-  'out-of-memory': 'Give the checkers more memory: schism check RUN --memory 8GB.',
+    'Give the checkers more time, or use fewer operations per key in the next run. The history is kept: ' +
+    'npx schism check RUN --check-timeout 10m',
+  'out-of-memory': 'Give the checkers more memory: npx schism check RUN --memory 8GB',
   'ambiguous-model': 'Choose the model with --model.',
-  'history-shortened': 'The stored verdict has not been changed; schism show RUN prints it.',
+  'history-shortened': 'The stored verdict has not been changed. To print it: npx schism show RUN',
   'not-run': undefined,
   'not-reproduced': undefined,
   // The reason names the backend to use.

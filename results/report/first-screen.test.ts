@@ -49,7 +49,7 @@ describe('advice', () => {
   test('quotes the run ID literally, even if it contains $ patterns', () => {
     const run = { ...register.run, id: '$& $1' }
     const [advice] = screen({ ...register, run }, conclusionFromReason('out-of-time', '')).advice
-    expect(advice).toContain('schism check $& $1 --check-timeout')
+    expect(advice).toContain("npx schism check '$& $1' --check-timeout")
   })
 })
 

@@ -32,7 +32,11 @@ export interface LevelSummary {
 
 const LINES_MAX = 50
 
-export const buildVerdictOverview = (findings: ReportInput, listLastLines: () => readonly LogLine[]) => {
+export const buildVerdictOverview = (
+  findings: ReportInput,
+  listLastLines: () => readonly LogLine[],
+  folder?: string,
+) => {
   const { run, verdict } = findings
   const { outcome } = verdict
   const isSettled = outcome === 'valid' || outcome === 'violation'
@@ -47,7 +51,7 @@ export const buildVerdictOverview = (findings: ReportInput, listLastLines: () =>
     problems: someLines(listErrorReasons(verdict).flatMap(({ message, log = [] }) => [message, ...log])),
     /** Why checkers could not decide. */
     reasons: hasStarted ? undecided(findings) : [],
-    advice: isSettled ? [] : suggestNextSteps(findings),
+    advice: isSettled ? [] : suggestNextSteps(findings, folder),
     promised: formatPromise(findings),
     brokenRules: listBrokenRules(verdict),
     untestedRules: hasStarted && !isViolated ? listRuleTexts(verdict.rules, 'not-tested') : [],

@@ -19,12 +19,29 @@ export const stringWidth = (text: string): number =>
 export const wrap = (text: string, width: number): readonly string[] => {
   if (!NARROW.test(text) || /^ | {2}| $/.test(text))
     return (require('wrap-ansi') as typeof import('wrap-ansi')).default(text, width).split('\n')
-  const [first, ...words] = text.split(' ')
+  return fillLines(text.split(' '), width, (part) => part.length)
+}
+
+const fillLines = (
+  [first, ...words]: readonly string[],
+  width: number,
+  measure: (text: string) => number,
+): string[] => {
   const lines = [first!]
   for (const word of words)
-    if (lines.at(-1)!.length + 1 + word.length > width) lines.push(word)
+    if (measure(lines.at(-1)!) + 1 + measure(word) > width) lines.push(word)
     else lines[lines.length - 1] += ` ${word}`
   return lines
+}
+
+/** A command in quotes, or one that ends a sentence after a colon. */
+const COMMAND = /("npx schism [^"]*"\S*|(?<=: )npx schism .*$)/
+
+/** Like `wrap`, but keeps each command on one line, so that it can be copied. */
+export const wrapAroundCommands = (text: string, width: number): readonly string[] => {
+  if (!COMMAND.test(text)) return wrap(text, width)
+  const words = text.split(COMMAND).flatMap((part, nth) => (nth % 2 === 1 ? part : (part.match(/\S+/g) ?? [])))
+  return fillLines(words, width, stringWidth)
 }
 
 /** Like `wrap`, but also breaks words that are too long, such as JSON. */

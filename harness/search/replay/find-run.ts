@@ -1,6 +1,7 @@
 /** Resolves a RUN argument. Every command that takes one accepts the same forms. */
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { findMovedPath } from '../../../results/archive/job-folder.ts'
 import { resolveRun } from '../../../results/archive/resolve.ts'
 import { findingFiles } from '../../../results/finding.ts'
 import { listHuntIds, readHuntPage } from '../../../results/hunt-page.ts'
@@ -20,7 +21,8 @@ export const listKnownBugs = (): ReadonlyMap<string, KnownBug> => readKnownBugs(
  * Resolves a RUN argument to a folder or a known bug.
  * @throws UsageError, StoreError if it matches no run, or several
  */
-export const findRunArgument = (store: string, text: string): FoundRun => {
+export const findRunArgument = (store: string, given: string): FoundRun => {
+  const text = findMovedPath(given) ?? given
   if (statSync(text, { throwIfNoEntry: false })?.isFile()) {
     const folder = resolve(dirname(text))
     return isFileOfRun(text) ? withPlan(folder) : { folder, planFile: text }
@@ -44,7 +46,7 @@ export const findRunArgument = (store: string, text: string): FoundRun => {
 export const findRunFolder = (store: string, text: string): string => {
   const found = findRunArgument(store, text)
   if ('folder' in found) return found.folder
-  throw new UsageError(`${text}: a known bug has no recorded history; "schism replay ${text}" records one`)
+  throw new UsageError(`${text}: a known bug has no recorded history; "npx schism replay ${text}" records one`)
 }
 
 const withPlan = (folder: string): FoundRun => {

@@ -339,3 +339,14 @@ describe('the line "next"', () => {
     )
   })
 })
+
+test.each(['out-of-time', 'out-of-memory', 'history-shortened'] as const)(
+  'the advice for %s has a whole command on one line, which names the folder of the run',
+  (code) => {
+    const verdict = { ...register.verdict, ...conclusionFromReason(code, 'a reason') }
+    const folder = `/my runs/${'long-'.repeat(20)}`
+    expect(consoleReport({ ...register, verdict, folder })).toMatch(
+      new RegExp(`^ +npx schism (check '${folder}' --\\S+ \\w+|show '${folder}')$`, 'm'),
+    )
+  },
+)

@@ -86,7 +86,7 @@ export const consoleReport = (given: ConsoleReport): string => {
   return joinBlocks([
     titleLines(findings),
     quotedLogLines(verdict),
-    summaryLines(findings),
+    summaryLines(findings, folder),
     shownProof === undefined || shownProof.total === 0 ? [] : proofLines(shownProof),
     shownProof === undefined ? [] : statementLines(history, shownProof),
     shownProof === undefined ? [] : contextLines(shownProof, hasFaultRecords(findings)),
@@ -116,7 +116,7 @@ const quotedLogLines = ({ reasons }: VerdictRecord): readonly string[] =>
     'line',
   ).map((text) => `  ${printableLine(text, QUOTED_WIDTH)}`)
 
-const summaryLines = (findings: ReportInput): readonly string[] => {
+const summaryLines = (findings: ReportInput, folder: string): readonly string[] => {
   const { run, verdict } = findings
   const levels = describeLevels(findings)
   const promised = formatPromise(findings)
@@ -138,7 +138,7 @@ const summaryLines = (findings: ReportInput): readonly string[] => {
       : [...listRules('held'), ...listRules('not-tested')]),
     ...labelled('excused', describeExcuses(verdict.excuses)),
     ...labelled('level', levels === undefined ? [] : [levels]),
-    ...labelled('next', suggestNextSteps(findings)),
+    ...labelled('next', suggestNextSteps(findings, folder)),
   ]
 }
 

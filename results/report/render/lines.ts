@@ -12,7 +12,7 @@ import { describeActor, describeRow, describeStory, type Story, type StoryRow } 
 import { shortenAroundTerms } from '../story/terms.ts'
 import { textTable } from '../terminal.ts'
 import { countLeadingSpaces, formatCount, formatSeconds, keepFirstLines, pluralize, printableLine } from '../text.ts'
-import { findOutputWidth, wrap, wrapHard } from '../wrap.ts'
+import { findOutputWidth, wrap, wrapAroundCommands, wrapHard } from '../wrap.ts'
 
 export const WIDTH = findOutputWidth()
 const LABEL_WIDTH = 11
@@ -42,7 +42,9 @@ export const label = (text: string): string => chalk.dim(text.padEnd(LABEL_WIDTH
 
 /** Wraps the texts in a column to the right of one label. */
 export const labelled = (name: string, texts: readonly string[]): readonly string[] =>
-  texts.flatMap((text) => wrap(text, WIDTH - LABEL_WIDTH)).map((part, at) => label(at === 0 ? name : '') + part)
+  texts
+    .flatMap((text) => wrapAroundCommands(text, WIDTH - LABEL_WIDTH))
+    .map((part, at) => label(at === 0 ? name : '') + part)
 
 export const proofLines = (found: Proof): readonly string[] => {
   const { anomaly, operations, total, digits, hasRealTime } = found

@@ -7,6 +7,7 @@ import type { LongestPrefix } from '../../../checkers/strong-consistency/lineari
 import { backendTraits } from '../../backends.ts'
 import { type BranchesRecord, describeBranches } from '../../branches.ts'
 import type { RunRecord, VerdictRecord } from '../../run.ts'
+import { nameRun } from '../advice.ts'
 import { Cuts } from '../cuts.ts'
 import { groupErrors } from '../errors.ts'
 import { buildFatePlot } from '../fates.ts'
@@ -30,6 +31,8 @@ export interface PageInput extends Evidence {
   readonly run: RunRecord | undefined
   readonly verdict: VerdictRecord
   readonly history: History
+  /** The run's folder, for the commands on the page. */
+  readonly folder?: string
   /** For a run on virtual time: the `npx schism replay …` command, and the results of `--branch`. */
   readonly replayCommand?: string
   readonly branches?: BranchesRecord
@@ -47,13 +50,13 @@ const ERRORS_MAX = 100
 /** Computes everything that the page shows except the history itself. O(events). */
 export const pageData = (given: PageInput) => {
   const input = withServers(given)
-  const { run, verdict, history, logs = [], messages = [], replayCommand, branches } = input
+  const { run, verdict, history, logs = [], messages = [], replayCommand, branches, folder } = input
   const findings = buildReportInput(run, verdict, history)
   const hasStarted = !neverStarted(findings)
   const cuts = new Cuts()
   const proofs = pageProofs(history, verdict, findings.events, replayCommand, cuts)
   return {
-    ...buildVerdictOverview(findings, () => selectLastLogLines(logs, cuts)),
+    ...buildVerdictOverview(findings, () => selectLastLogLines(logs, cuts), folder),
     ...proofs,
     story: buildStory(findings, history, input, 150),
     branches: branches && {
@@ -84,7 +87,7 @@ export const pageData = (given: PageInput) => {
     messages: messages.map(({ fromNs }) => fromNs),
     /** If a simulated run has no messages: how to get them. */
     messagesAdvice:
-      hasStarted && !findings.lacksHistory && messages.length === 0 ? adviseOnMessages(findings) : undefined,
+      hasStarted && !findings.lacksHistory && messages.length === 0 ? adviseOnMessages(findings, folder) : undefined,
     plan: buildPlanView(run),
     settings: listRunSettings(run),
     environment: environment(run),
@@ -97,11 +100,12 @@ export const pageData = (given: PageInput) => {
 const limitLines = <T extends NodeSeries>(series: T | undefined, noun: string, cuts: Cuts): T | undefined =>
   series && { ...series, nodes: cuts.keep(series.nodes, LINES_MAX, noun, 'charts') }
 
-const adviseOnMessages = ({ run, verdict }: ReportInput): string | undefined => {
+const adviseOnMessages = (findings: ReportInput, folder: string | undefined): string | undefined => {
+  const { run, verdict } = findings
   if (run === undefined || backendTraits[run.backend].runsProcesses || run.schedule.calls) return undefined
   const how =
     verdict.valid === false
-      ? `"npx schism shrink ${printableLine(run.id, 120)}" makes such a run from this one`
+      ? `"npx schism shrink ${nameRun(findings, folder)}" makes such a run from this one`
       : 'Write such a plan as docs/guides/schedules.md describes, and pass it with --plan'
   return `A simulation records its messages only if its plan lists the calls. ${how}.`
 }
