@@ -290,7 +290,7 @@ describe('the CLI', () => {
     const text = await show(SAMPLE_ID)
     expect(text.replaceAll(/\s+/g, ' ')).toMatch(/^INTERRUPTED .* operations, and has not been checked/)
     expect(text).not.toMatch(/no violation|verdict covers/)
-    expect((await schism(...text.split('npx schism ').at(-1)!.split(' '))).exitCode).toBe(1)
+    expect((await schism(.../npx schism (check .*)/.exec(text)![1]!.split(' '))).exitCode).toBe(1)
   })
 
   test.each([

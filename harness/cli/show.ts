@@ -10,20 +10,16 @@ import { RunIndex } from '../../results/archive/index.ts'
 import { toRowOutcome } from '../../results/archive/row.ts'
 import { readStoredRun, verdictForReport } from '../../results/archive/stored.ts'
 import { loadComparisonSide, readStoredHistory } from '../../results/archive/stored-history.ts'
-import { quote } from '../../results/command-line.ts'
 import { describeControl, type KnownBug } from '../../results/known-bug.ts'
 import { type Conclusion, VALID, VIOLATION } from '../../results/outcome.ts'
-import { shortenPath } from '../../results/replay-command.ts'
 import { formatRunDifference } from '../../results/report/difference-text.ts'
 import { consoleReport } from '../../results/report/render/console.ts'
-import { label } from '../../results/report/render/lines.ts'
 import { formatScreen, screenReport } from '../../results/report/render/screen.ts'
 import { formatRunList } from '../../results/report/runs-text.ts'
 import { pluralize } from '../../results/report/text.ts'
 import type { ViolationCount } from '../../results/sequential-test.ts'
 import { files } from '../../results/store.ts'
-import { makeUnjudgedVerdict } from '../../results/unjudged.ts'
-import { KILLED_TEST, markIfKilled, wasKilled } from '../commands/serve/rows.ts'
+import { findCurrentVerdict, markIfKilled, wasKilled } from '../commands/serve/rows.ts'
 import { readEvidence } from '../judge/report.ts'
 import { findRunArgument, findRunFolder } from '../search/replay/find-run.ts'
 import { type Arguments, defineCommand, printJson, printText } from './command.ts'
@@ -103,17 +99,11 @@ const showRun = async (args: ShowArguments, name: string): Promise<readonly Conc
       report,
     })
   } else {
-    // The first of the missing files is then the verdict.
-    const killed = {
-      ...makeUnjudgedVerdict(folder, { code: 'interrupted', message: KILLED_TEST }),
-      notes: missing.slice(1),
-    }
-    const told = isKilled ? killed : verdictForReport(stored, missing)
+    const told = findCurrentVerdict(stored, missing)
     const evidence = run && (await readEvidence(folder, run, told, history))
     const input = { run, verdict: told, history, folder, reportPath: report, ...evidence }
     const screen = args.verbose ? undefined : screenReport(input)
-    const check = isKilled ? `\n${label('check')}npx schism check ${quote(shortenPath(folder))}` : ''
-    const text = screen ? formatScreen(screen) : consoleReport(input) + check
+    const text = screen ? formatScreen(screen) : consoleReport(input)
     printText(args.quiet ? text.split('\n\n')[0]! : text)
   }
   return [verdictForReport(stored, missing)]

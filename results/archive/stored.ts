@@ -8,6 +8,7 @@ import { join, resolve } from 'node:path'
 import type { Witness } from '../../checkers/strong-consistency/linearizable/witness.ts'
 import { withMigration } from '../migrations.ts'
 import { readRun } from '../read-run.ts'
+import { formatRunCommand } from '../replay-command.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { files, StoreError } from '../store.ts'
 import { makeUnjudgedVerdict } from '../unjudged.ts'
@@ -21,6 +22,9 @@ export interface LoadedRun {
   /** One line for each missing or unreadable file, with the reason. */
   readonly missing: readonly string[]
 }
+
+export const describeMissingVerdict = (folder: string): string =>
+  `the run has no verdict; "${formatRunCommand('check', resolve(folder))}" checks the history so far`
 
 /** Reads a run's `run.json` and `verdict.json`. Damaged files are listed in `missing` instead of throwing. */
 export const readStoredRun = (folder: string): LoadedRun => {
@@ -36,8 +40,7 @@ export const readStoredRun = (folder: string): LoadedRun => {
   }
   const run = tried(() => readRun(folder))
   const hasVerdict = existsSync(join(folder, files.verdict))
-  if (!hasVerdict)
-    missing.push(`the run is still going on or was killed; "schism check ${folder}" checks the history so far`)
+  if (!hasVerdict) missing.push(describeMissingVerdict(folder))
   const verdict = hasVerdict ? tried(() => readVerdict(folder)) : undefined
   return { folder: resolve(folder), run, verdict, missing }
 }

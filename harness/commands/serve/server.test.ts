@@ -226,6 +226,17 @@ describe('stored runs', () => {
     expect(String((await send('/runs/c-unfinished/report')).body)).toContain('no verdict')
   })
 
+  test('without a verdict have a report that tells a killed test from a running one', async () => {
+    const folder = keep('g-killed', 'register', 'no verdict')
+    const read = async (id: string) =>
+      JSON.parse(/id="data">(.*)<\/script>/.exec(String((await send(`/runs/${id}/report`)).body))![1]!)
+    const [killed, running] = [await read('g-killed'), await read('c-unfinished')]
+    rmSync(folder, { recursive: true })
+    expect(killed).toMatchObject({ headline: { word: 'INTERRUPTED' }, notes: [] })
+    expect(killed.advice).toEqual([expect.stringMatching(/: npx schism check \S+g-killed$/)])
+    expect(running.headline).toMatchObject({ word: 'UNKNOWN', sentence: expect.stringContaining('still running') })
+  })
+
   test('serve their files as plain text, even if they contain HTML', async () => {
     const { headers, body } = await send('/runs/a-set/files/logs/n1.log')
     expect(headers).toMatchObject({

@@ -1,8 +1,9 @@
 /** Tasks of `schism serve` that are slow for large runs. They run on a worker thread. */
 import { diffRuns, type RunDifference } from '../../../results/archive/difference.ts'
-import { readStoredRun, verdictForReport } from '../../../results/archive/stored.ts'
+import { readStoredRun } from '../../../results/archive/stored.ts'
 import { loadComparisonSide, readStoredHistory } from '../../../results/archive/stored-history.ts'
 import { renderPage } from '../../judge/report.ts'
+import { findCurrentVerdict } from './rows.ts'
 
 /** The differences between two runs, by their folders. */
 export const compareRuns = ([one, other]: readonly [string, string]): RunDifference =>
@@ -12,6 +13,6 @@ export const compareRuns = ([one, other]: readonly [string, string]): RunDiffere
 export const makeReport = (folder: string): Promise<string> => {
   const stored = readStoredRun(folder)
   const { history, missing } = readStoredHistory(stored)
-  const verdict = verdictForReport(stored, missing)
+  const verdict = findCurrentVerdict(stored, missing)
   return renderPage({ folder, run: stored.run, verdict }, history)
 }
