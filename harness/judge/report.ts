@@ -12,6 +12,7 @@ import { readMessageLogChunks } from '../../results/report/message-pieces.ts'
 import { summarizeVerdict, type VerdictSummary } from '../../results/report/proof-context.ts'
 import { type ConsoleReport, consoleReport } from '../../results/report/render/console.ts'
 import { formatScreen, type Screen, screenReport } from '../../results/report/render/screen.ts'
+import { countRunEvents, readRunEvents } from '../../results/report/run-events.ts'
 import type { Evidence } from '../../results/report/story/story.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import { files, StoreError, writeAtomically, writeVerdict } from '../../results/store.ts'
@@ -60,7 +61,9 @@ export const reportVerdict = async (
   const { folder, run } = found
   const needsPage = !withoutPage && (reportMode === 'report' || judged.outcome !== 'valid')
   let evidence: Evidence | undefined
-  let verdict = judged
+  // A hunt or a CI job removes the history of a valid run, whose reports must still have these numbers.
+  const mayLoseHistory = reportMode !== 'report' && judged.outcome === 'valid'
+  let verdict: VerdictRecord = mayLoseHistory ? { ...judged, cluster: countRunEvents(readRunEvents(history)) } : judged
   let reportPath: string | undefined
   const { isSavedFinding } = await import('../../results/finding.ts')
   // Saved findings are not updated: they are under version control, and lack the logs that a report page needs.

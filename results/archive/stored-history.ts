@@ -15,8 +15,11 @@ import { type LoadedRun, readStoredRun } from './stored.ts'
 /**
  * Reads a run's history and adds any problems to `missing`. The history is empty if none of it is readable. O(events).
  */
-export const readStoredHistory = ({ folder, missing }: LoadedRun) => {
+export const readStoredHistory = ({ folder, verdict, missing }: LoadedRun) => {
   const path = join(folder, files.history)
+  // The summary is written before the history is removed.
+  if (verdict?.outcome === 'valid' && !existsSync(path) && existsSync(join(folder, files.summary)))
+    return withoutHistory(missing, 'to save space, hunts and CI jobs keep no history of a run that has passed')
   try {
     if (existsSync(path) && isMissingOrEmpty(path))
       return withoutHistory(missing, `${path}: the run ended before its first event`)

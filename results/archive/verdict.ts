@@ -62,6 +62,15 @@ export const reasonSchema = z.object({
   log: z.array(z.string()).readonly().exactOptional().describe('last lines of the nodes at fault'),
 })
 
+const clusterNumbers = z.object({
+  installed: index.describe('faults that were installed'),
+  planned: index.describe('faults that began or were skipped'),
+  leaderChanges: index.exactOptional().describe('absent if the leader is unknown'),
+  isLeaderInferred: z.literal(true).exactOptional(),
+  recoveryMs: z.number().exactOptional().describe('time from the last healing until the system served again'),
+})
+export type ClusterNumbers = z.infer<typeof clusterNumbers>
+
 /** `verdict.json`, and an element of `results` wherever verdicts are printed. */
 export const verdictRecord = z.object({
   version: z.literal(storedVersions.verdict),
@@ -81,6 +90,7 @@ export const verdictRecord = z.object({
     .record(z.string(), z.object({ valid, stats: stats.exactOptional() }))
     .describe('result of each checker, by name'),
   events: index.exactOptional().describe('number of events that were judged'),
+  cluster: clusterNumbers.exactOptional().describe('of a valid run whose history may be removed'),
   notes: z.array(z.string()).describe('remarks that do not affect the verdict'),
   witness: witness.exactOptional().describe('a valid order of the operations, or the longest partial one'),
   placement: z

@@ -1,12 +1,13 @@
 /** The input of every report: the verdict, client-side measurements, and cluster events. */
 import type { History } from '../../checkers/core/history/history.ts'
 import { testsApplication } from '../application.ts'
+import type { ClusterNumbers } from '../archive/verdict.ts'
 import type { Reason, ReasonCode } from '../outcome.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { groupErrors } from './errors.ts'
 import { knownVersion } from './known-version.ts'
 import { type HistoryMetrics, measureHistory, readStoredMetrics } from './measure.ts'
-import { type RunEvents, readRunEvents } from './run-events.ts'
+import { countRunEvents, type RunEvents, readRunEvents } from './run-events.ts'
 import { printableLine } from './text.ts'
 
 export interface ReportInput {
@@ -19,6 +20,8 @@ export interface ReportInput {
   readonly lacksHistory: boolean
   /** Undefined if the faults are not known. */
   readonly faultCounts: { readonly installed: number; readonly planned: number } | undefined
+  /** Undefined if the history is gone, and an earlier schism has not stored them. */
+  readonly cluster: ClusterNumbers | undefined
   /** The commonest error of each operation that has never succeeded. */
   readonly lastingErrors: readonly string[]
 }
@@ -32,14 +35,10 @@ export const buildReportInput = (run: RunRecord | undefined, verdict: VerdictRec
   const lastingErrors = failing.flatMap((f) => groups.find((one) => one.f === f)?.example ?? [])
   const events = readRunEvents(history)
   const isKnown = run !== undefined || events.isRecorded
-  const faultCounts = lacksHistory ? readStoredFaultCounts(run, verdict) : isKnown ? countFaults(events) : undefined
-  return { run, verdict, measures, events, lacksHistory, faultCounts, lastingErrors }
+  const cluster = lacksHistory ? verdict.cluster : countRunEvents(events)
+  const faultCounts = lacksHistory ? (cluster ?? readStoredFaultCounts(run, verdict)) : isKnown ? cluster : undefined
+  return { run, verdict, measures, events, lacksHistory, faultCounts, cluster, lastingErrors }
 }
-
-const countFaults = ({ faults, skipped }: RunEvents): ReportInput['faultCounts'] => ({
-  installed: faults.filter(({ installed }) => installed).length,
-  planned: faults.length + skipped.length,
-})
 
 const readStoredFaultCounts = (run: RunRecord | undefined, { checkers }: VerdictRecord): ReportInput['faultCounts'] => {
   const { effective, planned } = checkers['run-faults']?.stats ?? {}

@@ -193,9 +193,9 @@ const findTitle = ({ run, verdict: { anomalies } }: ReportInput): string | undef
 }
 
 const describeValid = (findings: ReportInput): string => {
-  const { run, measures, events, verdict, faultCounts } = findings
+  const { run, measures, cluster, verdict, faultCounts } = findings
   const installed = faultCounts?.installed ?? 0
-  const changes = events.leaderChanges.length
+  const changes = cluster?.leaderChanges ?? 0
   const through = [
     ...(installed === 0 ? [] : [pluralize(installed, 'fault')]),
     ...(changes === 0 ? [] : [pluralize(changes, 'leader change')]),

@@ -5,6 +5,8 @@
 import type { History } from '../../checkers/core/history/history.ts'
 import { type Episode, type Json, readEpisodes, readObservations } from '../../checkers/shared/fault-events.ts'
 import { readSkippedEpisodes } from '../../checkers/shared/idle-episodes.ts'
+import type { ClusterNumbers } from '../archive/verdict.ts'
+import { omitUndefined } from '../defined.ts'
 import { readJepsenEpisodes } from './jepsen-faults.ts'
 import { readPowerLosses } from './power-losses.ts'
 import { formatSeconds, formatValue, pluralize, printableLine } from './text.ts'
@@ -84,10 +86,18 @@ const readJepsenFaults = (history: History, endNs: number): readonly FaultView[]
     return view.nodes.length > 0 ? view : { ...view, targets: 'unnamed nodes' }
   })
 
+export const countRunEvents = ({ faults, skipped, leaders, recoveryMs, ...events }: RunEvents): ClusterNumbers => ({
+  installed: faults.filter(({ installed }) => installed).length,
+  planned: faults.length + skipped.length,
+  ...(leaders.length > 0 && { leaderChanges: events.leaderChanges.length }),
+  ...(events.isLeaderInferred && { isLeaderInferred: true }),
+  ...omitUndefined({ recoveryMs }),
+})
+
 /** Formats the number of leader changes: `2 leader changes`, or `leader changes unknown`. */
-export const countLeaderChanges = ({ leaders, leaderChanges, isLeaderInferred }: RunEvents): string =>
-  leaders.length > 0
-    ? `${pluralize(leaderChanges.length, 'leader change')}${isLeaderInferred ? ' (inferred from the traffic)' : ''}`
+export const countLeaderChanges = ({ leaderChanges, isLeaderInferred }: ClusterNumbers): string =>
+  leaderChanges !== undefined
+    ? `${pluralize(leaderChanges, 'leader change')}${isLeaderInferred ? ' (inferred from the traffic)' : ''}`
     : 'leader changes unknown'
 
 /** Returns a sentence such as `leader changed r1 → r3 at 14.2 s, during partition #1 (r1)`. */

@@ -6,6 +6,7 @@ import { readCiRecord } from '../../../results/ci/record.ts'
 import { splitCommand } from '../../../results/command-line.ts'
 import { createTestFolder, writerIn } from '../../../results/testing/folders.ts'
 import { commandIn } from '../../testing/command.ts'
+import { makeReport } from '../serve/thread.ts'
 
 const env = { GITHUB_ACTIONS: '', GITHUB_STEP_SUMMARY: '' }
 const [machine, project] = [createTestFolder(), createTestFolder()]
@@ -16,7 +17,8 @@ const locateRun = (outcome: string): string =>
 
 beforeAll(async () => {
   const raft = { system: 'raft', backend: 'sim', nodes: 3, timeLimit: 2, seeds: [1] }
-  writerIn(machine)('gate.json', JSON.stringify({ again: 0, runs: [{ ...raft, options: { bug: 'RA4' } }] }))
+  const passing = { ...raft, faults: 'partition', nodes: 5, timeLimit: 10, rate: 20 }
+  writerIn(machine)('gate.json', JSON.stringify({ again: 0, runs: [{ ...raft, options: { bug: 'RA4' } }, passing] }))
   expect((await commandIn({ cwd: machine, env })('ci', 'gate.json', '--jobs', '1')).exitCode).toBe(1)
   renameSync(join(machine, 'results/runs/ci'), job)
 })
@@ -59,4 +61,18 @@ test('a new finding is found in the one job that has it, and not guessed among s
   expect(await show()).toBe(1)
   download('tuesday')
   expect(await show()).toBe(254)
+})
+
+test('the report of a passed run has the numbers of the job without its history, and reports no damage', async () => {
+  const run = locateRun('valid')
+  const page = JSON.parse(/id="data">(.*)<\/script>/.exec(await makeReport(join(job, run)))![1]!)
+  const { says } = readCiRecord(join(job, 'ci.json')).cases.find((one) => one.run === run)!
+  expect(page).toMatchObject({ lacksHistory: true, headline: { sentence: says } })
+  expect(page.figures).toContainEqual({ name: 'leader changes', text: /(\d+) leader change/.exec(says)![1] })
+  expect(page.notes.join()).toMatch(/keep no history/)
+  expect(page.notes.join()).not.toMatch(/cannot be read/)
+  const { stdout } = await commandIn({ cwd: job })('show', run)
+  const numbers = /faults? installed.*?(, \d+ leader change.*heal)/s
+  const readNumbers = (text: string) => numbers.exec(text.replaceAll(/\s+/g, ' '))![1]
+  expect(readNumbers(stdout)).toBe(readNumbers(read(`${run}/summary.txt`)))
 })

@@ -152,8 +152,9 @@ const describeRun = (run: RunRecord): string => {
 }
 
 const numberLines = (findings: ReportInput): readonly string[] => {
-  const { run, measures, events, verdict, faultCounts } = findings
-  const { faults, recoveryMs } = events
+  const { run, measures, events, verdict, faultCounts, cluster } = findings
+  const { faults } = events
+  const { recoveryMs, leaderChanges = 0 } = cluster ?? {}
   const { installed = 0, planned = 0 } = faultCounts ?? {}
   const isKnown = faultCounts !== undefined
   const names = countNames(faults.filter((fault) => fault.installed))
@@ -164,7 +165,7 @@ const numberLines = (findings: ReportInput): readonly string[] => {
       : isKnown
         ? ['no faults']
         : []),
-    ...(isKnown && (!testsApplication(run) || events.leaderChanges.length > 0) ? [countLeaderChanges(events)] : []),
+    ...(isKnown && cluster && (!testsApplication(run) || leaderChanges > 0) ? [countLeaderChanges(cluster)] : []),
     ...(recoveryMs === undefined || planned === 0
       ? []
       : [`recovered ${formatDuration(recoveryMs)} after the last heal`]),

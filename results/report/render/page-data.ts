@@ -111,10 +111,10 @@ const adviseOnMessages = (findings: ReportInput, folder: string | undefined): st
 }
 
 const figures = (findings: ReportInput, { timed }: History): readonly Fact[] => {
-  const { measures, events, faultCounts, lacksHistory } = findings
-  const { leaders, leaderChanges, recoveryMs } = events
+  const { measures, cluster, faultCounts, lacksHistory } = findings
+  const { leaderChanges, recoveryMs } = cluster ?? {}
   const { installed = 0, planned = 0 } = faultCounts ?? {}
-  const changes = leaders.length > 0 ? formatCount(leaderChanges.length) : 'unknown'
+  const changes = leaderChanges === undefined ? 'unknown' : formatCount(leaderChanges)
   const isCounted = !lacksHistory || measures.operations > 0
   return [
     ...(isCounted ? [{ name: 'operations', text: formatCount(measures.operations) }] : []),
@@ -126,7 +126,7 @@ const figures = (findings: ReportInput, { timed }: History): readonly Fact[] => 
             name: 'faults installed',
             text: planned === 0 ? 'none' : `${formatCount(installed)} of ${formatCount(planned)}`,
           },
-          { name: 'leader changes', text: changes },
+          ...(cluster === undefined ? [] : [{ name: 'leader changes', text: changes }]),
         ]),
     ...listPerformanceFigures(findings.verdict),
     ...(recoveryMs === undefined ? [] : [{ name: 'recovery', text: formatDuration(recoveryMs) }]),
