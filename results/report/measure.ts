@@ -3,10 +3,12 @@
  * only measure the timeout, and a failed one may have done no work.
  */
 
-import type { History } from '../../checkers/core/history/history.ts'
+import { type History, INVOKE, NEMESIS } from '../../checkers/core/history/history.ts'
 import { countOperations, measureOkPerSecond } from '../../checkers/run/stats.ts'
+import { isAnswered } from '../../checkers/shared/answered.ts'
 import { findQuantile } from '../../checkers/shared/quantiles.ts'
 import type { VerdictRecord } from '../run.ts'
+import { findLateLimit } from './late.ts'
 import { formatCount, formatDuration, printableLine } from './text.ts'
 
 export type HistoryMetrics = ReturnType<typeof sumUp>
@@ -38,6 +40,20 @@ export const measureHistory = (history: History): HistoryMetrics => {
     latency: latenciesMs.length > 0 ? quantiles(latenciesMs) : undefined,
   }))
   return sumUp(kinds, measureOkPerSecond(history) ?? 0, history.columns.time[history.length - 1] ?? 0)
+}
+
+/** Counts the late answers of a history (see `late.ts`). O(events). */
+export const countLateAnswers = (history: History, { kinds }: HistoryMetrics): number => {
+  if (!history.timed) return 0
+  const { type, process, f, partner, time } = history.columns
+  const mediansMs = new Map(kinds.map((kind) => [kind.f, kind.latency?.p50 ?? 0]))
+  const limits = history.fs.map((name) => findLateLimit(Math.round((mediansMs.get(name) ?? 0) * 1e6)))
+  let late = 0
+  for (let at = 0; at < history.length; at++) {
+    if (type[at] !== INVOKE || process[at] === NEMESIS || !isAnswered(history, at)) continue
+    if (time[partner[at]!]! - time[at]! > limits[f[at]!]!) late++
+  }
+  return late
 }
 
 /** Reads the same numbers from a verdict, for a run whose history is gone. */

@@ -10,6 +10,7 @@ import { expect, test } from 'vitest'
 import { type EventInput, History } from '../../checkers/core/history/history.ts'
 import { defineRules, withRules } from '../../checkers/core/rule.ts'
 import { successfulOperations } from '../../checkers/rules/situations.ts'
+import { availabilityChecker } from '../../checkers/run/availability.ts'
 import { createFaultEffectChecker } from '../../checkers/run/faults.ts'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { loadCatalog } from '../../harness/base/catalog.ts'
@@ -103,6 +104,23 @@ const compareTexts = (truth: Truth, run: RunRecord, verdict: VerdictRecord, hist
     expect(summarizeVerdict(run, verdict, history).says).toContain(` over ${toText(truth.calls.length)} operation`)
 }
 
+/** The console counts the answers for which the chart of availability dips, although it calls them answered. */
+const compareLateAnswers = (
+  { calls, kinds }: Truth,
+  run: RunRecord,
+  verdict: VerdictRecord,
+  history: History,
+): void => {
+  const lateNs = new Map(kinds.map(({ f, took }) => [f, Math.max(1e8, 10 * (pickRank(took, 0.5) ?? 0))]))
+  const late = calls
+    .filter(({ outcome, error }) => outcome === 'ok' || (outcome === 'fail' && error === undefined))
+    .filter(({ f, from, to }) => to - from > lateNs.get(f)!)
+  const limits = startLimits(DEFAULT_CHECK_LIMITS)
+  const { checkers } = judgeHistory('run', history, { availability: availabilityChecker }, limits)
+  const text = consoleReport({ run, verdict: { ...verdict, checkers }, history, folder })
+  expect(toNumber(/([\d,]+) late answer/.exec(text)?.[1] ?? '0')).toBe(late.length)
+}
+
 const compareJson = (truth: Truth, verdict: VerdictRecord, history: History): void => {
   const shown = computeRunStats(history)
   const stats = verdict.checkers.stats!.stats!
@@ -176,6 +194,7 @@ const compareAll = (run: RunRecord, generated: History, judge: (history: History
   compareTexts(truth, run, verdict, history)
   compareTexts(truth, run, verdict, History.from([]))
   compareJson(truth, verdict, history)
+  compareLateAnswers(truth, run, verdict, history)
   compareCharts(truth, pageData({ run, verdict, history }), history, zoom)
 }
 

@@ -21,7 +21,8 @@ import { describeExcuses } from '../excuses.ts'
 import { buildReportInput, describeSystem, hasFaultRecords, neverStarted, type ReportInput } from '../findings.ts'
 import { collectVerdictNotes } from '../first-screen.ts'
 import { formatPromise, headline, listFindingSummaries } from '../headline.ts'
-import { formatOutcomeRows, listPerformanceFigures, outcomeTableHeaders } from '../measure.ts'
+import { LATE_MEANS } from '../late.ts'
+import { countLateAnswers, formatOutcomeRows, listPerformanceFigures, outcomeTableHeaders } from '../measure.ts'
 import { MESSAGE_LOG } from '../message-lines.ts'
 import { listBrokenRules, listRuleTexts, ruleLabels } from '../rules.ts'
 import { countLeaderChanges, type FaultView } from '../run-events.ts'
@@ -91,7 +92,7 @@ export const consoleReport = (given: ConsoleReport): string => {
     shownProof === undefined ? [] : statementLines(history, shownProof),
     shownProof === undefined ? [] : contextLines(shownProof, hasFaultRecords(findings)),
     story === undefined ? [] : storyLines(story),
-    neverStarted(findings) ? [] : numberLines(findings),
+    neverStarted(findings) ? [] : numberLines(findings, history),
     errorLines(history),
     [
       // Skip the problem that the headline already shows.
@@ -151,7 +152,7 @@ const describeRun = (run: RunRecord): string => {
   return `${what}, ${pluralize(nodes, 'node')}${place ? ` ${place}` : ''}, seed ${seed}, begun ${begun}; ${broken}`
 }
 
-const numberLines = (findings: ReportInput): readonly string[] => {
+const numberLines = (findings: ReportInput, history: History): readonly string[] => {
   const { run, measures, events, verdict, faultCounts, cluster } = findings
   const { faults } = events
   const { recoveryMs, leaderChanges = 0 } = cluster ?? {}
@@ -174,7 +175,7 @@ const numberLines = (findings: ReportInput): readonly string[] => {
   return [
     ...(rows.length === 0 ? [] : textTable(outcomeTableHeaders, rows, { width: WIDTH })),
     ...(facts.length === 0 ? [] : indented(facts.join(', '), 2)),
-    ...availabilityTexts(verdict).flatMap((text) => indented(text, 2)),
+    ...availabilityTexts(findings, history).flatMap((text) => indented(text, 2)),
     ...listPerformanceFigures(verdict).flatMap(({ name, text }) => indented(`${name}: ${text}`, 2)),
   ]
 }
@@ -200,8 +201,8 @@ const errorLines = (history: History): readonly string[] => {
 }
 
 /** The share of operations that were answered, and the longest gap, before, during and after the faults. */
-const availabilityTexts = ({ checkers }: VerdictRecord): readonly string[] => {
-  const stats = checkers.availability?.stats ?? {}
+const availabilityTexts = ({ verdict, measures }: ReportInput, history: History): readonly string[] => {
+  const stats = verdict.checkers.availability?.stats ?? {}
   const hadFaults = ['during', 'after'].some((period) => stats[`answered.${period}`] !== undefined)
   const parts = Object.entries(periods).flatMap(([period, description]) => {
     const [ratio, gapMs] = [stats[`answered.${period}`], stats[`gapMs.${period}`]]
@@ -209,7 +210,9 @@ const availabilityTexts = ({ checkers }: VerdictRecord): readonly string[] => {
     const percent = `${Math.floor(ratio * 1000) / 10} %${hadFaults ? ` ${description}` : ''}`
     return [typeof gapMs === 'number' ? `${percent} (longest gap ${formatDuration(gapMs)})` : percent]
   })
-  return parts.length === 0 ? [] : [`answered ${parts.join(', ')}`]
+  if (parts.length === 0) return []
+  const late = countLateAnswers(history, measures)
+  return [`answered ${parts.join(', ')}`, ...(late > 0 ? [`${pluralize(late, 'late answer')}: ${LATE_MEANS}`] : [])]
 }
 
 const periods: Readonly<Record<string, string>> = {

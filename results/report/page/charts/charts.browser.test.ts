@@ -101,8 +101,8 @@ const pointAt = async (chart: string, atS: number, fromTop = 0.5): Promise<strin
 test.each([
   ['rate', 30.5, ['30 to 31 s', 'ok', '10', 'fail', '0', 'info', '0']],
   ['rate', 52.5, ['52 to 53 s', 'ok', '0', 'fail', '10', 'info', '0', 'partition #13 on replica-1, replica-2']],
-  ['availability', 52.5, ['52 to 53 s', 'answered', '0 %', 'partition #13 on replica-1, replica-2']],
-  ['availability', 75.5, ['75 to 76 s', 'answered', '100 %']],
+  ['availability', 52.5, ['52 to 53 s', 'on time', '0 %', 'partition #13 on replica-1, replica-2']],
+  ['availability', 75.5, ['75 to 76 s', 'on time', '100 %']],
   ['quantiles', 80.5, ['80 to 81 s', 'p50', '4.00 ms', 'p95', '9.00 s', 'p99', '9.00 s', 'max', '9.00 s']],
   ['quantiles', 52.5, expect.arrayContaining(['p50', 'no data'])],
   ['fate-plot', 30.25, ['30.0 to 30.5 s', 'ok', '5']],

@@ -4,6 +4,7 @@
  */
 import { NO_REASON_GIVEN } from '../../../../checkers/core/history/history.ts'
 import { findQuantile } from '../../../../checkers/shared/quantiles.ts'
+import { findLateLimit } from '../../late.ts'
 import { lowerBound, roundStep } from '../../numbers.ts'
 import { FAIL, NONE, OK, type OperationColumns, type Operations } from '../../operations/operations.ts'
 import type { Outcome } from '../elements.tsx'
@@ -81,9 +82,6 @@ export const computeThroughput = (shown: OperationsOfKind, window: Window): Seri
   return bins.series(counts.map((column) => column.map((n) => n / bins.stepS)))
 }
 
-/** An operation stalls if it takes this many times the median of its kind, and at least this long. */
-const STALL = { factor: 10, leastNs: 1e8 }
-
 const stallTimes = new WeakMap<OperationColumns, readonly number[]>()
 
 /** Returns, for each kind, after how many ns an operation stalls. O(n log n) for the first call. */
@@ -95,15 +93,15 @@ const findStallTimes = ({ columns, fs }: Operations): readonly number[] => {
   for (let place = 0; place < from.length; place++)
     if (outcome[place] === OK) latencies[f[place]!]!.push(to[place]! - from[place]!)
   const medians = latencies.map((some) => (some.length === 0 ? 0 : findQuantile(Float64Array.from(some).sort(), 0.5)))
-  const found = medians.map((median) => Math.max(STALL.leastNs, STALL.factor * median))
+  const found = medians.map(findLateLimit)
   stallTimes.set(columns, found)
   return found
 }
 
 /**
- * Returns the percentage of the operations open in a bin that were answered. As in the `availability` checker, answered
- * means ok, or fail without an error. One that stalls counts as unanswered until the bin of its answer, because clients
- * that wait for a dead cluster invoke nothing. Only a bin without an open operation is null. O(operations).
+ * Returns the percentage of the operations open in a bin that are on time (see `late.ts`). One with a late answer is
+ * not on time until the bin of that answer, because clients that wait for a dead cluster invoke nothing. Only a bin
+ * without an open operation is null. O(operations).
  */
 export const computeAvailability = (shown: OperationsOfKind, window: Window, operations: Operations): Series => {
   const bins = new Bins(window, shown.endNs)

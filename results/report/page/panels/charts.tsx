@@ -106,15 +106,17 @@ const OperationCharts = ({ operations, kinds, kind, ...context }: OperationChart
         {...context}
         id="availability"
         title="Availability"
-        says="the percentage of open operations that were answered: ok, or fail without an error."
-        names={['answered']}
+        says="the percentage of open operations that get an answer on time."
+        names={['on time']}
         format={formatPercentage}
         scale={{ range: [0, 105] }}
         marks={[0, 100, 50]}
         inputs={[shown]}
         data={(window) => computeAvailability(shown, window, operations)}
       >
-        <span class="quiet">An answer is ok, or a refusal without an error. A stalled operation has none yet.</span>
+        <span class="quiet">
+          An answer is ok, or a refusal without an error. The line dips while one is late or missing.
+        </span>
       </LineChart>
     </>
   )
