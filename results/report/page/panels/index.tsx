@@ -12,11 +12,10 @@ import { Faults } from './faults.tsx'
 import { Logs } from './logs.tsx'
 import { Messages } from './messages.tsx'
 import { Proofs } from './proofs.tsx'
+import { Rules } from './rules.tsx'
 import { Verdict } from './verdict.tsx'
 
 const hasHistory = ({ page }: RunData): boolean => !page.neverStarted && !page.lacksHistory
-
-const RULE_HEADS = ['result', 'rule', 'tested by', 'times', 'source']
 
 export const tabs: readonly Tab[] = [
   { id: 'verdict', title: 'Summary', Panel: Verdict },
@@ -36,12 +35,7 @@ export const tabs: readonly Tab[] = [
     ),
     shows: ({ page }) => !page.neverStarted,
   },
-  {
-    id: 'rules',
-    title: 'Rules',
-    Panel: ({ data }) => <Table id="rule-table" heads={RULE_HEADS} rows={data.page.rules} />,
-    shows: ({ page }) => page.rules.length > 0,
-  },
+  { id: 'rules', title: 'Rules', Panel: Rules, shows: ({ page }) => page.rules.length > 0 },
   { id: 'facts', title: 'Settings', Panel: Facts },
 ]
 

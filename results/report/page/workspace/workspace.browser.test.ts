@@ -211,10 +211,15 @@ test('at 400 px, a click scrolls to its details, the wheel scrolls the page, and
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(400)
 })
 
-test('the counts of the rules are in view', async () => {
+test('the counts of the rules are in view, and the broken rule comes first in its own colour', async () => {
   await open()
   await openTab(page, 'Rules')
-  await expectSeen('#rule-table tbody tr:first-child .column-times')
+  await expectSeen('#rule-table tbody tr:first-child .column-times', '#rule-table .column-source')
+  const results = await page
+    .locator('#rule-table .column-result')
+    .evaluateAll((cells) => cells.map((cell) => [cell.textContent, getComputedStyle(cell).color]))
+  expect(results[0]).toEqual(['broken', 'rgb(179, 38, 30)'])
+  expect(results).toContainEqual(['held', 'rgb(29, 34, 40)'])
 })
 
 test('a narrower window keeps the chosen chart, and shows the whole command', async () => {
