@@ -158,9 +158,9 @@ const compareCharts = (
   history: History,
   zoom: number,
 ): void => {
-  const { startNs, endNs, faults } = page.timeline
+  const { axis, endNs, faults } = page.timeline
   expect(faults.map(({ fromNs }) => fromNs)).toEqual(faultStarts)
-  expect(startNs).toBeLessThanOrEqual(Math.min(...faultStarts, calls[0]!.from))
+  expect(axis.from).toBeLessThanOrEqual(Math.min(...faultStarts, calls[0]!.from))
   expect(page.errors.reduce((sum, { count }) => sum + count, 0)).toBe(calls.filter(({ error }) => error).length)
   const operations = roundTripOperations(history)
   const shown = { columns: operations.columns, f: undefined, endNs }

@@ -12,9 +12,11 @@ import { Workspace } from './workspace/workspace.tsx'
 
 const page = JSON.parse(document.getElementById('data')!.textContent) as PageData
 document.title = `${page.headline.word} · ${page.title}`
-const { startNs, endNs, isTimed } = page.timeline
+const { axis, startNs, endNs, isTimed } = page.timeline
+// A cluster that took long to start or to stop would leave little room for the operations.
+const opening = 2 * (endNs - startNs) < axis.to - axis.from && endNs > startNs ? { from: startNs, to: endNs } : axis
 // Without timestamps, events are one unit apart.
-const view = new View({ from: startNs, to: endNs }, location.hash, isTimed ? undefined : 1)
+const view = new View(axis, location.hash, isTimed ? undefined : 1, opening)
 
 const Page = () => {
   const data = useRunData(page, view)

@@ -118,3 +118,16 @@ describe('a view', () => {
     expect(heard).toBe(1)
   })
 })
+
+test('a view opens at the operations after a slow start, and an earlier moment and the whole run have addresses', () => {
+  const [axis, opening] = [
+    { from: 0, to: 200e9 },
+    { from: 180e9, to: 200e9 },
+  ]
+  const openAt = (address: string) => new View(axis, address, undefined, opening)
+  const view = openAt('')
+  expect([view.state.window, view.address]).toEqual([opening, ''])
+  view.setWindow(view.whole)
+  expect(openAt(view.address).state.window).toEqual(axis)
+  expect(openAt('#at=50').state.window).toEqual({ from: 40e9, to: 60e9 })
+})

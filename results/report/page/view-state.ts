@@ -36,6 +36,8 @@ export class View {
   private current: ViewState
   /** The time range of the whole run. */
   readonly whole: Window
+  /** The window of an address that names none. */
+  private readonly opening: Window
   private readonly listeners = new Set<() => void>()
   private locate: Locate = () => undefined
   /** Whether the window still has to move to the selection, once that is located. */
@@ -46,9 +48,11 @@ export class View {
     { from, to }: Window,
     address = '',
     private readonly shortest = SHORTEST_NS,
+    opening?: Window,
   ) {
     this.whole = { from, to: Math.max(to, from + shortest) }
     this.current = { ...readAddress(''), window: this.whole, span: undefined, steps: 0 }
+    this.opening = this.fit(opening ?? this.whole)
     this.follow(address)
   }
 
@@ -126,13 +130,17 @@ export class View {
   follow(address: string): void {
     const { window, selection, ...rest } = readAddress(address)
     this.isSeeking = Object.keys(window).length === 0
-    this.set({ ...rest, ...this.seek(selection, this.fit({ ...this.whole, ...window })) })
+    this.set({
+      ...rest,
+      ...this.seek(selection, this.isSeeking ? this.opening : this.fit({ ...this.whole, ...window })),
+    })
   }
 
   /** The URL fragment for the current state. Empty for the default view. */
   get address(): string {
     const hasSelection = Object.keys(this.current.selection).length > 0
-    const needsWindow = hasSelection ? !this.isSeeking : !this.showsAll
+    const { from, to } = this.current.window
+    const needsWindow = hasSelection ? !this.isSeeking : from !== this.opening.from || to !== this.opening.to
     return writeAddress(needsWindow ? this.current : { ...this.current, window: {} })
   }
 

@@ -67,7 +67,7 @@ export const pageData = (given: PageInput) => {
     neverStarted: !hasStarted,
     lacksHistory: findings.lacksHistory,
     figures: hasStarted ? figures(findings, history) : [],
-    timeline: timelineData(history, findings, cuts),
+    timeline: timelineData(input, findings, cuts),
     /** Each node's clock offset over time. Undefined if no clock was sampled. */
     clocks: limitLines(clockOffsets(history, POINTS_MAX), 'clocks', cuts),
     /** The number of elements on each replica over time. Undefined if reads do not reveal it. */
@@ -133,11 +133,23 @@ const figures = (findings: ReportInput, { timed }: History): readonly Fact[] => 
   ]
 }
 
-const timelineData = (history: History, { run, verdict, ...findings }: ReportInput, cuts: Cuts) => {
+/** Returns the times of the first and the last line of each log, and of the messages. */
+const listEvidenceEnds = ({ logs = [], messages = [] }: Evidence): readonly number[] => {
+  const lastMessage = new TextDecoder().decode(messages.at(-1)?.bytes).trimEnd().split('\n').at(-1)!
+  const printed = logs.map(({ lines }) => lines.flatMap(({ at }) => at ?? []))
+  const ends = [messages[0]?.fromNs, Number.parseFloat(lastMessage) * 1e9]
+  return [...ends, ...printed.flatMap((times) => [times[0], times.at(-1)])].filter((ns): ns is number =>
+    Number.isFinite(ns),
+  )
+}
+
+const timelineData = ({ history, ...evidence }: PageInput, { run, verdict, ...findings }: ReportInput, cuts: Cuts) => {
   const { faults, skipped, leaders, leaderChanges, phases } = findings.events
   const { endNs } = findings.measures
   const operations = findings.lacksHistory ? 0 : findings.measures.operations
   const startNs = history.length === 0 ? 0 : history.columns.time[0]!
+  const evidenceEnds = history.timed ? listEvidenceEnds(evidence) : []
+  const firstNs = Math.min(startNs, ...evidenceEnds)
   const members = run?.members.map(({ name }) => printableLine(name, 40)) ?? []
   const others = [...faults.flatMap(({ nodes }) => nodes), ...leaders.flatMap((one) => one.leaders)]
   return {
@@ -153,11 +165,10 @@ const timelineData = (history: History, { run, verdict, ...findings }: ReportInp
      */
     isTimed: history.timed,
     endNs,
-    /**
-     * Where the time axis starts: at the first event, because a cluster may take minutes to start. It is 0 if the
-     * first event falls within the first 1 % of the run.
-     */
-    startNs: startNs < endNs / 100 ? 0 : startNs,
+    /** The time of the history's first event. A cluster may take minutes to start. */
+    startNs,
+    /** The time axis covers the history, the logs and the messages. It starts at 0 if that adds less than 1 %. */
+    axis: { from: firstNs < endNs / 100 ? 0 : firstNs, to: Math.max(endNs, ...evidenceEnds) },
     nodes: cuts.keep([...new Set([...members, ...others.toSorted()])], NODES_MAX, 'nodes', 'timeline'),
     /** The number of client threads, if known. After an info, a thread continues as a new process. */
     threads: run?.concurrency,

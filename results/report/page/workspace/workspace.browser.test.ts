@@ -36,7 +36,7 @@ const expectSeen = async (...selectors: readonly string[]): Promise<void> => {
 
 /** The times that the timeline shows, in seconds, as the frame on its overview of the run tells them. */
 const readWindow = async (): Promise<readonly [number, number]> => {
-  const [startS, endS] = [5.09, 24.83]
+  const [startS, endS] = [0, 24.99]
   const { left, width } = await page
     .locator('.minimap-window')
     .evaluate(({ style: { left, width } }) => ({ left, width }))
@@ -118,10 +118,10 @@ test('a click on a chart or on the axis of the timeline selects that moment', as
       await page.click('#fate-plot .u-over')
       return selectedS()
     }, pollOptions)
-    .toBeCloseTo(15, 0)
+    .toBeCloseTo(12.5, 0)
   await expectSeen('#logs :text("the selected moment")', '#messages :text("the selected moment")')
   await page.click('.timeline-frame canvas', { position: { x: 88, y: 10 } })
-  await expect.poll(selectedS, pollOptions).toBeCloseTo(5.2, 0)
+  await expect.poll(selectedS, pollOptions).toBeCloseTo(0.2, 0)
 })
 
 test('a reload, Back and Forward restore the selection, the zoom, the tab and the filters', async () => {
@@ -135,7 +135,7 @@ test('a reload, Back and Forward restore the selection, the zoom, the tab and th
   await page.click('#faults tbody button')
   await page.getByLabel('Zoom in').click()
   const zoomed = await readWindow()
-  await expect.poll(() => new URL(page.url()).hash, pollOptions).toMatch(/fault=partition\+%231&from=6\.9/)
+  await expect.poll(() => new URL(page.url()).hash, pollOptions).toMatch(/fault=partition\+%231&from=5\.6/)
   await page.reload()
   await expectSeen(...PARTITION, '#faults [aria-current=true]', '#availability')
   await expect.poll(readWindow, pollOptions).toEqual(zoomed)
@@ -144,7 +144,7 @@ test('a reload, Back and Forward restore the selection, the zoom, the tab and th
   await page.goBack()
   await page.reload()
   await expectSeen(...READ, '.story .wrong[aria-current=true]')
-  await expect.poll(async () => (await readWindow())[0], pollOptions).toBeLessThan(5.1)
+  await expect.poll(async () => (await readWindow())[0], pollOptions).toBeLessThan(0.1)
   await page.goForward()
   await page.goForward()
   await expectSeen(...PARTITION)
@@ -168,7 +168,7 @@ test('+ zooms around the selection, also while the focus is in the story', async
   await page.focus('.story .wrong')
   for (let times = 0; times < 3; times++) await page.keyboard.press('+')
   await page.getByLabel('Zoom in').click()
-  await expectWindowAround(8.774, 1.3)
+  await expectWindowAround(8.774, 1.6)
 })
 
 test('the filters offer the kinds of operations, and no fault', async () => {
@@ -220,6 +220,13 @@ test('the counts of the rules are in view, and the broken rule comes first in it
     .evaluateAll((cells) => cells.map((cell) => [cell.textContent, getComputedStyle(cell).color]))
   expect(results[0]).toEqual(['broken', 'rgb(179, 38, 30)'])
   expect(results).toContainEqual(['held', 'rgb(29, 34, 40)'])
+})
+
+test('the axis reaches the messages before the first event of the history, and after its last one', async () => {
+  await open({ address: '#at=0.5' })
+  await expectSeen('#fate-plot .chart-selection', '#messages :text("copy 50")')
+  await page.evaluate(`location.hash = 'at=24.88'`)
+  await expectSeen('#messages :text("copy 2488")', '#fate-plot .chart-selection')
 })
 
 test('a narrower window keeps the chosen chart, and shows the whole command', async () => {
