@@ -58,7 +58,8 @@ export const pageData = (given: PageInput) => {
   return {
     ...buildVerdictOverview(findings, () => selectLastLogLines(logs, cuts), folder),
     ...proofs,
-    story: buildStory(findings, history, input, 150),
+    // The console falls back on the proof's table. On the page, that table is in another tab.
+    story: buildStory(findings, history, input, 150, true),
     branches: branches && {
       says: printableLine(describeBranches(branches), 400),
       moments: cuts.keep(branches.moments, POINTS_MAX, 'moments', 'branches'),

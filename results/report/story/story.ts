@@ -56,12 +56,14 @@ const analyses = new WeakMap<FoundAnomaly, { readonly inputs: readonly unknown[]
 /**
  * Returns the story of the verdict's first anomaly, or undefined if it would only repeat the proof.
  * @param width about how many characters a message, a disk call or a log line may have
+ * @param mayRepeatProof whether a wrong row is reason enough to tell the story
  */
 export const buildStory = (
   input: ReportInput,
   history: History,
   evidence: Evidence,
   width: number,
+  mayRepeatProof = false,
 ): Story | undefined => {
   const [anomaly] = input.verdict.anomalies
   if (anomaly === undefined || !history.timed) return undefined
@@ -70,7 +72,9 @@ export const buildStory = (
     analyses.set(anomaly, { inputs, analysis: analyze(anomaly, input, history, evidence) })
   const { entries, omitted, cut, terms, isWorthTelling } = analyses.get(anomaly)!.analysis
   const shorten = (text: string, max = width): string => shortenAroundTerms(toPlainJson(text), terms, max)
-  return isWorthTelling ? { rows: toRows(entries, shorten), omitted, cut, terms } : undefined
+  const rows = toRows(entries, shorten)
+  const isTold = isWorthTelling || (mayRepeatProof && rows.some(({ kind }) => kind === 'wrong'))
+  return isTold ? { rows, omitted, cut, terms } : undefined
 }
 
 /** Finds the calls and the faults of a story. A run with few planned calls is told as a whole. */

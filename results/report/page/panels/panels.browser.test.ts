@@ -143,6 +143,7 @@ describe('the report of a non-linearizable Redis run', () => {
       expect.stringContaining('a read does not return a value that was overwritten'),
       'no level',
       'consistent-prefix, monotonic-reads, read-your-writes',
+      expect.stringContaining('stale-read'),
     ])
     await openTab(page, 'Proof')
     expect(await texts('.levels article h3')).toHaveLength(3)
@@ -156,6 +157,31 @@ describe('the report of a non-linearizable Redis run', () => {
     expect(states.length).toBeGreaterThan(3)
     expect(states.every((state) => state !== '')).toBe(true)
     expect(await texts('#partial tr.marked td:nth-last-child(3)')).toEqual(['✕ does not fit'])
+  })
+
+  test('puts the longest valid order right after its own proof', async () => {
+    const titles = await texts('#proof > article > h3')
+    expect(titles.length).toBeGreaterThan(3)
+    expect(titles.slice(0, 2)).toEqual(['stale-read', 'The longest valid order'])
+  })
+
+  test('tells a story with its wrong row, although the run has no logs and no messages', async () => {
+    await openTab(page, 'Summary')
+    expect(await isSeen(page.locator('.story .wrong:has-text("← wrong")'))).toBe(true)
+  })
+
+  test('has a legend whose shapes look like those of the drawing', async () => {
+    const readLook = (selector: string) =>
+      page
+        .locator(`#verdict ${selector}`)
+        .first()
+        .evaluate((shape) => [shape.tagName, getComputedStyle(shape).fill, getComputedStyle(shape).stroke])
+    expect(await readLook('.drawing-legend li:text-is("ok") svg > *')).toEqual(
+      await readLook('.drawing .bar-group:not(.contradicts) .bar.ok'),
+    )
+    expect(await readLook('.drawing-legend li:has-text("contradicts") svg > *')).toEqual(
+      await readLook('.drawing .cross'),
+    )
   })
 
   test('supports the keyboard: Enter on a bar selects its operation and + zooms a chart', async () => {

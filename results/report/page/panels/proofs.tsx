@@ -1,4 +1,5 @@
-/** Shows each proof in full, then the longest linearizable prefix and the consistency levels. */
+/** Shows each proof in full, and then the consistency levels. The longest valid order follows its own proof. */
+import { Fragment } from 'preact'
 import { FactList } from '../elements.tsx'
 import { PartialOrder } from '../proof/partial-order.tsx'
 import { DrawingWithLegend, ProofDetails, ProofView } from '../proof/proof-view.tsx'
@@ -9,6 +10,11 @@ export const Proofs = ({ data: { page }, view }: PanelProps) => {
   // The headline of a crash has the whole summary.
   const [first, ...others] = proofs.map((proof) =>
     page.headline.sentence.includes(proof.summary) ? { ...proof, summary: '' } : proof,
+  )
+  const order = partial === undefined ? null : <PartialOrder partial={partial} view={view} />
+  const owner = Math.max(
+    0,
+    proofs.findIndex(({ operations }) => operations.some(({ index }) => index === partial?.stuck.index)),
   )
   return (
     <>
@@ -27,10 +33,13 @@ export const Proofs = ({ data: { page }, view }: PanelProps) => {
           <ProofDetails proof={first!.drawing ? { ...first!, graph: undefined } : first!} view={view} />
         </article>
       )}
+      {owner === 0 ? order : null}
       {others.map((proof, at) => (
-        <ProofView key={at} proof={proof} view={view} />
+        <Fragment key={at}>
+          <ProofView proof={proof} view={view} />
+          {owner === at + 1 ? order : null}
+        </Fragment>
       ))}
-      {partial === undefined ? null : <PartialOrder partial={partial} view={view} />}
       {placement === undefined || placement.proofs.length === 0 ? null : (
         <article class="proof levels">
           <h3>Consistency levels</h3>

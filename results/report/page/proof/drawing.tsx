@@ -4,8 +4,10 @@
  * contradicts the others.
  */
 import './drawing.css'
+import type { VNode } from 'preact'
 import type { Drawing } from '../../drawing.ts'
 import { shorten } from '../canvas.ts'
+import { Legend, OUTCOMES } from '../elements.tsx'
 import { SelectLink } from '../selection.tsx'
 import type { View } from '../view-state.ts'
 import { curvedArrow, type Point } from './arrow-shape.ts'
@@ -107,6 +109,31 @@ export const ProofDrawing = ({ drawing, view }: DrawingProps) => {
   )
 }
 
+const Cross = ({ x, y }: Point): VNode => <path class="cross" d={`M${x} ${y}l10 10m0 -10l-10 10`} />
+
+/** Explains the shapes that a drawing has. They share their styles with the drawing. */
+export const DrawingLegend = ({ drawing: { bars, before } }: Pick<DrawingProps, 'drawing'>): VNode => {
+  const entry = (text: string, width: number, shape: VNode): readonly [VNode, string] => [
+    <svg class="sample" width={width} height={12} aria-hidden="true">
+      {shape}
+    </svg>,
+    text,
+  ]
+  return (
+    <Legend
+      class="legend drawing-legend"
+      entries={[
+        ...OUTCOMES.filter((outcome) => bars.some((bar) => bar.outcome === outcome)).map((outcome) =>
+          entry(outcome, 24, <rect class={`bar ${outcome}`} x={1} y={1} width={22} height={10} rx={3} />),
+        ),
+        ...(before.length === 0 ? [] : [['', '┈▸ ended before the other began'] as const]),
+        ...(bars.some((bar) => bar.contradicts) ? [entry('contradicts the others', 12, <Cross x={1} y={1} />)] : []),
+        ['', 'Time runs from left to right, not to scale.'],
+      ]}
+    />
+  )
+}
+
 /** Shortens a label so that it ends before the next label starts. The positions are in px. */
 const shortenBetween = (label: string, from: number, next: number): string =>
   shorten(label, Math.floor((next - from - 10) / CHARACTER))
@@ -150,7 +177,7 @@ const Bars = ({ drawing, view, layout }: DrawingProps & { readonly layout: Layou
           {shown}
         </text>
         <rect class={`bar ${outcome}`} x={x(bar.from)} y={top + 23} width={end - x(bar.from)} height={12} rx={3} />
-        {contradicts ? <path class="cross" d={`M${end + 4} ${top + 24}l10 10m0 -10l-10 10`} /> : null}
+        {contradicts ? <Cross x={end + 4} y={top + 24} /> : null}
       </SelectLink>
     )
   })

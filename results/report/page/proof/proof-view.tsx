@@ -1,9 +1,9 @@
 /** One proof: the checker's summary, the drawing, the graph of its cycle, its sessions, and its operations. */
 import './proof-view.css'
 import type { PageProof } from '../../page-proofs.ts'
-import { Legend, LineList, OUTCOMES, OutcomeIcon } from '../elements.tsx'
+import { LineList } from '../elements.tsx'
 import type { View } from '../view-state.ts'
-import { ProofDrawing } from './drawing.tsx'
+import { DrawingLegend, ProofDrawing } from './drawing.tsx'
 import { CycleGraph } from './graph.tsx'
 import { OperationsTable } from './operations-table.tsx'
 
@@ -37,17 +37,7 @@ export const DrawingWithLegend = ({ proof: { drawing }, view }: ProofProps) =>
       <div class="scroll">
         <ProofDrawing drawing={drawing} view={view} />
       </div>
-      <Legend
-        class="legend drawing-legend"
-        entries={[
-          ...OUTCOMES.filter((outcome) => drawing.bars.some((bar) => bar.outcome === outcome)).map(
-            (outcome) => [<OutcomeIcon outcome={outcome} />, outcome] as const,
-          ),
-          ...(drawing.before.length === 0 ? [] : [['', '┈▸ ended before the other began'] as const]),
-          ...(drawing.bars.some((bar) => bar.contradicts) ? [['', '✕ contradicts the others'] as const] : []),
-          ['', 'Time runs from left to right, not to scale.'],
-        ]}
-      />
+      <DrawingLegend drawing={drawing} />
     </>
   )
 
