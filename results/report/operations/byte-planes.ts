@@ -30,16 +30,20 @@ export const packColumns = (columns: OperationColumns, length: number): Uint8Arr
 
 /** Unpacks `length` values into each column, starting at row `first`. */
 export const unpackColumns = (packed: Uint8Array, columns: OperationColumns, first: number, length: number): void => {
+  // The inner loops are several times faster if they only ever see one type of array.
+  const numbers = new Float64Array(length)
   let start = 0
   for (const column of Object.values(columns)) {
     const end = start + length * column.BYTES_PER_ELEMENT
-    for (let place = 0; place < length; place++) {
-      let at = end - length + place
-      // The highest byte has the sign.
-      let number = (packed[at]! << 24) >> 24
-      for (at -= length; at >= start; at -= length) number = number * 256 + packed[at]!
-      column[first + place] = number
-    }
+    // The highest byte has the sign.
+    numbers.set(new Int8Array(packed.buffer, packed.byteOffset + end - length, length))
+    for (let plane = column.BYTES_PER_ELEMENT - 2; plane >= 0; plane--)
+      appendBytes(numbers, packed.subarray(start + plane * length))
+    column.set(numbers, first)
     start = end
   }
+}
+
+const appendBytes = (numbers: Float64Array, bytes: Uint8Array): void => {
+  for (let place = 0; place < numbers.length; place++) numbers[place] = numbers[place]! * 256 + bytes[place]!
 }

@@ -27,6 +27,32 @@ export const onResizeOrThemeChange = (element: Element, draw: () => void): (() =
   }
 }
 
+interface Size {
+  readonly width: number
+  readonly height: number
+}
+
+/** A picture that is slow to draw, and is kept until its size or one of its inputs changes. */
+export class Layer {
+  private readonly canvas: HTMLCanvasElement = document.createElement('canvas')
+  private inputs: readonly unknown[] = []
+
+  /** `draw` has to cover the whole picture. */
+  get(
+    { width, height }: Size,
+    inputs: readonly unknown[],
+    draw: (layer: CanvasRenderingContext2D) => void,
+  ): HTMLCanvasElement {
+    const { canvas } = this
+    const wanted = [width, height, ...inputs]
+    if (wanted.every((input, at) => input === this.inputs[at])) return canvas
+    if (canvas.width !== width || canvas.height !== height) Object.assign(canvas, { width, height })
+    this.inputs = wanted
+    draw(canvas.getContext('2d')!)
+    return canvas
+  }
+}
+
 /** Adds an outcome's shape to the path: a disc for ok, a cross for fail (to be stroked), a triangle for info. */
 export const addShape = (path: CanvasPath, outcome: Outcome, x: number, y: number, size: number): void => {
   const r = 3 * size

@@ -7,6 +7,7 @@ import { setChecker } from '../../../../checkers/data-types/set/index.ts'
 import { makeVerdictRecord } from '../../../../harness/judge/record.ts'
 import { htmlReport } from '../../render/html.ts'
 import { setUpReportBrowser } from '../../testing/browser.ts'
+import { pollOptions } from '../../testing/chromium.ts'
 
 const open = setUpReportBrowser()
 let page: Page
@@ -119,6 +120,26 @@ test('the latency chart names the operation under the pointer, until the pointer
     .toEqual(['invoked at 80.000 s', `#${slow.index} read: ok`, '9.00 s'])
   await page.mouse.move(0, 0)
   await expect.poll(() => page.getByRole('tooltip').count()).toBe(0)
+})
+
+test('the latency chart draws each outcome in its colour, at its time and its latency', async () => {
+  await page.locator('#latency').scrollIntoViewIfNeeded()
+  // Returns the colours in a column of the plot, from the top down to a part of its height.
+  const readColours = (atS: number, part: number) =>
+    page.evaluate<string[]>(`{
+      const [canvas, over] = ['canvas', '.u-over'].map((name) => document.querySelector('#latency ' + name))
+      const { offsetLeft, offsetTop, offsetWidth, offsetHeight } = over
+      const copy = new OffscreenCanvas(canvas.width, canvas.height).getContext('2d')
+      copy.drawImage(canvas, 0, 0)
+      const { data } = copy.getImageData(offsetLeft + offsetWidth * ${atS / 100}, offsetTop, 1, offsetHeight * ${part})
+      Array.from({ length: data.length / 4 }, (_, y) => data.subarray(4 * y, 4 * y + 4).join())
+    }`)
+  const [ok, fail] = ['47,111,178,255', '176,53,122,255']
+  await expect.poll(() => readColours(80, 0.15), pollOptions).toContain(ok)
+  expect(await readColours(70, 0.5)).not.toContain(ok)
+  expect(await readColours(70, 1)).toContain(ok)
+  expect(await readColours(50, 1)).toContain(fail)
+  expect(await readColours(50, 1)).not.toContain(ok)
 })
 
 interface Label extends Record<'left' | 'right' | 'top' | 'bottom', number> {

@@ -4,10 +4,10 @@
  */
 import { useMemo } from 'preact/hooks'
 import type uPlot from 'uplot'
-import type { Operations } from '../../operations/operations.ts'
+import { FAIL, INFO, OK, OPEN, type Operations } from '../../operations/operations.ts'
 import { formatCount, formatDuration, formatSeconds } from '../../text.ts'
-import { addShape, readThemeColour } from '../canvas.ts'
 import { Legend, OUTCOMES, type Outcome, OutcomeIcon } from '../elements.tsx'
+import { createPointPainter } from './latency-points.ts'
 import { buildTimeChartOptions, type ChartOptions } from './plot.ts'
 import type { Reading } from './readout.tsx'
 import { FASTEST_MS, findRowsInWindow, latencyMs, matchesKind, type OperationsOfKind, outcomeOf } from './series.ts'
@@ -47,7 +47,7 @@ export const LatencyChart = ({ shown, range, kinds, ...context }: LatencyProps) 
     return {
       ...common,
       series: [{}, { stroke: 'transparent', points: { show: false } }],
-      hooks: { draw: [(plot) => drawPoints(plot, shown)] },
+      hooks: { draw: [createPointPainter(shown)] },
     }
   }
   const totals = useMemo(() => countOutcomes(shown), [shown])
@@ -104,50 +104,8 @@ const readNearestPoint = (plot: uPlot, shown: OperationsOfKind, kinds: readonly 
 }
 
 const countOutcomes = (shown: OperationsOfKind): Record<Outcome, number> => {
-  const totals = { ok: 0, fail: 0, info: 0 }
-  const { columns } = shown
-  for (let place = 0; place < columns.from.length; place++)
-    if (matchesKind(shown, place)) totals[outcomeOf(columns, place)]++
-  return totals
-}
-
-const drawPoints = (plot: uPlot, shown: OperationsOfKind): void => {
-  // The chart is empty until it comes into view.
-  if (plot.data[0].length === 0) return
-  const { ctx: canvas, bbox } = plot
-  canvas.save()
-  canvas.beginPath()
-  canvas.rect(bbox.left, bbox.top, bbox.width, bbox.height)
-  canvas.clip()
-  // Draw fails and infos after oks, so that these rare outcomes appear on top.
-  for (const outcome of OUTCOMES) {
-    canvas.fillStyle = canvas.strokeStyle = readThemeColour(outcome)
-    canvas.lineWidth = 1.4 * devicePixelRatio
-    canvas.beginPath()
-    addPoints(plot, shown, outcome)
-    if (outcome === 'fail') canvas.stroke()
-    else canvas.fill()
-  }
-  canvas.restore()
-}
-
-const addPoints = (plot: uPlot, shown: OperationsOfKind, outcome: Outcome): void => {
-  const { columns, endNs } = shown
-  const { left, top, width, height } = plot.bbox
-  const { min = 0, max = 1 } = plot.scales.x!
-  const { min: low = 1, max: high = 10 } = plot.scales.y!
-  const scale = width / (max - min)
-  const steepness = height / Math.log(high / low)
-  const [across, down] = [Math.max(0, Math.ceil(width)) + 1, Math.max(0, Math.ceil(height)) + 1]
-  const taken = new Uint8Array(across * down)
-  const [start, end] = findRowsInWindow(columns, { from: min * 1e9, to: max * 1e9 })
-  for (let place = start; place < end; place++) {
-    if (outcomeOf(columns, place) !== outcome || !matchesKind(shown, place)) continue
-    const x = (columns.from[place]! / 1e9 - min) * scale
-    const y = height - Math.log(latencyMs(columns, place, endNs) / low) * steepness
-    const cell = Math.round(y) * across + Math.round(x)
-    if (taken[cell] === 1) continue
-    taken[cell] = 1
-    addShape(plot.ctx, outcome, left + x, top + y, devicePixelRatio)
-  }
+  const totals = new Uint32Array(OPEN + 1)
+  const { outcome } = shown.columns
+  for (let place = 0; place < outcome.length; place++) if (matchesKind(shown, place)) totals[outcome[place]!]!++
+  return { ok: totals[OK]!, fail: totals[FAIL]!, info: totals[INFO]! + totals[OPEN]! }
 }

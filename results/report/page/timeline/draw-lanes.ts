@@ -43,7 +43,7 @@ export const drawLanes = (pen: DrawingContext): void => {
   }
   for (const { lane, top } of visibleRows(pen)) {
     const [first, end] = scene.index.within(lane, window.from, window.to)
-    if (end - first > (width - GUTTER) * DENSE) addColumns(pen, shapes, lane, top, first)
+    if (end - first > (width - GUTTER) * DENSE) drawColumns(pen, lane, top, first)
     else for (let at = first; at < end; at++) addBar(pen, shapes, at, top)
   }
   drawShapes(pen, shapes)
@@ -102,10 +102,12 @@ const addBar = (pen: DrawingContext, { full, hollow, marks, labels }: Shapes, at
   labels.push({ text, x: from + start, y: middle, colour })
 }
 
-/** Draws a dense lane. Adjacent columns of equal height are merged into one rectangle. */
-const addColumns = (
-  { scene: { index }, geometry }: DrawingContext,
-  { full, marks }: Shapes,
+/**
+ * Draws a dense lane. Adjacent columns of equal height are merged into one rectangle. A canvas fills thousands of
+ * single rectangles much faster than one path that has them all.
+ */
+const drawColumns = (
+  { canvas, scene: { index }, geometry, palette }: DrawingContext,
   lane: number,
   top: number,
   first: number,
@@ -115,9 +117,11 @@ const addColumns = (
   let at = first
   let start = GUTTER
   let level = 0
+  const [fails, infos]: [number[], number[]] = [[], []]
+  canvas.fillStyle = palette.ok
   const endColumns = (x: number) => {
     const height = (laneHeight * 0.64 * level) / LEVELS
-    if (level > 0) full.rect(start, top + (laneHeight - height) / 2, x - start, height)
+    if (level > 0) canvas.fillRect(start, top + (laneHeight - height) / 2, x - start, height)
     start = x
   }
   for (let x = GUTTER; x < width; x++) {
@@ -128,9 +132,13 @@ const addColumns = (
       endColumns(x)
       level = now
     }
-    if (index.fails[next] !== index.fails[at]) marks.fail.rect(x, top + 1, 1, laneHeight * 0.24)
-    if (index.infos[next] !== index.infos[at]) marks.info.rect(x, top + laneHeight * 0.74, 1, laneHeight * 0.26)
+    if (index.fails[next] !== index.fails[at]) fails.push(x)
+    if (index.infos[next] !== index.infos[at]) infos.push(x)
     at = next
   }
   endColumns(width)
+  canvas.fillStyle = palette.fail
+  for (const x of fails) canvas.fillRect(x, top, 2, laneHeight * 0.24 + 1)
+  canvas.fillStyle = palette.info
+  for (const x of infos) canvas.fillRect(x, top + laneHeight * 0.74, 1, laneHeight * 0.26)
 }

@@ -20,15 +20,20 @@ import {
 
 const TICK_ROOM = 110
 
-/** `hovered` is an operation's row, or NONE. */
-export const drawTimeline = (pen: DrawingContext, state: ViewState, hovered: number): void => {
-  const { canvas, scene, geometry, palette } = pen
-  const selected = findPlace(scene.operations, state.selection)
+/** Draws the part of a frame that does not depend on the selection or the pointer. It takes most of the time. */
+export const drawOperations = (pen: DrawingContext): void => {
+  const { canvas, geometry, palette } = pen
   canvas.fillStyle = palette.page
   canvas.fillRect(0, 0, geometry.width, geometry.height)
   drawClipped(pen, GUTTER, 0, () => drawBackground(pen))
+  drawClipped(pen, GUTTER, geometry.lanesTop, () => drawLanes(pen))
+}
+
+/** Draws the rest of a frame over `drawOperations`. `hovered` is an operation's row, or NONE. */
+export const drawMarks = (pen: DrawingContext, state: ViewState, hovered: number): void => {
+  const { scene, geometry, palette } = pen
+  const selected = findPlace(scene.operations, state.selection)
   drawClipped(pen, GUTTER, geometry.lanesTop, () => {
-    drawLanes(pen)
     for (const place of scene.violations) drawBox(pen, palette.bad, place, true)
     if (hovered !== NONE) drawBox(pen, palette.quiet, hovered, false)
     if (selected !== NONE) drawSelected(pen, selected)

@@ -62,7 +62,9 @@ const queryTest = (operations: Operations, query: string, texts: Uint8Array): Te
 
 /** Returns the history's first `limit` distinct keys as text. O(operations). */
 export const listDistinctKeys = (operations: Operations, limit: number): readonly string[] => {
-  const cells = new Set(operations.columns.key)
-  cells.delete(NOTHING)
-  return [...cells].slice(0, limit).map((cell) => operations.text(cell))
+  const { key } = operations.columns
+  const cells = new Set<number>()
+  for (let place = 0; place < key.length && cells.size < limit; place++)
+    if (key[place] !== NOTHING) cells.add(key[place]!)
+  return [...cells].map((cell) => operations.text(cell))
 }

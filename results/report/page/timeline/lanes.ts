@@ -52,9 +52,11 @@ export const assignLanes = (operations: Operations, threads: number | undefined,
     if (outcome[place] === INFO) free.add(lane)
   }
   const order = [...processes.keys()].sort((a, b) => processes[a]![0]! - processes[b]![0]!)
-  const rank = new Map(order.map((lane, at) => [lane, at]))
+  const rank = new Int32Array(order.length)
+  for (const [at, lane] of order.entries()) rank[lane] = at
+  for (let place = 0; place < length; place++) laneOf[place] = rank[laneOf[place]!]!
   return {
-    laneOf: laneOf.map((lane) => rank.get(lane)!),
+    laneOf,
     processes: order.map((lane) => processes[lane]!),
     until,
   }

@@ -3,10 +3,10 @@
  * redraws when the view changes, at most once per frame, without re-rendering the rest of the page.
  */
 import { NONE } from '../../operations/operations.ts'
-import { onResizeOrThemeChange, palette } from '../canvas.ts'
+import { Layer, onResizeOrThemeChange, palette } from '../canvas.ts'
 import { findPlace } from '../selection.tsx'
 import type { Selection, View, Window } from '../view-state.ts'
-import { drawTimeline } from './draw.ts'
+import { drawMarks, drawOperations } from './draw.ts'
 import { computeGeometry, computeHeights, type Geometry, GUTTER, rowTop, xToTime } from './geometry.ts'
 import { findItemAt, findSelectionAt, type Hit } from './hit.ts'
 import type { Scene } from './scene.ts'
@@ -23,6 +23,7 @@ export interface TimelineCanvasHost {
 
 export class TimelineCanvas {
   private readonly canvas: CanvasRenderingContext2D
+  private readonly operations = new Layer()
   private readonly listeners = new AbortController()
   private readonly leave: readonly (() => void)[]
   private scene: Scene | undefined
@@ -112,9 +113,17 @@ export class TimelineCanvas {
       canvas[side] = pixels
       canvas.style.setProperty(side, `${geometry[side]}px`)
     }
-    this.canvas.setTransform(scale, 0, 0, scale, 0, 0)
+    if (canvas.width === 0 || canvas.height === 0) return
     const pen = { canvas: this.canvas, scene, geometry, palette: this.colours }
-    drawTimeline(pen, view.state, this.hovered)
+    const inputs = [scene, this.colours, geometry.window.from, geometry.window.to, geometry.scroll, scale]
+    const picture = this.operations.get(canvas, inputs, (layer) => {
+      layer.setTransform(scale, 0, 0, scale, 0, 0)
+      drawOperations({ ...pen, canvas: layer })
+    })
+    this.canvas.resetTransform()
+    this.canvas.drawImage(picture, 0, 0)
+    this.canvas.setTransform(scale, 0, 0, scale, 0, 0)
+    drawMarks(pen, view.state, this.hovered)
   }
 
   /** Zooms with Ctrl or Cmd, which a pinch also sends, and pans sideways. The plain wheel is left to scroll. */

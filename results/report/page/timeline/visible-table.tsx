@@ -1,16 +1,20 @@
 /** The operations in the window as a table, for people who cannot see the picture or want to copy from it. */
+import { useState } from 'preact/hooks'
 import type { OperationView } from '../../proof.ts'
-import { formatSeconds, pluralize, printableLine } from '../../text.ts'
+import { formatCount, formatSeconds, pluralize, printableLine } from '../../text.ts'
 import { OperationsTable } from '../proof/operations-table.tsx'
 import type { PanelProps } from '../run-data.ts'
 import { useSettledWindow } from '../view-state.ts'
 import { formatEncodedTransaction } from './describe.ts'
 import type { Scene } from './scene.ts'
 
-const ROWS_MAX = 100
+/** The first rows fill the tab. A browser needs over 100 ms to lay out and paint a hundred. */
+const ROWS_STEP = 25
 
 export const VisibleTable = ({ data: { scene }, view }: PanelProps) => {
   const window = useSettledWindow(view)
+  const [listed, setListed] = useState({ window, rows: ROWS_STEP })
+  const rows = listed.window === window ? listed.rows : ROWS_STEP
   if (scene === undefined) return null
   const lanes = scene.rows.map(({ lane }) => scene.index.within(lane, window.from, window.to))
   const total = lanes.reduce((sum, [first, end]) => sum + end - first, 0)
@@ -20,10 +24,15 @@ export const VisibleTable = ({ data: { scene }, view }: PanelProps) => {
   return (
     <div class="visible-operations">
       <h2>{`The ${pluralize(total, 'operation')} of the timeline ${range}`}</h2>
-      {total > ROWS_MAX ? (
-        <p class="quiet">{`Only the first ${ROWS_MAX} are listed; zoom in or filter to see others.`}</p>
+      <OperationsTable operations={firstOperations(scene, lanes, rows)} digits={6} view={view} keepsWindow />
+      {total > rows ? (
+        <p class="quiet">
+          {`Only the first ${formatCount(rows)} are listed; zoom in or filter to see others. `}
+          <button type="button" onClick={() => setListed({ window, rows: rows + ROWS_STEP })}>
+            List more
+          </button>
+        </p>
       ) : null}
-      <OperationsTable operations={firstOperations(scene, lanes)} digits={6} view={view} keepsWindow />
     </div>
   )
 }
@@ -35,11 +44,12 @@ export const VisibleTable = ({ data: { scene }, view }: PanelProps) => {
 const firstOperations = (
   { index, operations, timeline }: Scene,
   lanes: readonly (readonly [first: number, end: number])[],
+  count: number,
 ): readonly OperationView[] =>
   lanes
-    .flatMap(([first, end]) => [...index.places.subarray(first, Math.min(end, first + ROWS_MAX))])
+    .flatMap(([first, end]) => [...index.places.subarray(first, Math.min(end, first + count))])
     .sort((a, b) => a - b)
-    .slice(0, ROWS_MAX)
+    .slice(0, count)
     .map((place) => {
       const { from, to, input, output, f, key, node, error, ...facts } = operations.facts(place)
       const answer = output === '' || output === input ? '' : ` → ${printableLine(output, 80)}`

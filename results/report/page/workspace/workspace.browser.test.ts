@@ -229,6 +229,15 @@ test('the axis reaches the messages before the first event of the history, and a
   await expectSeen('#messages :text("copy 2488")', '#fate-plot .chart-selection')
 })
 
+test('the tab Operations lists more operations on request', async () => {
+  await open({ address: '#tab=operations' })
+  const countRows = () => page.locator('.visible-operations tbody tr').count()
+  expect(await countRows()).toBe(25)
+  await page.getByRole('button', { name: 'List more' }).click()
+  await expect.poll(countRows, pollOptions).toBe(50)
+  expect(await page.innerText('.visible-operations p')).toContain('Only the first 50 are listed')
+})
+
 test('a narrower window keeps the chosen chart, and shows the whole command', async () => {
   await open()
   await page.selectOption('select[name=chart]', 'availability')
