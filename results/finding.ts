@@ -114,7 +114,9 @@ const isPartOfFinding = (path: string): boolean =>
 export const listFindings = (root: string): readonly string[] =>
   (existsSync(root) ? ['.', ...listSubfolders(root)] : [])
     .flatMap((system) => readdirSync(join(root, system)).map((name) => join(root, system, name)))
-    .filter((path) => existsSync(locatePlan(path)) && (path === join(root, findingFiles.plan) || !isPartOfFinding(path)))
+    .filter(
+      (path) => existsSync(locatePlan(path)) && (path === join(root, findingFiles.plan) || !isPartOfFinding(path)),
+    )
     .filter((path) => basename(path) !== findingFiles.correct)
     .toSorted()
 
