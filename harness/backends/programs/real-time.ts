@@ -25,6 +25,8 @@ import { createLayers, NOT_FOUND } from './layers.ts'
 
 /** How long to wait for remaining output after a process has exited. */
 const DRAIN_MS = 500
+/** Longer than a shell's message about any path. */
+const MAX_MESSAGE_LENGTH = 8192
 
 export const realTimeProgramEnvironment = (program: ProgramRun): Environment => {
   const clock = realClock()
@@ -84,13 +86,15 @@ class RealTimeHost implements ProgramHost {
     // Ignore write errors. They mean that the process has exited, which the 'close' handler reports.
     child.stdin.on('error', () => {})
     child.stdout.setEncoding('utf8').on('data', listener.onOutput)
-    child.stderr
-      .setEncoding('utf8')
-      .on('data', (text: string) =>
-        NOT_FOUND.test(text)
-          ? listener.onStartFailure(explainMissingCommand(this.argv[0]!))
-          : listener.onErrorOutput(text),
-      )
+    // A shell writes its message in several parts.
+    let firstErrors = ''
+    child.stderr.setEncoding('utf8').on('data', (text: string) => {
+      if (!firstErrors.includes('\n')) {
+        firstErrors = (firstErrors + text).slice(0, MAX_MESSAGE_LENGTH)
+        if (NOT_FOUND.test(firstErrors)) return listener.onStartFailure(explainMissingCommand(this.argv[0]!))
+      }
+      listener.onErrorOutput(text)
+    })
     child.on('error', ({ code, message }: NodeJS.ErrnoException) =>
       listener.onStartFailure(code === 'ENOENT' ? explainMissingCommand(this.argv[0]!) : message),
     )
