@@ -56,6 +56,15 @@ describe('a hunt', () => {
     expect(messages).toMatch(/^[\d.]+ n\d : disk synced$/m)
   })
 
+  test('keeps another finding of the same seeded bug beside the first one', async () => {
+    const hunt = 'hunt raft --option bug=RA4 --jobs 1 --shrink-runs 0 --keep several --json --seed'.split(' ')
+    const saved = []
+    for (const seed of ['1', '2']) saved.push(JSON.parse((await schism(...hunt, seed)).stdout).finding)
+    expect(saved).toEqual([join(folder, 'several/raft/RA4'), expect.stringMatching(/several.raft.[\w-]+\.json$/)])
+    const seeds = [join(saved[0], 'plan.json'), saved[1]].map((file) => JSON.parse(readFileSync(file, 'utf8')).seed)
+    expect(seeds[0]).not.toBe(seeds[1])
+  })
+
   test('has the same coverage with two processes as with one', async () => {
     const hunt = async (jobs: string) => {
       const asked = ['--seeds', '1..12', '--time-limit', '1', '--all', '--json', '--jobs', jobs]

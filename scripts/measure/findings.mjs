@@ -39,6 +39,8 @@ const elapsedSeconds = ({ tookMs }) => Math.round(tookMs / 100) / 10
 
 const huntBug = async (system, bug) => {
   const folder = join(findings, system, bug)
+  // A hunt would put its finding beside an earlier one.
+  rmSync(join(folder, 'plan.json'), { force: true })
   const options = ['budget', 'shrink', 'shrink-runs', 'jobs'].flatMap((name) =>
     values[name] === undefined ? [] : [`--${name}`, values[name]],
   )

@@ -1,6 +1,6 @@
 /** Stores a minimized run as a finding: a file from which it can be checked. */
 
-import { cpSync, existsSync, mkdirSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { basename, dirname, isAbsolute, join } from 'node:path'
 import { omitUndefined } from '../../../results/defined.ts'
@@ -86,7 +86,7 @@ export const storeFinding = async (
   writeAtomically(folder, findingFiles.hunt, `${JSON.stringify(record, null, 2)}\n`)
   const finding = { run, verdict, folder, report, plan, record }
   if (findings === undefined) return finding
-  const savedTo = findings.endsWith('.json') ? findings : join(findings, plan.system, nameFinding(plan))
+  const savedTo = findings.endsWith('.json') ? findings : locateFinding(join(findings, plan.system), plan)
   if (savedTo.endsWith('.json')) writeFinding(plan, savedTo)
   else copyFinding(finding, savedTo)
   return { ...finding, savedTo }
@@ -142,9 +142,17 @@ export const makeFinding = (
 /** Whether the finding is from a build with a seeded bug, and not from a correct build that was fixed later. */
 export const hasSeededBug = ({ options }: FindingPlan): boolean => options.bug !== undefined && options.bug !== 'none'
 
-/** The folder of a seeded bug, or else a file such as `each-order-is-charged-once-3fa2.json`. */
+/** A seeded bug has a folder, which belongs to the first of its findings. */
+const locateFinding = (folder: string, plan: FindingPlan): string => {
+  const file = join(folder, nameFinding(plan))
+  if (!hasSeededBug(plan)) return file
+  const own = join(folder, plan.options.bug!)
+  const stored = join(own, findingFiles.plan)
+  return existsSync(stored) && readFileSync(stored, 'utf8') !== formatPlan(plan) ? file : own
+}
+
+/** @example 'each-order-is-charged-once-3fa2.json' */
 const nameFinding = (plan: FindingPlan): string => {
-  if (hasSeededBug(plan)) return plan.options.bug!
   const { checker, anomaly } = plan.violates
   const rule = checker.startsWith(INVARIANT_PREFIX)
     ? checker.slice(INVARIANT_PREFIX.length)
