@@ -47,9 +47,13 @@ const machine: Machine = {
   // The machine's clock counts instructions, 2 ns each. So a busy host cannot make a timeout expire.
   hardware: '-machine q35 -cpu Nehalem -icount shift=1',
   prepare: async (job) => {
-    const request = toyRequest({ systemName, system, progress: console.error })
+    const needs = system.upgrades === undefined ? {} : { version: ['versions' as const] }
+    const request = toyRequest({ systemName, system, needs, progress: console.error })
     const { all = [] } = await prepareImages(openEngine(), request, system.members(system.sizes.default))
-    await writeImageDisk(job, [baseImage, ...new Set(all.map(({ name }) => name))])
+    // The name of a built image follows from its base, and other versions have other bases.
+    const bases = await openEngine().listImages({ filters: { reference: [baseImage.replace(/:.*/, '')] } })
+    const names = bases.flatMap(({ RepoTags = [] }) => RepoTags)
+    await writeImageDisk(job, [...names, ...new Set(all.map(({ name }) => name))])
   },
   setUp: START_ENGINE,
 }

@@ -1,6 +1,7 @@
 /** The faults of containers on cgroup v2, in QEMU. CI's machine has cgroup v1. */
 import { defineMachinePart } from '../emulator/part.ts'
 import type { Part } from '../part.ts'
+import { FAULT_GROUPS } from './groups.ts'
 
 export const cgroupV2: Part = defineMachinePart('cgroup-v2', {
   // A start of the machine takes minutes, so the tests of limits and of the OOM killer share this one.
@@ -12,5 +13,7 @@ export const cgroupV2: Part = defineMachinePart('cgroup-v2', {
     '-t',
     '^(?!doctor misses|open files)',
   ],
-  faults: ['etcd', 'cgroup-v2/faults.acceptance.test.ts'],
+  ...Object.fromEntries(
+    Object.keys(FAULT_GROUPS).map((group) => [group, ['etcd', 'cgroup-v2/faults.acceptance.test.ts', '-t', group]]),
+  ),
 })

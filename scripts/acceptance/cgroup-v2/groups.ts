@@ -1,0 +1,7 @@
+/** A fault takes the emulator minutes, so each check has one group. The last one gets all faults that are left. */
+export const FAULT_GROUPS: Readonly<Record<string, RegExp>> = {
+  'control groups': /^(pause|memory|disk-slow|cpu)$/,
+  'clocks and damage': /^(clock-|damage|bandwidth|corrupt|crash-loop)/,
+  'disks, members and versions': /^(disk-|lose-unsynced|wipe|membership|version)/,
+  'links and processes': /./,
+}
