@@ -64,8 +64,7 @@ const NATS = 'nats 2.15.1 --option sync=always'
 const POSTGRES = 'postgres 15.18 --option sql-without=by-tid-range'
 // No registry has a later version, and this one survives neither restarts nor pauses (`corpus/benchmark/README.md`).
 const TARANTOOL = 'tarantool 2.6.0 --option reads=confirmed --faults partition,slow'
-// A `sync` asks no quorum, so a leader that has been replaced may still answer it, as ZooKeeper's manual says.
-const ZOOKEEPER = 'zookeeper 3.9.6 --option reads=plain'
+const ZOOKEEPER = 'zookeeper 3.9.6'
 
 const LOST_UPDATE = /^(wrong-total|lost-update|G-single):/
 const MISSING_DELETE = /^missing: .*without \S+=null of/

@@ -41,7 +41,8 @@ export default defineSystem({
   clients: { ...clients, watch: openWatch },
   claims({ reads }) {
     const says = reads === 'plain' ? plainReads : syncedReads
-    const model = reads === 'plain' ? 'ordered-sequential' : 'linearizable'
+    // A `sync` asks no quorum, so a leader that has been replaced may still answer it.
+    const model = 'ordered-sequential'
     return {
       register: { model, says },
       set: { model, says },
