@@ -73,9 +73,12 @@ cg=$(sed -n 's/^[0-9]*:freezer://p' /proc/$1/cgroup)
 cat "/host/cgroup/freezer$cg/freezer.state" 2>/dev/null ||
   grep frozen "/host/cgroup$(sed -n 's/^0:://p' /proc/$1/cgroup)/cgroup.events" 2>/dev/null || true`
 
-/** Limits of a process and of its cgroups, for both cgroup versions. */
+/**
+ * Limits of a process and of its cgroups, for both cgroup versions. Go raises its soft limit of open files to the hard
+ * one or to one less, depending on its version, so these two count as equal.
+ */
 const limitsOf = `
-grep -E 'open files' /proc/$1/limits
+grep 'open files' /proc/$1/limits | { read -r _ _ _ soft hard _; echo "open files $((soft + 1 == hard ? hard : soft)) $hard"; }
 for pair in cpu:cpu.cfs_quota_us memory:memory.limit_in_bytes blkio:blkio.throttle.write_bps_device blkio:blkio.throttle.read_bps_device; do
   kind=\${pair%%:*}; file=\${pair#*:}
   cg=$(sed -n "s/^[0-9]*:\\([a-z_,]*,\\)*$kind\\(,[a-z_,]*\\)*://p" /proc/$1/cgroup)
